@@ -9,12 +9,15 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
     /// <summary>In the order of the screen. Causes come before their effects.</summary>
     private static readonly (string Name, Func<Observations, PartStatus> Check)[] _checks =
     [
+        ("clocks", ReportCheck.Clocks),
         ("certificates", CertificateCheck.Run),
         ("disk", DiskCheck.Run),
         ("memory", MemoryCheck.Run),
         ("quorum", QuorumCheck.Run),
         ("agents", AgentCheck.Run),
+        ("dns", ReportCheck.Dns),
         ("services", ServiceCheck.Run),
+        ("mesh", ReportCheck.Mesh),
         ("tokens", TokenCheck.Run),
         ("replication", ReplicationCheck.Run),
         ("peerings", PeeringCheck.Run),
@@ -37,11 +40,12 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
         .OrderByDescending(static found => found.problem.IsRootCause)
         .ThenByDescending(static found => found.problem.Severity);
 
-    /// <summary>What only other agents know, and the verdict therefore leaves out; empty if there are no other agents.</summary>
-    public string NotChecked => Observations.Members().Value?.Count(static member => member.IsAlive) > 1
-        ? "whether other agents can update the catalog, and the certificates of other client agents. "
-            + "Run \"consul status\" on each agent to check them."
-        : string.Empty;
+    /// <summary>What only other agents know, and the verdict leaves out without their reports; otherwise empty.</summary>
+    public string NotChecked =>
+        !Observations.LeaderFindings.HasValue && Observations.Members().Value?.Count(static member => member.IsAlive) > 1
+            ? "whether other agents can update the catalog, and the certificates of other client agents. "
+                + "Run \"consul status\" on each agent to check them."
+            : string.Empty;
 
     public int ExitCode => Verdict switch
     {
@@ -56,6 +60,7 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
         if (observations.Unreachable is { } gap)
         {
             var problem = new Problem(
+                "agent-unreachable",
                 Severity.Down,
                 "The agent cannot be reached, so nothing is known about the datacenter.",
                 gap.Reason,
@@ -63,12 +68,13 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
             return new Diagnosis(observations, [("agent", new PartStatus("unreachable", [problem], Gap: null))]);
         }
 
+        ILookup<string, Problem> reported = ReportedProblems.ByPart(observations, [.. PartNames]);
         return new Diagnosis(
             observations,
             [
                 .. _checks
                     .Where(check => !skipped.Contains(check.Name, StringComparer.Ordinal))
-                    .Select(check => (check.Name, check.Check(observations))),
+                    .Select(check => (check.Name, check.Check(observations).With(reported[check.Name]))),
             ]);
     }
 }

@@ -15,4 +15,18 @@ public sealed record PartStatus(string Summary, IReadOnlyList<Problem> Problems,
     public bool IsUnsupported => Severity == Severity.Unknown && Gap?.Kind == GapKind.Unsupported;
 
     public static PartStatus Unseen(Gap gap) => new(string.Empty, [], gap);
+
+    /// <summary>Adds what agents and proxies report. The summary must then not suggest that all is well.</summary>
+    public PartStatus With(IEnumerable<Problem> reported)
+    {
+        Problem[] added = [.. reported];
+        string[] failing =
+        [
+            .. added.Where(static problem => problem.Severity > Severity.Notice)
+                .Select(static problem => problem.Kind)
+                .Distinct(StringComparer.Ordinal),
+        ];
+        string[] summary = failing.Length == 0 ? [Summary] : [Summary, $"reported: {Phrases.List(failing)}"];
+        return new PartStatus(string.Join("; ", summary.Where(static text => text.Length > 0)), [.. Problems, .. added], Gap);
+    }
 }

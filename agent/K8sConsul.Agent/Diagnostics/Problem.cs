@@ -1,13 +1,15 @@
 namespace K8sConsul.Agent.Diagnostics;
 
 /// <summary>One finding of <c>consul status</c>. Each text consists of full sentences.</summary>
-public sealed record Problem(Severity Severity, string Symptom, string Cause, string NextStep)
+/// <param name="Kind">Names the problem in metrics and in the JSON format, so it never changes and contains no name of a user's.</param>
+public sealed record Problem(string Kind, Severity Severity, string Symptom, string Cause, string NextStep)
 {
     /// <summary>Whether it can cause worse problems, and is therefore listed before them.</summary>
     public bool IsRootCause { get; init; }
 
     /// <summary>For a finding of the leader that this program does not know.</summary>
     public static Problem OfLaterRelease(string kind, string subjects) => new(
+        kind,
         Severity.Unknown,
         $"The leader reports {kind} for {subjects}.",
         "The leader's release is newer than this program.",

@@ -16,6 +16,10 @@ internal static class ErrorHints
         "The agent needs a valid agent token to get its certificate. Put one in acl.tokens.agent in its configuration, and send it SIGHUP "
         + "(\"systemctl reload k8s-consul\") or restart it. If it has one, read its log, and run \"consul status\" on a server.";
 
+    private const string CheckAgentCa =
+        "The agent does not accept the server's certificate. Check that its ca_file has the CA that signed that certificate, that the "
+        + "certificate is valid, and the agent's clock. Then send the agent SIGHUP, or restart it.";
+
     private const string StatusMark = "Unexpected response code: ";
     private const int StatusDigits = 3;
     private const string UrlEnd = "\": ";
@@ -58,8 +62,17 @@ internal static class ErrorHints
         return null;
     }
 
-    /// <returns>Null unless an agent's error says that it has no certificate from the servers yet.</returns>
-    public static string? ForMissingCertificate(string error) => Has(error, "(auto_encrypt)") ? SetAgentToken : null;
+    /// <returns>Null unless an agent's error says that it lacks a certificate, or does not accept that of a server.</returns>
+    public static string? ForAgentTls(string error)
+    {
+        if (Has(error, "(auto_encrypt)"))
+        {
+            return SetAgentToken;
+        }
+
+        bool isAboutServer = Has(error, "rpc error ") || Has(error, "cannot ask a server for its certificate");
+        return isAboutServer && Has(error, "x509: ") ? CheckAgentCa : null;
+    }
 
     private static string? ForRefusal(RefusalCode code, string body, bool canReadStale, bool isLogin) => code switch
     {
@@ -114,7 +127,7 @@ internal static class ErrorHints
             $"The leader changed, and the write may or may not be stored. Check before you repeat it. {RunStatus} if this continues.",
         >= 500 when Has(body, "timed out enqueuing operation") =>
             $"The leader has more writes than it can store. Try again. {RunStatus} if this continues.",
-        >= 500 when ForMissingCertificate(body) is { } hint => hint,
+        >= 500 when ForAgentTls(body) is { } hint => hint,
         >= 500 when body.StartsWith("rpc error ", StringComparison.Ordinal) =>
             $"The agent's call to a server failed. {RunStatus} to check the servers.",
         _ => null,

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json.Nodes;
 using K8sConsul.Cli.Tests.Transcripts;
@@ -5,7 +6,7 @@ using K8sConsul.Cli.Tests.Transcripts;
 namespace K8sConsul.Cli.Tests.Status;
 
 /// <summary>Each test changes the responses of a healthy datacenter of three servers and a client agent.</summary>
-public sealed class StatusCommandTests
+public sealed partial class StatusCommandTests
 {
     private const string ClusterPath = "operator/cluster";
 
@@ -27,10 +28,17 @@ public sealed class StatusCommandTests
         ["internal/ui/catalog-overview"] = (200, """{"Services":[{"Name":"web","Total":2,"Critical":1}]}"""),
         ["health/state/critical"] = (200, "[]"),
         ["acl/tokens"] = (200, "[]"),
+        ["operator/findings"] = (200, """{"Agents":4,"Proxies":2}"""),
+        ["agent/findings"] = (200, """{"Agents":1}"""),
     };
+
+    /// <summary>Each is sent once, in place of the path's usual response.</summary>
+    private readonly ConcurrentDictionary<string, (int Status, string Body)> _firstResponses = new(StringComparer.Ordinal);
 
     private readonly List<KeyValuePair<string, string>> _headers = [];
     private readonly TaskCompletionSource _ended = new();
+    private readonly Dictionary<string, string> _variables = new(StringComparer.Ordinal);
+    private bool _isTerminal;
     private string _hangingPath = string.Empty;
 
     [Fact]
@@ -44,20 +52,20 @@ public sealed class StatusCommandTests
             s2      follower  0    50.0 GiB   10% of 100 MiB  2.1.0
             s3      follower  0    50.0 GiB   10% of 100 MiB  2.1.0
 
+            clocks        ok  compared on 4 agents
             certificates  ok  none in use
             disk          ok  at least 50.0 GiB free
             memory        ok  at most 10% used
             quorum        ok  s1 leads, 3 of 3 voters up, tolerates 1 failure
             agents        ok  4 alive, 0 failed
+            dns           ok  4 agents report
             services      ok  1 of 1 available
+            mesh          ok  2 proxies report
             tokens        ok  none expires within 7 days
             replication   ok  no errors
             peerings      ok  none
             gateways      ok  none needed
             releases      ok  2.1.0 on 4 agents
-
-            Not checked: whether other agents can update the catalog, and the certificates of other client
-                         agents. Run "consul status" on each agent to check them.
 
             """;
         Assert.Equal(new RunResult(Screen, string.Empty, 0), await RunAsync());
@@ -65,7 +73,8 @@ public sealed class StatusCommandTests
 
     [Theory]
     [InlineData("s3", """{"Role":"unknown","Error":"x509: expired"}""", 1, "a call to s3:8300 failed: x509: expired")]
-    [InlineData("s2 s3", """{"Role":"unknown"}""", 2, "The quorum is lost: 2 of 3 voters are needed. No response from s2, s3.")]
+    [InlineData("s2 s3", """{"Role":"unknown"}""", 1, "Server s2 does not respond. The datacenter may lose its quorum.")]
+    [InlineData("s1 s2 s3", """{"Role":"unknown","Address":""}""", 2, "The quorum is lost: 2 of 3 voters are needed. No response from s1")]
     [InlineData("s1", """{"Role":"candidate"}""", 2, "Enough voters respond, but they have not elected a leader.")]
     [InlineData("s1", """{"Role":"unknown"}""", 1, "Server s1 does not respond.")]
     [InlineData("s1 s2 s3", """{"Role":"follower","Voter":false}""", 2, "The cluster has not been formed yet.")]
@@ -140,6 +149,7 @@ public sealed class StatusCommandTests
         foreach (string name in silent.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
             Change(name, """{"Role":"unknown"}""");
+            _cluster["Members"]![Array.IndexOf(_servers, name)]!["Status"] = "failed";
         }
 
         await ExpectAsync(exitCode, text);
@@ -191,6 +201,7 @@ public sealed class StatusCommandTests
     [InlineData("failed", "failed", true, "Start the missing servers with their data")]
     public async Task Recovery_is_not_suggested_while_a_silent_server_is_alive(string second, string third, bool isSuggested, string text)
     {
+        Change("s1", """{"Role":"candidate"}""");
         Change("s2", """{"Role":"unknown"}""");
         Change("s3", """{"Role":"unknown"}""");
         _cluster["Members"]![1]!["Status"] = second;
@@ -213,7 +224,8 @@ public sealed class StatusCommandTests
 
     [Theory]
     [InlineData("No known Consul servers", "or pass its agent_recovery token.")]
-    [InlineData("No known Consul servers", "put a valid agent token in the configuration, and send the agent SIGHUP.")]
+    [InlineData("rpc error making call: x509: certificate signed by unknown authority", "Next: The agent does not accept the server's")]
+    [InlineData("this agent cannot ask a server for its certificate: x509: certificate signed by unknown authority", "its ca_file")]
     [InlineData("no server has given this agent a certificate yet (auto_encrypt)", "Next: The agent needs a valid agent token")]
     public async Task An_agent_that_cannot_verify_tokens_gets_steps_that_need_no_server(string error, string text)
     {
@@ -308,7 +320,8 @@ public sealed class StatusCommandTests
     [InlineData(200, "<html>", "unknown")]
     public async Task What_could_not_be_read_is_never_well(int status, string body, string text)
     {
-        foreach (string path in (string[])[ClusterPath, "agent/status", "catalog/nodes", "internal/ui/catalog-overview", "acl/tokens"])
+        string[] paths = [ClusterPath, "agent/status", "catalog/nodes", "internal/ui/catalog-overview", "acl/tokens", "operator/findings"];
+        foreach (string path in paths)
         {
             (int Status, string Body) before = _responses.GetValueOrDefault(path, (200, _cluster.ToJsonString()));
             _responses[path] = (status, body);
@@ -421,7 +434,10 @@ public sealed class StatusCommandTests
         await using var agent = new HttpPeer(RespondAsync);
         using var output = new MemoryStream();
         using var error = new MemoryStream();
-        var terminal = new Terminal(output, error, () => Stream.Null, static _ => null, TimeProvider.System);
+        var terminal = new Terminal(output, error, () => Stream.Null, _variables.GetValueOrDefault, TimeProvider.System)
+        {
+            IsOutputTerminal = () => _isTerminal,
+        };
         string[] name = [.. arguments.TakeWhile(static argument => !argument.StartsWith('-'))];
         int exitCode = await Task.Factory.StartNew(
             () => CommandLine.Run([.. name, "-http-addr=" + agent.Address, .. arguments.Skip(name.Length)], terminal),
@@ -440,7 +456,12 @@ public sealed class StatusCommandTests
             await _ended.Task;
         }
 
-        (int status, string body) = _responses.GetValueOrDefault(path, (200, _cluster.ToJsonString()));
+        if (!_responses.TryGetValue(request.Target["/v1/".Length..].TrimEnd('='), out (int Status, string Body) response))
+        {
+            response = _responses.GetValueOrDefault(path, (200, _cluster.ToJsonString()));
+        }
+
+        (int status, string body) = _firstResponses.TryRemove(path, out (int, string) first) ? first : response;
         return new PeerAnswer(status, _headers, Encoding.UTF8.GetBytes(body));
     }
 }

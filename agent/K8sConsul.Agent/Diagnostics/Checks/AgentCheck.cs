@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Outcomes;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
 
@@ -16,7 +17,8 @@ internal static class AgentCheck
         string summary = members.Count == 0
             ? string.Empty
             : $"{Phrases.Number(members.Count(static member => member.IsAlive))} alive, {Phrases.Number(failed)} failed";
-        return new PartStatus(summary, [.. Failures(seen, members), .. Denials(seen, members)], observed.Gap ?? DenialGap(seen, members));
+        Gap? gap = observed.Gap ?? DenialGap(seen, members) ?? seen.LeaderFindings.Gap;
+        return new PartStatus(summary, [.. Failures(seen, members), .. Denials(seen, members)], gap);
     }
 
     private static IEnumerable<Problem> Failures(Observations seen, List<MemberReport> members)
@@ -24,6 +26,7 @@ internal static class AgentCheck
         if (seen.Agent.Value is { NodeIdError.Length: > 0 } agent)
         {
             yield return new Problem(
+                "node-id-taken",
                 Severity.Degraded,
                 $"The agent {agent.Name} is refused as a member, and registers no services.",
                 agent.NodeIdError,
@@ -37,6 +40,7 @@ internal static class AgentCheck
         if (failed.Length > 0)
         {
             yield return new Problem(
+                "agent-failed",
                 Severity.Degraded,
                 $"{Phrases.Count(failed.Length, "agent has", "agents have")} failed: {Phrases.List(failed)}.",
                 "The agent has stopped, or its machine is unreachable. Its services count as critical.",
@@ -48,9 +52,10 @@ internal static class AgentCheck
         if (suspects.Length > 0)
         {
             yield return new Problem(
-                Severity.Degraded,
+                "agent-suspect",
+                Severity.Notice,
                 $"{Phrases.Count(suspects.Length, "agent is", "agents are")} suspected to have failed: {Phrases.List(suspects)}.",
-                "The agent has stopped responding to gossip probes.",
+                "The agent has missed a gossip probe. It counts as failed unless it responds within seconds.",
                 "Run this again in a minute. If it keeps happening, check the machine's load, and port 8301 for TCP and UDP.");
         }
     }
@@ -62,29 +67,46 @@ internal static class AgentCheck
             yield break;
         }
 
-        string[] unregistered =
-        [
-            .. members.Where(static member => member.IsAlive).Select(static member => member.Name)
-                .Intersect((seen.BareNodes.Value ?? []).Select(static node => node.Node), StringComparer.Ordinal),
-        ];
+        HashSet<string> bare = (seen.BareNodes.Value ?? []).Select(static node => node.Node).ToHashSet(StringComparer.Ordinal);
+        MemberReport[] unregistered = [.. members.Where(member => member.IsAlive && bare.Contains(member.Name))];
         if (unregistered.Length > 0)
         {
-            yield return new Problem(
-                Severity.Degraded,
-                Phrases.Count(unregistered.Length, "agent has", "agents have")
-                    + $" not registered in the catalog: {Phrases.List(unregistered)}.",
-                "The agent token is missing or lacks node:write, unless the agent has only just started.",
-                SetToken);
+            yield return Unregistered(unregistered, seen);
         }
 
-        if (seen.Agent.Value is { IsSyncDenied: true } agent && !unregistered.Contains(agent.Name, StringComparer.Ordinal))
+        bool isReported = seen.Findings().Any(static found => found.Degrades && found.Name == JobKinds.Sync.Name);
+        if (seen.Agent.Value is { IsSyncDenied: true } agent && !bare.Contains(agent.Name) && !isReported)
         {
             yield return new Problem(
+                "sync-denied",
                 Severity.Degraded,
                 $"ACLs deny catalog updates of the agent {agent.Name}.",
                 "Its agent token, or the token of one of its services, is missing, has expired or lacks a permission.",
                 "Search its log for \"blocked by ACLs\". Register a service again with a valid token. For the node: " + SetToken);
         }
+    }
+
+    /// <summary>The catalog shows that an agent has not written its node, but not why. Only the agent itself knows that.</summary>
+    private static Problem Unregistered(MemberReport[] members, Observations seen)
+    {
+        const string Kind = "agent-unregistered";
+        string[] names = Array.ConvertAll(members, static member => member.Name);
+        string symptom = $"{Phrases.Count(names.Length, "agent has", "agents have")} not registered in the catalog: {Phrases.List(names)}.";
+        if (seen.Agent.Value is { IsSyncDenied: true } agent && names.Contains(agent.Name, StringComparer.Ordinal))
+        {
+            string cause = $"The agent token of {agent.Name} is missing or lacks node:write.";
+            return new Problem(Kind, Severity.Degraded, symptom, cause, SetToken);
+        }
+
+        // Each new agent is unregistered for a moment. If that lasts, its report or its silence is a problem of its own.
+        bool isWatched = seen.LeaderFindings.HasValue && Array.TrueForAll(members, static member => member.SendsReports);
+        return new Problem(
+            Kind,
+            isWatched ? Severity.Notice : Severity.Degraded,
+            symptom,
+            "The agent is in the gossip pool, but has not written its node. It has just started, cannot connect to the servers, "
+            + "or has no token with node:write.",
+            $"Run \"consul status\" on {names[0]} to see which it is.");
     }
 
     private static Gap? DenialGap(Observations seen, List<MemberReport> members)

@@ -42,13 +42,14 @@ internal static class CertificateCheck
 
     private static IEnumerable<Problem> VaultProblems(Observations seen) =>
         (seen.Cluster.Value?.Servers ?? []).Where(static server => server.VaultProblem.Length > 0).Select(static server => new Problem(
+            "vault",
             Severity.Degraded,
             "The mesh CA has a problem with Vault. Certificates may fail to be issued or renewed.",
             server.VaultProblem,
             "If the token has expired, was revoked or cannot be renewed, set a new one with \"consul connect ca set-config\". "
             + "Otherwise correct the cause in Vault, or in the network or proxy that leads to it."));
 
-    private static Severity SeverityOf(CertificateValidity certificate, DateTimeOffset now)
+    public static Severity SeverityOf(CertificateValidity certificate, DateTimeOffset now)
     {
         if (now < certificate.NotBefore)
         {
@@ -79,12 +80,15 @@ internal static class CertificateCheck
         if (now < first.NotBefore)
         {
             const string CheckClocks = "Check the clocks of this machine and of the issuer.";
-            return new Problem(severity, $"{subject} is not valid yet.", cause, CheckClocks) { IsRootCause = isForRpc };
+            return new Problem("certificate-not-valid-yet", severity, $"{subject} is not valid yet.", cause, CheckClocks)
+            {
+                IsRootCause = isForRpc,
+            };
         }
 
         string symptom = now < first.NotAfter
             ? $"{subject} expires in {Phrases.Duration(first.NotAfter - now)}."
             : $"{subject} has expired, so new connections fail.";
-        return new Problem(severity, symptom, cause, nextStep) { IsRootCause = isForRpc && now >= first.NotAfter };
+        return new Problem("certificate-expiry", severity, symptom, cause, nextStep) { IsRootCause = isForRpc && now >= first.NotAfter };
     }
 }

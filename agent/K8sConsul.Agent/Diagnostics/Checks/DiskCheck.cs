@@ -39,17 +39,22 @@ internal static class DiskCheck
         string free = $"{Phrases.Size(disk.FreeBytes)} of {Phrases.Size(disk.TotalBytes)} are free.";
         if (disk.IsFull)
         {
-            return new Problem(severity, symptom, $"Its disk is full: {free}", FreeSpace + " The server resumes by itself.");
+            return new Problem("disk-full", severity, symptom, $"Its disk is full: {free}", FreeSpace + " The server resumes by itself.");
         }
 
         if (disk.IsStalled)
         {
             return new Problem(
-                severity, symptom, "Its disk does not finish writes.", "Check the disk and the kernel's log on that machine.");
+                "disk-stalled",
+                severity,
+                symptom,
+                "Its disk does not finish writes.",
+                "Check the disk and the kernel's log on that machine.");
         }
 
         return disk.FreeBytes < Math.Min(disk.TotalBytes / 10, LowBytesMax)
-            ? new Problem(Severity.Degraded, $"Server {server} is low on disk space.", $"Its disk is nearly full: {free}", FreeSpace)
+            ? new Problem(
+                "disk-low", Severity.Degraded, $"Server {server} is low on disk space.", $"Its disk is nearly full: {free}", FreeSpace)
             : null;
     }
 }

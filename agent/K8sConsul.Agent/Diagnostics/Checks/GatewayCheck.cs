@@ -30,21 +30,25 @@ internal static class GatewayCheck
     private static Problem Describe(string kind, string subjects) => kind switch
     {
         Finding.ExportWithoutGateway => new Problem(
+            kind,
             Severity.Degraded,
             $"No mesh gateway is healthy, so the peer {subjects} cannot call the services that are exported to it.",
             "Calls from peers enter through a mesh gateway, and all have stopped or are critical.",
             StartMeshGateway),
         Finding.LocalModeWithoutGateway => new Problem(
+            kind,
             Severity.Degraded,
             "No mesh gateway is healthy, so calls to other datacenters and peers bypass it, and fail where there is no route.",
             $"The mesh gateway mode local is set by {subjects}.",
             StartMeshGateway + " Or remove the mode."),
         Finding.RemoteModeWithoutGateway => new Problem(
+            kind,
             Severity.Notice,
             "No mesh gateway is healthy, so calls from other datacenters dial the instances, and fail where there is no route.",
             $"The mesh gateway mode remote is set by {subjects}.",
             StartMeshGateway + " A datacenter that no other calls needs none."),
         Finding.EntryWithoutGateway => new Problem(
+            kind,
             Severity.Notice,
             $"No gateway of this datacenter serves {subjects}.",
             "No healthy gateway has the kind and the name of that config entry.",

@@ -47,12 +47,19 @@ internal static class MemoryCheck
             + $"that a memory limit of {Phrases.Size(usage.LimitBytes)} allows.";
         if (usage.LastRefusal is not { } last || now - last > _refusalAgeMax)
         {
-            return usage.IsNearLimit ? new Problem(Severity.Degraded, $"Server {server} is near its memory limit.", cause, NextStep) : null;
+            return usage.IsNearLimit
+                ? new Problem("memory-limit", Severity.Degraded, $"Server {server} is near its memory limit.", cause, NextStep)
+                : null;
         }
 
         string refusals = $"It has refused {Phrases.Count(usage.RefusedWrites, "write")}, the last one {Phrases.Duration(now - last)} ago.";
         return usage.IsNearLimit
-            ? new Problem(Severity.Degraded, $"Server {server} is at its memory limit. {refusals}", cause, NextStep)
-            : new Problem(Severity.Notice, $"Server {server} was short of memory. {refusals}", cause, "Repeat the refused writes.");
+            ? new Problem("memory-limit", Severity.Degraded, $"Server {server} is at its memory limit. {refusals}", cause, NextStep)
+            : new Problem(
+                "memory-refusals",
+                Severity.Notice,
+                $"Server {server} was short of memory. {refusals}",
+                cause,
+                "Repeat the refused writes.");
     }
 }

@@ -26,12 +26,14 @@ internal static class OtherClusterProblems
             Finding.ServerOfAnotherCluster =>
             [
                 new Problem(
+                    kind,
                     Severity.Degraded,
                     $"The gossip pool has servers of another cluster, which serve other data: {subjects}.",
                     $"{EvidenceOf(findings[0])} {UsualCauses}",
                     StrangerAdvice.TwoClusters + "."),
             ],
             Finding.DatacenterOfTwoClusters => findings.Select(static found => new Problem(
+                found.Kind,
                 Severity.Degraded,
                 $"Datacenter {found.Subject} has servers of two clusters, which serve different data.",
                 $"{UsualCauses} From the server that responded, {found.Detail}.",

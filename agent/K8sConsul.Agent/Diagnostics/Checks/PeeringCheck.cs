@@ -36,22 +36,26 @@ internal static class PeeringCheck
     private static Problem Describe(Finding first, string peers) => first.Kind switch
     {
         Finding.PeerFailing => new Problem(
+            first.Kind,
             Severity.Degraded,
             $"The peering with {peers} is failing, so its services cannot be found.",
             $"The leader cannot query {first.Subject}: {first.Detail}",
             $"Check that the servers can reach the addresses in \"consul peering read -name {first.Subject}\", "
             + "and run \"consul status\" there. If the peer has lost the peering or has other addresses, establish it with a new token."),
         Finding.PeerOneWay => new Problem(
+            first.Kind,
             Severity.Notice,
             $"The peering with {peers} works in one direction only, so its services cannot be found from here.",
             $"{first.Subject} queries this cluster, but the leader cannot query it: {first.Detail}",
             $"If you need its services, let the servers reach the addresses in \"consul peering read -name {first.Subject}\"."),
         Finding.PeerTerminated => new Problem(
+            first.Kind,
             Severity.Degraded,
             $"The peering with {peers} has ended, so its services cannot be found.",
             "The other cluster has deleted it.",
             $"Establish it with a new token, or run \"consul peering delete -name {first.Subject}\"."),
         Finding.TrustDomainTaken => new Problem(
+            first.Kind,
             Severity.Degraded,
             $"The roots of the peer {peers} are refused, so mesh calls to and from it fail.",
             $"{first.Subject} states the trust domain that the peering {first.Detail} has. Either both lead to one mesh, "
@@ -59,16 +63,19 @@ internal static class PeeringCheck
             $"Compare \"consul peering read -name {first.Detail}\" with the TrustDomain in /v1/connect/ca/roots of both peers, "
             + "and delete the peering that is wrong."),
         Finding.PeerUntrusted => new Problem(
+            first.Kind,
             Severity.Degraded,
             $"The roots cannot be exchanged with the peer {peers}, so mesh calls to and from it may fail.",
             $"The exchange with {first.Subject} fails: {first.Detail}",
             "Run \"consul status\" in the other cluster too, and correct the cause. The exchange is repeated every 10 seconds."),
         Finding.PeerOutdated => new Problem(
+            first.Kind,
             Severity.Notice,
             $"The peering with {peers} supports only discovery, and no mesh calls.",
             "The release of the peer is older than 2.1.",
             "Upgrade the peer if services must call each other through the mesh."),
         Finding.UnknownConsumer => new Problem(
+            first.Kind,
             Severity.Notice,
             $"Services are exported to {peers}, but there is no such peering.",
             "The name is misspelled, or the peering was deleted or does not exist yet. A later peering of that name gets the services.",

@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
 
@@ -21,7 +22,8 @@ internal static class QuorumCheck
 
     private const string RestartClients = "Once the other cluster has stopped, restart the client agents that have followed it.";
 
-    private const string WhyCallsFail = "The usual causes are an expired certificate, a closed port 8300 and overload.";
+    private const string CheckSilentServer = "Gossip takes some seconds to notice that a server has stopped. If it does run, "
+        + "check its load, its certificate and port 8300.";
 
     /// <summary>The default of autopilot's <c>max_trailing_logs</c>.</summary>
     private const int LagMax = 250;
@@ -43,13 +45,21 @@ internal static class QuorumCheck
 
         // A busy leader may miss the short deadline of the report while its followers still hear it.
         leader ??= cluster.Servers.Find(server => !server.Responds && server.Address == seen.Leader.Value);
-        if (leader is null || responding < cluster.QuorumSize)
+
+        // A leader without a quorum steps down within seconds, so a missed response is no evidence against one that still leads.
+        int alive = cluster.Servers.Count(server => server.IsVoter && (server.Responds || cluster.IsAliveInGossip(server)));
+        if (leader is null || alive < cluster.QuorumSize)
         {
             return new PartStatus($"no leader, {voters}", [JoinProblem(seen) ?? Leaderless(cluster, responding)], Gap: null);
         }
 
         int spare = cluster.SpareVoters;
-        string tolerance = spare <= 0 ? "tolerates no failure" : $"tolerates {Phrases.Count(spare, "failure")}";
+        string tolerance = spare switch
+        {
+            < 0 => "may lose its quorum",
+            0 => "tolerates no failure",
+            _ => $"tolerates {Phrases.Count(spare, "failure")}",
+        };
         Problem[] problems = [.. ServerProblems(cluster, tolerance), .. SizeProblems(cluster, seen)];
         return new PartStatus($"{leader.Name} leads, {voters}, {tolerance}", problems, Gap: null);
     }
@@ -65,9 +75,10 @@ internal static class QuorumCheck
         if (seen.Leader.HasValue)
         {
             var leaderless = new Problem(
+                "no-leader",
                 Severity.Down,
                 NoLeader,
-                $"Usually, half of the servers or more are down. Details are missing: {gap.Reason}.",
+                $"The server that responded knows no leader. Details are missing: {gap.Reason}.",
                 "Start the servers that are down. For details, run \"consul status\" on each server, with a token that has operator:read.");
             return new PartStatus("no leader", [JoinProblem(seen) ?? leaderless], gap);
         }
@@ -85,18 +96,18 @@ internal static class QuorumCheck
         const string Symptom = "The agent reaches no server.";
         if (gap.NextStep is { } step)
         {
-            return new Problem(Severity.Down, Symptom, gap.Reason, step);
+            return new Problem("no-server", Severity.Down, Symptom, gap.Reason, step);
         }
 
         // Without a server, the agent can verify no token but its recovery token, so it does not tell why it cannot join.
         string look = seen.Agent.HasValue ? "Read this agent's log." : "Read this agent's log, or pass its agent_recovery token.";
         return new Problem(
+            "no-server",
             Severity.Down,
             Symptom,
             gap.Reason,
-            $"{look} If the log says \"No installed keys\", the gossip key is wrong. If it says \"auto_encrypt\", put a valid agent token "
-            + "in the configuration, and send the agent SIGHUP. Otherwise run \"consul status\" on a server, and check retry_join, "
-            + "the certificates, and the ports 8300 and 8301.");
+            $"{look} If the log says \"No installed keys\", the gossip key is wrong. Otherwise run \"consul status\" on a server, "
+            + "and check retry_join, the certificates, and the ports 8300 and 8301.");
     }
 
     private static Problem? JoinProblem(Observations seen)
@@ -111,11 +122,13 @@ internal static class QuorumCheck
         string symptom = $"The agent {agent.Name} cannot join the datacenter.";
         return agent.JoinError.Contains("crypt", StringComparison.Ordinal)
             ? new Problem(
+                "cannot-join",
                 Severity.Down,
                 symptom,
                 $"Its gossip key is not the cluster's: {agent.JoinError}",
                 "Stop the agent, set \"encrypt\" to the cluster's key, delete serf/*.keyring in its data directory, and start it.")
             : new Problem(
+                "cannot-join",
                 Severity.Down,
                 symptom,
                 agent.JoinError,
@@ -127,6 +140,7 @@ internal static class QuorumCheck
         if (cluster.VoterCount == 0)
         {
             return new Problem(
+                "no-leader",
                 Severity.Down,
                 NoLeader,
                 $"The cluster has not been formed yet. This server knows of {Phrases.Count(cluster.Servers.Count, "server")}.",
@@ -136,6 +150,7 @@ internal static class QuorumCheck
         if (responding >= cluster.QuorumSize)
         {
             return new Problem(
+                "no-leader",
                 Severity.Down,
                 NoLeader,
                 "Enough voters respond, but they have not elected a leader.",
@@ -150,7 +165,8 @@ internal static class QuorumCheck
                 ? "If the other missing servers still have their data, start them, and they will elect a leader. "
                     + $"{RestartClients} {FinishRecovery}"
                 : FinishRecovery;
-            return new Problem(Severity.Down, NoLeader, "The quorum is lost. " + DescribeOtherCluster(estranged, cluster), next);
+            string split = "The quorum is lost. " + DescribeOtherCluster(estranged, cluster);
+            return new Problem("no-leader", Severity.Down, NoLeader, split, next);
         }
 
         string error =
@@ -161,16 +177,17 @@ internal static class QuorumCheck
         string[] alive = [.. silent.Where(cluster.IsAliveInGossip).Select(static server => server.Name)];
         if (alive.Length == 0)
         {
-            return new Problem(Severity.Down, NoLeader, cause, RestartOrRecover);
+            return new Problem("no-leader", Severity.Down, NoLeader, cause, RestartOrRecover);
         }
 
         // A recovery would give up the data of servers that still run.
         string start = alive.Length < silent.Length ? " Start the other missing servers." : string.Empty;
         return new Problem(
+            "no-leader",
             Severity.Down,
             NoLeader,
             cause,
-            $"Gossip reports {Phrases.List(alive)} as alive, so run \"consul status\" there. {WhyCallsFail}{start}");
+            $"Gossip reports {Phrases.List(alive)} as alive, so run \"consul status\" there. {CheckSilentServer}{start}");
     }
 
     private static IEnumerable<Problem> ServerProblems(ClusterReport cluster, string tolerance)
@@ -188,6 +205,7 @@ internal static class QuorumCheck
                 string age =
                     server.LastContact.Length == 0 ? "It has not caught up since it started." : $"Its data is {server.LastContact} old.";
                 yield return new Problem(
+                    "server-behind",
                     Severity.Degraded,
                     $"Server {server.Name} is behind the leader.",
                     lag + age,
@@ -210,12 +228,12 @@ internal static class QuorumCheck
     /// <summary>Autopilot removes a failed server, so the number of voters is soon the only sign of the failure.</summary>
     private static IEnumerable<Problem> SizeProblems(ClusterReport cluster, Observations seen)
     {
-        const string Cause = "A server has left, autopilot or a recovery has removed a failed one, or a new one has no vote yet.";
         if (!cluster.Servers.TrueForAll(static server => server.Responds))
         {
             yield break;
         }
 
+        string cause = WhyVotersAreMissing(cluster);
         int voters = cluster.VoterCount;
         int expected = seen.ExpectedServers;
 
@@ -224,29 +242,59 @@ internal static class QuorumCheck
         if (voters == 2)
         {
             yield return new Problem(
+                "too-few-voters",
                 Severity.Degraded,
                 "There are only 2 voters, and both are needed for a quorum.",
-                Cause,
+                cause,
                 "Start a third server. It gets its vote after 10 seconds.");
         }
         else if (voters < expected)
         {
             bool toleratesFewer = (voters - 1) / 2 < (expected - 1) / 2;
             yield return new Problem(
+                "too-few-voters",
                 toleratesFewer && !isIntended ? Severity.Degraded : Severity.Notice,
                 $"The datacenter has {Phrases.Count(voters, "voter")}, but bootstrap_expect is {Phrases.Number(expected)}.",
-                Cause,
+                cause,
                 $"Add servers until there are {Phrases.Number(expected)}. If fewer are intended, lower bootstrap_expect and restart, "
                 + "or run \"consul operator autopilot set-config -min-quorum=NUMBER\".");
         }
         else if (voters % 2 == 0)
         {
             yield return new Problem(
+                "even-voters",
                 Severity.Notice,
                 $"There are {Phrases.Number(voters)} voters, which tolerate no more failures than {Phrases.Number(voters - 1)}.",
-                Cause,
+                cause,
                 "Start or replace a server, or remove one.");
         }
+    }
+
+    /// <summary>Gossip remembers for a day the servers that have left, also those that autopilot has removed.</summary>
+    private static string WhyVotersAreMissing(ClusterReport cluster)
+    {
+        string[] gone =
+        [
+            .. cluster.Members
+                .Where(static member => member is { IsServer: true, IsAlive: false })
+                .Select(static member => member.Name)
+                .Except(cluster.Servers.Select(static server => server.Name), StringComparer.Ordinal),
+        ];
+        string[] waiting = [.. cluster.Servers.Where(static server => !server.IsVoter).Select(static server => server.Name)];
+        List<string> facts = [];
+        if (gone.Length > 0)
+        {
+            facts.Add($"{Phrases.List(gone)} left, or failed and {(gone.Length == 1 ? "was" : "were")} removed.");
+        }
+
+        if (waiting.Length > 0)
+        {
+            facts.Add($"{Phrases.List(waiting)} {(waiting.Length == 1 ? "has" : "have")} no vote yet.");
+        }
+
+        return facts.Count > 0
+            ? string.Join(' ', facts)
+            : "A server has left, autopilot or a recovery has removed a failed one, or it was never started.";
     }
 
     private static string DescribeOtherCluster(ServerStatus[] servers, ClusterReport cluster)
@@ -260,6 +308,7 @@ internal static class QuorumCheck
         if (cluster.OtherClusterOf(server) is not null)
         {
             return new Problem(
+                Finding.ServerOfAnotherCluster,
                 Severity.Degraded,
                 $"Server {server.Name} belongs to another cluster. The datacenter {tolerance}.",
                 DescribeOtherCluster([server], cluster),
@@ -271,13 +320,15 @@ internal static class QuorumCheck
         {
             string error = server.Error.Length > 0 ? server.Error : "no response";
             return new Problem(
+                "server-silent",
                 Severity.Degraded,
                 symptom,
                 $"Gossip reports it as alive, but a call to {server.Address} failed: {error}",
-                $"Run \"consul status\" on {server.Name}. {WhyCallsFail}");
+                $"Run \"consul status\" on {server.Name}. {CheckSilentServer}");
         }
 
         return new Problem(
+            "server-silent",
             Severity.Degraded,
             symptom,
             "Its process has stopped, or its machine is unreachable.",

@@ -26,6 +26,7 @@ internal static class ReleaseCheck
         }
 
         var problem = new Problem(
+            "mixed-releases",
             Severity.Notice,
             "The agents run different releases. New features are refused until all servers have them.",
             $"An upgrade is not finished. The oldest release ({ReleaseText.Of(releases[0].Key)}) runs on {Phrases.List([.. releases[0]])}.",

@@ -44,6 +44,7 @@ internal static class ReplicationCheck
         {
             summary = "failing";
             problems.Add(new Problem(
+                "replication-failing",
                 Severity.Degraded,
                 "Replication from the primary datacenter fails, so its changes do not arrive here.",
                 first,
@@ -62,6 +63,7 @@ internal static class ReplicationCheck
             Finding.ReplicasDisagree =>
             [
                 new Problem(
+                    kind,
                     Severity.Degraded,
                     $"The servers {servers} have different data, and no majority shows which is right.",
                     CauseOf(findings[0]),
@@ -76,11 +78,13 @@ internal static class ReplicationCheck
         string replace = $"replace {found.Subject} by a server with an empty data directory. See {Guide}.";
         return string.Equals(found.Subject, leader, StringComparison.Ordinal)
             ? new Problem(
+                found.Kind,
                 Severity.Degraded,
                 $"The leader {found.Subject} has different data than most servers, so any read may be wrong.",
                 CauseOf(found),
                 $"Run \"consul operator raft transfer-leader\" now. Then {replace}")
             : new Problem(
+                found.Kind,
                 Severity.Degraded,
                 $"Server {found.Subject} has different data than most servers, so its stale reads may be wrong.",
                 CauseOf(found),

@@ -6,6 +6,11 @@ namespace K8sConsul.Agent.Diagnostics.Checks;
 /// <summary>Whether each service has a healthy instance. As in DNS, an instance with a warning counts as healthy.</summary>
 internal static class ServiceCheck
 {
+    private const string Down = "service-down";
+
+    /// <summary>Each service with a failing check of its own is a problem of its own, up to this number.</summary>
+    private const int CausesMax = 5;
+
     public static PartStatus Run(Observations seen)
     {
         if (!seen.Services.HasValue)
@@ -15,22 +20,20 @@ internal static class ServiceCheck
 
         List<ServiceTotals> services = seen.Services.Value;
         ServiceTotals[] down = [.. services.Where(static service => service.Critical >= service.Instances)];
-        List<Problem> problems = [];
-        if (down.Length > 0)
-        {
-            string names = Phrases.List([.. down.Select(static service => $"{service.Name} (0 of {Phrases.Number(service.Instances)})")]);
-            problems.Add(new Problem(
-                Severity.Degraded,
-                $"{Phrases.Count(down.Length, "service has", "services have")} no healthy instance: {names}.",
-                CauseOf(down[0].Name, seen.CriticalChecks),
-                $"Run \"consul health {down[0].Name}\" to see each instance and its failing checks."));
-        }
-
+        List<Problem> problems = [.. Describe(down, seen.CriticalChecks)];
+        Gap? gap = seen.Services.Gap;
         string[] absent =
             [.. seen.ExpectedServices.Except(services.Select(static service => service.Name), StringComparer.OrdinalIgnoreCase)];
-        if (absent.Length > 0)
+        if (absent.Length > 0 && services.Exists(static service => service.IsHidden))
+        {
+            // It may be one of the hidden services.
+            gap ??= Gap.Denied($"service:read for {Phrases.List(absent)}, or it is absent");
+            absent = [];
+        }
+        else if (absent.Length > 0)
         {
             problems.Add(new Problem(
+                "service-absent",
                 Severity.Degraded,
                 $"{Phrases.Count(absent.Length, "service has", "services have")} no instance at all: {Phrases.List(absent)}.",
                 "No instance was registered, ACLs denied the registration, or all instances were deregistered.",
@@ -38,23 +41,73 @@ internal static class ServiceCheck
         }
 
         string summary = $"{Phrases.Number(services.Count - down.Length)} of {Phrases.Number(services.Count + absent.Length)} available";
-        return new PartStatus(summary, problems, seen.Services.Gap);
+        return new PartStatus(summary, problems, gap);
     }
 
-    private static string CauseOf(string service, Observed<List<HealthCheck>> critical)
+    /// <summary>Failures come before planned maintenance.</summary>
+    private static IEnumerable<Problem> Describe(ServiceTotals[] down, Observed<List<HealthCheck>> critical)
     {
-        if (critical.Value?.Find(check => check.ServiceName == service) is not { } check)
+        ILookup<string, HealthCheck> checks = (critical.Value ?? []).ToLookup(static check => check.ServiceName, StringComparer.Ordinal);
+        ServiceTotals[] named = Array.FindAll(down, static service => !service.IsHidden);
+        ServiceTotals[] failing = Array.FindAll(named, service => checks[service.Name].Any(IsFailure));
+        foreach (ServiceTotals service in failing.Take(CausesMax))
         {
-            return critical.Gap is null
-                ? $"The nodes of {service} have failed, are in maintenance, or have a critical node check."
-                : $"A check of {service} or of its nodes is critical.";
+            yield return ProblemOf(Down, [service], Quote(checks[service.Name].First(IsFailure)));
         }
 
-        if (check.CheckID.StartsWith(HealthCheck.ServiceMaintenancePrefix, StringComparison.Ordinal))
+        if (failing.Length > CausesMax)
         {
-            return $"{service} is in maintenance on {check.Node}: {check.Notes}";
+            yield return ProblemOf(Down, failing[CausesMax..], "Each has a critical check of its own.");
         }
 
-        return $"The check {check.CheckID} on {check.Node} is critical" + (check.Output.Length > 0 ? $": {check.Output}" : ".");
+        if (Array.FindAll(named, service => !checks.Contains(service.Name)) is { Length: > 0 } onFailedNodes)
+        {
+            yield return ProblemOf(Down, onFailedNodes, NodeCause([.. checks[string.Empty]], isComplete: critical.Gap is null));
+        }
+
+        if (down.Length - named.Length is > 0 and int hidden)
+        {
+            yield return new Problem(
+                Down,
+                Severity.Degraded,
+                $"{Phrases.Count(hidden, "service has", "services have")} no healthy instance.",
+                "The token may not read the details.",
+                "Run this again with a token that has service:read.");
+        }
+
+        if (named.Except(failing).Where(service => checks.Contains(service.Name)).ToArray() is [var first, ..] paused)
+        {
+            HealthCheck check = checks[first.Name].First();
+            yield return ProblemOf("service-maintenance", paused, $"{first.Name} is in maintenance on {check.Node}: {check.Notes}");
+        }
     }
+
+    private static Problem ProblemOf(string kind, ServiceTotals[] services, string cause)
+    {
+        string names = Phrases.List([.. services.Select(static service => $"{service.Name} (0 of {Phrases.Number(service.Instances)})")]);
+        return new Problem(
+            kind,
+            Severity.Degraded,
+            $"{Phrases.Count(services.Length, "service has", "services have")} no healthy instance: {names}.",
+            cause,
+            $"Run \"consul health {services[0].Name}\" to see each instance and its failing checks.");
+    }
+
+    /// <param name="checks">The critical checks of all nodes. Which of these nodes have the services is not known.</param>
+    private static string NodeCause(HealthCheck[] checks, bool isComplete)
+    {
+        if (!isComplete || checks.Length == 0)
+        {
+            return "A check of each instance or of its node is critical.";
+        }
+
+        string nodes = Phrases.List([.. checks.Select(static check => $"{check.CheckID} on {check.Node}")]);
+        return $"A check of each instance's node is critical. The critical checks of nodes are {nodes}.";
+    }
+
+    private static bool IsFailure(HealthCheck check) =>
+        !check.CheckID.StartsWith(HealthCheck.ServiceMaintenancePrefix, StringComparison.Ordinal);
+
+    private static string Quote(HealthCheck check) =>
+        $"The check {check.CheckID} on {check.Node} is critical" + (check.Output.Length > 0 ? $": {check.Output}" : ".");
 }

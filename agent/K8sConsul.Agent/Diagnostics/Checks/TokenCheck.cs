@@ -34,6 +34,7 @@ internal static class TokenCheck
             expiring.MinBy(static one => (one.Severity != Severity.Degraded, one.End));
         string count = Phrases.Count(expiring.Count, "token expires", "tokens expire");
         var problem = new Problem(
+            "token-expiry",
             worst,
             $"{count} within 7 days.",
             $"Token {first.AccessorID} (\"{first.Description}\") expires in {Phrases.Duration(firstEnd - seen.Now)}.",

@@ -21,6 +21,10 @@ public sealed record ClusterReport(List<ServerStatus> Servers, List<MemberReport
     public int SpareVoters =>
         Servers.Count(static server => server is { IsVoter: true, Responds: true, HasBlockedDisk: false }) - QuorumSize;
 
+    /// <summary>Whether a second look may well differ: an election may be under way, or a live server has missed the timeout.</summary>
+    public bool IsInDoubt =>
+        !Servers.Exists(static server => server.IsLeader) || Servers.Exists(server => !server.Responds && IsAliveInGossip(server));
+
     public static ClusterReport Of(GoJsonValue json) => new(
         json["Servers"].AsList(ServerStatus.Of),
         json["Members"].AsList(MemberReport.Of),

@@ -8,12 +8,20 @@ namespace K8sConsul.Agent.Diagnostics.Observing;
 /// <param name="Release">Empty if it is older than 2.1, and null if it is not known.</param>
 public sealed record MemberReport(string Name, string Status, bool IsSuspect, string? Release)
 {
+    /// <summary>Only servers from 2.2 on report it.</summary>
+    public bool IsServer { get; init; }
+
     public bool IsAlive => Status == "alive";
+
+    public bool SendsReports => Version.TryParse(Release, out Version? release) && release >= new Version(2, 2);
 
     public bool HasFailed => Status == "failed";
 
     public static MemberReport Of(GoJsonValue json) =>
-        new(json["Name"].Text, json["Status"].Text, json["Suspect"].Bool, json["Release"].AsOptionalText());
+        new(json["Name"].Text, json["Status"].Text, json["Suspect"].Bool, json["Release"].AsOptionalText())
+        {
+            IsServer = json["Server"].Bool,
+        };
 
     public static MemberReport Of(AgentMember member) => new(
         member.Name,

@@ -1,5 +1,6 @@
 using System.Globalization;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Agent.Diagnostics.Observing;
@@ -21,6 +22,12 @@ public sealed record Observations
     public required Observed<ClusterReport> Cluster { get; init; }
 
     public required Observed<AgentReport> Agent { get; init; }
+
+    /// <summary>What the reports of all agents and proxies say.</summary>
+    public required Observed<Assessment> LeaderFindings { get; init; }
+
+    /// <summary>What the agent knows about itself and its proxies, also if it cannot report. This needs no server.</summary>
+    public required Observed<Assessment> AgentFindings { get; init; }
 
     /// <summary>The members that the agent knows and the token may read. This needs no server.</summary>
     public required Observed<List<AgentMember>> AgentMembers { get; init; }
@@ -53,6 +60,9 @@ public sealed record Observations
         .Where(static expected => expected > 0)
         .DefaultIfEmpty()
         .Min();
+
+    /// <summary>The findings of the leader and of the agent, each once.</summary>
+    public IReadOnlyList<PartFinding> Findings() => Assessment.Merge(LeaderFindings.Value, AgentFindings.Value)?.Findings ?? [];
 
     /// <summary>The leader, if it reports its vitals.</summary>
     public Observed<ServerStatus> LeaderStatus()

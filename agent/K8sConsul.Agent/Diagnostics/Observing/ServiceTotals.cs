@@ -6,6 +6,9 @@ namespace K8sConsul.Agent.Diagnostics.Observing;
 /// <param name="Critical">The instances with a critical check of their own or of their node. Maintenance counts as one.</param>
 public sealed record ServiceTotals(string Name, long Instances, long Critical)
 {
+    /// <summary>Whether the token may not read its name.</summary>
+    public bool IsHidden => Name.Length == 0;
+
     public static List<ServiceTotals> ListOf(GoJsonValue json) => json["Services"].AsList(static service =>
         new ServiceTotals(service["Name"].Text, service["Total"].AsNumber(), service["Critical"].AsNumber()));
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Cli.Hints;
 using K8sConsul.Contracts.Api;
@@ -5,21 +6,42 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
+using K8sConsul.Outcomes;
+using K8sConsul.Server.Overview;
 
 namespace K8sConsul.Cli.Commands.Status;
 
 /// <summary>
-/// Reads from one agent in parallel and within one deadline. No read needs a leader, and a read that fails becomes a gap.
+/// Reads from one agent in parallel and within one deadline. Only the findings need a leader, and a read that fails becomes a gap.
 /// </summary>
 internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvider time) : IDisposable
 {
     private const int BodyBytesMax = 64 * 1024 * 1024;
 
-    private static readonly QueryOptions Stale = new() { AllowStale = true };
+    private static readonly QueryOptions _stale = new() { AllowStale = true };
 
     private readonly CancellationTokenSource _deadline = new(timeout, time);
 
     public async Task<Observations> ObserveAsync()
+    {
+        Observations first = await ObserveOnceAsync().ConfigureAwait(false);
+        if (!MayHaveMetElection(first))
+        {
+            return first;
+        }
+
+        Observations second = await ObserveOnceAsync().ConfigureAwait(false);
+        return _deadline.IsCancellationRequested ? first : second;
+    }
+
+    /// <summary>There is a leader now, but a read has failed or was stale.</summary>
+    private static bool MayHaveMetElection(Observations seen)
+    {
+        Gap?[] gaps = [seen.LeaderFindings.Gap, seen.BareNodes.Gap, seen.Services.Gap, seen.Tokens.Gap];
+        return seen.LeaderStatus().HasValue && Array.Exists(gaps, static gap => gap?.Kind == GapKind.Failed);
+    }
+
+    private async Task<Observations> ObserveOnceAsync()
     {
         // The version needs no token and no server, so it shows whether the agent itself responds.
         Task<Observed<GoJsonValue>> version = ReadAsync("agent/version", flag: "", "no permission", static json => json);
@@ -29,14 +51,16 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
         await ((Task)leader).WaitAsync(timeout / 2, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         Task<Observed<ClusterReport>> cluster = ReadClusterAsync();
+        Task<Observed<Assessment>> findings = ReadLeaderFindingsAsync(leader);
+        Task<Observed<Assessment>> ownFindings = ReadFindingsAsync("agent/findings", "agent:read");
         Task<Observed<AgentReport>> agent = ReadAsync("agent/status", flag: "", "agent:read", AgentReport.Of);
         Task<Observed<List<AgentMember>>> members = SendAsync<List<AgentMember>>(AgentApi.Members(string.Empty, wan: false)!, "node:read");
         Task<Observed<List<CatalogNode>>> nodes =
-            SendAsync(CatalogApi.Nodes(Stale with { Filter = "TaggedAddresses is empty" }), "node:read");
+            SendAsync(CatalogApi.Nodes(_stale with { Filter = "TaggedAddresses is empty" }), "node:read");
         Task<Observed<List<ServiceTotals>>> services =
             ReadAsync("internal/ui/catalog-overview", "stale", "operator:read", ServiceTotals.ListOf);
-        Task<Observed<List<HealthCheck>>> checks = SendAsync(HealthApi.State(HealthCheck.Critical, Stale), "service:read");
-        Task<Observed<List<AclToken>>> tokens = SendAsync(AclApi.Tokens(Stale), "acl:read");
+        Task<Observed<List<HealthCheck>>> checks = SendAsync(HealthApi.State(HealthCheck.Critical, _stale), "service:read");
+        Task<Observed<List<AclToken>>> tokens = SendAsync(AclApi.Tokens(_stale), "acl:read");
         Task<Observed<AutopilotSettings>> autopilot =
             ReadAsync("operator/autopilot/configuration", "stale", "operator:read", AutopilotSettings.Of);
         return new Observations
@@ -44,6 +68,8 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
             Unreachable = (await version.ConfigureAwait(false)).Gap is { Kind: GapKind.NoResponse } gap ? gap : null,
             Leader = await leader.ConfigureAwait(false),
             Cluster = await cluster.ConfigureAwait(false),
+            LeaderFindings = await findings.ConfigureAwait(false),
+            AgentFindings = await ownFindings.ConfigureAwait(false),
             Agent = await agent.ConfigureAwait(false),
             AgentMembers = await members.ConfigureAwait(false),
             BareNodes = await nodes.ConfigureAwait(false),
@@ -60,15 +86,51 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
     {
         Observed<ClusterReport> cluster =
             await ReadAsync(ClusterReport.Path, flag: "", "operator:read", ClusterReport.Of).ConfigureAwait(false);
+        if (cluster.Value is { IsInDoubt: true })
+        {
+            Observed<ClusterReport> second =
+                await ReadAsync(ClusterReport.Path, OverviewEndpoints.Patient, "operator:read", ClusterReport.Of).ConfigureAwait(false);
+            cluster = second.HasValue ? second : cluster;
+        }
+
         return cluster.HasValue ? new(cluster.Value) : cluster;
     }
 
     public void Dispose() => _deadline.Dispose();
 
+    /// <summary>Without a leader, the server would hold the request beyond the deadline.</summary>
+    private async Task<Observed<Assessment>> ReadLeaderFindingsAsync(Task<Observed<string>> leader)
+    {
+        if ((await leader.ConfigureAwait(false)).Value is { Length: 0 })
+        {
+            return new(null, new Gap(GapKind.Failed, "there is no leader"));
+        }
+
+        return await ReadFindingsAsync("operator/findings", "operator:read").ConfigureAwait(false);
+    }
+
+    /// <summary>ACLs hide the names in findings but never a finding, so a filtered response is complete.</summary>
+    private async Task<Observed<Assessment>> ReadFindingsAsync(string path, string permission)
+    {
+        Observed<Assessment> found = await ReadBodyAsync(path, flag: "", permission, ParseFindings).ConfigureAwait(false);
+        return found switch
+        {
+            { HasValue: true } => new(found.Value),
+            { Gap.Kind: GapKind.Unsupported } => new(null, Gap.BeforeReports),
+            _ => found,
+        };
+
+        static Assessment ParseFindings(byte[] body) =>
+            JsonSerializer.Deserialize(body, OutcomeJson.Default.Assessment) ?? throw new JsonException("it is null");
+    }
+
     private Task<Observed<T>> SendAsync<T>(ConsulRequest<T> request, string permission)
         where T : class => ObserveAsync(client.SendAsync(request, _deadline.Token).AsTask(), permission);
 
     private Task<Observed<T>> ReadAsync<T>(string path, string flag, string permission, Func<GoJsonValue, T> read)
+        where T : class => ReadBodyAsync(path, flag, permission, body => read(GoJsonParser.Parse(body)));
+
+    private Task<Observed<T>> ReadBodyAsync<T>(string path, string flag, string permission, Func<byte[], T> read)
         where T : class
     {
         return ObserveAsync(GetAsync(), permission);
@@ -77,7 +139,7 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
         {
             using ConsulStream response = await client.OpenAsync(RawApi.Get(path, flag), _deadline.Token).ConfigureAwait(false);
             byte[] body = await BoundedRead.ToEndAsync(response.Body, BodyBytesMax, _deadline.Token).ConfigureAwait(false);
-            return new ConsulReply<T>(read(GoJsonParser.Parse(body)), response.Meta);
+            return new ConsulReply<T>(read(body), response.Meta);
         }
     }
 
@@ -97,7 +159,8 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
         {
             return new(null, GapOf(failure, permission));
         }
-        catch (Exception failure) when (failure is GoJsonException or IOException or InvalidDataException or HttpRequestException)
+        catch (Exception failure)
+            when (failure is GoJsonException or JsonException or IOException or InvalidDataException or HttpRequestException)
         {
             return new(null, new Gap(GapKind.Failed, $"the response cannot be read: {failure.Message}"));
         }
@@ -125,7 +188,7 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
         { Code: RefusalCode.TokenNotFound } => new Gap(GapKind.Denied, "the token does not exist or has expired"),
         { StatusCode: 401 } => new Gap(GapKind.Disabled, "ACLs are disabled"),
         { StatusCode: 404 } => Gap.OlderRelease("the agent"),
-        { Body.Length: > 0 } => new Gap(GapKind.Failed, failure.Body) { NextStep = ErrorHints.ForMissingCertificate(failure.Body) },
+        { Body.Length: > 0 } => new Gap(GapKind.Failed, failure.Body) { NextStep = ErrorHints.ForAgentTls(failure.Body) },
         _ => new Gap(GapKind.Failed, failure.Message),
     };
 }

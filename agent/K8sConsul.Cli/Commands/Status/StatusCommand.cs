@@ -9,8 +9,8 @@ internal sealed class StatusCommand : ClientCommand
 {
     private const int Unreachable = 2;
 
-    /// <summary>Leaves time to start the program and to print within two seconds.</summary>
-    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(1.8);
+    /// <summary>Leaves time to ask a slow server twice. A datacenter that is well responds long before.</summary>
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromHours(1);
 
@@ -24,21 +24,24 @@ internal sealed class StatusCommand : ClientCommand
         AddFormatFlag();
         _services = Flags.Strings("service", "A service that must have an instance. Can be given more than once.");
         _skipped = Flags.Strings("skip", $"A part that does not count: {PartNames}. Can be given more than once.");
-        _timeout = Flags.Duration("timeout", "How long to wait for all responses. Default: 1.8s.", DefaultTimeout);
+        _timeout = Flags.Duration("timeout", "How long to wait for all responses. Default: 5s.", DefaultTimeout);
     }
 
     protected override string UsageText => """
         Usage: consul status [options]
 
           Shows whether the datacenter is well and, for each problem, the cause and
-          the next step. It takes at most 2 seconds, and works without a leader.
+          the next step. It reads what all agents and proxies report about their
+          own work, and also works without a leader.
 
           The exit code is 0 if the datacenter is well, 1 if it is degraded or a part
           could not be checked, and 2 if it is down or the agent is unreachable.
-          A part that agents before 2.1 do not report leaves the exit code unchanged.
+          A part that an earlier release does not report leaves the exit code unchanged.
 
           To check all parts, the token needs operator:read, agent:read, node:read
-          and acl:read. With service:read, the output of a failing check is shown.
+          and acl:read. Names and errors of services are shown with service:read.
+
+              $ consul status -service=web
 
         """;
 
@@ -71,7 +74,7 @@ internal sealed class StatusCommand : ClientCommand
         }
         else
         {
-            Terminal.Print(StatusScreen.Of(diagnosis));
+            Terminal.Print(StatusScreen.Of(diagnosis), StatusScreen.Highlights());
         }
 
         return diagnosis.ExitCode;

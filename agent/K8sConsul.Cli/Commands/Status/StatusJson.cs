@@ -10,7 +10,7 @@ internal static class StatusJson
     public static void Write(GoJsonWriter json, Diagnosis diagnosis)
     {
         json.BeginObject();
-        Field(json, "Status", TextOf(diagnosis.Verdict));
+        Field(json, "Status", diagnosis.Verdict.ToText());
         Field(json, "Datacenter", diagnosis.Observations.Datacenter);
         Field(json, "NotChecked", diagnosis.NotChecked);
         json.Name("Problems"u8);
@@ -19,7 +19,8 @@ internal static class StatusJson
         {
             json.BeginObject();
             Field(json, "Part", part);
-            Field(json, "Severity", TextOf(problem.Severity));
+            Field(json, "Kind", problem.Kind);
+            Field(json, "Severity", problem.Severity.ToText());
             Field(json, "Symptom", problem.Symptom);
             Field(json, "Cause", problem.Cause);
             Field(json, "NextStep", problem.NextStep);
@@ -33,7 +34,7 @@ internal static class StatusJson
         {
             json.BeginObject();
             Field(json, "Name", name);
-            Field(json, "Status", TextOf(part.Severity));
+            Field(json, "Status", part.Severity.ToText());
             Field(json, "Summary", part.Summary);
             Field(json, "NotChecked", part.Gap?.Reason ?? string.Empty);
             json.EndObject();
@@ -56,13 +57,4 @@ internal static class StatusJson
         json.Name(name);
         json.String(value);
     }
-
-    private static string TextOf(Severity severity) => severity switch
-    {
-        Severity.Well => "well",
-        Severity.Notice => "notice",
-        Severity.Unknown => "unknown",
-        Severity.Degraded => "degraded",
-        _ => "down",
-    };
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Cli.Output;
@@ -6,12 +7,12 @@ using K8sConsul.Cli.Output;
 namespace K8sConsul.Cli.Commands.Status;
 
 /// <summary>A diagnosis for people: the verdict, the problems with the worst first, the servers, and one line for each part.</summary>
-internal static class StatusScreen
+internal static partial class StatusScreen
 {
     private const int Width = 100;
 
     /// <summary>Causes quote errors and the output of checks, which can be long. The JSON format has them whole.</summary>
-    private const int TextLengthMax = 400;
+    private const int TextLengthMax = 500;
 
     private const int ReasonLengthMax = 60;
 
@@ -42,6 +43,17 @@ internal static class StatusScreen
 
         return string.Join("\n\n", blocks);
     }
+
+    /// <summary>The verdict, the labels of problems, the states of parts, and the failures in the table of servers.</summary>
+    [GeneratedRegex(
+        """
+        (?<good> \AWELL | (?<=^[a-z]+\ {2,}) ok(?=\ {2}) )
+        | (?<warning> \AUNKNOWN | ^Notice: | (?<=^[a-z]+\ {2,}) (notice|unknown)(?=\ {2}) )
+        | (?<bad> \A(DEGRADED|DOWN) | ^Problem: | (?<=\S\ {2,}) (DEGRADED|DOWN|NO\ RESPONSE|FULL|STALLED)(?=\ {2}) )
+        """,
+        RegexOptions.Multiline | RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture,
+        Timeout.Infinite)]
+    public static partial Regex Highlights();
 
     private static string Headline(Diagnosis diagnosis)
     {

@@ -1,0 +1,102 @@
+using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Outcomes;
+
+namespace K8sConsul.Agent.Diagnostics.Checks;
+
+/// <summary>Words the findings from reports. It judges nothing, so it also shows the findings of a later release.</summary>
+internal static class ReportedProblems
+{
+    /// <summary>Takes the findings of a part that this release does not know.</summary>
+    private const string DefaultPart = "agents";
+
+    /// <summary>Each error of a finding is a problem of its own, up to this number.</summary>
+    private const int ErrorsMax = 3;
+
+    public static ILookup<string, Problem> ByPart(Observations seen, IReadOnlyCollection<string> parts) => seen.Findings()
+        .Where(finding => !RepeatsCertificateCheck(finding, seen))
+        .SelectMany(Describe, (finding, problem) => (finding.Area, Problem: problem))
+        .ToLookup(
+            found => parts.Contains(found.Area, StringComparer.Ordinal) ? found.Area : DefaultPart,
+            static found => found.Problem,
+            StringComparer.Ordinal);
+
+    /// <summary><see cref="CertificateCheck"/> says more about the certificates of the agent that is asked.</summary>
+    private static bool RepeatsCertificateCheck(PartFinding finding, Observations seen) =>
+        finding.Name == JobKinds.CertificateExpiry.Name
+        && finding is { Count: 1, Cases: [var only] }
+        && only.Node == seen.Agent.Value?.Name;
+
+    private static IEnumerable<Problem> Describe(PartFinding finding)
+    {
+        Severity severity = finding.Degrades ? Severity.Degraded : Severity.Notice;
+        FindingCase[][] errors =
+        [
+            .. finding.Cases.GroupBy(static found => found.Error, StringComparer.Ordinal)
+                .Select(static same => same.ToArray())
+                .OrderByDescending(static same => same[0].Error.Length > 0)
+                .ThenByDescending(static same => same.Length)
+                .Take(ErrorsMax),
+        ];
+        if (errors.Length == 0)
+        {
+            yield return new Problem(
+                finding.Name, severity, finding.Summary, $"It applies to {Phrases.Count(finding.Count, "part")}.", finding.Advice);
+        }
+
+        int unlisted = finding.Count - errors.Sum(static same => same.Length);
+        foreach (FindingCase[] same in errors)
+        {
+            string names = Phrases.List([.. same.Select(NameOf)]);
+            string rest = unlisted > 0 && same == errors[^1] ? $" Not listed: {Phrases.Count(unlisted, "more case")}." : string.Empty;
+            yield return new Problem(finding.Name, severity, $"{finding.Summary} Seen at {names}.{rest}", CauseOf(same), finding.Advice);
+        }
+    }
+
+    private static string NameOf(FindingCase found)
+    {
+        string name = found.Part switch
+        {
+            PartReport.Agent or PartReport.Server => found.Node.Length > 0 ? $"{found.Part} {found.Node}" : $"a hidden {found.Part}",
+            _ => ProxyName(found) + (found.Node.Length > 0 ? $" on {found.Node}" : string.Empty),
+        };
+        return found.Subject.Length > 0 ? $"{name} ({found.Subject})" : name;
+    }
+
+    private static string ProxyName(FindingCase found)
+    {
+        if (found.Part == "connect-proxy")
+        {
+            return found.Service.Length > 0 ? $"the proxy of {found.Service}" : "a hidden proxy";
+        }
+
+        return found.Service.Length > 0 ? $"the {found.Part} {found.Service}" : $"a hidden {found.Part}";
+    }
+
+    /// <param name="cases">All have the same error.</param>
+    private static string CauseOf(FindingCase[] cases)
+    {
+        List<string> facts = [];
+        if (cases[0].Error.Length > 0)
+        {
+            facts.Add(Phrases.Sentence(cases[0].Error));
+        }
+        else if (Array.Exists(cases, static found => found.Hidden))
+        {
+            facts.Add("The token may not read the details.");
+        }
+
+        long failed = cases.Sum(static found => found.Failed);
+        long succeeded = cases.Sum(static found => found.Succeeded);
+        if (failed > 0)
+        {
+            facts.Add($"In the last minute, {Phrases.Number(failed)} of {Phrases.Number(failed + succeeded)} failed.");
+        }
+
+        if (cases.Max(static found => found.Seconds) is > 0 and int seconds)
+        {
+            facts.Add($"It began {Phrases.Duration(TimeSpan.FromSeconds(seconds))} ago.");
+        }
+
+        return facts.Count > 0 ? string.Join(' ', facts) : "No details were reported.";
+    }
+}

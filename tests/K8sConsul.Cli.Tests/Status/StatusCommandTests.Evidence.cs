@@ -1,0 +1,163 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+
+namespace K8sConsul.Cli.Tests.Status;
+
+/// <summary>What agents and proxies report is shown, each failure has its own cause, and no guess is stated as a fact.</summary>
+public sealed partial class StatusCommandTests
+{
+    private const string LeaderFindings = "operator/findings";
+    private const string Overview = "internal/ui/catalog-overview";
+
+    [Theory]
+    [InlineData("dns", true, """{"Part":"agent","Node":"c1","Error":"no servers"}""", 1, "Seen at agent c1. Cause: no servers. Next: Fix.")]
+    [InlineData("dns", true, """{"Part":"agent","Node":"c1"}""", 1, "dns DEGRADED 4 agents report; reported: job")]
+    [InlineData("dns", true, """{"Part":"server","Failed":3,"Succeeded":7,"Seconds":75}""", 1, "3 of 10 failed. It began 75 seconds ago.")]
+    [InlineData("mesh", true, """{"Part":"connect-proxy","Node":"c1","Service":"web","Subject":"db"}""", 1, "the proxy of web on c1 (db)")]
+    [InlineData("mesh", true, """{"Part":"connect-proxy","Hidden":true}""", 1, "a hidden proxy. Cause: The token may not read the")]
+    [InlineData("gateways", true, """{"Part":"api-gateway","Service":"edge"}""", 1, "Seen at the api-gateway edge.")]
+    [InlineData("mesh", false, """{"Part":"connect-proxy","Service":"web"}""", 0, "has no problems. Notice: It fails.")]
+    [InlineData("later", true, "", 1, "agents DEGRADED")]
+    public async Task A_finding_from_reports_is_shown_in_its_part(string area, bool degrades, string cases, int exitCode, string text)
+    {
+        _responses[LeaderFindings] = Findings(area, degrades, count: 1, cases);
+        await ExpectAsync(exitCode, text);
+    }
+
+    [Fact]
+    public async Task Each_error_of_a_finding_is_a_problem_and_the_rest_is_counted()
+    {
+        IEnumerable<string> cases = "aabcd".Select((error, i) => $$"""{"Part":"agent","Node":"n{{i}}","Error":"{{error}}"}""");
+        _responses[LeaderFindings] = Findings("dns", degrades: true, count: 40, string.Join(',', cases));
+        string screen = await ExpectAsync(1, "has 3 problems. Problem: It fails. Seen at agent n0, agent n1. Cause: a.");
+        Assert.Contains("Seen at agent n3. Not listed: 36 more cases. Cause: c.", screen, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(200, """{"Agents":3}""")]
+    [InlineData(404, "")]
+    [InlineData(500, "rpc error")]
+    public async Task What_only_the_agent_knows_counts(int status, string leaders)
+    {
+        _responses[LeaderFindings] = (status, leaders);
+        _responses["agent/findings"] = Findings("agents", degrades: true, count: 1, """{"Part":"agent","Error":"the name is taken"}""");
+        await ExpectAsync(1, "Cause: the name is taken.");
+    }
+
+    [Theory]
+    [InlineData(404, "", "WELL as far as an older release reports. Not checked: clocks, agents, dns, mesh.")]
+    [InlineData(404, "", "Not checked: whether other agents can update the catalog")]
+    [InlineData(200, """{"Settling":true,"Agents":1}""", "dns ok 1 agent reports so far, because the leader is new")]
+    public async Task An_earlier_release_and_a_new_leader_leave_the_exit_code_unchanged(int status, string body, string text)
+    {
+        _responses[LeaderFindings] = (status, body);
+        await ExpectAsync(0, text);
+    }
+
+    [Fact]
+    public async Task Without_a_leader_its_findings_are_not_awaited()
+    {
+        _hangingPath = LeaderFindings;
+        _responses["status/leader"] = (200, "\"\"");
+        Change("s1", """{"Role":"candidate"}""");
+        await ExpectAsync(2, "dns unknown there is no leader");
+    }
+
+    [Fact]
+    public async Task Servers_that_miss_the_first_timeout_are_asked_again()
+    {
+        _responses[ClusterPath + "?patient"] = (200, _cluster.ToJsonString());
+        Change("s2", """{"Role":"unknown"}""");
+        Change("s3", """{"Role":"unknown"}""");
+        await ExpectAsync(0, "3 of 3 voters up");
+    }
+
+    [Theory]
+    [InlineData("status/leader", 200, "\"\"")]
+    [InlineData(LeaderFindings, 500, "No cluster leader")]
+    public async Task An_election_during_the_command_is_no_alarm(string path, int status, string body)
+    {
+        _firstResponses[path] = (status, body);
+        await ExpectAsync(0, "WELL: datacenter dc1 has no problems.");
+    }
+
+    [Fact]
+    public async Task A_removed_server_keeps_its_name()
+    {
+        _cluster["Servers"]!.AsArray().RemoveAt(2);
+        _cluster["Members"]![2] = JsonNode.Parse("""{"Name":"s3","Status":"left","Server":true}""");
+        _cluster["Members"]![3] = JsonNode.Parse("""{"Name":"c1","Status":"left"}""");
+        await ExpectAsync(1, "Cause: s3 left, or failed and was removed.");
+    }
+
+    [Theory]
+    [InlineData("2.1.0", false, 1, "It has just started, cannot connect to the servers, or has no token")]
+    [InlineData("2.2.0", false, 0, "Notice: 1 agent has not registered")]
+    [InlineData("2.2.0", true, 1, "Cause: The agent token of c1 is missing")]
+    public async Task A_token_is_blamed_only_for_a_denial(string release, bool isDenied, int exitCode, string text)
+    {
+        _cluster["Members"]![3]!["Release"] = release;
+        _responses["catalog/nodes"] = (200, """[{"Node":"c1"}]""");
+        _responses["agent/status"] = (200, new JsonObject { ["NodeName"] = "c1", ["SyncDenied"] = isDenied }.ToJsonString());
+        await ExpectAsync(exitCode, text);
+    }
+
+    [Fact]
+    public async Task A_suspected_agent_is_no_problem_yet()
+    {
+        _cluster["Members"]![3]!["Suspect"] = true;
+        await ExpectAsync(0, "Notice: 1 agent is suspected to have failed: c1.");
+    }
+
+    [Theory]
+    [InlineData("orders (0 of 2). Cause: The check service:orders on c1 is critical: database refuses")]
+    [InlineData("shop (0 of 2). Cause: The check service:shop on c1 is critical: timeout")]
+    [InlineData("cache (0 of 2). Cause: A check of each instance's node is critical. The critical checks of nodes are serfHealth on c2.")]
+    [InlineData("batch (0 of 2). Cause: batch is in maintenance on c1: release")]
+    [InlineData("1 service has no healthy instance. Cause: The token may not read the details.")]
+    public async Task Each_service_that_is_down_has_its_own_cause(string text)
+    {
+        string[] names = ["batch", "cache", "orders", "shop", ""];
+        IEnumerable<string> services = names.Select(static name => $$"""{"Name":"{{name}}","Total":2,"Critical":2}""");
+        _responses[Overview] = (200, $$"""{"Services":[{{string.Join(',', services)}}]}""");
+        _responses["health/state/critical"] = (200, """
+            [{"Node":"c1","CheckID":"_service_maintenance:batch","ServiceName":"batch","Notes":"release"},
+             {"Node":"c1","CheckID":"_service_maintenance:orders","ServiceName":"orders"},
+             {"Node":"c1","CheckID":"service:orders","ServiceName":"orders","Output":"database refuses"},
+             {"Node":"c1","CheckID":"service:shop","ServiceName":"shop","Output":"timeout"},
+             {"Node":"c2","CheckID":"serfHealth"}]
+            """);
+        await ExpectAsync(1, text);
+    }
+
+    [Fact]
+    public async Task A_service_that_may_be_hidden_is_not_called_absent()
+    {
+        _responses[Overview] = (200, """{"Services":[{"Name":"","Total":2}]}""");
+        await ExpectAsync(1, "services unknown 1 of 1 available; the token lacks service:read for web", "-service=web");
+    }
+
+    [Theory]
+    [InlineData(true, "NO_COLOR", "", true)]
+    [InlineData(true, "NO_COLOR", "1", false)]
+    [InlineData(true, "TERM", "dumb", false)]
+    [InlineData(false, "TERM", "xterm", false)]
+    public async Task Colour_is_for_terminals_and_changes_nothing_else(bool isTerminal, string variable, string value, bool hasColor)
+    {
+        _cluster["Members"]![3]!["Status"] = "failed";
+        string plain = (await RunAsync()).Output;
+        _isTerminal = isTerminal;
+        _variables[variable] = value;
+        string shown = (await RunAsync()).Output;
+
+        Assert.Equal(plain, Regex.Replace(shown, @"\e\[[\d;]+m", string.Empty, RegexOptions.None, Eventually.Timeout));
+        string[] colored = ["\e[1;31mDEGRADED\e[0m: ", "\e[1;31mProblem:\e[0m", "  \e[1;31mDEGRADED\e[0m  ", "  \e[1;32mok\e[0m  "];
+        Assert.All(colored, text => Assert.Equal(hasColor, shown.Contains(text, StringComparison.Ordinal)));
+        Assert.DoesNotContain('\e', (await RunAsync("-format=json")).Output);
+    }
+
+    private static (int Status, string Body) Findings(string area, bool degrades, int count, string cases) => (200, $$"""
+        {"Agents":4,"Findings":[{"Name":"job","Area":"{{area}}","Degrades":{{(degrades ? "true" : "false")}},"Summary":"It fails.",
+          "Advice":"Fix.","Count":{{count}},"Cases":[{{cases}}]}]}
+        """);
+}
