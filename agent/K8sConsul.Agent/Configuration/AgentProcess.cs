@@ -64,6 +64,9 @@ public sealed record AgentSetup(
 
     /// <summary>What the last successful reload did not apply.</summary>
     public Func<IReadOnlyList<string>> ReloadWarnings { get; init; } = static () => [];
+
+    /// <summary>Where <see cref="Config"/> is from; null if it cannot be read again.</summary>
+    public ConfigSources? Sources { get; init; }
 }
 
 public enum AgentEnd

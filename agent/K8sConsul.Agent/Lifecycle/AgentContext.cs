@@ -25,6 +25,7 @@ internal sealed class AgentContext
         Logs = setup.Log;
         Logger = setup.Log.CreateLogger(LogNames.Agent);
         Time = setup.Time;
+        Sources = setup.Sources;
         Jobs = new JobBoard(Time);
         Logs.ObserveProblems(new LoggedFailures(Jobs).Observe);
         Restart = RestartSettings.Read(setup.Environment, _config.Server.Enabled);
@@ -40,6 +41,9 @@ internal sealed class AgentContext
 
     /// <summary>The configuration in force. A reload replaces it, so that whatever a reload may change has to be read each time.</summary>
     public RuntimeConfig Config => _config;
+
+    /// <inheritdoc cref="AgentSetup.Sources"/>
+    public ConfigSources? Sources { get; }
 
     public string NodeId { get; }
 

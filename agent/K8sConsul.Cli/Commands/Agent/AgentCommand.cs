@@ -77,6 +77,7 @@ internal sealed class AgentCommand : Command
             {
                 Environment = Terminal.Environment,
                 ReloadWarnings = () => reloader.Warnings,
+                Sources = new ConfigSources(loader, inputs),
             };
             if (!_factory.TryCreate(setup, out IAgentProcess? process, out error))
             {

@@ -1,0 +1,87 @@
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Diagnostics.Checks;
+using K8sConsul.Agent.Tls;
+using K8sConsul.Outcomes;
+using K8sConsul.Server.Settings;
+
+namespace K8sConsul.Agent.Diagnostics;
+
+/// <summary>
+/// Finds what works only because the agent is running: files that it could not start with, and certificates that only its open
+/// connections survive. It reads files only after they have changed.
+/// </summary>
+/// <param name="sources">Null if the configuration is not from files.</param>
+internal sealed class RestartCheck(Func<RuntimeConfig> config, ConfigSources? sources, AgentTls tls, TimeProvider time)
+{
+    /// <summary>The error itself could quote a secret.</summary>
+    private const string InvalidConfiguration = "the configuration files have changed, and are not valid";
+
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(5);
+
+    private readonly ConfigWatcher _watcher = new(sources?.Inputs ?? new ConfigInputs(), config().Tls);
+    private readonly bool _isServer = config().Server.Enabled;
+
+    /// <summary>The certificate of a client agent may be from another CA than those of the servers, which it needs to trust.</summary>
+    private readonly bool _hasTrustedItself = tls.FindDistrust(time.GetUtcNow()) is null;
+
+    // Only Poll writes these.
+    private TlsConfig? _wantedTls;
+    private volatile string? _configurationError;
+    private volatile string? _filesError;
+
+    private bool MustTrustItself => _isServer || _hasTrustedItself;
+
+    public void ReportTo(JobBoard jobs)
+    {
+        jobs.Probe(JobKinds.Configuration, () => _configurationError);
+        jobs.Probe(JobKinds.TlsFiles, () => _filesError ?? (MustTrustItself ? tls.FindDistrust(time.GetUtcNow()) : null));
+
+        // The overview of the cluster has the certificates of the servers.
+        if (!_isServer)
+        {
+            jobs.Probe(JobKinds.CertificateExpiry, FindExpiry);
+        }
+    }
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(_pollInterval, time);
+        while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false))
+        {
+            Poll();
+        }
+    }
+
+    internal void Poll()
+    {
+        if (!_watcher.Poll(_wantedTls ?? config().Tls))
+        {
+            return;
+        }
+
+        RuntimeConfig? wanted = sources is null ? config() : sources.Loader.Load(sources.Inputs).Config;
+        _configurationError = wanted is null ? InvalidConfiguration : null;
+        _wantedTls = wanted?.Tls;
+        _filesError = FindFilesError(_wantedTls ?? config().Tls);
+    }
+
+    private string? FindFilesError(TlsConfig wanted)
+    {
+        try
+        {
+            var loaded = new AgentTls(wanted);
+            return MustTrustItself ? loaded.FindDistrust(time.GetUtcNow()) : null;
+        }
+        catch (TlsRefusedException refused)
+        {
+            return refused.Message;
+        }
+    }
+
+    private string? FindExpiry()
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        CertificateValidity? first = tls.Validity().FirstOrDefault(one => CertificateCheck.SeverityOf(one, now) == Severity.Degraded);
+        return first is null ? null : $"{first.Name} is valid from {Phrases.Time(first.NotBefore)} to {Phrases.Time(first.NotAfter)}";
+    }
+}
