@@ -4,6 +4,7 @@ using K8sConsul.Agent.Caching;
 using K8sConsul.Agent.Certificates;
 using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Events;
 using K8sConsul.Agent.Hosting;
@@ -98,6 +99,11 @@ internal sealed class AgentParts
             new ReadinessGate(server is null ? reads : new LivenessGate(reads, server.Raft), started, () => Departure.IsDraining),
             (server?.Api.Router ?? client!.Router).Routes,
             authorizers);
+        var observer = new LocalObserver(
+            agent.Source, new ApiRouter([status.Route()]), cluster, server, () => gossip.Lan.Members, agent.Time)
+        {
+            OwnFindings = reporter.Assess,
+        };
         _watches = new ConfiguredWatches(currentConfig, agent.Jobs, agent.Time, agent.Logger);
         SilentServerWatch? silent = client is null ? null : new SilentServerWatch(client, gossip.Lan, agent.Logger);
         TokenWatch? tokens = config.Acl.Enabled ? new TokenWatch(agent.Tokens, authorizers, agent.Jobs, agent.Time) : null;
@@ -134,6 +140,8 @@ internal sealed class AgentParts
                 new LoopPart("coordinates", new CoordinateSender(agent, gossip.Lan, cluster).RunAsync),
                 new LoopPart("reports", reporter.RunAsync),
                 tokens is null ? null : new LoopPart("tokens", tokens.RunAsync),
+                SelfChecks.Restart(agent),
+                SelfChecks.Metrics(agent, observer),
                 _watches,
                 new LoopPart("joins", joins.RunAsync),
                 flood is null ? null : new LoopPart("flood joins", flood.RunAsync),

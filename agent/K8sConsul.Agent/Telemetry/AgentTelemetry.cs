@@ -59,17 +59,19 @@ internal sealed class AgentTelemetry : IAgentPart
         }
     }
 
-    /// <summary>Consul tells the host's name only where metrics of many hosts come together: where something is sent or scraped.</summary>
+    /// <summary>Whether the metrics are sent somewhere, or can be scraped.</summary>
+    public static bool IsGathered(TelemetryConfig config) => config.PrometheusRetentionTime > TimeSpan.Zero
+        || config.StatsdAddress.Length > 0
+        || config.StatsiteAddress.Length > 0
+        || config.DogstatsdAddress.Length > 0;
+
+    /// <summary>Consul tells the host's name only where metrics of many hosts come together.</summary>
     internal static MetricsOptions Options(TelemetryConfig config)
     {
-        bool isGathered = config.PrometheusRetentionTime > TimeSpan.Zero
-            || config.StatsdAddress.Length > 0
-            || config.StatsiteAddress.Length > 0
-            || config.DogstatsdAddress.Length > 0;
         return new MetricsOptions
         {
             Prefix = config.MetricsPrefix,
-            HostName = isGathered && !config.DisableHostname ? Environment.MachineName : string.Empty,
+            HostName = IsGathered(config) && !config.DisableHostname ? Environment.MachineName : string.Empty,
             Filter = Filter(config),
             PrometheusRetention = config.PrometheusRetentionTime,
         };

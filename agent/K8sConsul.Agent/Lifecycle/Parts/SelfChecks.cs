@@ -1,0 +1,38 @@
+using K8sConsul.Agent.Diagnostics;
+using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Agent.Hosting;
+using K8sConsul.Agent.Telemetry;
+using K8sConsul.Metrics;
+using K8sConsul.Server.Settings;
+
+namespace K8sConsul.Agent.Lifecycle.Parts;
+
+/// <summary>Puts together what an agent finds out about itself without being asked.</summary>
+internal static class SelfChecks
+{
+    public static LoopPart Restart(AgentContext agent)
+    {
+        var check = new RestartCheck(() => agent.Config, agent.Sources, agent.Tls, agent.Time);
+        check.ReportTo(agent.Jobs);
+        return new LoopPart("restart check", check.RunAsync);
+    }
+
+    /// <returns>Null if nobody collects the metrics, because the checks then are not worth their cost.</returns>
+    public static LoopPart? Metrics(AgentContext agent, LocalObserver observer)
+    {
+        MetricsRegistry registry = agent.Telemetry.Registry;
+        JobMetrics.Register(registry, agent.Jobs);
+        registry.Gauge("agent.tls.cert.expiry", () => SecondsLeft(agent));
+        if (!AgentTelemetry.IsGathered(agent.Config.Telemetry))
+        {
+            return null;
+        }
+
+        var monitor = new StatusMonitor(observer.ObserveAsync, new StatusMetrics(registry), agent.Time, agent.Logger);
+        return new LoopPart("status metrics", monitor.RunAsync);
+    }
+
+    private static float? SecondsLeft(AgentContext agent) => agent.Tls.Validity()
+        .Where(static certificate => certificate.Kind != CertificateValidity.AgentCa)
+        .Min(certificate => (float?)(certificate.NotAfter - agent.Time.GetUtcNow()).TotalSeconds);
+}
