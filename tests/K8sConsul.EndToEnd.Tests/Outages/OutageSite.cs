@@ -40,9 +40,11 @@ internal sealed class OutageSite : IAsyncDisposable
     }
 
     /// <summary>Programs that are not native start slowly on a busy machine, so <c>consul status</c> gets more time.</summary>
-    public Task<ShellResult> RunAsync(AgentProcess at, string command) => _shell.RunAsync(
-        Place(at, command).Replace("consul status", "consul status -timeout=30s", StringComparison.Ordinal),
-        [("CONSUL_HTTP_ADDR", $"{at.Address}:{at.HttpPort}"), .. Variables]);
+    public Task<ShellResult> RunAsync(AgentProcess at, string command) =>
+        RunExactAsync(at, Place(at, command).Replace("consul status", "consul status -timeout=30s", StringComparison.Ordinal));
+
+    public Task<ShellResult> RunExactAsync(AgentProcess at, string command) =>
+        _shell.RunAsync(command, [("CONSUL_HTTP_ADDR", $"{at.Address}:{at.HttpPort}"), .. Variables]);
 
     /// <summary>Repeats a command until it has this exit code and prints these lines among others.</summary>
     /// <param name="exitCode">Null accepts any.</param>
