@@ -9,14 +9,53 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No Consul server leads.
-          description: Writes fail, and so do reads without "stale". Read /v1/operator/cluster of a server.
+          description: Writes fail, and so do reads without "stale". Run "consul status" on a server.
+      - alert: ConsulServersAbsent
+        # Only servers have these metrics, so the others of this file end with the last server. This one ends a day later.
+        expr: |-
+          count by (namespace, job) (count_over_time(consul_raft_state_follower[1d]))
+            unless count by (namespace, job) ({__name__=~"consul(_.+)?_raft_last_index"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: No Consul server responds to Prometheus.
+          description: All servers are down, or Prometheus cannot scrape them. Run "consul status" on any agent.
+      - alert: ConsulStatusDown
+        # ConsulWithoutLeader and ConsulServersAbsent cover the quorum.
+        expr: count by (namespace, job, part, kind) ({__name__=~"consul(_.+)?_status_problems", severity="down", part!="quorum"} > 0)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Consul accepts no writes: {{ $labels.kind }} ({{ $labels.part }}).'
+          description: Run "consul status" for the cause and the next step.
+      - alert: ConsulStatusDegraded
+        # Every problem of "consul status" has this metric, also those that later releases add. Planned maintenance is left out.
+        expr: |-
+          count by (namespace, job, part, kind) (
+            {__name__=~"consul(_.+)?_status_problems", severity=~"degraded|unknown", kind!="service-maintenance"} > 0
+              or {__name__=~"consul(_.+)?_status_problems", severity="down", part="quorum"} > 0)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Consul has a problem: {{ $labels.kind }} ({{ $labels.part }}).'
+          description: Run "consul status" for the cause and the next step. The metric's series name the agents that see it.
+      - alert: ConsulStatusNotice
+        expr: |-
+          count by (namespace, job, part, kind) (
+            {__name__=~"consul(_.+)?_status_problems", severity="notice"} > 0
+              or {__name__=~"consul(_.+)?_status_problems", kind="service-maintenance"} > 0)
+        for: 30m
+        labels: {severity: info}
+        annotations:
+          summary: 'Consul has a lasting notice: {{ $labels.kind }} ({{ $labels.part }}).'
+          description: Run "consul status" for the cause and the next step.
       - alert: ConsulServerUnhealthy
         expr: min by (namespace, job) ({__name__=~"consul(_.+)?_autopilot_healthy"}) == 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: A Consul server is away, or behind the leader.
-          description: "/v1/operator/cluster shows which one."
+          description: Run "consul status" to see which one.
       - alert: ConsulMayLoseNoServer
         expr: |-
           max by (namespace, job) ({__name__=~"consul(_.+)?_autopilot_failure_tolerance"}) == 0
@@ -31,7 +70,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Consul had {{ $value | printf "%.0f" }} elections within 30 minutes.
-          description: The reasons are in /v1/operator/cluster. Slow disks, a slow network and too little processor time are the usual ones.
+          description: Run "consul status", and check the disks, the network and the CPU of the servers. The web UI lists the reason for each election.
       - alert: ConsulServerDataDiffers
         expr: max by (namespace, job) ({__name__=~"consul(_.+)?_state_replicas_differing"}) > 0
         labels: {severity: critical}
@@ -61,7 +100,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Calls of the Consul agent {{ $labels.instance }} to the servers fail.
-          description: Its log says why.
+          description: Run "consul status" on that agent.
       - alert: ConsulFilesRunOut
         expr: process_open_fds / process_max_fds > 0.8 and on (instance, job) {__name__=~"consul(_.+)?_runtime_alloc_bytes"}
         for: 5m
@@ -128,6 +167,25 @@ groups:
         annotations:
           summary: The proxy {{ $labels.instance }} of {{ $labels.service }} gets no updates from its Consul agent.
           description: It keeps serving with its last intentions, instances and certificate.
+      - alert: ConsulMeshCallsFail
+        # The caller's proxy sees the errors of the application and those of the mesh. The gRPC codes are the server's faults.
+        expr: |-
+          sum by (namespace, source, destination) (
+            rate(consul_proxy_requests_total{direction="outbound", code=~"5.."}[5m])
+              or rate(consul_proxy_requests_total{direction="outbound", grpc_status=~"2|4|13|14|15"}[5m]))
+            / sum by (namespace, source, destination) (rate(consul_proxy_requests_total{direction="outbound"}[5m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the requests from {{ $labels.source }} to {{ $labels.destination }} fail.'
+          description: Run "consul status", which tells the failures of the mesh from those of the application.
+      - alert: ConsulMeshCallsDenied
+        expr: sum by (namespace, source, destination) (rate(consul_proxy_denied_total[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Calls from {{ $labels.source }} to {{ $labels.destination }} keep being denied.
+          description: Allow them with an intention, or stop the caller. "consul troubleshoot upstream" shows the rule.
       - alert: ConsulMeshResourcesUnsynced
         expr: max by (consul_cluster) (k8sconsul_mesh_resources_unsynced) > 0
         for: 15m

@@ -24,8 +24,7 @@ public sealed partial class KubernetesTests
 
     private static async Task HasDataAsync(PrometheusProcess prometheus)
     {
-        // An agent tells of failed calls once there was one. Whether it loses a call with its server is chance.
-        foreach (string query in MonitoringFiles.Queries().Where(static query => query != "sum(count_over_time(consul_client_rpc_failed[5m]))"))
+        foreach (string query in MonitoringFiles.QueriesWithoutMeshOrProblems())
         {
             string[] values = [];
             await Eventually.TrueAsync(

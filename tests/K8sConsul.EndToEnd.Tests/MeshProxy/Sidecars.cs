@@ -10,6 +10,9 @@ internal sealed class Sidecars : IAsyncDisposable
     /// <summary>Opens a new connection for each request.</summary>
     public HttpClient Http { get; } = new() { DefaultRequestHeaders = { ConnectionClose = true } };
 
+    /// <summary>If not null, each proxy serves metrics, and adds their address here.</summary>
+    public List<string>? MetricsAddresses { get; init; }
+
     /// <summary>Registers a service with a sidecar, and starts the proxy: this release's, unless a program is given.</summary>
     public async Task<BackgroundProcess> StartAsync(
         AgentProcess agent, string service, string upstreams = "", string collector = "", string? program = null, string token = "")
@@ -23,6 +26,12 @@ internal sealed class Sidecars : IAsyncDisposable
         // A restarted agent restores the last update of a check, and not the status in its registration.
         await agent.PutAsync($"agent/check/pass/service:{service}-sidecar-proxy", "");
         string[] arguments = ["connect", "proxy", "-sidecar-for=" + service, "-http-addr=" + agent.Http.BaseAddress!.Authority];
+        if (MetricsAddresses is not null)
+        {
+            MetricsAddresses.Add($"127.0.0.1:{Ports.Take()}");
+            arguments = [.. arguments, "-metrics-addr=" + MetricsAddresses[^1]];
+        }
+
         _proxies.Add(new BackgroundProcess(new ProcessStartInfo(program ?? AgentProcess.Program, arguments)
         {
             Environment =

@@ -15,6 +15,10 @@ public sealed partial class AlertTests
     private static readonly (string Alert, int Minute, (string Series, string Values)[] Broken)[] _cases =
     [
         ("ConsulWithoutLeader", 1, [("consul_a_raft_last_index", "7" + Constant)]),
+        ("ConsulServersAbsent", 4, [("consul_raft_state_follower", "1 1 1 stale"), ("consul_a_raft_last_index", "7 7 7 stale")]),
+        ("ConsulStatusDown", 1, [Problem("disk", "disk-full", "down")]),
+        ("ConsulStatusDegraded", 2, [Problem("dns", "dns", "degraded"), Problem("services", "service-maintenance", "degraded")]),
+        ("ConsulStatusNotice", 30, [Problem("releases", "mixed-releases", "notice")]),
         ("ConsulServerUnhealthy", 5, [("consul_a_autopilot_healthy", "0" + Constant)]),
         ("ConsulMayLoseNoServer", 10, [("consul_a_autopilot_failure_tolerance", "0" + Constant), ("consul_a_raft_last_index", "7" + Constant), ("consul_b_raft_last_index", "7" + Constant)]),
         ("ConsulLeaderChangesOften", 4, [("consul_raft_state_leader", Rising)]),
@@ -31,6 +35,8 @@ public sealed partial class AlertTests
         ("ConsulServiceSyncFails", 16, [("service_sync_failures_total", Rising)]),
         ("ConsulMeshCertificateExpires", 57, [("consul_proxy_certificate_expiry_timestamp_seconds", "3600" + Constant)]),
         ("ConsulMeshProxyDisconnected", 10, [("consul_proxy_agent_up", "0" + Constant)]),
+        ("ConsulMeshCallsFail", 11, [Requests("200", "0+9x60"), Requests("503", Rising)]),
+        ("ConsulMeshCallsDenied", 16, [("consul_proxy_denied_total", Rising)]),
         ("ConsulMeshResourcesUnsynced", 15, [("k8sconsul_mesh_resources_unsynced", "1" + Constant)]),
         ("ConsulMeshRootCaExpires", 15, [("consul_a_mesh_active_root_ca_expiry", "86400" + Constant)]),
     ];
@@ -38,27 +44,54 @@ public sealed partial class AlertTests
     [Fact]
     public async Task Each_alert_fires_in_its_minute_and_not_before()
     {
-        string program = Testbed.Program("promtool");
         string rules = MonitoringFiles.Alerts;
         Assert.Equal(
             AlertName().Matches(await File.ReadAllTextAsync(rules, TestContext.Current.CancellationToken)).Select(static match => match.Groups["name"].Value),
             _cases.Select(static found => found.Alert));
 
+        await RunAsync(_cases.Select(static found =>
+            Case(found.Broken, IsFiring(found.Alert, found.Minute - 1, expected: 0), IsFiring(found.Alert, found.Minute, expected: 1))));
+    }
+
+    [Fact]
+    public Task A_datacenter_that_is_well_raises_no_alert() => RunAsync(
+    [
+        Case(
+            [
+                ("consul_raft_state_follower", "1" + Constant),
+                ("consul_a_raft_last_index", Rising),
+                ("consul_a_autopilot_healthy", "1" + Constant),
+                (Problem("dns", "dns", "degraded").Series, "1 0" + Constant),
+                ("consul_raft_rpc_rejected", "0" + Constant),
+                Requests("200", "0+99x60"),
+                Requests("404", "0+50x60"),
+                Requests("500", Rising),
+            ],
+            IsFiring(".+", minute: 45, expected: 0)),
+    ]);
+
+    private static (string Series, string Values) Problem(string part, string kind, string severity) =>
+        ($$"""consul_a_status_problems{part="{{part}}", kind="{{kind}}", severity="{{severity}}"}""", "1" + Constant);
+
+    private static (string Series, string Values) Requests(string code, string values) =>
+        ($$"""consul_proxy_requests_total{direction="outbound", source="web", destination="api", code="{{code}}"}""", values);
+
+    private static object Case((string Series, string Values)[] input, params object[] expectations) => new
+    {
+        interval = "1m",
+        input_series = input.Select(static one => new { series = one.Series, values = one.Values }),
+        promql_expr_test = expectations,
+    };
+
+    private static async Task RunAsync(IEnumerable<object> cases)
+    {
+        string program = Testbed.Program("promtool");
+
         // JSON is YAML.
         string file = Path.GetTempFileName();
         await File.WriteAllTextAsync(
             file,
-            JsonSerializer.Serialize(new
-            {
-                rule_files = new[] { rules },
-                evaluation_interval = "1m",
-                tests = _cases.Select(static found => new
-                {
-                    interval = "1m",
-                    input_series = found.Broken.Select(static broken => new { series = broken.Series, values = broken.Values }),
-                    promql_expr_test = new[] { IsFiring(found.Alert, found.Minute - 1, expected: 0), IsFiring(found.Alert, found.Minute, expected: 1) },
-                }),
-            }),
+            JsonSerializer.Serialize(new { rule_files = new[] { MonitoringFiles.Alerts }, evaluation_interval = "1m", tests = cases }),
             TestContext.Current.CancellationToken);
         using Process process = Process.Start(new ProcessStartInfo(program, ["test", "rules", file]) { RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false })!;
         Task<string> errors = process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
@@ -70,7 +103,7 @@ public sealed partial class AlertTests
 
     private static object IsFiring(string alert, int minute, int expected) => new
     {
-        expr = $"count(ALERTS{{alertname=\"{alert}\", alertstate=\"firing\"}}) or vector(0)",
+        expr = $"count(ALERTS{{alertname=~\"{alert}\", alertstate=\"firing\"}}) or vector(0)",
         eval_time = string.Create(CultureInfo.InvariantCulture, $"{minute}m"),
         exp_samples = new[] { new { labels = "{}", value = expected } },
     };

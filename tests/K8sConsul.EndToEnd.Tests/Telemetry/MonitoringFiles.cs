@@ -8,28 +8,46 @@ internal static partial class MonitoringFiles
 {
     public static string Alerts { get; } = Checkout.File("charts/k8s-consul/files/alerts.yaml");
 
-    /// <summary>The queries of the dashboard, and one for each metric that an alert looks at. Consul forgets counters that do not change.</summary>
+    /// <summary>The queries of the dashboard, and one for each metric that an alert looks at.</summary>
     public static IEnumerable<string> Queries()
     {
         using var dashboard = JsonDocument.Parse(File.ReadAllText(Checkout.File("charts/k8s-consul/files/dashboard.json")));
-        List<string> queries =
-        [
-            .. dashboard.RootElement.GetProperty("panels").EnumerateArray()
-                .Where(panel => panel.TryGetProperty("targets", out _))
-                .SelectMany(panel => panel.GetProperty("targets").EnumerateArray().Select(target => target.GetProperty("expr").GetString()!.Replace("$__rate_interval", "5m", StringComparison.Ordinal))),
-        ];
+        List<string> queries = [.. QueriesOf(dashboard.RootElement).Select(WithInterval)];
         Assert.NotEmpty(queries);
 
-        // A cluster without a mesh has none of its metrics. A healthy one rejects no message, and a new leader has compared no data.
+        // A new leader has compared no data.
         IEnumerable<string> metrics = Metric().Matches(File.ReadAllText(Alerts)).Select(static match => match.Value)
-            .Where(static name => !name.Contains("_mesh_", StringComparison.Ordinal))
-            .Where(static name => !name.Contains("_raft_rpc_rejected", StringComparison.Ordinal))
-            .Where(static name => !name.Contains("_state_replicas_", StringComparison.Ordinal))
-            .Where(static name => !name.StartsWith("consul_proxy_", StringComparison.Ordinal));
+            .Where(static name => !name.Contains("_state_replicas_", StringComparison.Ordinal));
         return [.. queries, .. metrics.Select(static name => $"sum(count_over_time({name}[5m]))").Distinct(StringComparer.Ordinal)];
+
+        static string WithInterval(string query) => query.Replace("$__rate_interval", "5m", StringComparison.Ordinal);
     }
 
+    /// <summary>Those of <see cref="Queries"/> that have data in a datacenter that is well and has no mesh.</summary>
+    public static IEnumerable<string> QueriesWithoutMeshOrProblems() =>
+        Queries().Where(static query => !NeedsMeshOrProblem().IsMatch(query));
+
+    /// <summary>The <c>promql</c> blocks of the manual.</summary>
+    public static IEnumerable<string> QueriesOfManual() =>
+        from page in Directory.EnumerateFiles(Checkout.File("docs"), "*.md", SearchOption.AllDirectories)
+        from block in File.ReadAllText(page).Split("```promql\n").Skip(1)
+        select block.Split("```")[0].Trim();
+
+    /// <summary>A collapsed row has its panels inside.</summary>
+    private static IEnumerable<string> QueriesOf(JsonElement panel)
+    {
+        if (panel.TryGetProperty("targets", out JsonElement targets))
+        {
+            return targets.EnumerateArray().Select(static target => target.GetProperty("expr").GetString()!);
+        }
+
+        return panel.GetProperty("panels").EnumerateArray().SelectMany(QueriesOf);
+    }
+
+    [GeneratedRegex("_mesh_|consul_proxy_|_status_problems|consul_jobs", RegexOptions.None, 1000)]
+    private static partial Regex NeedsMeshOrProblem();
+
     /// <summary>The names in <c>by (…)</c> and after <c>$labels.</c> are labels.</summary>
-    [GeneratedRegex("""\{__name__=~"[^"]+"\}|(?<!by \([^)]*|\$labels\.)\b(consul|k8sconsul|registrator|process)_\w+""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""\{__name__=~"[^"]+"(,[^}]*)?\}|(?<!by \([^)]*|\$labels\.)\b(consul|k8sconsul|registrator|process)_\w+""", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Metric();
 }
