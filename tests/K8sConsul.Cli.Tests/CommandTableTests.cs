@@ -85,6 +85,13 @@ public sealed class CommandTableTests
     }
 
     [Fact]
+    public void Every_command_has_an_example() => Assert.Empty(
+        from entry in CommandTable.Entries
+        let command = CommandTable.Create(entry.Key, _nowhere)!
+        where command is not CommandGroup && !command.Help.Contains("  $ ", StringComparison.Ordinal)
+        select entry.Key);
+
+    [Fact]
     public void The_program_s_help_lists_commands_in_columns()
     {
         string help = HelpText.OfProgram();
