@@ -77,15 +77,14 @@ internal sealed class FindingEndpoints(StateStore state, Func<MemberList> member
     {
         Authorizer reader = request.Authorizer;
         ReportStore store = Store;
-        Evidence evidence = store.Evidence(members());
-        var summary = new TrafficSummary(evidence.IsSettling, [], [], [], [], []);
+        var summary = new TrafficSummary(store.IsSettling, [], [], [], [], []);
         if (request.Query["service"] is not { Length: > 0 } service)
         {
             summary = summary with { Services = [.. Services(store).Where(found => MayRead(found.Name))] };
         }
         else if (MayRead(service))
         {
-            summary = TrafficSummaries.Of(service, store.Traffic(), evidence, reader);
+            summary = TrafficSummaries.Of(service, store.Traffic(), store.Evidence(members()), reader);
         }
 
         return new(OutcomeBodies.Respond(request, summary, OutcomeJson.Default.TrafficSummary));
@@ -93,10 +92,10 @@ internal sealed class FindingEndpoints(StateStore state, Func<MemberList> member
         bool MayRead(string name) => reader.May(AclAccess.Read, AclResource.Service, name);
     }
 
-    /// <summary>The sums take every row of the datacenter, so all readers share them for a fraction of the agents' interval.</summary>
+    /// <summary>The sums take every row of the datacenter, so all readers share them for half of the agents' interval.</summary>
     private ServiceTraffic[] Services(ReportStore store)
     {
-        if (_services is { } known && time.GetElapsedTime(known.Time) < ReportSchedule.IntervalFor(members().Count) / 4)
+        if (_services is { } known && time.GetElapsedTime(known.Time) < ReportSchedule.IntervalFor(members().Count) / 2)
         {
             return known.Services;
         }

@@ -17,6 +17,8 @@ internal sealed class ReportStore(TimeProvider time)
     private readonly Dictionary<string, Arrival> _reports = new(StringComparer.Ordinal);
     private Dictionary<string, long> _expectedSince = new(StringComparer.Ordinal);
 
+    public bool IsSettling => time.GetElapsedTime(_started) < ReportSchedule.SettlingTime;
+
     public static string KindOf(Member member) => IsServer(member) ? PartReport.Server : PartReport.Agent;
 
     public ReportReceipt Put(string node, StoredReport report, int members)

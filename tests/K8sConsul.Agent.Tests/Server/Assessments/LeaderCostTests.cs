@@ -42,16 +42,11 @@ public sealed class LeaderCostTests(ITestOutputHelper output)
         Task leading = leader.RunAsync(term.Token);
 
         // The first round also compiles the code.
-        await RunRoundAsync(leader, reports, time);
-        TimeSpan cpuBefore = Environment.CpuUsage.TotalTime;
-        for (int round = 0; round < Rounds; round++)
-        {
-            await RunRoundAsync(leader, reports, time);
-        }
-
-        double share = (Environment.CpuUsage.TotalTime - cpuBefore) / (Rounds * _round);
+        await RunRoundAsync(leader, reports, time, hasReaders: true);
+        double share = await MeasureAsync(() => RunRoundAsync(leader, reports, time, hasReaders: false));
+        double withReaders = await MeasureAsync(() => RunRoundAsync(leader, reports, time, hasReaders: true));
         long bytes = GC.GetTotalMemory(forceFullCollection: true) - heapBefore;
-        output.WriteLine($"{share:P2} of a core, {bytes / 1e6:F1} MB; a report has {reports[0].Body.Length} bytes");
+        output.WriteLine($"{share:P2} of a core, {withReaders:P2} with readers, {bytes / 1e6:F1} MB");
         using ApiResponse findings = await leader.FindingsAsync(Read(), default);
         Assessment assessment = JsonSerializer.Deserialize(findings.Body.Span, OutcomeJson.Default.Assessment)!;
         await term.CancelAsync();
@@ -62,8 +57,20 @@ public sealed class LeaderCostTests(ITestOutputHelper output)
         Assert.InRange(bytes, 0, 64_000_000);
     }
 
-    /// <summary>Every agent reports once, while the findings and the traffic of all services are read every five seconds.</summary>
-    private static async Task RunRoundAsync(FindingEndpoints leader, ApiRequest[] reports, ManualTime time)
+    /// <returns>The share of a core.</returns>
+    private static async Task<double> MeasureAsync(Func<Task> runRound)
+    {
+        TimeSpan before = Environment.CpuUsage.TotalTime;
+        for (int round = 0; round < Rounds; round++)
+        {
+            await runRound();
+        }
+
+        return (Environment.CpuUsage.TotalTime - before) / (Rounds * _round);
+    }
+
+    /// <summary>Every agent reports once. Readers get the findings and the traffic of all services every five seconds.</summary>
+    private static async Task RunRoundAsync(FindingEndpoints leader, ApiRequest[] reports, ManualTime time, bool hasReaders)
     {
         TimeSpan step = TimeSpan.FromSeconds(5);
         foreach (ApiRequest[] batch in reports.Chunk((int)Math.Ceiling(Agents * (step / _round))))
@@ -73,8 +80,12 @@ public sealed class LeaderCostTests(ITestOutputHelper output)
                 Consume(await leader.ReceiveAsync(report, default));
             }
 
-            Consume(await leader.FindingsAsync(Read(), default));
-            Consume(await leader.TrafficAsync(Read(), default));
+            if (hasReaders)
+            {
+                Consume(await leader.FindingsAsync(Read(), default));
+                Consume(await leader.TrafficAsync(Read(), default));
+            }
+
             time.Advance(step);
         }
     }
