@@ -23,7 +23,8 @@ public sealed class AgentProcess : IAsyncDisposable
         [
             "agent", "-node=" + name, "-bind=127.0.0.1", "-data-dir=" + DataDirectory,
             Flag("-http-port", HttpPort), Flag("-dns-port", DnsPort), Flag("-server-port", ServerPort), Flag("-serf-lan-port", LanPort),
-            Flag("-serf-wan-port", WanPort), "-retry-interval=1s", "-hcl=performance { raft_multiplier = 1 }", .. arguments,
+            Flag("-serf-wan-port", WanPort), "-retry-interval=1s", "-hcl=performance { raft_multiplier = 1 }",
+            .. arguments.Contains("-dev") ? ["-grpc-port=-1"] : Array.Empty<string>(), .. arguments,
         ];
         Http = Client();
     }

@@ -118,6 +118,12 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                     listen.Use(PlainHttp.Refuse);
                     listen.Use(new TlsConnections(tls, Options.HandshakeTimeout, _time, _logger) { AlertsWithoutCertificate = true }.Guard);
                 }
+
+                if (listener.RefusesGrpc)
+                {
+                    listen.Protocols = HttpProtocols.Http1;
+                    listen.Use(new GrpcRefusal(Options.HandshakeTimeout, _time).Guard);
+                }
             };
             if (listener.EndPoint is UnixDomainSocketEndPoint unix)
             {

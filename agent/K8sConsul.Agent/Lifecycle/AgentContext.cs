@@ -83,6 +83,10 @@ internal sealed class AgentContext
         Tokens.Reconfigure(config.Acl);
     }
 
+    /// <summary>Records which gRPC listeners are open. Nomad must not be told of a port that belongs to another program.</summary>
+    public void KeepGrpcListeners(IReadOnlyList<ClientEndpoint> plain, IReadOnlyList<ClientEndpoint> secure) =>
+        _config = _config with { Addresses = _config.Addresses with { Grpc = plain, GrpcTls = secure } };
+
     /// <summary>A random part of a time, so that agents that start together do not act together.</summary>
     public static TimeSpan Stagger(TimeSpan longest) => longest * Random.Shared.NextDouble();
 

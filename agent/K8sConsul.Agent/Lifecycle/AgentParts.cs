@@ -33,6 +33,7 @@ internal sealed class AgentParts
     private readonly AgentCache _cache;
     private readonly DnsPort? _dns;
     private readonly HttpPort? _http;
+    private readonly GrpcPorts? _grpc;
     private readonly ConfiguredWatches _watches;
     private readonly PartList _parts;
 
@@ -80,10 +81,11 @@ internal sealed class AgentParts
         var meshGateways = new MeshGatewayFeed(cluster, agent.Time);
         var proxyReports = new ProxyReports(() => _local.Registry.State.Current, agent.Time);
         AgentReporter reporter = Reporter(agent, cluster, proxyReports);
+        var feeds = new ServiceConfigEndpoints(currentConfig, _local.Registry, proxyInputs, certificates, meshGateways, agent.Time);
         ApiRoute[] ofMesh =
         [
             .. certificates.Routes(),
-            .. new ServiceConfigEndpoints(currentConfig, _local.Registry, proxyInputs, certificates, meshGateways, agent.Time).Routes(),
+            .. feeds.Routes(),
             .. new ProxyHealthEndpoint(currentConfig, reads, agent.Time).Routes(),
             .. new AuthorizeEndpoint(currentConfig, proxyInputs).Routes(),
             new ProxyReportEndpoint(proxyReports, _local.ProxyReadiness).Route(),
@@ -104,6 +106,9 @@ internal sealed class AgentParts
         {
             OwnFindings = reporter.Assess,
         };
+        _grpc = config.Addresses.Grpc.Count + config.Addresses.GrpcTls.Count == 0
+            ? null
+            : new GrpcPorts(agent, new ApiRouter(new GrpcPortRoutes(cluster, feeds.HasProxyForAsync).Select(ofMesh)), cluster, authorizers);
         _watches = new ConfiguredWatches(currentConfig, agent.Jobs, agent.Time, agent.Logger);
         SilentServerWatch? silent = client is null ? null : new SilentServerWatch(client, gossip.Lan, agent.Logger);
         TokenWatch? tokens = config.Acl.Enabled ? new TokenWatch(agent.Tokens, authorizers, agent.Jobs, agent.Time) : null;
@@ -132,6 +137,7 @@ internal sealed class AgentParts
                 certificates,
                 _dns,
                 _http,
+                _grpc, // After all other listeners, which keep a port that both ask for.
                 jobs,
                 new LoopPart("gossip events", new GossipEvents(gossip, _local.Sync, events, server, silent, flood, agent.Logger).RunAsync),
                 client is null || !config.Tls.AutoEncrypt.Tls
@@ -183,6 +189,7 @@ internal sealed class AgentParts
             _cache.Reconfigure(CacheSettings.Of(config));
             string? refused = _local.Reload();
             _http?.Reload();
+            _grpc?.Reload();
             _dns?.Reload();
             _watches.Reload();
             return refused;

@@ -19,6 +19,7 @@ internal static class DebugConfig
         Values values = Unbuilt();
         AddIdentity(values, config, nodeId);
         AddNetwork(values, config);
+        AddGrpc(values, config.Addresses);
         AddTls(values, config.Tls);
         AddGossip(values, config.Gossip);
         AddConsensus(values, config);
@@ -118,6 +119,16 @@ internal static class DebugConfig
     }
 
     /// <summary>Where both endpoints have the same, it stands for the older key that sets both.</summary>
+    /// <summary>Nomad places a sidecar or a gateway only where the port is positive.</summary>
+    private static void AddGrpc(Values values, AddressConfig addresses)
+    {
+        values["GRPCAddrs"] = addresses.Grpc.Select(address => (address.IsUnixSocket ? "unix://" : "tcp://") + address);
+        values["GRPCPort"] = PortOf(addresses.Grpc);
+        values["GRPCTLSPort"] = PortOf(addresses.GrpcTls);
+
+        static int PortOf(IReadOnlyList<ClientEndpoint> listeners) => listeners.Max(static listener => listener.Address?.Port) ?? -1;
+    }
+
     private static void AddTls(Values values, TlsConfig tls)
     {
         TlsEndpointConfig rpc = tls.InternalRpc;
@@ -382,8 +393,6 @@ internal static class DebugConfig
             ["DisableAnonymousSignature"] = true,
             ["DisableUpdateCheck"] = true,
             ["EnterpriseRuntimeConfig"] = new Values(StringComparer.Ordinal),
-            ["GRPCPort"] = -1,
-            ["GRPCTLSPort"] = -1,
             ["PrimaryGatewaysInterval"] = TimeSpan.FromSeconds(30),
             ["SegmentLimit"] = 64,
             ["SegmentNameLimit"] = 64,
@@ -403,7 +412,7 @@ internal static class DebugConfig
         AddAll(
             values,
             _none,
-            "ConfigEntryBootstrap GRPCAddrs PrimaryGateways Segments");
+            "ConfigEntryBootstrap PrimaryGateways Segments");
         return values;
     }
 

@@ -36,7 +36,8 @@ public static class StartupBanner
         Line("Server", $"{server} (Bootstrap: {bootstrap})");
         Line("Client Addr", string.Create(
             CultureInfo.InvariantCulture,
-            $"[{string.Join(' ', config.Addresses.Client)}] (HTTP: {ports.Http}, HTTPS: {ports.Https}, gRPC: -1, DNS: {ports.Dns})"));
+            $"[{string.Join(' ', config.Addresses.Client)}] "
+            + $"(HTTP: {ports.Http}, HTTPS: {ports.Https}, gRPC: {ports.Grpc}, DNS: {ports.Dns})"));
         Line("Cluster Addr", string.Create(
             CultureInfo.InvariantCulture, $"{config.Addresses.AdvertiseLan} (LAN: {ports.SerfLan}, WAN: {ports.SerfWan})"));
         Line("Encrypt", $"Gossip: {gossip}, TLS-Outgoing: {outgoing}, TLS-Incoming: {incoming}, Auto-Encrypt-TLS: {signed}");

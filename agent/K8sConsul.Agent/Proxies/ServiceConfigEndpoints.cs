@@ -34,6 +34,31 @@ internal sealed class ServiceConfigEndpoints(
         Route("/v1/agent/connect/proxy-config/", AclAccess.Write, ProxyConfigAsync),
     ];
 
+    /// <summary>Whether the request's argument is the service of a local proxy, or is linked to a local terminating gateway.</summary>
+    /// <remarks>A gateway counts only if the token may act as it.</remarks>
+    public async Task<bool> HasProxyForAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        ServiceRecord[] local = [.. registry.State.Current.Services.Values.Select(static service => service.Record)];
+        if (Array.Exists(local, record => CentralConfig.SubjectOf(record) == request.Argument))
+        {
+            return true;
+        }
+
+        foreach (ServiceRecord gateway in local.Where(record =>
+            record.Kind == ServiceKinds.TerminatingGateway && request.Authorizer.May(AclAccess.Write, AclResource.Service, record.Service)))
+        {
+            // The query of the gateway's own feed, so that the two share a view.
+            ProxyQuery query = QueryOf(gateway.Service, gateway) with { Format = FormatVersions.Current };
+            ProxyInputs inputs = await source.ReadAsync(request, query, known: null, cancellationToken).ConfigureAwait(false);
+            if (inputs.Links.Any(link => link.Service == request.Argument))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     private ApiRoute Route(string path, AclAccess access, Func<ApiRequest, CancellationToken, Task<Result>> read)
     {
         var permission = Permission.CheckedByHandler(access, AclResource.Service);

@@ -21,6 +21,9 @@ public sealed class AgentTls : IRpcTls
     /// <summary>By a server (<c>auto_encrypt</c>); null before the first, and where there is none. A reload keeps it.</summary>
     private volatile SslStreamCertificateContext? _issued;
 
+    /// <summary>Null unless the gRPC port with TLS is in use.</summary>
+    private volatile TlsMaterial? _grpc;
+
     /// <exception cref="TlsRefusedException">With Consul's text.</exception>
     public AgentTls(TlsConfig config)
     {
@@ -43,7 +46,7 @@ public sealed class AgentTls : IRpcTls
     public IReadOnlyList<CertificateValidity> Validity()
     {
         Loaded now = _now;
-        List<CertificateValidity> certificates = [.. now.Rpc.Validity.Union(now.Https.Validity)];
+        List<CertificateValidity> certificates = [.. now.Rpc.Validity.Union(now.Https.Validity).Union(_grpc?.Validity ?? [])];
         if (_issued is { } issued)
         {
             certificates.Add(CertificateValidity.Of(CertificateValidity.AutoEncrypt, "auto_encrypt", issued.TargetCertificate));
@@ -84,6 +87,38 @@ public sealed class AgentTls : IRpcTls
     {
         SslServerAuthenticationOptions options = _now.Https.ForServer(_issued);
         options.ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
+        return options;
+    }
+
+    /// <summary>Reads the files of the gRPC port. Unlike the others, they never stop a start or a reload.</summary>
+    /// <returns>Why the port's TLS stays as it was; null if it does not.</returns>
+    public string? ReloadGrpc()
+    {
+        TlsConfig config = _now.Config;
+        bool awaitsCertificate = config.GrpcUsesAutoCert && config.AutoEncrypt.Tls;
+        try
+        {
+            var material = new TlsMaterial(config.Grpc, awaitsCertificate);
+            if (!material.HasCertificate && !awaitsCertificate)
+            {
+                return "it needs cert_file and key_file, or tls.grpc.use_auto_cert with auto_encrypt";
+            }
+
+            _grpc = material;
+            return null;
+        }
+        catch (Exception failure) when (failure is TlsRefusedException or IOException or UnauthorizedAccessException)
+        {
+            return failure.Message;
+        }
+    }
+
+    /// <summary>Of the gRPC port, once <see cref="ReloadGrpc"/> has succeeded. Only a client that insists gets HTTP/2.</summary>
+    /// <exception cref="AuthenticationException">The certificate of <c>auto_encrypt</c> has not come yet.</exception>
+    public SslServerAuthenticationOptions GrpcServer()
+    {
+        SslServerAuthenticationOptions options = _grpc!.ForServer(_issued);
+        options.ApplicationProtocols = [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2];
         return options;
     }
 

@@ -21,13 +21,13 @@ public sealed class ReferencePageTests
     private static readonly string PageFile = Checkout.File("docs/reference/configuration.md");
 
     /// <summary>Sections that repeat the keys of another one. The introduction explains them.</summary>
-    private static readonly string[] RepeatedSections = ["services[].checks[].", "tls.https.", "tls.internal_rpc."];
+    private static readonly string[] RepeatedSections = ["services[].checks[].", "tls.grpc.", "tls.https.", "tls.internal_rpc."];
 
     /// <summary>Keys without an effect that are listed by their common beginning.</summary>
     private static readonly string[] UnusedGroups =
     [
         "acl.tokens.managed_service_provider[].", "auto_config.authorization.static.", "segments[].", "telemetry.circonus_check_",
-        "tls.grpc.", "ui_config.metrics_proxy.",
+        "ui_config.metrics_proxy.",
     ];
 
     [Fact]

@@ -67,7 +67,7 @@ public sealed class RuntimeConfigTests
         Assert.Equal(3, config.Gossip.Wan.SuspicionMultiplier);
         Assert.Equal("DEBUG", config.Log.Level);
         Assert.True(config.Gossip.DisableKeyringFile);
-        Assert.Equal(-1, config.Ports.GrpcWanted);
+        Assert.Equal("127.0.0.1:8502", Assert.Single(config.Addresses.Grpc).ToString());
         Assert.Equal(TimeSpan.FromMilliseconds(10), config.Timing.ServerHealthInterval);
     }
 
@@ -85,7 +85,7 @@ public sealed class RuntimeConfigTests
     /// <summary>What the test harnesses of client libraries, HashiCorp's chart and tutorials set for everybody.</summary>
     [Theory]
     [InlineData("ui = true ui_config { metrics_provider = \"x\" metrics_proxy { base_url = \"http://a\" } }", "ui_config.metrics_provider: this build does not implement metrics in the web UI yet; the agent runs without it")]
-    [InlineData("ports { grpc = 8502 grpc_tls = 8503 }", "ports.grpc: this build does not implement the gRPC port for proxies yet; the agent runs without it")]
+    [InlineData("performance { enable_xds_load_balancing = true }", "performance.enable_xds_load_balancing: this build does not implement xDS yet; the agent runs without it")]
     [InlineData("ports { https = 8501 }", "ports.https: no client can connect without cert_file and key_file")]
     [InlineData("tls_min_version = \"tls10\"", "tls_min_version: this build does not implement TLS before 1.2 yet; the agent runs without it")]
     [InlineData("enable_debug = true", "enable_debug: this build does not implement Go's profiles below /debug/pprof yet; the agent runs without it")]

@@ -90,7 +90,7 @@ public sealed class AgentLogTests : IDisposable
                      Node name: 'n1'
                     Datacenter: 'dc1' (Segment: '<all>')
                         Server: true (Bootstrap: false)
-                   Client Addr: [127.0.0.1 ::1] (HTTP: 28500, HTTPS: -1, gRPC: -1, DNS: 28600)
+                   Client Addr: [127.0.0.1 ::1] (HTTP: 28500, HTTPS: -1, gRPC: 8502, DNS: 28600)
                   Cluster Addr: 127.0.0.1 (LAN: 28301, WAN: 28302)
                        Encrypt: Gossip: false, TLS-Outgoing: false, TLS-Incoming: false, Auto-Encrypt-TLS: false
 

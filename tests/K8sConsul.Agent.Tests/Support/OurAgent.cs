@@ -39,7 +39,7 @@ internal sealed class OurAgent : IAsyncDisposable
         ports ??= Ports.Take(4);
         string common = string.Create(
             CultureInfo.InvariantCulture,
-            $$"""node_name = "n1" ports { http = {{ports[0]}} dns = {{ports[1]}} server = {{ports[2]}} serf_lan = {{ports[3]}} serf_wan = -1 }""");
+            $$"""node_name = "n1" ports { http = {{ports[0]}} dns = {{ports[1]}} server = {{ports[2]}} serf_lan = {{ports[3]}} serf_wan = -1 grpc = -1 }""");
         ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { DevMode = true, HclFragments = [common, settings] });
         Assert.True(outcome.Config is not null, outcome.Error);
         var log = new LogHub(LogLevel.Error, json: false, TimeProvider.System, LogNames.Naming);

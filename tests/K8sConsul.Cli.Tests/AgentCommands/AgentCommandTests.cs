@@ -68,7 +68,7 @@ public sealed class AgentCommandTests : IDisposable
                      Node name: 'n1'
                     Datacenter: 'dc1' (Segment: '<all>')
                         Server: true (Bootstrap: true)
-                   Client Addr: [127.0.0.1] (HTTP: 8500, HTTPS: -1, gRPC: -1, DNS: 8600)
+                   Client Addr: [127.0.0.1] (HTTP: 8500, HTTPS: -1, gRPC: 8502, DNS: 8600)
                   Cluster Addr: 127.0.0.1 (LAN: 8301, WAN: 8302)
                        Encrypt: Gossip: false, TLS-Outgoing: false, TLS-Incoming: false, Auto-Encrypt-TLS: false
 
@@ -345,8 +345,8 @@ public sealed class AgentCommandTests : IDisposable
 
     /// <summary>Tutorials and the test harnesses of client libraries give these to every agent.</summary>
     [Theory]
-    [InlineData("-grpc-port=8502", true, "ports.grpc: this build does not implement the gRPC port for proxies yet; the agent runs without it")]
-    [InlineData("-grpc-port=8502", false, "ports.grpc: this build does not implement the gRPC port for proxies yet; the agent runs without it")]
+    [InlineData("-hcl=enable_debug=true", true, "enable_debug: this build does not implement Go's profiles below /debug/pprof yet; the agent runs without it")]
+    [InlineData("-hcl=enable_debug=true", false, "enable_debug: this build does not implement Go's profiles below /debug/pprof yet; the agent runs without it")]
     public async Task A_flag_that_the_agent_can_do_without_is_one_warning(string flag, bool isDevelopment, string warning)
     {
         string[] usual = isDevelopment ? ["-dev"] : ["-data-dir", _folder.FullName, "-bind=127.0.0.1"];

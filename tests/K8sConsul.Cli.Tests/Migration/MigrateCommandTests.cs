@@ -159,11 +159,11 @@ public sealed class MigrateCommandTests
     [Theory]
     [InlineData("partition: ")]
     [InlineData("telemetry.circonus_api_token: ")]
-    [InlineData("Loss: configuration: ports.grpc")]
+    [InlineData("Loss: configuration: enable_debug")]
     public Task All_unsupported_settings_are_listed_at_once(string expected) => RunAsync("check", 2, expected, "-config-only", """
         -hcl=data_dir = "unused", bind_addr = "127.0.0.1", partition = "a"
         telemetry { circonus_api_token = "of-source" }
-        ports { grpc = 8502 }
+        enable_debug = true
         """);
 
     private static Task<string> CopyAsync(

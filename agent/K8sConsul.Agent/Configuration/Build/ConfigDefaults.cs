@@ -101,6 +101,7 @@ internal static class ConfigDefaults
           expose_max_port = 21755
           expose_min_port = 21500
           grpc = -1
+          grpc_tls = -1
           http = 8500
           https = -1
           proxy_max_port = 20255
@@ -118,8 +119,7 @@ internal static class ConfigDefaults
         """);
 
     /// <summary>
-    /// One server in memory with quick gossip, and the web page. Consul also switches its gRPC port and Go's profiles on here; this
-    /// build has neither.
+    /// One server in memory with quick gossip, the web UI and the gRPC port. Consul also switches Go's profiles on here.
     /// </summary>
     public static ConfigSource Development { get; } = Source("dev", """
         bind_addr = "127.0.0.1"
@@ -142,6 +142,9 @@ internal static class ConfigDefaults
         }
         performance {
           raft_multiplier = 1
+        }
+        ports {
+          grpc = 8502
         }
         """);
 

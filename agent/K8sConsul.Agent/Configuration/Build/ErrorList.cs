@@ -9,6 +9,8 @@ internal sealed class ErrorList
 
     public bool Any => _errors.Count > 0;
 
+    public IReadOnlyList<string> All => _errors;
+
     public void Add(string error)
     {
         _errors.Add(error);

@@ -51,7 +51,7 @@ public sealed record ReloadPlan(ReloadScope Scope, RuntimeConfig Config)
         Note(ReloadScope.Tokens, running.Acl == WithTokens(running.Acl, wanted.Acl));
 
         // Files change under the same name, and reading them again is cheap.
-        Note(ReloadScope.Certificates, wanted.Tls is { Https.HasFiles: false, InternalRpc.HasFiles: false });
+        Note(ReloadScope.Certificates, wanted.Tls is { Https.HasFiles: false, Grpc.HasFiles: false, InternalRpc.HasFiles: false });
         Note(ReloadScope.Watches, running.Watches.SequenceEqual(wanted.Watches, StringComparer.Ordinal));
         return new ReloadPlan(scope, Taken(running, wanted));
 

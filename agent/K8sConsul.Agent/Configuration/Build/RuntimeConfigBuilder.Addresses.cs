@@ -17,7 +17,7 @@ internal sealed partial class RuntimeConfigBuilder
             Http = Port("http"),
             Https = Port("https"),
             Server = Port("server"),
-            GrpcWanted = Port("grpc"),
+            Grpc = Port("grpc"),
             SerfLan = ports.Integer("serf_lan") is 0 ? PortConfig.AnyFree : Port("serf_lan"),
             SerfWan = Port("serf_wan"),
             SidecarMin = Port("sidecar_min_port"),
@@ -87,9 +87,9 @@ internal sealed partial class RuntimeConfigBuilder
         Tag(tagged, "wan", "advertise_addr_wan", advertiseWan, advertiseWan);
 
         List<IPAddress> client = _values.Addresses("client_addr", Text("client_addr"));
-        List<ClientEndpoint> dns = Listeners("dns", client, ports.Dns);
-        List<ClientEndpoint> http = Listeners("http", client, ports.Http);
-        _ = Listeners("grpc", client, ports.GrpcWanted);
+        List<ClientEndpoint> dns = Listeners(_values, "dns", client, ports.Dns);
+        List<ClientEndpoint> http = Listeners(_values, "http", client, ports.Http);
+        List<ClientEndpoint> grpc = GrpcListeners(client, ports.Grpc);
         _dnsHasUnixSocket = dns.Exists(endpoint => endpoint.IsUnixSocket);
         return new AddressConfig
         {
@@ -106,7 +106,9 @@ internal sealed partial class RuntimeConfigBuilder
             Client = client,
             Dns = [.. dns.Where(endpoint => !endpoint.IsUnixSocket).Select(endpoint => endpoint.Address!)],
             Http = http,
-            Https = Listeners("https", client, ports.Https),
+            Https = Listeners(_values, "https", client, ports.Https),
+            Grpc = grpc,
+            GrpcTls = GrpcTlsListeners(client),
             Tagged = tagged,
             TranslateWan = Flag("translate_wan_addrs"),
             SerfLanAllowed = AllowedNetworks("serf_lan_allowed_cidrs"),
@@ -204,9 +206,9 @@ internal sealed partial class RuntimeConfigBuilder
     }
 
     /// <summary>The service's own addresses, or the client addresses; none where the port is off, but for unix sockets.</summary>
-    private List<ClientEndpoint> Listeners(string service, List<IPAddress> client, int port)
+    private List<ClientEndpoint> Listeners(ValueReader values, string service, List<IPAddress> client, int port)
     {
-        List<ClientEndpoint> own = _values.Endpoints($"addresses.{service}", _settings.Section("addresses").Text(service));
+        List<ClientEndpoint> own = values.Endpoints($"addresses.{service}", _settings.Section("addresses").Text(service));
         IEnumerable<ClientEndpoint> chosen = own.Count > 0 ? own : client.Select(address => ClientEndpoint.Of(address, port: 0));
         return
         [

@@ -43,6 +43,10 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
         return new TlsConfig
         {
             Https = Endpoint("https", "verify_incoming_https"),
+
+            // Its mistakes only close the port, which the addresses take care of.
+            Grpc = new TlsSettings(settings, new ErrorList()).Grpc(),
+            GrpcUsesAutoCert = _tls.Section("grpc").Flag("use_auto_cert") ?? false,
             InternalRpc = rpc with { VerifyOutgoing = rpc.VerifyOutgoing || verifyHostname || autoEncrypt.Tls },
             VerifyServerHostname = verifyHostname,
             Domain = domain.TrimEnd('.'),
@@ -53,6 +57,9 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
         };
     }
 
+    /// <summary>As in Consul, the flat <c>verify_incoming</c> does not apply. The endpoint makes no outgoing connections.</summary>
+    public TlsEndpointConfig Grpc() => Endpoint("grpc", flatVerifyIncoming: null) with { VerifyOutgoing = false };
+
     /// <summary>Addresses that are none were warned of.</summary>
     private static AutoEncryptConfig AutoEncrypt(Settings section) => new()
     {
@@ -62,7 +69,7 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
         IpAddresses = [.. section.Texts("ip_san").Where(static text => IpText.TryParse(text, out _)).Select(IPAddress.Parse)],
     };
 
-    private TlsEndpointConfig Endpoint(string section, string flatVerifyIncoming)
+    private TlsEndpointConfig Endpoint(string section, string? flatVerifyIncoming)
     {
         Settings[] levels = [_tls.Section(section), _tls.Section("defaults"), settings];
 
@@ -77,13 +84,15 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
             MinVersion = First("tls_min_version"),
             CipherSuites = CipherSuites(First("tls_cipher_suites")),
             VerifyIncoming = FirstFlag("verify_incoming")
-                ?? ((settings.Flag("verify_incoming") ?? false) || (settings.Flag(flatVerifyIncoming) ?? false)),
+                ?? (flatVerifyIncoming is not null && (IsOn("verify_incoming") || IsOn(flatVerifyIncoming))),
             VerifyOutgoing = FirstFlag("verify_outgoing") ?? settings.Flag("verify_outgoing") ?? false,
         };
 
         string First(string key) => levels.Select(level => level.Text(key)).FirstOrDefault(text => text is not null) ?? string.Empty;
 
         bool? FirstFlag(string key) => levels[0].Flag(key) ?? levels[1].Flag(key);
+
+        bool IsOn(string flatKey) => settings.Flag(flatKey) ?? false;
     }
 
     private List<TlsCipherSuite> CipherSuites(string names)

@@ -10,7 +10,6 @@ namespace K8sConsul.Agent.Configuration;
 /// </summary>
 internal static class UnbuiltFeatures
 {
-    private const string ProxyPort = "the gRPC port for proxies";
     private const string OtherProviders = "other providers than aws and k8s (exec= can query any cloud)";
     private const string OldTls = "TLS before 1.2";
     private const string UiMetrics = "metrics in the web UI";
@@ -38,9 +37,7 @@ internal static class UnbuiltFeatures
         new("enable_debug", "Go's profiles below /debug/pprof", Asks),
         new("license_path", "Consul Enterprise", Asks),
         new("log_sublevels", "log levels by part", Asks),
-        new("performance.enable_xds_load_balancing", ProxyPort, Asks),
-        new("ports.grpc", ProxyPort, value => value is > 0L),
-        new("ports.grpc_tls", ProxyPort, value => value is > 0L),
+        new("performance.enable_xds_load_balancing", "xDS", Asks),
         new("raft_boltdb", "BoltDB, as it has a log store of its own", Asks),
         new("raft_logstore.backend", "another log store than its own", value => value is not ("" or "default" or "wal")),
         new("raft_logstore.boltdb", "BoltDB, as it has a log store of its own", Asks),
@@ -50,7 +47,7 @@ internal static class UnbuiltFeatures
         new("raft_protocol", "this Raft protocol version (it speaks 3)", value => value is 1L or 2L),
         new("reporting", "reports on its use", Asks),
         new("tls.defaults.tls_min_version", OldTls, AsksForOldTls),
-        new("tls.grpc", ProxyPort, Asks),
+        new("tls.grpc.tls_min_version", OldTls, AsksForOldTls),
         new("tls.https.tls_min_version", OldTls, AsksForOldTls),
         new("tls_min_version", OldTls, AsksForOldTls),
         new("tls_prefer_server_cipher_suites", "an order of cipher suites that the server decides", Asks),

@@ -94,6 +94,12 @@ public sealed record AddressConfig
     /// <summary>Unix sockets among them speak plain HTTP.</summary>
     public required IReadOnlyList<ClientEndpoint> Https { get; init; }
 
+    /// <summary>For mesh proxies, in plain text. Once the agent has started, only those that it could open.</summary>
+    public required IReadOnlyList<ClientEndpoint> Grpc { get; init; }
+
+    /// <summary>As <see cref="Grpc"/>, with TLS.</summary>
+    public required IReadOnlyList<ClientEndpoint> GrpcTls { get; init; }
+
     /// <summary>lan, lan_ipv4 or lan_ipv6, wan, and the user's own.</summary>
     public required IReadOnlyDictionary<string, string> Tagged { get; init; }
 
@@ -117,8 +123,7 @@ public sealed record PortConfig
 
     public required int Https { get; init; }
 
-    /// <summary>Nothing listens there yet: the port is only kept from others.</summary>
-    public required int GrpcWanted { get; init; }
+    public required int Grpc { get; init; }
 
     /// <summary>Never off; it may be <see cref="AnyFree"/>.</summary>
     public required int SerfLan { get; init; }

@@ -8,6 +8,11 @@ public sealed record TlsConfig
 {
     public required TlsEndpointConfig Https { get; init; }
 
+    public required TlsEndpointConfig Grpc { get; init; }
+
+    /// <summary>Without a file of its own, the gRPC port shows the certificate of <c>auto_encrypt</c>.</summary>
+    public required bool GrpcUsesAutoCert { get; init; }
+
     /// <summary>Between agents, both as server and as client.</summary>
     public required TlsEndpointConfig InternalRpc { get; init; }
 

@@ -1,11 +1,24 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Http;
+using K8sConsul.Agent.Proxies;
 
 namespace K8sConsul.Agent.Lifecycle.Settings;
 
-/// <summary>What the configuration means for the HTTP and HTTPS ports.</summary>
+/// <summary>What the configuration means for the HTTP, HTTPS and gRPC ports.</summary>
 internal static class HttpSettings
 {
+    /// <summary>Nomad connects all proxies of a host from one address, and each needs about four connections.</summary>
+    private const int GrpcConnectionsMin = 2048;
+
+    /// <summary>Without the default token and the configured headers, with which CORS could open the private keys to a browser.</summary>
+    public static HttpApiOptions OfGrpcPorts(RuntimeConfig config) => Of(config, defaultToken: string.Empty) with
+    {
+        ConnectionsPerClientMax = Math.Max(config.Limits.HttpConnectionsPerClientMax, GrpcConnectionsMin),
+        ResponseHeaders = [],
+        Page = null,
+        RootText = GrpcPortRoutes.Purpose,
+    };
+
     /// <param name="defaultToken">Of requests that bring none.</param>
     public static HttpApiOptions Of(RuntimeConfig config, string defaultToken) => new()
     {

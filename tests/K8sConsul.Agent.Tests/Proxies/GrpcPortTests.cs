@@ -1,0 +1,162 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json.Nodes;
+using Grpc.Core;
+using Grpc.Net.Client;
+using K8sConsul.Agent.Tests.Acl;
+using K8sConsul.Agent.Tests.Support;
+
+namespace K8sConsul.Agent.Tests.Proxies;
+
+public sealed class GrpcPortTests
+{
+    /// <summary>The default token may do everything, so a request without a token shows whether the port uses it.</summary>
+    private const string Acls = $$"""
+        acl { enabled = true, default_policy = "deny", tokens { initial_management = "{{AclHttp.Root}}", default = "{{AclHttp.Root}}" } }
+        """;
+
+    private readonly int _port = Ports.Take();
+
+    [Fact]
+    public async Task It_serves_what_a_proxy_needs_and_refuses_the_rest_even_to_a_management_token()
+    {
+        await using OurAgent agent = await StartWithSidecarAsync();
+        await agent.JsonAsync("PUT query", new { Name = "near", Service = new { Service = "web" } });
+        string[] served =
+        [
+            "GET agent/connect/proxy-config/web-sidecar-proxy", "GET agent/connect/proxy-health?target=service%3Dweb",
+            "GET agent/connect/ca/roots", "GET agent/connect/ca/leaf/web", "GET status/leader", "GET query/near/execute?connect=true",
+        ];
+        string[] refused =
+        [
+            "PUT kv/a", "GET kv/a", "DELETE kv/a", "GET agent/self", "GET agent/services", "GET agent/service/web", "GET acl/tokens",
+            "PUT agent/service/register", "POST agent/connect/authorize", "GET connect/ca/configuration", "GET status/peers",
+            "GET query/near?connect=true", "GET query/near/explain?connect=true", "GET query/near/execute",
+            "GET query/..%2Fkv/execute?connect=true",
+        ];
+
+        foreach (string request in served)
+        {
+            Assert.Equal((request, 200), (request, (await SendAsync(request, AclHttp.Root)).Status));
+        }
+
+        foreach (string request in refused)
+        {
+            Assert.Equal((request, 403), (request, (await SendAsync(request, AclHttp.Root)).Status));
+        }
+
+        Assert.Equal(405, (await SendAsync("DELETE query/near/execute?connect=true", AclHttp.Root)).Status);
+        Assert.Equal((_port, -1), await ReportedPortsAsync(agent));
+    }
+
+    [Fact]
+    public async Task A_leaf_needs_a_token_of_the_request_and_a_proxy_of_this_agent()
+    {
+        await using OurAgent agent = await StartWithSidecarAsync();
+        await agent.JsonAsync("PUT agent/service/register", new { Name = "plain" });
+        await agent.JsonAsync("PUT config", new { Kind = "terminating-gateway", Name = "out", Services = new[] { new { Name = "db" } } });
+
+        Assert.Equal(200, await agent.StatusAsync(token: string.Empty, "GET agent/connect/ca/leaf/web"));
+        Assert.StartsWith("Permission denied", (await SendAsync("GET agent/connect/ca/leaf/web", token: string.Empty)).Body);
+        Assert.Equal("200 403 403 403", await LeavesAsync(AclHttp.Root, "web", "plain", "db", "other"));
+
+        await agent.JsonAsync("PUT agent/service/register", new { Name = "out", Kind = "terminating-gateway", Port = 1 });
+        Assert.Equal("200 200 403", await LeavesAsync(AclHttp.Root, "out", "db", "other"));
+        Assert.Equal("403", await LeavesAsync(await agent.TokenAsync("""service "db" { policy = "write" }"""), "db"));
+
+        await agent.JsonAsync("PUT agent/service/deregister/web");
+        Assert.Equal("403", await LeavesAsync(AclHttp.Root, "web"));
+    }
+
+    [Theory]
+    [InlineData("http", "grpc")]
+    [InlineData("https", "grpc_tls")]
+    public async Task A_real_gRPC_client_is_told_that_there_is_no_xDS(string scheme, string key)
+    {
+        using var ca = new TestAuthority();
+        using var certificate = ca.Issue("agent");
+        await using OurAgent agent = await OurAgent.StartAsync($"ports {{ {key} = {_port} }} {TlsOf(ca)}");
+        using SocketsHttpHandler handler = Accepting(certificate.Thumbprint);
+        using var channel = GrpcChannel.ForAddress($"{scheme}://127.0.0.1:{_port}", new GrpcChannelOptions { HttpHandler = handler });
+        var bytes = new Marshaller<byte[]>(static message => message, static message => message);
+        var method = new Method<byte[], byte[]>(MethodType.Unary, "envoy.Discovery", "Fetch", bytes, bytes);
+
+        RpcException refusal = await Assert.ThrowsAsync<RpcException>(async () =>
+            await channel.CreateCallInvoker().AsyncUnaryCall(method, host: null, default, [1]));
+
+        Assert.Equal(StatusCode.Unimplemented, refusal.StatusCode);
+        Assert.Contains("no xDS", refusal.Status.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_reload_takes_a_new_certificate_and_is_not_stopped_by_a_broken_one()
+    {
+        using var ca = new TestAuthority();
+        ca.Issue("agent").Dispose();
+        await using OurAgent agent = await OurAgent.StartAsync($"ports {{ grpc_tls = {_port} }} {TlsOf(ca)}");
+        Assert.Equal((-1, _port), await ReportedPortsAsync(agent));
+
+        string expected = ca.Issue("agent").Thumbprint;
+        await agent.ReloadAsync();
+        await File.WriteAllTextAsync(ca.PathOf("agent-key.pem"), "broken");
+        await agent.ReloadAsync();
+
+        using var http = new HttpClient(Accepting(expected)) { DefaultRequestVersion = HttpVersion.Version20 };
+        Assert.Contains("127.0.0.1", await http.GetStringAsync($"https://127.0.0.1:{_port}/v1/status/leader"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("ports { grpc = TAKEN }")]
+    [InlineData("""addresses { grpc = "unix://relative.sock" }""")]
+    [InlineData("""addresses { grpc = "unix:///no/such/folder/grpc.sock" }""")]
+    [InlineData("ports { grpc_tls = FREE }")]
+    [InlineData("""ports { grpc_tls = FREE } tls { grpc { cert_file = "/no/such.pem", key_file = "/no/such-key.pem" } }""")]
+    [InlineData("ports { grpc_tls = FREE } tls { grpc { use_auto_cert = true } }")]
+    public async Task An_agent_starts_without_a_port_that_it_cannot_use_and_does_not_report_it(string settings)
+    {
+        using var other = new TcpListener(IPAddress.Loopback, _port);
+        other.Start();
+
+        await using OurAgent agent = await OurAgent.StartAsync(settings
+            .Replace("TAKEN", $"{_port}", StringComparison.Ordinal)
+            .Replace("FREE", $"{Ports.Take()}", StringComparison.Ordinal));
+
+        Assert.Equal((-1, -1), await ReportedPortsAsync(agent));
+    }
+
+    private static string TlsOf(TestAuthority ca) =>
+        $$"""tls { grpc { cert_file = "{{ca.PathOf("agent.pem")}}", key_file = "{{ca.PathOf("agent-key.pem")}}" } }""";
+
+    private static SocketsHttpHandler Accepting(string thumbprint) => new()
+    {
+        SslOptions = { RemoteCertificateValidationCallback = (_, shown, _, _) => shown?.GetCertHashString() == thumbprint },
+    };
+
+    private static async Task<(int Plain, int Tls)> ReportedPortsAsync(OurAgent agent)
+    {
+        JsonNode config = JsonNode.Parse(await agent.Http.GetStringAsync("/v1/agent/self"))!["DebugConfig"]!;
+        return ((int)config["GRPCPort"]!, (int)config["GRPCTLSPort"]!);
+    }
+
+    private async Task<OurAgent> StartWithSidecarAsync()
+    {
+        OurAgent agent = await OurAgent.StartAsync($"{Acls}\nports {{ grpc = {_port} }}", AclHttp.Root);
+        await agent.JsonAsync("PUT agent/service/register", new { Name = "web", Connect = new { SidecarService = new { Port = 1 } } });
+        await agent.UntilAsync("the CA signs", async () => await agent.StatusAsync(AclHttp.Root, "GET agent/connect/ca/leaf/web") == 200);
+        return agent;
+    }
+
+    private async Task<string> LeavesAsync(string token, params string[] services) =>
+        string.Join(' ', await Task.WhenAll(
+            services.Select(async name => (await SendAsync($"GET agent/connect/ca/leaf/{name}", token)).Status)));
+
+    private async Task<(int Status, string Body)> SendAsync(string line, string token)
+    {
+        string[] parts = line.Split(' ');
+        using var http = new HttpClient();
+        using var request = new HttpRequestMessage(new HttpMethod(parts[0]), $"http://127.0.0.1:{_port}/v1/{parts[1]}");
+        request.Headers.Add("X-Consul-Token", token);
+        using HttpResponseMessage response = await http.SendAsync(request);
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+}
