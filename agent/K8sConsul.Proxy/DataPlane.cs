@@ -51,6 +51,8 @@ internal sealed class DataPlane : IAsyncDisposable
 
     public ProxyConfig? Config => _service?.Config;
 
+    public bool HasExpiredCertificate => _snapshot?.Credentials?.Expires <= _runtime.Time.GetUtcNow();
+
     /// <inheritdoc cref="ListenerSet.SocketCount"/>
     public int SocketCount => _listeners.SocketCount;
 
@@ -182,6 +184,7 @@ internal sealed class DataPlane : IAsyncDisposable
             .Concat(config.Listeners.OfType<ExposeListenerConfig>().Select(static listener => listener.Application));
         _applications = Reconcile(_applications, ports, port => new Application(port, _runtime), static old => old.Retire());
         _clusters = Reconcile(_clusters, config.Clusters, cluster => new Cluster(cluster, service), static old => old.RetirePools());
+        _runtime.StatsTags = config.StatsTags;
         _certificates.Update(config.Listeners);
         service.Jwt = service.Jwt.Update(config.JwtProviders, VerifierOf);
         var router = new Router(service, _clusters);

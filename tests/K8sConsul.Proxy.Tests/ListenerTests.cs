@@ -129,6 +129,7 @@ public sealed class ListenerTests : MeshTest
     [Theory]
     [InlineData("envoy_statsd_url", "udp://x", "envoy_statsd_url is not supported")]
     [InlineData("local_request_timeout_ms", "soon", "local_request_timeout_ms has an invalid value")]
+    [InlineData("envoy_stats_tags", "=a", "envoy_stats_tags: use at most")]
     [InlineData("envoy_prometheus_bind_addr", "nowhere", "missing port")]
     public async Task A_setting_without_effect_warns_once_and_does_not_hold_back_intentions(string key, string value, string warning)
     {

@@ -102,6 +102,7 @@ internal sealed partial class ConfigCompiler
             JwtProviders = jwtProviders,
             OutgoingTls = TlsPolicy.Of(_mesh.Tls?.Outgoing, _warnings),
             AccessLog = _proxy.AccessLogs.Enabled ? new AccessLogConfig(_proxy.AccessLogs, _warnings) : null,
+            StatsTags = StatsTags.Parse(_settings.StatsTags ?? [], _warnings),
             Warnings = [.. _warnings.Distinct(StringComparer.Ordinal)],
         };
     }

@@ -39,6 +39,8 @@ internal sealed record ProxyConfig(string Service)
 
     public AccessLogConfig? AccessLog { get; init; }
 
+    public StatsTags StatsTags { get; init; } = StatsTags.None;
+
     /// <summary>Settings that have no effect.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 

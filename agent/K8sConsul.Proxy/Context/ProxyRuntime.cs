@@ -68,6 +68,9 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
 
     public JobBoard Jobs { get; }
 
+    /// <summary>Those of the service that was configured last.</summary>
+    public StatsTags StatsTags { get; set; } = StatsTags.None;
+
     public OwnPorts OwnPorts { get; } = new();
 
     public LinkMonitor Links { get; }

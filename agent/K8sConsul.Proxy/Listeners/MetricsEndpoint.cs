@@ -24,8 +24,8 @@ internal static class MetricsEndpoint
             byte[] merged = application is null ? [] : await ScrapeAsync(runtime, application, cancellationToken);
             using var body = new MemoryStream();
             await runtime.Metrics.WriteAsync(body, cancellationToken);
-            await body.WriteAsync(merged, cancellationToken);
-            return new StatusResponse(HttpStatusCode.OK, body.GetBuffer().AsMemory(0, (int)body.Length));
+            byte[] text = [.. runtime.StatsTags.AddTo(body.GetBuffer().AsSpan(0, (int)body.Length)), .. merged];
+            return new StatusResponse(HttpStatusCode.OK, text);
         },
         runtime.Time)
     {

@@ -12,6 +12,7 @@ public static class ConfigKeys
     public const string BindAddress = "bind_address";
     public const string BindPort = "bind_port";
     public const string PrometheusAddress = "envoy_prometheus_bind_addr";
+    public const string StatsTags = "envoy_stats_tags";
     public const string LocalConnectTimeout = "local_connect_timeout_ms";
     public const string LocalRequestTimeout = "local_request_timeout_ms";
     public const string LocalIdleTimeout = "local_idle_timeout_ms";

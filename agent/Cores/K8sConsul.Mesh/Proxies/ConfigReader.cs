@@ -14,6 +14,20 @@ internal sealed class ConfigReader(string owner, IReadOnlyDictionary<string, obj
 
     public string? Text(string key) => Convert.ToString(Find(key), CultureInfo.InvariantCulture) is { Length: > 0 } text ? text : null;
 
+    /// <summary>A single text counts as a list of one, as in Consul.</summary>
+    public string[]? Texts(string key)
+    {
+        object? value = Find(key);
+        IReadOnlyList<object?> items = value as IReadOnlyList<object?> ?? [value];
+        if (value is not null && items.Any(static item => item is not string))
+        {
+            warnings.Add($"{owner}: {key} is not a list of strings and has no effect");
+            return null;
+        }
+
+        return value is null ? null : [.. items.OfType<string>()];
+    }
+
     public bool? Flag(string key) => Text(key) is not { } text ? null : bool.TryParse(text, out bool flag) ? flag : Invalid<bool>(key);
 
     public int? Number(string key) =>

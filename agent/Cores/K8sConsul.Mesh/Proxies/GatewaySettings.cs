@@ -38,6 +38,11 @@ public sealed record GatewaySettings
         {
             settings = settings with { ConnectTimeout = config.Milliseconds(ConfigKeys.ConnectTimeout) };
         }
+        else if (kind == ServiceKinds.IngressGateway)
+        {
+            // Its timeouts come from the discovery chains. But Nomad always sets this key, so a user could not act on a warning.
+            _ = config.Text(ConfigKeys.ConnectTimeout);
+        }
 
         return kind != ServiceKinds.MeshGateway ? settings : settings with
         {

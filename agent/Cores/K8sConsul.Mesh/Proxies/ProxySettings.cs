@@ -10,6 +10,9 @@ public sealed record ProxySettings
 
     public string? PrometheusAddress { get; init; }
 
+    /// <summary>Labels for all metrics, each as <c>name=value</c>.</summary>
+    public IReadOnlyList<string>? StatsTags { get; init; }
+
     public int? BindPort { get; init; }
 
     public TimeSpan? LocalConnectTimeout { get; init; }
@@ -37,6 +40,7 @@ public sealed record ProxySettings
             Protocol = config.Text(ConfigKeys.Protocol)?.ToLowerInvariant(),
             BindAddress = config.Text(ConfigKeys.BindAddress),
             PrometheusAddress = config.Text(ConfigKeys.PrometheusAddress),
+            StatsTags = config.Texts(ConfigKeys.StatsTags),
             MaxInboundConnections = config.Positive(ConfigKeys.MaxInboundConnections),
         };
         if (kind is ServiceKinds.Sidecar or ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway)

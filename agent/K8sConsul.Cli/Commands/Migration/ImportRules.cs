@@ -117,7 +117,8 @@ internal static class ImportRules
         PolicyTemplate.Find(name) is null ? [$"the templated policy {GoText.Quote(name)} grants nothing in K8sConsul"] : [];
 
     private static IEnumerable<string> EnvoySettings(Fields item) => item.Map("Config").Names
-        .Where(static name => name.StartsWith("envoy_", StringComparison.Ordinal) && name != "envoy_prometheus_bind_addr")
+        .Where(static name => name.StartsWith("envoy_", StringComparison.Ordinal))
+        .Where(static name => name is not ("envoy_prometheus_bind_addr" or "envoy_stats_tags"))
         .Concat(item.Has("EnvoyExtensions") ? ["EnvoyExtensions"] : [])
         .Select(static name => $"{GoText.Quote(name)} needs Envoy; where it may restrict access, traffic is denied until it is removed");
 
