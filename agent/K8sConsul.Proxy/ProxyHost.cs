@@ -53,7 +53,7 @@ public sealed class ProxyHost : IAsyncDisposable
         };
         _handover = _runtime.SharedSockets is { } sockets ? new Handover(sockets, _runtime) : null;
         _runtime.MemoryGuard = options.Memory is { } memory ? new MemoryGuard(memory, _runtime) : null;
-        _session = new AgentSession(options.Agent, options.Login, _runtime, options.AgentIp);
+        _session = new AgentSession(options.Agent, options.Login, _runtime, options.AgentIp) { Reread = options.RereadAgent };
         _probes = new ProbeListeners(options.PodIp, _runtime);
         foreach (ProxySource source in options.Sources)
         {
@@ -72,6 +72,7 @@ public sealed class ProxyHost : IAsyncDisposable
     /// <exception cref="IOException">The address of an endpoint cannot be bound, or the proxy cannot replace its predecessor.</exception>
     /// <exception cref="Contracts.Client.ConsulException">The first read of a registration failed, and the proxy does not wait.</exception>
     /// <exception cref="FormatException">The registration is of a kind that cannot be run.</exception>
+    /// <exception cref="ProxyCutOffException">See <see cref="ProxyOptions.ExitsWhenCutOff"/>.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
         _handover?.Start();
@@ -86,7 +87,8 @@ public sealed class ProxyHost : IAsyncDisposable
         try
         {
             Task[] handover = _handover is null ? [] : [_handover.Replaced, _gaveUp.Task];
-            Task first = await Task.WhenAny([.. watchers, .. handover, _applicationEnded.Task.WaitAsync(stop)]);
+            Task<string?>[] cutOff = _options.ExitsWhenCutOff ? [WaitUntilCutOffAsync(serving.Token)] : [];
+            Task first = await Task.WhenAny([.. watchers, .. handover, .. cutOff, _applicationEnded.Task.WaitAsync(stop)]);
             await serving.CancelAsync();
             await announcing;
             if (first == _gaveUp.Task)
@@ -97,6 +99,11 @@ public sealed class ProxyHost : IAsyncDisposable
             if (!first.IsFaulted)
             {
                 await ShutDownAsync();
+            }
+
+            if (cutOff is [var wait] && await wait is { } reason)
+            {
+                throw new ProxyCutOffException(reason);
             }
         }
         finally
@@ -163,6 +170,13 @@ public sealed class ProxyHost : IAsyncDisposable
         if (_options.AdminAddress is { } admin)
         {
             _endpoints.Add(new Listener(admin, new StatusHandler(AdminAsync, _runtime.Time), _runtime));
+        }
+
+        if (_options.ReadyAddress is { } ready)
+        {
+            var handler = new StatusHandler(
+                (path, _, _) => Task.FromResult(path == "/ready" ? Readiness() : StatusResponse.NotFound), _runtime.Time);
+            _endpoints.Add(new Listener(ready, handler, _runtime));
         }
 
         if (_options.MetricsAddress is { } metrics)
@@ -292,6 +306,23 @@ public sealed class ProxyHost : IAsyncDisposable
             }
 
             await Task.Delay(_pollInterval, _runtime.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return null;
+    }
+
+    /// <returns>The reason; null if the proxy stops first.</returns>
+    private async Task<string?> WaitUntilCutOffAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            if (_services.Exists(static service => service.Watcher.NotReady is not null || service.Plane.HasExpiredCertificate)
+                && NotReady(withError: true) is { } reason)
+            {
+                return reason;
+            }
+
+            await Task.Delay(_pollInterval * 10, _runtime.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return null;

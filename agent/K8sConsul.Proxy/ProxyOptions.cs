@@ -15,9 +15,21 @@ public sealed record ProxyOptions(ConsulClientOptions Agent, IReadOnlyList<Proxy
 
     public bool WaitsForRegistration { get; init; }
 
+    /// <summary>Replaces <see cref="Agent"/> whenever a watch connects anew, as it does after each failure.</summary>
+    public Func<ConsulClientOptions>? RereadAgent { get; init; }
+
+    /// <summary>
+    /// Ends the proxy when it has lost its token, or its certificate has expired. For a scheduler that only checks whether the port is
+    /// open, and would keep sending calls to a proxy with frozen intentions.
+    /// </summary>
+    public bool ExitsWhenCutOff { get; init; }
+
     public LoginOptions? Login { get; init; }
 
     public IPEndPoint? AdminAddress { get; init; }
+
+    /// <summary>Serves only <c>/ready</c>.</summary>
+    public IPEndPoint? ReadyAddress { get; init; }
 
     public IPEndPoint? MetricsAddress { get; init; }
 

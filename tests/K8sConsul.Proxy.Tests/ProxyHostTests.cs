@@ -176,6 +176,36 @@ public sealed class ProxyHostTests : MeshTest
     }
 
     [Fact]
+    public async Task A_proxy_that_exits_when_cut_off_tries_a_new_token_first_and_outlasts_an_outage()
+    {
+        int ready = Ports.Take();
+        ProxyOptions options = await OptionsAsync();
+        string token = "token-1";
+        options = options with
+        {
+            ExitsWhenCutOff = true,
+            RereadAgent = () => new ConsulClientOptions { Address = options.Agent.Address, Token = Volatile.Read(ref token) },
+            ReadyAddress = new IPEndPoint(IPAddress.Loopback, ready),
+        };
+        await using var host = new ProxyHost(options, Log, Time);
+        Task running = host.RunAsync(TestContext.Current.CancellationToken);
+        await ReadyAsync();
+        Assert.Equal("200 ok\n", await CallAsync(ready, "GET /ready"));
+        Assert.StartsWith("404", await CallAsync(ready, "GET /drain"));
+
+        Volatile.Write(ref token, "token-2");
+        _deletedToken = "token-1";
+        await UntilAsync(() => _lastToken == "token-2");
+        _deletedToken = "token-2";
+        await UntilAsync(() => Volatile.Read(ref _leaderRequests) > 8);
+        Assert.Equal("200 db GET /", await CallAsync());
+
+        _leader = "127.0.0.1:8300";
+        await UntilAsync(() => running.IsCompleted);
+        Assert.StartsWith("no valid token", (await Assert.ThrowsAsync<ProxyCutOffException>(() => running)).Message);
+    }
+
+    [Fact]
     public async Task The_status_has_the_traffic_and_no_caller_gets_it_through_the_proxy()
     {
         _entries = [Http];

@@ -24,15 +24,13 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
     private static readonly TimeSpan _waitMax = TimeSpan.FromMinutes(1);
 
     private readonly SemaphoreSlim _loggingIn = new(1);
-    private readonly ConsulClientOptions _options = (login is null ? options : options with { Token = "", TokenFile = "" }) with
-    {
-        ConnectTimeout = TimeSpan.FromSeconds(3),
-        ResolveHost = new AgentAddressCache(HostLookup.OnOwnThreadAsync, runtime, agentIp).ResolveAsync,
-    };
-
+    private readonly AgentAddressCache _addresses = new(HostLookup.OnOwnThreadAsync, runtime, agentIp);
     private volatile LoginToken? _token;
 
     public ProxyRuntime Runtime => runtime;
+
+    /// <summary>Replaces the options for each new client.</summary>
+    public Func<ConsulClientOptions>? Reread { get; init; }
 
     /// <summary>For blocking queries. Short enough that each returns, and takes a new token, before its own expires.</summary>
     public TimeSpan WaitTime => _token?.Lifetime / 5 is { } fifth && fifth < _waitMax ? fifth : _waitMax;
@@ -40,7 +38,7 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
     /// <summary>Reads the files of the token and of TLS anew.</summary>
     /// <param name="token">Null for the configured one.</param>
     public ConsulClient Connect(string? token) =>
-        ConsulClient.TryCreate(token is null ? _options : _options with { Token = token }, out string error)
+        ConsulClient.TryCreate(token is null ? ReadOptions() : ReadOptions() with { Token = token }, out string error)
             ?? throw new ConsulException(error);
 
     /// <returns>Null without a login.</returns>
@@ -96,7 +94,7 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
         try
         {
             using var deadline = new Deadline(_leaderTimeout, runtime.Time, cancellationToken);
-            using ConsulClient? client = ConsulClient.TryCreate(_options with { Token = "", TokenFile = "" }, out _);
+            using ConsulClient? client = ConsulClient.TryCreate(ReadOptions() with { Token = "", TokenFile = "" }, out _);
             return client is not null && (await client.SendAsync(StatusApi.Leader(), deadline.Token)).Value.Length > 0;
         }
         catch (Exception failure) when (failure is ConsulException or OperationCanceledException)
@@ -119,6 +117,13 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
 
     private static DateTimeOffset? ParseTime(string? text) =>
         DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out DateTimeOffset time) ? time : null;
+
+    private ConsulClientOptions ReadOptions()
+    {
+        ConsulClientOptions current = Reread?.Invoke() ?? options;
+        current = current with { ConnectTimeout = TimeSpan.FromSeconds(3), ResolveHost = _addresses.ResolveAsync };
+        return login is null ? current : current with { Token = "", TokenFile = "" };
+    }
 
     private TimeSpan Age(LoginToken token) => runtime.Time.GetElapsedTime(token.Issued);
 
