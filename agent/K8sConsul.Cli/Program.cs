@@ -1,4 +1,5 @@
 using K8sConsul.Cli.Commands.Cni;
+using K8sConsul.Cli.Commands.Nomad;
 using K8sConsul.Cli.Commands.Proxy;
 using K8sConsul.Cli.Commands.Template;
 using K8sConsul.Posix;
@@ -9,7 +10,12 @@ internal static class Program
 {
     private static int Main(string[] arguments)
     {
-        if (arguments is ["connect", "proxy", ..] and not [_, _, "status", ..])
+        string name = ProgramName.Read();
+        if (name == ProgramName.Envoy)
+        {
+            ProxyProcess.Prepare(arguments, EnvoyArguments.Parse(arguments).Concurrency);
+        }
+        else if (arguments is ["connect", "proxy", ..] and not [_, _, "status", ..])
         {
             ProxyProcess.Prepare(arguments);
         }
@@ -17,7 +23,6 @@ internal static class Program
         using OrphanReaper? reaper = OrphanReaper.StartIfFirst();
         try
         {
-            string name = ProgramName.Read();
             if (name == ProgramName.Template)
             {
                 return RunTemplate(arguments);
@@ -26,6 +31,11 @@ internal static class Program
             if (name == ProgramName.Cni && OperatingSystem.IsLinux())
             {
                 return CniProgram.Run(arguments, Terminal.OfProcess());
+            }
+
+            if (name == ProgramName.Envoy)
+            {
+                return new EnvoyProgram(Terminal.OfProcess()).Run(arguments);
             }
 
             return CommandLine.Run(arguments, Terminal.OfProcess());

@@ -7,18 +7,21 @@ internal static partial class ProgramName
 {
     public const string Template = "consul-template";
     public const string Cni = "consul-cni";
+    public const string Envoy = "envoy";
 
     /// <summary>Of the kernel's notes for a new process: the path that was given to execve.</summary>
     private const nuint CalledPath = 31;
+
+    public static bool IsOnSharedRuntime => Environment.GetCommandLineArgs()[0].EndsWith(".dll", StringComparison.Ordinal);
 
     /// <summary>Without its folder.</summary>
     public static string Read() => Path.GetFileName(Called());
 
     /// <summary>Native code is told by the system. The shared runtime only tells the file with the code, which is the same under every name.</summary>
-    private static string Called()
+    public static string Called()
     {
         string name = Environment.GetCommandLineArgs()[0];
-        return name.EndsWith(".dll", StringComparison.Ordinal) && OperatingSystem.IsLinux()
+        return IsOnSharedRuntime && OperatingSystem.IsLinux()
             ? Marshal.PtrToStringUTF8(AuxiliaryValue(CalledPath)) ?? name
             : name;
     }

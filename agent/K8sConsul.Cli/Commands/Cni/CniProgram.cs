@@ -1,16 +1,18 @@
 using System.Runtime.Versioning;
+using K8sConsul.Cli.Commands.Nomad;
+using K8sConsul.Contracts;
 
 namespace K8sConsul.Cli.Commands.Cni;
 
-/// <summary>The program <c>consul-cni</c>, which redirects the traffic of pods that have no privileges.</summary>
+/// <summary>The program <c>consul-cni</c>, which redirects the traffic of pods without privileges, and of Nomad's allocations.</summary>
 [SupportedOSPlatform("linux")]
 internal static class CniProgram
 {
     private const string Usage = """
         Usage: consul-cni <subcommand> [options]
 
-          Redirects the traffic of pods through their transparent proxies. A container
-          runtime calls it without arguments, as a chained CNI plugin.
+          Redirects the traffic of pods and allocations through their transparent proxies.
+          A container runtime or Nomad calls it without arguments, as a chained CNI plugin.
 
         Subcommands:
             install    Copies the plugin to a node
@@ -22,7 +24,16 @@ internal static class CniProgram
     {
         if (arguments is [] && terminal.Environment("CNI_COMMAND") is { } verb)
         {
-            return new CniPlugin(terminal, PodAnnotation.RulesOf).RunAsync(verb).GetAwaiter().GetResult();
+            var plugin = new CniPlugin(
+                terminal, network => PodAnnotation.RulesOf(network) ?? NomadRules.In(terminal.Environment("CNI_ARGS")));
+            return plugin.RunAsync(verb).GetAwaiter().GetResult();
+        }
+
+        if (arguments is [])
+        {
+            // Nomad uses a plugin only if this call succeeds and prints a version, which must be 1.4.2 or later.
+            terminal.PrintExact($"consul-cni {ConsulVersion.Product}\n\n{Usage}");
+            return ExitCode.Success;
         }
 
         Command? command = arguments switch

@@ -31,7 +31,17 @@ internal sealed class GatewayFlags(FlagSet flags, INetworkInterfaces interfaces)
         "deregister-after-critical", "How long the gateway's check may fail before the agent removes it.", TimeSpan.FromHours(6));
 
     /// <summary>One of <see cref="ServiceKinds"/>; null without <c>-gateway</c>.</summary>
-    public string? Kind => _gateway.Value switch
+    public string? Kind => KindOf(_gateway.Value);
+
+    /// <summary>Whether a flag is given that only <see cref="Registration"/> reads.</summary>
+    public bool DescribeRegistration => _address.IsSet || _wanAddress.IsSet || _bindAddresses.IsSet || _deregisterAfter.IsSet;
+
+    /// <summary>The listeners of these kinds come from a config entry, so their ports are not known yet.</summary>
+    public bool RegistersListenerPort =>
+        Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway && Parse(_address.Name, _address.Value, defaultPort: -1).Port < 0;
+
+    /// <param name="flag">The value of <c>-gateway</c>.</param>
+    public static string? KindOf(string flag) => flag switch
     {
         "" => null,
         "mesh" => ServiceKinds.MeshGateway,
@@ -40,13 +50,6 @@ internal sealed class GatewayFlags(FlagSet flags, INetworkInterfaces interfaces)
         "api" => ServiceKinds.ApiGateway,
         _ => throw new FormatException("-gateway must be one of: mesh, terminating, ingress, api"),
     };
-
-    /// <summary>Whether a flag is given that only <see cref="Registration"/> reads.</summary>
-    public bool DescribeRegistration => _address.IsSet || _wanAddress.IsSet || _bindAddresses.IsSet || _deregisterAfter.IsSet;
-
-    /// <summary>The listeners of these kinds come from a config entry, so their ports are not known yet.</summary>
-    public bool RegistersListenerPort =>
-        Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway && Parse(_address.Name, _address.Value, defaultPort: -1).Port < 0;
 
     /// <param name="name">Empty for the name of the kind.</param>
     /// <param name="id">Empty for the name.</param>

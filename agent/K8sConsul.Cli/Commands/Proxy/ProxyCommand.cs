@@ -1,11 +1,9 @@
 using System.Text;
-using System.Text.Json;
 using K8sConsul.Addresses;
 using K8sConsul.Cli.Commands.Agent;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
-using K8sConsul.Go;
 using K8sConsul.Logging;
 using K8sConsul.Mesh;
 using K8sConsul.Posix;
@@ -35,7 +33,7 @@ internal sealed class ProxyCommand : ClientCommand
     private readonly Flag<string> _handover;
     private readonly PodFlags _pod;
     private readonly GatewayFlags _gateway;
-    private readonly StringBuilder _banner = new("==> Consul Connect proxy starting...\n");
+    private readonly ProxyRunner _runner;
 
     public ProxyCommand(Terminal terminal)
         : base(terminal, ClientFlagSets.Server)
@@ -53,6 +51,7 @@ internal sealed class ProxyCommand : ClientCommand
         _pprof = Flags.String("pprof-addr", "Has no effect: pprof profiles only Go programs.");
         _configMap = Flags.String("config-map", "The ConfigMap, as NAMESPACE/NAME, in which the operator describes an API gateway.");
         _handover = Flags.String("handover-socket", "A Unix socket's path. A new proxy with the same path takes over the listeners.");
+        _runner = new ProxyRunner(terminal);
         _pod = new PodFlags(Flags);
         _gateway = new GatewayFlags(Flags, new SystemNetworkInterfaces());
     }
@@ -94,48 +93,18 @@ internal sealed class ProxyCommand : ClientCommand
             Terminal.Error("==> -pprof-addr has no effect: use -metrics-addr, or a native profiler such as perf");
         }
 
-        using var signals = new ProxySignals();
-        try
-        {
-            RunAsync(level, signals).GetAwaiter().GetResult();
-            return ExitCode.Success;
-        }
-        catch (OperationCanceledException)
-        {
-            return signals.Stop.IsCancellationRequested
-                ? ExitCode.Success
-                : FailWithoutBlocking("==> Error preparing configuration: timed out");
-        }
-        catch (Exception failure)
-            when (failure is ConsulException or FormatException or IOException or JsonException or MeshFormatException)
-        {
-            return FailWithoutBlocking($"==> Error preparing configuration: {PrintableText.Message(failure.Message)}");
-        }
+        _runner.LogLevel = level;
+        _runner.LogsJson = _logJson.Value;
+        return _runner.Run(OptionsAsync) is { } error ? FailWithoutBlocking(error) : ExitCode.Success;
     }
 
-    private async Task RunAsync(LogLevel level, ProxySignals signals)
+    private async Task<ProxyOptions> OptionsAsync(CancellationToken stop)
     {
-        ProxyOptions options = _pod.ApplyTo(
-            new(Http.ToOptions(Terminal), []) { Output = Terminal.Output, ErrorOutput = Terminal.ErrorOutput }, Terminal.Environment);
+        ProxyOptions options = _pod.ApplyTo(new(Http.ToOptions(Terminal), []), Terminal.Environment);
         options = _configMap.IsSet
             ? options with { Gateway = GatewayFromConfigMap() }
-            : options with { Sources = await SourcesAsync(options, signals.Stop) };
-        options = WithDaemonSettings(options);
-        using var tracing = new ProxyTracing();
-        options = options with { Identified = tracing.Identify };
-        using var hub = new LogHub(level, _logJson.Value, Terminal.Clock) { FlushTimeout = ProxyHost.LogFlushTimeout };
-        var output = new StreamSink(Terminal.Output, _logJson.Value ? string.Empty : "    ");
-        hub.Add(output);
-        FatalExit.Register(hub);
-        output.WriteRaw(_logJson.Value ? string.Empty : $"{_banner}\n==> Log data will now stream in as it occurs:\n\n");
-        output.Open();
-        await using (var host = new ProxyHost(options with { Memory = new ProcessMemory() }, hub.CreateLogger("proxy"), Terminal.Clock))
-        {
-            signals.OnReload(host.Reload);
-            await host.RunAsync(signals.Stop);
-        }
-
-        output.WriteRaw(_logJson.Value ? string.Empty : "==> Consul Connect proxy shutdown\n");
+            : options with { Sources = await SourcesAsync(options, stop) };
+        return WithDaemonSettings(options);
     }
 
     private ProxyOptions WithDaemonSettings(ProxyOptions options)
@@ -255,8 +224,7 @@ internal sealed class ProxyCommand : ClientCommand
         return proxy;
     }
 
-    private void Describe(string label, string value) =>
-        _banner.Append(label.PadLeft(22)).Append(": ").Append(PrintableText.Line(value)).Append('\n');
+    private void Describe(string label, string value) => _runner.Describe(label, value);
 
     private static void Require(bool condition, string message)
     {

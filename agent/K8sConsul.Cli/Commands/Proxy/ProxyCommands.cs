@@ -1,3 +1,5 @@
+using K8sConsul.Cli.Commands.Nomad;
+
 namespace K8sConsul.Cli.Commands.Proxy;
 
 /// <summary>The commands that run and set up the proxy, for <see cref="CommandTable"/>.</summary>
@@ -5,7 +7,7 @@ internal static class ProxyCommands
 {
     public static IReadOnlyList<KeyValuePair<string, string>> Entries =>
     [
-        new("connect envoy", "Not supported: use connect proxy"),
+        new("connect envoy", "Prints the file with which Nomad starts our proxy"),
         new("connect proxy", "Runs a sidecar proxy or an ingress gateway"),
         new("connect proxy status", "Shows the routes, instances and traffic of a running proxy"),
         new("connect redirect-traffic", "Redirects traffic through a transparent proxy"),

@@ -6,13 +6,15 @@ namespace K8sConsul.Cli.Commands.Proxy;
 internal static partial class ProxyProcess
 {
     /// <summary>The runtime reads most of them before Main, so the program replaces itself. If that fails, it is only slower.</summary>
-    public static void Prepare(string[] arguments)
+    /// <param name="threads">Null for the default.</param>
+    public static void Prepare(string[] arguments, int? threads = null)
     {
         if (!OperatingSystem.IsLinux() || Environment.ProcessPath is not { } path || Path.GetFileName(path) == "dotnet")
         {
             return;
         }
 
+        int processors = Environment.ProcessorCount;
         (string Name, string Value)[] settings =
         [
             // Hexadecimal: 4 MB. The default is the size of the processor's largest cache, and all of it becomes resident.
@@ -22,7 +24,7 @@ internal static partial class ProxyProcess
             ("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1"),
 
             // A few busy threads batch their work; many idle ones spend it on waking each other.
-            ("DOTNET_PROCESSOR_COUNT", $"{Math.Clamp(Environment.ProcessorCount / 2, 1, 4)}"),
+            ("DOTNET_PROCESSOR_COUNT", $"{Math.Min(threads ?? Math.Clamp(processors / 2, 1, 4), processors)}"),
             ("DOTNET_HillClimbing_Disable", "1"),
 
             // Requests stay on the socket threads, so a spinning worker would wait for nothing.
@@ -31,7 +33,9 @@ internal static partial class ProxyProcess
         var missing = Array.FindAll(settings, static setting => Environment.GetEnvironmentVariable(setting.Name) is null);
         if (missing.Length > 0 && Array.TrueForAll(missing, static setting => SetVariable(setting.Name, setting.Value, overwrite: 1) == 0))
         {
-            _ = Execute(path, [path, .. arguments, null]);
+            // The name decides what the program is. Native code finds it in the arguments, and the shared runtime in the path.
+            string called = ProgramName.Called();
+            _ = Execute(ProgramName.IsOnSharedRuntime ? called : path, [called, .. arguments, null]);
         }
     }
 
