@@ -143,6 +143,13 @@ jobs:
           subject-name: ${{ steps.push.outputs.image }}
           subject-digest: ${{ steps.push.outputs.image-digest }}
           push-to-registry: true
+      - name: Attest the image for Nomad
+        if: env.IMAGE_REPOSITORY != ''
+        uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        with:
+          subject-name: ${{ steps.push.outputs.image }}
+          subject-digest: ${{ steps.push.outputs.nomad-digest }}
+          push-to-registry: true
       - name: Attest the chart
         if: env.IMAGE_REPOSITORY != ''
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
