@@ -11,6 +11,7 @@ internal sealed record ConsoleStep(string Command, string Output)
     private bool IsRead =>
         Command.StartsWith("dig ", StringComparison.Ordinal)
         || Command.StartsWith("tail ", StringComparison.Ordinal)
+        || Command.StartsWith("nomad alloc exec ", StringComparison.Ordinal)
         || Command.StartsWith("consul catalog ", StringComparison.Ordinal)
         || Command.StartsWith("consul config read ", StringComparison.Ordinal)
         || Command.StartsWith("consul troubleshoot ", StringComparison.Ordinal)
