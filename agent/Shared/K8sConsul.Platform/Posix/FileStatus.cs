@@ -16,11 +16,11 @@ public static partial class FileStatus
     private const int KindMask = 0xf000;
     private const int RegularFile = 0x8000;
 
-    /// <summary>Of the file a link leads to. Null when there is none.</summary>
+    /// <summary>Of the file a link leads to. Null when there is none, and on other systems than Linux.</summary>
     public static unsafe (int User, int Group)? OwnerOf(string path)
     {
         byte* buffer = stackalloc byte[StatxSize];
-        return Statx(AtCurrentFolder, path, 0, BasicStats, buffer) == 0
+        return HostSystem.UsesLinuxCalls && Statx(AtCurrentFolder, path, 0, BasicStats, buffer) == 0
             ? (*(int*)(buffer + UserOffset), *(int*)(buffer + GroupOffset))
             : null;
     }
@@ -30,6 +30,13 @@ public static partial class FileStatus
     /// <param name="followLinks">Otherwise a link is not regular either.</param>
     public static unsafe bool IsRegular(string path, bool followLinks = false)
     {
+        if (!HostSystem.UsesLinuxCalls)
+        {
+            // .NET does not tell pipes and devices from files, so only their usual folder is recognized.
+            var file = new FileInfo(path);
+            return file.Exists && (followLinks || file.LinkTarget is null) && !file.FullName.StartsWith("/dev/", StringComparison.Ordinal);
+        }
+
         byte* buffer = stackalloc byte[StatxSize];
         return Statx(AtCurrentFolder, path, followLinks ? 0 : WithoutFollowing, BasicStats, buffer) == 0
             && (*(ushort*)(buffer + ModeOffset) & KindMask) == RegularFile;

@@ -14,7 +14,6 @@ internal static partial class NativeMethods
     public const short SetSignalMask = 0x08;
     public const int WaitNoHang = 1;
     public const int WaitExited = 4;
-    public const int WaitLeaveWaitable = 0x01000000;
     public const int ByAny = 0;
     public const int ByProcess = 1;
 
@@ -22,6 +21,9 @@ internal static partial class NativeMethods
     public const int InformationProcessAt = 16;
     public const int ReadOnly = 0;
     public const int ErrorInterrupted = 4;
+
+    /// <summary>WNOWAIT, the only one of the flags that has another value on macOS.</summary>
+    public static int WaitLeaveWaitable => OperatingSystem.IsMacOS() ? 0x20 : 0x01000000;
 
     [LibraryImport("libc", EntryPoint = "write")]
     public static unsafe partial nint Write(int descriptor, byte* bytes, nuint count);

@@ -9,20 +9,11 @@ namespace K8sConsul.Posix;
 /// <remarks>Changing the umask instead would also change the programs that we start, and who may connect to our Unix sockets.</remarks>
 public static class OwnerWritable
 {
-    private const UnixFileMode NewFileMode = (UnixFileMode)0b110_100_100;
     private const UnixFileMode NewDirectoryMode = (UnixFileMode)0b111_101_101;
 
     /// <summary>A file that exists keeps its mode.</summary>
-    public static FileStream Open(string path, FileMode mode, FileAccess access = FileAccess.Write)
-    {
-        var options = new FileStreamOptions { Mode = mode, Access = access, Share = FileShare.Read };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = NewFileMode;
-        }
-
-        return new FileStream(path, options);
-    }
+    public static FileStream Open(string path, FileMode mode, FileAccess access = FileAccess.Write) =>
+        FileModes.Open(path, new FileStreamOptions { Mode = mode, Access = access, Share = FileShare.Read }, FileModes.ReadableByAll);
 
     public static void WriteAllText(string path, string text) => WriteAllBytes(path, Encoding.UTF8.GetBytes(text));
 

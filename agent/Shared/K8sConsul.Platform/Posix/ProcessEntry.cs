@@ -10,15 +10,20 @@ internal sealed record ProcessEntry(long Id, long Parent, long Group, long Termi
     private const string Root = "/proc";
 
     /// <summary>Empty on a system without <c>/proc</c>.</summary>
-    public static List<ProcessEntry> ReadAll() => Directory.Exists(Root)
+    public static List<ProcessEntry> ReadAll() => HostSystem.UsesLinuxCalls && Directory.Exists(Root)
         ? [.. new DirectoryInfo(Root).EnumerateDirectories()
             .Select(static folder => int.TryParse(folder.Name, CultureInfo.InvariantCulture, out int id) ? Read(id) : null)
             .OfType<ProcessEntry>()]
         : [];
 
-    /// <returns>Null if it has exited, or is hidden from this user.</returns>
+    /// <returns>Null if it has exited or is hidden from this user, and on other systems than Linux.</returns>
     public static ProcessEntry? Read(int id)
     {
+        if (!HostSystem.UsesLinuxCalls)
+        {
+            return null;
+        }
+
         string stat;
         try
         {

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using K8sConsul.Go;
+using K8sConsul.Windows;
 
 namespace K8sConsul.Posix;
 
@@ -9,6 +10,10 @@ public static class Programs
 {
     public const int SignalKill = 9;
     public const int SignalTerminate = 15;
+
+    private const int SignalHangup = 1;
+    private const int SignalInterrupt = 2;
+    private const int SignalQuit = 3;
 
     // Started and not reaped. The lock is held while a program starts, so that one that ends at once is not taken for an orphan.
     private static readonly HashSet<int> _running = [];
@@ -23,6 +28,11 @@ public static class Programs
         string path = request.Path ?? LookUp(program) ?? throw new SpawnException($"exec: \"{program}\": executable file not found in $PATH");
         lock (_gate)
         {
+            if (OperatingSystem.IsWindows())
+            {
+                return WindowsProgram.Start(path, request);
+            }
+
             int error = Spawn(path, request, out int pid);
             if (error != 0)
             {
@@ -34,18 +44,37 @@ public static class Programs
         }
     }
 
+    /// <summary>Signals have Linux's numbers, of which other systems share only some. Windows can only stop a program.</summary>
+    public static bool CanSend(int signal) => signal switch
+    {
+        0 or SignalInterrupt or SignalQuit or SignalKill or SignalTerminate => true,
+        SignalHangup => !OperatingSystem.IsWindows(),
+        _ => HostSystem.UsesLinuxCalls,
+    };
+
     /// <param name="pid">Not reaped yet: after that the number may be a stranger's.</param>
     /// <param name="signal">Any of the system's.</param>
     /// <param name="toGroup">Also to whatever it has started that is still in its group.</param>
     /// <returns>False when there is nobody to take it.</returns>
     public static bool Signal(int pid, int signal, bool toGroup)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            return CanSend(signal) && WindowsProgram.Find(pid) is { } program && (signal == 0 || program.Terminate(signal, toGroup));
+        }
+
         return NativeMethods.Kill(toGroup ? -pid : pid, signal) == 0;
     }
 
     /// <summary>Holds the thread until the program has ended, and leaves it to be reaped.</summary>
     public static unsafe void AwaitEnd(int pid)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            WindowsProgram.Find(pid)?.AwaitEnd();
+            return;
+        }
+
         byte* information = stackalloc byte[NativeMethods.OpaqueSize];
         while (NativeMethods.WaitId(NativeMethods.ByProcess, pid, information, NativeMethods.WaitExited | NativeMethods.WaitLeaveWaitable) != 0
             && Marshal.GetLastPInvokeError() == NativeMethods.ErrorInterrupted)
@@ -61,6 +90,12 @@ public static class Programs
     /// <remarks>.NET's own handler of SIGCHLD leaves children alone that it did not start.</remarks>
     public static bool TryReap(int pid, out ExitStatus? status)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            status = null;
+            return WindowsProgram.Find(pid)?.TryReap(pid, out status) ?? true;
+        }
+
         lock (_gate)
         {
             int result = NativeMethods.WaitPid(pid, out int raw, NativeMethods.WaitNoHang);
@@ -102,6 +137,11 @@ public static class Programs
     /// <summary>A name without a slash is looked for in PATH, as Go does; null when it is not there.</summary>
     public static string? LookUp(string program)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            return WindowsCommand.LookUp(program, Environment.GetEnvironmentVariable, File.Exists);
+        }
+
         if (program.Contains('/', StringComparison.Ordinal))
         {
             return program;
@@ -110,7 +150,7 @@ public static class Programs
         foreach (string folder in (Environment.GetEnvironmentVariable("PATH") ?? string.Empty).Split(':'))
         {
             string candidate = Path.Combine(folder.Length == 0 ? "." : folder, program);
-            if (File.Exists(candidate) && (OperatingSystem.IsWindows() || IsExecutable(candidate)))
+            if (File.Exists(candidate) && IsExecutable(candidate))
             {
                 return candidate;
             }

@@ -1,4 +1,5 @@
 using System.Collections;
+using K8sConsul.Windows;
 
 namespace K8sConsul.Posix;
 
@@ -15,6 +16,9 @@ public sealed record SpawnRequest(IReadOnlyList<string> Arguments)
     /// <summary>In a process group of its own, so that it can be signalled together with all it has started.</summary>
     public bool OwnGroup { get; init; }
 
+    /// <summary>Windows then ends it and its descendants if this process dies. Elsewhere a <see cref="Watchdog"/> does.</summary>
+    internal bool EndsWithThisProcess { get; init; }
+
     /// <summary>Its input is at its end from the beginning; else it is <see cref="Input"/>.</summary>
     public bool EmptyInput { get; init; }
 
@@ -27,8 +31,9 @@ public sealed record SpawnRequest(IReadOnlyList<string> Arguments)
     /// <summary>A descriptor for its errors; null for where its output goes.</summary>
     public int? Errors { get; init; }
 
-    /// <summary>What runs a command line: the given shell, or <c>/bin/sh</c> where there is none.</summary>
-    public static IReadOnlyList<string> ShellArguments(string? shell, string command) => [string.IsNullOrEmpty(shell) ? "/bin/sh" : shell, "-c", command];
+    /// <summary>What runs a command line: the given shell, or else <c>/bin/sh</c>. On Windows it is always <c>cmd.exe</c>.</summary>
+    public static IReadOnlyList<string> ShellArguments(string? shell, string command) =>
+        OperatingSystem.IsWindows() ? WindowsCommand.Shell(command) : [string.IsNullOrEmpty(shell) ? "/bin/sh" : shell, "-c", command];
 
     /// <summary>The environment of this process with a variable more, or with another value of it.</summary>
     public static IReadOnlyList<string> OwnEnvironmentWith(string name, string value) =>

@@ -31,7 +31,8 @@ public sealed class SupervisedJob : IAsyncDisposable
         Watchdog? watchdog = Watchdog.TryStart();
         try
         {
-            return new SupervisedJob(SpawnedProgram.Start(request with { OwnGroup = ownGroup }), ownGroup, watchdog, time);
+            var program = SpawnedProgram.Start(request with { OwnGroup = ownGroup, EndsWithThisProcess = true });
+            return new SupervisedJob(program, ownGroup, watchdog, time);
         }
         catch (SpawnException) when (watchdog is not null)
         {

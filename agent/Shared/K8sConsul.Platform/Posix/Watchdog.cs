@@ -26,12 +26,12 @@ internal sealed class Watchdog : IAsyncDisposable
 
     private Watchdog(AnonymousPipeServerStream pipe, SpawnedProgram shell) => (_pipe, _shell) = (pipe, shell);
 
-    /// <returns>Null on a system without a shell.</returns>
+    /// <returns>Null on a system without a POSIX shell.</returns>
     /// <exception cref="SpawnException">The shell could not be started.</exception>
     public static Watchdog? TryStart()
     {
         IReadOnlyList<string> command = SpawnRequest.ShellArguments(shell: null, Script);
-        if (!File.Exists(command[0]))
+        if (OperatingSystem.IsWindows() || !File.Exists(command[0]))
         {
             return null;
         }

@@ -30,7 +30,7 @@ internal sealed record ChildCommand(IReadOnlyList<string> Arguments, bool OwnGro
         string[] words = command[0].Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         return words.Length == 1
             ? new ChildCommand(words, OwnGroup: false)
-            : new ChildCommand(["sh", "-c", command[0]], OwnGroup: true);
+            : new ChildCommand(SpawnRequest.ShellArguments("sh", command[0]), OwnGroup: true);
     }
 
     /// <summary>
@@ -39,7 +39,7 @@ internal sealed record ChildCommand(IReadOnlyList<string> Arguments, bool OwnGro
     /// </summary>
     public ChildCommand WithLastingShell(int killSignal)
     {
-        return !OwnGroup ? this : this with
+        return !OwnGroup || OperatingSystem.IsWindows() ? this : this with
         {
             Arguments = [.. Arguments.SkipLast(1), $"trap : {string.Join(' ', _survived)}; trap exit {killSignal}; {Arguments[^1]}"],
         };

@@ -31,6 +31,15 @@ internal sealed partial class ChildProcess(
     public void Start()
     {
         ChildCommand command = ChildCommand.Of(config.Command) ?? throw new ProgramFailedException("missing command");
+        foreach (int signal in (int[])[config.KillSignal, config.ReloadSignal ?? SignalNames.None])
+        {
+            if (!Programs.CanSend(signal))
+            {
+                throw new ProgramFailedException(
+                    $"child: this system cannot send {SignalNames.NameOf(signal)}; without a reload signal, the child is restarted");
+            }
+        }
+
         try
         {
             _program = command.WithLastingShell(config.KillSignal).Start(

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
+using K8sConsul.Posix;
 using K8sConsul.TemplateRunner.Configuration;
 
 namespace K8sConsul.TemplateRunner.Processes;
@@ -11,16 +12,18 @@ public sealed class PosixSignals : IRunnerSignals, IDisposable
     private const int WaitingMax = 256;
 
     /// <summary>All that a child may want to be told. Not SIGCHLD and SIGURG, which tell about ourselves, nor those that cannot be caught or mean a crash.</summary>
-    private static readonly int[] _numbers =
-    [
-        SignalNames.Hangup, SignalNames.Interrupt, SignalNames.Quit, SignalNames.User1, SignalNames.User2, SignalNames.Alarm,
-        SignalNames.Terminate, 18, 20, 21, 22, 24, 25, 27, 28, 29,
-    ];
+    private static readonly int[] _numbers = HostSystem.UsesLinuxCalls
+        ?
+        [
+            SignalNames.Hangup, SignalNames.Interrupt, SignalNames.Quit, SignalNames.User1, SignalNames.User2, SignalNames.Alarm,
+            SignalNames.Terminate, 18, 20, 21, 22, 24, 25, 27, 28, 29,
+        ]
+        : [SignalNames.Hangup, SignalNames.Interrupt, SignalNames.Quit, SignalNames.Terminate];
 
     private readonly Channel<int> _waiting = Channel.CreateBounded<int>(
         new BoundedChannelOptions(WaitingMax) { FullMode = BoundedChannelFullMode.DropNewest });
 
-    private readonly List<PosixSignalRegistration> _registrations = [];
+    private readonly List<SignalHandler> _registrations = [];
 
     /// <summary>The signals that are taken, as .NET names them.</summary>
     public static IReadOnlyList<PosixSignal> All { get; } = Array.ConvertAll(_numbers, NameOf);
@@ -30,11 +33,7 @@ public sealed class PosixSignals : IRunnerSignals, IDisposable
         foreach (int number in _numbers)
         {
             // .NET has names for few of them and takes the system's numbers for all.
-            _registrations.Add(PosixSignalRegistration.Create(NameOf(number), context =>
-            {
-                context.Cancel = true;
-                _waiting.Writer.TryWrite(number);
-            }));
+            _registrations.Add(new SignalHandler(NameOf(number), () => _waiting.Writer.TryWrite(number)));
         }
     }
 
@@ -45,7 +44,7 @@ public sealed class PosixSignals : IRunnerSignals, IDisposable
 
     public void Dispose()
     {
-        foreach (PosixSignalRegistration registration in _registrations)
+        foreach (SignalHandler registration in _registrations)
         {
             registration.Dispose();
         }

@@ -8,8 +8,16 @@ internal readonly record struct FileState(UnixFileMode Mode, int User, int Group
     /// <summary>Null when there is no such file.</summary>
     public static FileState? Of(string path)
     {
-        return File.Exists(path) && FileStatus.OwnerOf(path) is { } owner
-            ? new FileState(File.GetUnixFileMode(path), owner.User, owner.Group)
-            : null;
+        if (!File.Exists(path))
+        {
+            return null;
+        }
+
+        if (!HostSystem.UsesLinuxCalls)
+        {
+            return new FileState(FileModes.Of(path), FileOwner.Unchanged, FileOwner.Unchanged);
+        }
+
+        return FileStatus.OwnerOf(path) is { } owner ? new FileState(FileModes.Of(path), owner.User, owner.Group) : null;
     }
 }

@@ -74,14 +74,8 @@ internal sealed class FileWriter(Owners owners)
         {
             var ownership = Ownership.Of(config, owners);
             PrepareFolder(path, config.CreateDestDirs);
-            var options = new FileStreamOptions
-            {
-                Mode = FileMode.Append,
-                Access = FileAccess.Write,
-                BufferSize = 0,
-                UnixCreateMode = ownership.NewFileMode,
-            };
-            using (FileStream file = new(path, options))
+            var options = new FileStreamOptions { Mode = FileMode.Append, Access = FileAccess.Write, BufferSize = 0 };
+            using (FileStream file = FileModes.Open(path, options, ownership.NewFileMode))
             {
                 file.Write(_utf8.GetBytes(text));
                 file.Flush(flushToDisk: true);

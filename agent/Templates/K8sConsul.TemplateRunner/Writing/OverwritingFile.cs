@@ -1,3 +1,4 @@
+using K8sConsul.Posix;
 using K8sConsul.TemplateRunner.Configuration;
 
 namespace K8sConsul.TemplateRunner.Writing;
@@ -26,14 +27,8 @@ internal sealed class OverwritingFile(TemplateConfig config, byte[] content, Own
             File.Copy(path, path + ".bak", overwrite: true);
         }
 
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.OpenOrCreate,
-            Access = FileAccess.Write,
-            BufferSize = 0,
-            UnixCreateMode = ownership.NewFileMode,
-        };
-        using (FileStream file = new(path, options))
+        var options = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write, BufferSize = 0 };
+        using (FileStream file = FileModes.Open(path, options, ownership.NewFileMode))
         {
             file.Write(content);
             file.SetLength(content.Length);

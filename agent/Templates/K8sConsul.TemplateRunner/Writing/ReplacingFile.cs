@@ -1,5 +1,5 @@
-using System.Runtime.InteropServices;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 using K8sConsul.TemplateRunner.Configuration;
 
 namespace K8sConsul.TemplateRunner.Writing;
@@ -20,7 +20,7 @@ internal sealed class ReplacingFile : PreparedFile
         _temporary = TemporaryFile.Make(FolderOf(config.Destination), Path.GetFileName(config.Destination), content);
         try
         {
-            ownership.GiveTo(_temporary.Path, former);
+            ownership.GiveTo(_temporary.Path, config.Destination, former);
         }
         catch
         {
@@ -63,9 +63,9 @@ internal sealed class ReplacingFile : PreparedFile
             File.Move(backup, older, overwrite: true);
         }
 
-        if (NativeFiles.Link(path, backup) != 0)
+        int error = NativeFiles.Link(path, backup);
+        if (error != 0)
         {
-            int error = Marshal.GetLastPInvokeError();
             if (hadBackup)
             {
                 File.Move(older, backup, overwrite: true);

@@ -14,6 +14,9 @@ internal sealed class TemporaryFile : IDisposable
 {
     private const string Ending = ".tmp";
 
+    /// <summary>Windows would not rename or delete the file while it is open without this.</summary>
+    private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
+
     private static readonly SearchValues<char> _hexDigits = SearchValues.Create("0123456789abcdef");
 
     private readonly SafeFileHandle _lock;
@@ -38,18 +41,18 @@ internal sealed class TemporaryFile : IDisposable
             Mode = FileMode.CreateNew,
             Access = FileAccess.Write,
             BufferSize = 0,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+            Share = Shared,
         };
-        using FileStream file = new(path, options);
+        using FileStream file = FileModes.Open(path, options, FileModes.OwnerOnly);
         try
         {
-            NativeFiles.TryLockShared(file.SafeFileHandle);
+            NativeFiles.MarkInUse(file.SafeFileHandle);
             file.Write(content);
             file.Flush(flushToDisk: true);
 
             // A program that is open for writing cannot be run, and a check may want to run it: the lock goes on as a reader's.
-            SafeFileHandle reader = File.OpenHandle(path);
-            NativeFiles.TryLockShared(reader);
+            SafeFileHandle reader = File.OpenHandle(path, share: Shared);
+            NativeFiles.MarkInUse(reader);
             return new TemporaryFile(path, reader);
         }
         catch
@@ -102,14 +105,7 @@ internal sealed class TemporaryFile : IDisposable
     {
         try
         {
-            using SafeFileHandle file = File.OpenHandle(path);
-            if (!NativeFiles.TryLockAlone(file))
-            {
-                return false;
-            }
-
-            File.Delete(path);
-            return true;
+            return NativeFiles.DeleteUnlessInUse(path);
         }
         catch (FileNotFoundException)
         {
