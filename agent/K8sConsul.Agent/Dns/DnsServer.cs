@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Dns;
@@ -133,7 +134,7 @@ internal sealed class DnsServer : IAsyncDisposable
         // The first socket claims the port alone, so that a second agent on it is refused. Only then is it opened to our others,
         // and closed again behind them.
         var sockets = new List<Socket>();
-        int count = OperatingSystem.IsLinux() ? limits.UdpSocketsEffective : 1;
+        int count = HostSystem.UsesLinuxCalls ? limits.UdpSocketsEffective : 1;
         IPEndPoint address = wanted;
         try
         {
@@ -147,6 +148,7 @@ internal sealed class DnsServer : IAsyncDisposable
                 }
 
                 AskForLocalAddress(socket, wanted.Address);
+                SocketOptions.IgnoreUnreachablePorts(socket);
                 socket.ReceiveBufferSize = ReceiveBufferSize;
                 socket.Bind(address);
                 address = (IPEndPoint)socket.LocalEndPoint!;

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Agent.Dns;
 
@@ -60,7 +61,7 @@ internal static unsafe partial class LinuxDatagrams
     }
 
     /// <summary>Whether this process can use them.</summary>
-    public static bool IsSupported => OperatingSystem.IsLinux() && sizeof(nint) == 8;
+    public static bool IsSupported => HostSystem.UsesLinuxCalls && sizeof(nint) == 8;
 
     [LibraryImport("libc", EntryPoint = "recvmmsg", SetLastError = true)]
     public static partial int Receive(int socket, Message* messages, uint count, int flags, void* timeout);

@@ -1,3 +1,4 @@
+using K8sConsul.Posix;
 using K8sConsul.Storage;
 
 namespace K8sConsul.Agent.Hosting;
@@ -6,16 +7,7 @@ namespace K8sConsul.Agent.Hosting;
 internal static class PrivateFile
 {
     /// <summary>An empty file in place of what was there.</summary>
-    public static FileStream Create(string path)
-    {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        return new FileStream(path, options);
-    }
+    public static FileStream Create(string path) => FileModes.CreatePrivate(path, FileMode.Create);
 
     /// <summary>Replaces the file as a whole: after a crash it holds either the old content or the new one.</summary>
     public static void Replace(string path, ReadOnlySpan<byte> content)

@@ -10,6 +10,7 @@ using K8sConsul.Agent.Membership;
 using K8sConsul.Contracts;
 using K8sConsul.Go;
 using K8sConsul.Gossip;
+using K8sConsul.Posix;
 using K8sConsul.Raft;
 using K8sConsul.Server;
 using K8sConsul.Server.Consensus;
@@ -63,7 +64,7 @@ internal sealed class AgentControl(
                 ("cpu_count", Number(Environment.ProcessorCount)),
                 ("goroutines", Number(ThreadPool.ThreadCount)),
                 ("max_procs", Number(Environment.ProcessorCount)),
-                ("os", "linux"),
+                ("os", HostSystem.Name),
                 ("version", RuntimeInformation.FrameworkDescription)),
             ["serf_lan"] = Gossip(gossip.Lan.Stats),
         };

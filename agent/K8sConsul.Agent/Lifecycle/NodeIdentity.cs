@@ -1,5 +1,6 @@
 using System.Globalization;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Posix;
 using K8sConsul.Storage;
 
 namespace K8sConsul.Agent.Lifecycle;
@@ -45,13 +46,7 @@ internal static class NodeIdentity
 
             MakeDirectory(identity.DataDirectory);
             string made = Make(identity, seed);
-            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            }
-
-            Write(path, options, made);
+            Write(path, made);
             PhysicalFileSystem.Instance.FlushDirectory(identity.DataDirectory);
             return made;
         }
@@ -61,11 +56,11 @@ internal static class NodeIdentity
         }
     }
 
-    private static void Write(string path, FileStreamOptions options, string id)
+    private static void Write(string path, string id)
     {
         try
         {
-            using var file = new FileStream(path, options);
+            using FileStream file = FileModes.CreatePrivate(path);
             try
             {
                 file.Write(System.Text.Encoding.ASCII.GetBytes(id));

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Gossip;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Agent.Membership;
 
@@ -106,6 +107,7 @@ internal sealed class GossipSockets : IDisposable
             AllowBothFamilies(socket, address);
             socket.Bind(new IPEndPoint(address, port));
             EnlargeReceiveBuffer(socket);
+            SocketOptions.IgnoreUnreachablePorts(socket);
             return socket;
         }
         catch (SocketException e)

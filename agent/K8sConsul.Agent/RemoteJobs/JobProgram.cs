@@ -12,20 +12,17 @@ internal static class JobProgram
     {
         if (job.Script is { Length: > 0 } text)
         {
-            string path = Path.Combine(Path.GetTempPath(), "rexec-" + Path.GetRandomFileName());
+            // cmd.exe runs a file by its extension.
+            string extension = OperatingSystem.IsWindows() ? ".cmd" : string.Empty;
+            string path = Path.Combine(Path.GetTempPath(), "rexec-" + Path.GetRandomFileName() + extension);
             var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-            }
-
-            var file = new FileStream(path, options);
+            FileStream file = FileModes.Open(path, options, FileModes.OwnerOnly | UnixFileMode.UserExecute);
             await using (file.ConfigureAwait(false))
             {
                 await file.WriteAsync(text, stop).ConfigureAwait(false);
             }
 
-            return (Shell(path), path);
+            return (OperatingSystem.IsWindows() ? [path] : Shell(path), path);
         }
 
         return (job.Args is { Count: > 0 } arguments ? arguments : Shell(job.Command ?? string.Empty), null);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Agent.Telemetry;
 
@@ -15,7 +16,7 @@ internal static partial class FileSystemStatus
     /// <summary>All inodes and the free ones of the file system at a path; zeros where the system does not say.</summary>
     public static unsafe (ulong Total, ulong Free) Inodes(string path)
     {
-        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
+        if (!HostSystem.UsesLinuxCalls || !Environment.Is64BitProcess)
         {
             return (0, 0);
         }

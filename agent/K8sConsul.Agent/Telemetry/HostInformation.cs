@@ -2,10 +2,11 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Agent.Telemetry;
 
-/// <summary><c>/v1/agent/host</c>: what the machine says about itself. Read from <c>/proc</c>; what is absent reads as zero.</summary>
+/// <summary><c>/v1/agent/host</c>: what the machine says about itself. Mostly from <c>/proc</c>; what is absent reads as zero.</summary>
 internal static class HostInformation
 {
     /// <summary>Members of <c>Memory</c> with their names in <c>/proc/meminfo</c>; the first two are BSD's and always zero here.</summary>
@@ -52,11 +53,11 @@ internal static class HostInformation
             WriteCpus(json);
             json.Name("Host"u8);
             json.BeginObject();
-            Text(json, "hostname"u8, Environment.MachineName);
+            Text(json, "hostname"u8, HostSystem.HostName);
             Number(json, "uptime"u8, (ulong)uptime);
             Number(json, "bootTime"u8, (ulong)(now.ToUnixTimeSeconds() - (long)uptime));
-            Number(json, "procs"u8, (ulong)Directory.EnumerateDirectories("/proc").Count(d => char.IsAsciiDigit(Path.GetFileName(d)[0])));
-            Text(json, "os"u8, OperatingSystem.IsLinux() ? "linux" : RuntimeInformation.OSDescription);
+            Number(json, "procs"u8, (ulong)CountProcesses());
+            Text(json, "os"u8, HostSystem.Name);
             Text(json, "platform"u8, Release("ID"));
             Text(json, "platformFamily"u8, Release("ID_LIKE") is { Length: > 0 } family ? family : Release("ID"));
             Text(json, "platformVersion"u8, Release("VERSION_ID"));
@@ -80,7 +81,7 @@ internal static class HostInformation
     {
         json.BeginArray();
         var cpu = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (string line in File.ReadLines("/proc/cpuinfo").Append(string.Empty))
+        foreach (string line in HostSystem.ReadLinuxLines("/proc/cpuinfo").Append(string.Empty))
         {
             int colon = line.IndexOf(':', StringComparison.Ordinal);
             if (colon > 0)
@@ -125,18 +126,19 @@ internal static class HostInformation
 
     private static void WriteDisk(GoJsonWriter json)
     {
-        var drive = new DriveInfo("/");
+        string root = Path.GetPathRoot(Environment.SystemDirectory) ?? "/";
+        var drive = new DriveInfo(root);
         ulong total = (ulong)drive.TotalSize;
         ulong free = (ulong)drive.AvailableFreeSpace;
         json.BeginObject();
-        Text(json, "path"u8, "/");
+        Text(json, "path"u8, root);
         Text(json, "fstype"u8, drive.DriveFormat);
         Number(json, "total"u8, total);
         Number(json, "free"u8, free);
         Number(json, "used"u8, total - (ulong)drive.TotalFreeSpace);
         json.Name("usedPercent"u8);
         json.Number(total == 0 ? 0 : (total - free) * 100.0 / total);
-        (ulong inodes, ulong inodesFree) = FileSystemStatus.Inodes("/");
+        (ulong inodes, ulong inodesFree) = FileSystemStatus.Inodes(root);
         Number(json, "inodesTotal"u8, inodes);
         Number(json, "inodesUsed"u8, inodes - inodesFree);
         Number(json, "inodesFree"u8, inodesFree);
@@ -148,7 +150,15 @@ internal static class HostInformation
     internal static Dictionary<string, ulong> MemoryKilobytes()
     {
         var memory = new Dictionary<string, ulong>(StringComparer.Ordinal);
-        foreach (string line in File.ReadLines("/proc/meminfo"))
+        if (!HostSystem.UsesLinuxCalls)
+        {
+            // As of the last collection.
+            GCMemoryInfo known = GC.GetGCMemoryInfo();
+            memory["MemTotal"] = (ulong)known.TotalAvailableMemoryBytes / 1024;
+            memory["MemAvailable"] = memory["MemFree"] = (ulong)Math.Max(known.TotalAvailableMemoryBytes - known.MemoryLoadBytes, 0) / 1024;
+        }
+
+        foreach (string line in HostSystem.ReadLinuxLines("/proc/meminfo"))
         {
             string[] parts = line.Split([':', ' '], StringSplitOptions.RemoveEmptyEntries);
             if (parts.Length >= 2 && ulong.TryParse(parts[1], CultureInfo.InvariantCulture, out ulong kilobytes))
@@ -163,11 +173,17 @@ internal static class HostInformation
     private static ulong Kilobytes(Dictionary<string, ulong> memory, string name) => memory.GetValueOrDefault(name) * 1024;
 
     internal static double Uptime() =>
-        double.TryParse(ReadLine("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture, out double seconds) ? seconds : 0;
+        double.TryParse(ReadLine("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture, out double seconds)
+            ? seconds
+            : Environment.TickCount64 / 1000.0;
+
+    private static int CountProcesses() => HostSystem.UsesLinuxCalls
+        ? Directory.EnumerateDirectories("/proc").Count(static folder => char.IsAsciiDigit(Path.GetFileName(folder)[0]))
+        : 0;
 
     private static string Release(string name)
     {
-        if (!File.Exists("/etc/os-release"))
+        if (!HostSystem.UsesLinuxCalls || !File.Exists("/etc/os-release"))
         {
             return string.Empty;
         }
@@ -183,7 +199,8 @@ internal static class HostInformation
         return string.Empty;
     }
 
-    private static string ReadLine(string path) => File.Exists(path) ? File.ReadLines(path).FirstOrDefault() ?? string.Empty : string.Empty;
+    private static string ReadLine(string path) =>
+        File.Exists(path) ? HostSystem.ReadLinuxLines(path).FirstOrDefault() ?? string.Empty : string.Empty;
 
     private static ulong Whole(Dictionary<string, string> cpu, string name) =>
         ulong.TryParse(cpu.GetValueOrDefault(name, "0").Split(' ')[0], CultureInfo.InvariantCulture, out ulong value) ? value : 0;

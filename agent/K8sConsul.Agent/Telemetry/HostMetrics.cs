@@ -1,5 +1,6 @@
 using System.Globalization;
 using K8sConsul.Metrics;
+using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Telemetry;
@@ -26,7 +27,7 @@ internal sealed partial class HostMetrics(MetricsRegistry registry, string diskP
                 CollectDisk();
                 lastError = null;
             }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
             {
                 if (failure.Message != lastError)
                 {
@@ -53,7 +54,7 @@ internal sealed partial class HostMetrics(MetricsRegistry registry, string diskP
     /// <summary>Shares of the time since the last collection, or since boot for the first.</summary>
     private void CollectCpus()
     {
-        foreach (string line in File.ReadLines("/proc/stat").Where(static line => line is ['c', 'p', 'u', not ' ', ..]))
+        foreach (string line in HostSystem.ReadLinuxLines("/proc/stat").Where(static line => line is ['c', 'p', 'u', not ' ', ..]))
         {
             // Name, then ticks: user, nice, system, idle, iowait, irq, softirq, steal.
             string[] fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
@@ -78,7 +79,7 @@ internal sealed partial class HostMetrics(MetricsRegistry registry, string diskP
     private void CollectDisk()
     {
         var path = new MetricLabel("path", diskPath);
-        var drive = new DriveInfo(diskPath);
+        var drive = new DriveInfo(Path.GetFullPath(diskPath));
         long used = drive.TotalSize - drive.TotalFreeSpace;
         (ulong inodes, ulong inodesFree) = FileSystemStatus.Inodes(diskPath);
         Set("disk.size", drive.TotalSize, path);

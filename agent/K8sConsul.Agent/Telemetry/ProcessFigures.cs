@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using K8sConsul.Metrics;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Agent.Telemetry;
 
@@ -30,7 +31,7 @@ internal sealed class ProcessFigures
         yield return new("process_cpu_seconds_total", Counter, "Total user and system CPU time spent in seconds.", Environment.CpuUsage.TotalTime.TotalSeconds);
         yield return new("process_start_time_seconds", Gauge, "Start time of the process since unix epoch in seconds.", _startedSeconds);
         yield return new("process_resident_memory_bytes", Gauge, "Resident memory size in bytes.", Environment.WorkingSet);
-        foreach (ProcessFigure figure in OperatingSystem.IsLinux() ? Linux() : [])
+        foreach (ProcessFigure figure in HostSystem.UsesLinuxCalls ? Linux() : [])
         {
             yield return figure;
         }

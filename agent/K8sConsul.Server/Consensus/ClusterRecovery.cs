@@ -86,6 +86,7 @@ public static partial class ClusterRecovery
     public static async Task<RaftStorage> OpenAsync(string directory, RaftServer self, ILogger logger)
     {
         RefuseForeignLog(directory);
+        PrepareFolder(directory);
         RaftStorage storage = await RaftStorage.OpenFilesAsync(directory).ConfigureAwait(false);
         try
         {
@@ -172,6 +173,19 @@ public static partial class ClusterRecovery
             }
 
             File.Move(temporary, Path.Combine(directory, name), overwrite: true);
+        }
+    }
+
+    /// <summary>The log and the snapshots hold tokens and keys.</summary>
+    private static void PrepareFolder(string directory)
+    {
+        try
+        {
+            FileModes.PreparePrivateFolder(directory);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new StorageException("mkdir", directory, failure.Message, failure);
         }
     }
 

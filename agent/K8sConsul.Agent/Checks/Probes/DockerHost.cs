@@ -37,7 +37,7 @@ internal sealed class DockerHost
     public bool IsSocket => _socket is not null;
 
     /// <summary>Reads <c>unix:///path</c> and <c>tcp://host:port</c>; null or empty is the engine's usual socket.</summary>
-    /// <returns>Null when the text is neither.</returns>
+    /// <returns>Null when the text is neither, or names a socket on a system without any.</returns>
     public static DockerHost? Parse(string? text)
     {
         text = string.IsNullOrEmpty(text) ? Usual : text;
@@ -48,7 +48,8 @@ internal sealed class DockerHost
 
         try
         {
-            return text.StartsWith(UnixScheme, StringComparison.Ordinal) ? new DockerHost(text[UnixScheme.Length..]) : null;
+            bool isSocket = text.StartsWith(UnixScheme, StringComparison.Ordinal) && Socket.OSSupportsUnixDomainSockets;
+            return isSocket ? new DockerHost(text[UnixScheme.Length..]) : null;
         }
         catch (ArgumentException)
         {

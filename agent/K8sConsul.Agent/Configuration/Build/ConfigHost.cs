@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Net.Sockets;
 using K8sConsul.Addresses;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Agent.Configuration;
 
@@ -15,13 +17,19 @@ public sealed record ConfigHost
     /// <summary>The most files the process may have open; null where it is not known.</summary>
     public required long? OpenFilesMax { get; init; }
 
+    public bool IsWindows { get; init; }
+
+    public bool HasUnixSockets { get; init; } = true;
+
     public static ConfigHost System()
     {
         return new ConfigHost
         {
             Interfaces = new SystemNetworkInterfaces(),
-            HostName = Environment.MachineName,
+            HostName = HostSystem.HostName,
             OpenFilesMax = ReadOpenFilesMax(),
+            IsWindows = OperatingSystem.IsWindows(),
+            HasUnixSockets = Socket.OSSupportsUnixDomainSockets,
         };
     }
 
@@ -33,7 +41,7 @@ public sealed record ConfigHost
             return null;
         }
 
-        string? line = File.ReadLines(LimitsFile).FirstOrDefault(line => line.StartsWith(Label, StringComparison.Ordinal));
+        string? line = HostSystem.ReadLinuxLines(LimitsFile).FirstOrDefault(line => line.StartsWith(Label, StringComparison.Ordinal));
         string? soft = line?[Label.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries).FirstOrDefault();
         return long.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out long limit) ? limit : null;
     }

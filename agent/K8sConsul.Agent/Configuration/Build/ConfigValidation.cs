@@ -67,6 +67,7 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
         WarnOfServers();
         WarnOfAutoEncrypt();
         CheckOpenFiles();
+        CheckSystem();
         WarnOfScripts();
     }
 
@@ -431,6 +432,20 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
             Refuse(
                 $"system allows a max of {limit} file descriptors, but limits.http_max_conns_per_client: "
                 + $"{config.Limits.HttpConnectionsPerClientMax} needs at least {needed}");
+        }
+    }
+
+    private void CheckSystem()
+    {
+        if (!host.HasUnixSockets && config.Addresses.Http.Concat(config.Addresses.Https).Any(static address => address.IsUnixSocket))
+        {
+            Refuse("addresses: this system has no Unix sockets; use an IP address");
+        }
+
+        HttpConfig http = config.Http;
+        if (host.IsWindows && http.UnixSocketUser.Length + http.UnixSocketGroup.Length + http.UnixSocketMode.Length > 0)
+        {
+            Refuse("unix_sockets: on Windows a socket has no owner or mode; restrict the access list of its folder instead");
         }
     }
 

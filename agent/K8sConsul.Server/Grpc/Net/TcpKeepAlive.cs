@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Grpc.Net;
 
@@ -11,6 +12,6 @@ internal static class TcpKeepAlive
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 10);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 2);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 5);
+        SocketOptions.SetKeepAliveProbes(socket, 5);
     }
 }

@@ -46,6 +46,12 @@ public sealed partial class SyslogSink : ILogSink, IDisposable
     {
         sink = null;
         error = string.Empty;
+        if (OperatingSystem.IsWindows())
+        {
+            error = "Windows has no syslog; use a log file";
+            return false;
+        }
+
         if (!SyslogFacilities.TryParse(settings.Facility, out int facility))
         {
             error = SyslogFacilities.Unknown(settings.Facility);
