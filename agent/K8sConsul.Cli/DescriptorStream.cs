@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli;
 
@@ -44,7 +45,7 @@ internal sealed partial class DescriptorStream : Stream
     /// <param name="descriptor">1 for output, 2 for errors.</param>
     public static Stream Open(int descriptor)
     {
-        return OperatingSystem.IsLinux() ? new DescriptorStream(descriptor) : OpenConsole(descriptor);
+        return HostSystem.UsesLinuxCalls ? new DescriptorStream(descriptor) : OpenConsole(descriptor);
     }
 
     public override unsafe void Write(ReadOnlySpan<byte> buffer)

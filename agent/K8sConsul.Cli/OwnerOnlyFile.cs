@@ -7,17 +7,6 @@ namespace K8sConsul.Cli;
 /// <summary>Creates files that only their owner can read, because they contain tokens or keys.</summary>
 internal static class OwnerOnlyFile
 {
-    public static FileStreamOptions CreateOptions()
-    {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        return options;
-    }
-
     /// <summary>Replaces a file atomically, or creates it together with missing folders.</summary>
     /// <param name="path">As the user gave it.</param>
     /// <param name="content">Written without a newline at its end.</param>
@@ -40,7 +29,7 @@ internal static class OwnerOnlyFile
                 OwnerWritable.CreateDirectory(folder);
             }
 
-            using (var file = new FileStream(temporary, CreateOptions()))
+            using (FileStream file = FileModes.CreatePrivate(temporary))
             {
                 file.Write(Encoding.UTF8.GetBytes(content));
                 file.Flush(flushToDisk: true);

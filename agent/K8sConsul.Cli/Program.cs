@@ -8,7 +8,9 @@ namespace K8sConsul.Cli;
 
 internal static class Program
 {
-    private static int Main(string[] arguments)
+    private static int Main(string[] arguments) => HostSystem.RunMain(() => Run(arguments));
+
+    private static int Run(string[] arguments)
     {
         string name = ProgramName.Read();
         if (name == ProgramName.Envoy)

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Agent;
 
@@ -28,7 +29,7 @@ internal sealed class PosixSignals : IAgentSignals
     private readonly Channel<AgentSignal> _arrived = Channel.CreateBounded<AgentSignal>(
         new BoundedChannelOptions(PendingMax) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
-    private readonly List<PosixSignalRegistration> _registrations = [];
+    private readonly List<SignalHandler> _registrations = [];
 
     public PosixSignals()
     {
@@ -36,7 +37,7 @@ internal sealed class PosixSignals : IAgentSignals
         Take(PosixSignal.SIGHUP, AgentSignal.Hangup);
         Take(PosixSignal.SIGINT, AgentSignal.Interrupt);
         Take(PosixSignal.SIGTERM, AgentSignal.Terminated);
-        if (OperatingSystem.IsLinux())
+        if (HostSystem.UsesLinuxCalls)
         {
             Take(Usr1, AgentSignal.DumpMetrics);
         }
@@ -46,7 +47,7 @@ internal sealed class PosixSignals : IAgentSignals
 
     public void Dispose()
     {
-        foreach (PosixSignalRegistration registration in _registrations)
+        foreach (SignalHandler registration in _registrations)
         {
             registration.Dispose();
         }
@@ -54,10 +55,6 @@ internal sealed class PosixSignals : IAgentSignals
 
     private void Take(PosixSignal signal, AgentSignal meaning)
     {
-        _registrations.Add(PosixSignalRegistration.Create(signal, context =>
-        {
-            context.Cancel = true;
-            _arrived.Writer.TryWrite(meaning);
-        }));
+        _registrations.Add(new SignalHandler(signal, () => _arrived.Writer.TryWrite(meaning)));
     }
 }

@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Debugging;
 
@@ -9,7 +10,7 @@ internal static class DebugArchive
     public static void Pack(string folder, string archive)
     {
         string temporary = $"{archive}.{Guid.NewGuid():N}.tmp";
-        using (var file = new FileStream(temporary, OwnerOnlyFile.CreateOptions()))
+        using (FileStream file = FileModes.CreatePrivate(temporary))
         using (var packed = new GZipStream(file, CompressionLevel.Optimal))
         {
             TarFile.CreateFromDirectory(folder, packed, includeBaseDirectory: true);

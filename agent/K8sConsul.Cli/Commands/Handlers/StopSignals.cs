@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Handlers;
 
@@ -7,28 +8,23 @@ internal sealed class StopSignals : IDisposable
 {
     // Never disposed: it has no timer, and a handler may still run after its registration was disposed.
     private readonly CancellationTokenSource _stop = new();
-    private readonly PosixSignalRegistration[] _registrations;
+    private readonly SignalHandler[] _registrations;
 
     /// <param name="more">Signals that stop the command besides these two.</param>
     public StopSignals(params PosixSignal[] more)
     {
         InheritedSignals.StopIgnoring(PosixSignal.SIGINT, PosixSignal.SIGTERM, InheritedSignals.ChildEnded);
-        _registrations = [.. more.Append(PosixSignal.SIGINT).Append(PosixSignal.SIGTERM).Select(signal => PosixSignalRegistration.Create(signal, Stop))];
+        PosixSignal[] signals = [.. more, PosixSignal.SIGINT, PosixSignal.SIGTERM];
+        _registrations = Array.ConvertAll(signals, signal => new SignalHandler(signal, _stop.Cancel));
     }
 
     public CancellationToken Token => _stop.Token;
 
     public void Dispose()
     {
-        foreach (PosixSignalRegistration registration in _registrations)
+        foreach (SignalHandler registration in _registrations)
         {
             registration.Dispose();
         }
-    }
-
-    private void Stop(PosixSignalContext signal)
-    {
-        signal.Cancel = true;
-        _stop.Cancel();
     }
 }

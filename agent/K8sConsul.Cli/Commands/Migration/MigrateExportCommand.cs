@@ -1,5 +1,6 @@
 using K8sConsul.Cli.Commands.Snapshots;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -59,7 +60,7 @@ internal sealed class MigrateExportCommand : MigrateCommand
         string temporary = $"{path}.{Guid.NewGuid():N}.tmp";
         try
         {
-            using (var file = new FileStream(temporary, OwnerOnlyFile.CreateOptions()))
+            using (FileStream file = FileModes.CreatePrivate(temporary))
             {
                 export.Write(file, Terminal.Clock.GetUtcNow());
                 file.Flush(flushToDisk: true);

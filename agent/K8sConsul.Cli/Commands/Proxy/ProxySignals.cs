@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using K8sConsul.Cli.Commands.Handlers;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Proxy;
 
@@ -9,15 +10,15 @@ internal sealed class ProxySignals : IDisposable
     private const PosixSignal LinuxUsr1 = (PosixSignal)10;
 
     private readonly StopSignals _stop;
-    private readonly PosixSignalRegistration[] _reloads;
+    private readonly SignalHandler[] _reloads;
     private volatile Action? _reload;
 
     public ProxySignals()
     {
-        PosixSignal[] reloads = OperatingSystem.IsLinux() ? [PosixSignal.SIGHUP, LinuxUsr1] : [PosixSignal.SIGHUP];
+        PosixSignal[] reloads = HostSystem.UsesLinuxCalls ? [PosixSignal.SIGHUP, LinuxUsr1] : [PosixSignal.SIGHUP];
         InheritedSignals.StopIgnoring(reloads);
         _stop = new StopSignals();
-        _reloads = Array.ConvertAll(reloads, signal => PosixSignalRegistration.Create(signal, Reload));
+        _reloads = Array.ConvertAll(reloads, signal => new SignalHandler(signal, () => _reload?.Invoke()));
     }
 
     public CancellationToken Stop => _stop.Token;
@@ -29,11 +30,5 @@ internal sealed class ProxySignals : IDisposable
     {
         Array.ForEach(_reloads, static registration => registration.Dispose());
         _stop.Dispose();
-    }
-
-    private void Reload(PosixSignalContext signal)
-    {
-        signal.Cancel = true;
-        _reload?.Invoke();
     }
 }

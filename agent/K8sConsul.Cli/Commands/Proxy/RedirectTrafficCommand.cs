@@ -1,6 +1,7 @@
 using System.Net;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Posix;
 using K8sConsul.Proxy.Redirection;
 
 namespace K8sConsul.Cli.Commands.Proxy;
@@ -43,6 +44,11 @@ internal sealed class RedirectTrafficCommand : ClientCommand
         if (mistake is not null)
         {
             return Fail("==> " + mistake);
+        }
+
+        if (!HostSystem.UsesLinuxCalls)
+        {
+            return Fail("==> A transparent proxy needs the iptables of Linux. On this system, give the proxy explicit upstreams.");
         }
 
         try

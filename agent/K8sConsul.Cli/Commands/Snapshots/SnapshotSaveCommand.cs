@@ -48,7 +48,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         }
 
         // The rename at the end would put a file in the place of a device such as /dev/null.
-        if (OperatingSystem.IsLinux() && File.Exists(file) && !FileStatus.IsRegular(file, followLinks: true))
+        if (File.Exists(file) && !FileStatus.IsRegular(file, followLinks: true))
         {
             return Fail($"Error saving snapshot: {file} is not a regular file");
         }
@@ -135,7 +135,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         FileStream target;
         try
         {
-            target = new FileStream(path, OwnerOnlyFile.CreateOptions());
+            target = FileModes.CreatePrivate(path);
         }
         catch (Exception failure) when (GoErrors.IsFileFailure(failure))
         {

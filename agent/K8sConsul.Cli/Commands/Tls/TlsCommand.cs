@@ -35,7 +35,7 @@ internal abstract class TlsCommand(Terminal terminal) : Command(terminal)
                 }
 
                 using var stream = new StreamWriter(file == keyFile
-                    ? new FileStream(file, OwnerOnlyFile.CreateOptions())
+                    ? FileModes.CreatePrivate(file)
                     : OwnerWritable.Open(file, FileMode.CreateNew));
                 stream.Write(text);
             }
