@@ -41,6 +41,23 @@ jobs:
           name: test-results
           path: artifacts/test-results
 
+  # The README's test command, which here runs the portable tests and a session with a real agent. A release does not wait for it.
+  other-systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [windows-2025, macos-15]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@a98b56852c35b8e3190ac28c8c2271da59106c68 # v6.0.0
+        with:
+          global-json-file: global.json
+      - run: dotnet test K8sConsul.sln
+
   # Each file is built once, tested, and passed on unchanged. Programs that are linked on Debian 12 run on its glibc and on later ones.
   build:
     if: github.ref_type == 'tag'
@@ -111,7 +128,7 @@ jobs:
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           path: artifacts
-      # The chart, the portable archive and the NuGet packages suit every architecture, and are taken from amd64.
+      # The chart, the portable archive, the zip and the NuGet packages suit every architecture, and are taken from amd64.
       - name: Collect the files of both architectures
         run: |
           (cd artifacts/amd64 && sha256sum -c SHA256SUMS)
