@@ -212,12 +212,13 @@ public sealed partial class RaftHost
     }
 
     /// <summary>For tests: completes when the loop has carried out all that the inputs so far, and the present time, call for.</summary>
-    internal async Task FinishRoundAsync()
+    /// <returns>False if a save still waits for the disk.</returns>
+    internal async Task<bool> FinishRoundAsync()
     {
         // A round takes its inputs before its reports, so the last call runs in a later round than the report.
         await CallAsync(static _ => true).ConfigureAwait(false);
         await ReportAsync(static _ => { }).ConfigureAwait(false);
-        await CallAsync(static _ => true).ConfigureAwait(false);
+        return await CallAsync(_ => _savedTold >= _awaitedSave).ConfigureAwait(false);
     }
 
     /// <summary>Gives the core an answer that it waits for.</summary>

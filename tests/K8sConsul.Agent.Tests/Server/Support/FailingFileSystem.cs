@@ -20,6 +20,8 @@ internal sealed class FailingFileSystem : IFileSystem
     /// <summary>The files below a directory may not grow beyond a total size.</summary>
     public (string Directory, long Bytes)? Quota { get; init; }
 
+    public bool IsWorking => !HasFailed && !IsFull && _stall is null;
+
     /// <summary>Makes flushes wait until <see cref="Repair"/>.</summary>
     public void Stall() => _stall ??= new TaskCompletionSource();
 

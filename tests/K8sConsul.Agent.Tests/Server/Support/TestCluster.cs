@@ -15,6 +15,7 @@ internal sealed class TestCluster : IAsyncDisposable
         int servers = 3, Func<RaftHostOptions, RaftHostOptions>? configure = null, TestDisks? disks = null)
     {
         var cluster = new TestCluster();
+        cluster.Network.HasWorkingDisk = server => disks is not null && disks[server].IsWorking;
         for (int i = 1; i <= servers; i++)
         {
             RaftStorage? storage = disks is null ? null : await disks.OpenAsync($"s{i}");

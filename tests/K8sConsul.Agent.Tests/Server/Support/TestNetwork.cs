@@ -23,6 +23,9 @@ internal sealed class TestNetwork
     /// <summary>Changes a message on its way, or loses it by returning null.</summary>
     public Func<RaftMessage, RaftMessage?> Rewrite { get; set; } = static message => message;
 
+    /// <summary>The clock waits for the saves of these servers, so that a slow disk of the machine does not look stalled.</summary>
+    public Func<ServerId, bool> HasWorkingDisk { get; set; } = static _ => false;
+
     public IRaftTransport Transport => new Port(this);
 
     public void Attach(ServerId id, RaftHost host) => _hosts[id] = host;
@@ -31,20 +34,15 @@ internal sealed class TestNetwork
 
     public void Heal() => _cut.Clear();
 
-    /// <summary>Advances the clock by one tick, and waits until the hosts have handled it and all messages that it caused.</summary>
+    /// <summary>Advances the clock by one tick, and waits until the hosts have handled it, with all messages and saves that it caused.</summary>
     public async Task TickAsync()
     {
         Time.Advance(Tick);
-        int before;
-        do
+        var watch = Stopwatch.StartNew();
+        while (!await FinishRoundsAsync())
         {
-            before = Volatile.Read(ref _delivered);
-            foreach (RaftHost host in _hosts.Values.Where(host => !host.Completed.IsCompleted))
-            {
-                await host.FinishRoundAsync().InTimeAsync();
-            }
+            Assert.True(watch.Elapsed < Eventually.Timeout, "the servers do not come to rest");
         }
-        while (before != Volatile.Read(ref _delivered));
     }
 
     public async Task RunUntilAsync(Func<bool> condition, string what)
@@ -62,6 +60,20 @@ internal sealed class TestNetwork
     {
         await RunUntilAsync(() => operation.IsCompleted, "the operation ends");
         await operation;
+    }
+
+    /// <returns>False if there is more to do at the present time.</returns>
+    private async Task<bool> FinishRoundsAsync()
+    {
+        int before = Volatile.Read(ref _delivered);
+        bool isAtRest = true;
+        foreach ((ServerId id, RaftHost host) in _hosts.Where(pair => !pair.Value.Completed.IsCompleted))
+        {
+            bool isSaved = await host.FinishRoundAsync().InTimeAsync();
+            isAtRest &= isSaved || !HasWorkingDisk(id);
+        }
+
+        return isAtRest && before == Volatile.Read(ref _delivered);
     }
 
     private sealed class Port(TestNetwork network) : IRaftTransport
