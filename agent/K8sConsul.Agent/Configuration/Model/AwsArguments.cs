@@ -52,6 +52,7 @@ internal sealed class AwsArguments(Dictionary<string, string> arguments)
 
     /// <summary>A region becomes a label of a host name.</summary>
     public static bool IsRegion(string text) => text.Length is > 0 and <= RegionLengthMax
+        && char.IsAsciiLetterLower(text[0])
         && text.All(static letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter == '-');
 
     private string? FindWrongValue()

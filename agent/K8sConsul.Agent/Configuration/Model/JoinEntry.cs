@@ -38,7 +38,7 @@ internal static class JoinEntry
     {
         if (CommandOf(entry) is { } command)
         {
-            return command.Length == 0 ? "exec= needs a program" : null;
+            return FindCommandError(command);
         }
 
         return ProviderOf(entry, out Dictionary<string, string> arguments) == AwsArguments.Provider
@@ -69,6 +69,19 @@ internal static class JoinEntry
         bool isWellFormed = ProviderArguments.Parse(entry, out Dictionary<string, string> arguments) is null;
         IEnumerable<string> words = arguments.Select(static argument => Redacted(argument.Key, argument.Value));
         return string.Join(' ', isWellFormed ? words : words.Append(Hidden));
+    }
+
+    /// <summary>The program's name is public, so a shell's <c>TOKEN=secret program</c> must not pass for one.</summary>
+    private static string? FindCommandError(string[] command)
+    {
+        if (command.Length == 0)
+        {
+            return "exec= needs a program";
+        }
+
+        return command[0].Split('/')[0].Contains('=', StringComparison.Ordinal)
+            ? "exec= must begin with a program; to set a variable, use exec=env NAME=value PROGRAM"
+            : null;
     }
 
     private static string Redacted(string key, string value)

@@ -15,6 +15,7 @@ public sealed class JoinEntryTests
     [InlineData(Tag + " access_key_id=A secret_access_key=\"b=\" session_token=c endpoint=http://127.0.0.1:1")]
     [InlineData("exec=docker inspect -f {{.IPAddress}} a")]
     [InlineData("exec=discover -q addrs provider=gce tag_value=v")]
+    [InlineData("exec=/opt/a=b/servers")]
     [InlineData("provider=k8s misspelt=1")]
     public void An_entry_is_kept_unchanged(string entry) => Assert.Equal([entry], Load("retry_join", entry).Config?.Join.RetryLan);
 
@@ -24,6 +25,8 @@ public sealed class JoinEntryTests
 
     [Theory]
     [InlineData("exec= ", "exec= needs a program")]
+    [InlineData("exec=TOKEN=SECRET/a servers", "exec= must begin with a program")]
+    [InlineData("exec= --token=SECRET", "exec= must begin with a program")]
     [InlineData("provider=aws tag_key=k", "provider=aws needs tag_key and tag_value")]
     [InlineData("provider=aws tag_value=v", "provider=aws needs tag_key and tag_value")]
     [InlineData(Tag + " secret_acces_key=SECRET", "secret_acces_key: unknown key")]
@@ -31,6 +34,7 @@ public sealed class JoinEntryTests
     [InlineData(Tag + " service=ecs ecs_cluster=c", "service: only ec2 is supported")]
     [InlineData(Tag + " addr_type=private_v6", "addr_type: must be")]
     [InlineData(Tag + " region=a.example/", "region: must be")]
+    [InlineData(Tag + " region=-eu-west-1", "region: must be")]
     [InlineData(Tag + " endpoint=localhost", "endpoint: must be")]
     [InlineData(Tag + " endpoint=http://a:SECRET@localhost", "endpoint: must be")]
     [InlineData(Tag + " secret_access_key=SECRET", "credentials need both")]
