@@ -15,17 +15,21 @@ public sealed record CapturedProgram(ExitStatus Status, byte[] Output, byte[] Er
     {
         using var output = new OutputPipe();
         using var errors = new OutputPipe();
-        var program = SpawnedProgram.Start(
+        int pid = Programs.Start(
             request with { OwnGroup = true, EmptyInput = true, Output = output.WritingEnd, Errors = errors.WritingEnd });
         output.CloseWritingEnd();
         errors.CloseWritingEnd();
 
-        using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        // It is reaped last. Until then its group can be killed, even if only a descendant is left that holds a pipe.
+        Task ended = Task.Factory.StartNew(
+            () => Programs.AwaitEnd(pid), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        using var reading = new CancellationTokenSource();
         Task<byte[]> complaints = ReadErrorsAsync(errors.Reader, reading.Token);
-        Task<CapturedProgram> run = FinishAsync();
+        Task<byte[]> printed = ReadOutputAsync(output.Reader, outputBytesMax, Task.WhenAll(ended, complaints), reading.Token);
+        ExitStatus? status;
         try
         {
-            return await run.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(false);
+            await printed.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -33,21 +37,34 @@ public sealed record CapturedProgram(ExitStatus Status, byte[] Output, byte[] Er
         }
         finally
         {
-            await program.EndAsync().ConfigureAwait(false);
-            await reading.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAll(run, complaints).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        async Task<CapturedProgram> FinishAsync()
-        {
-            byte[] printed = await ReadAsync(output.Reader, outputBytesMax + 1, reading.Token).ConfigureAwait(false);
-            if (printed.Length > outputBytesMax)
+            if (!printed.IsCompletedSuccessfully)
             {
-                throw new SpawnException($"printed more than {outputBytesMax} bytes");
+                _ = Programs.Signal(pid, Programs.SignalKill, toGroup: true);
             }
 
-            return new CapturedProgram(await program.Ended.ConfigureAwait(false), printed, await complaints.ConfigureAwait(false));
+            await reading.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAll(ended, printed, complaints).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _ = Programs.TryReap(pid, out status);
         }
+
+        // If somebody else has reaped it, the status is lost.
+        return new CapturedProgram(
+            status ?? new ExitStatus(Code: 0, Programs.SignalKill),
+            await printed.ConfigureAwait(false),
+            await complaints.ConfigureAwait(false));
+    }
+
+    /// <param name="finished">Is awaited after the output, unless that is too long.</param>
+    private static async Task<byte[]> ReadOutputAsync(Stream pipe, int bytesMax, Task finished, CancellationToken cancellationToken)
+    {
+        byte[] printed = await ReadAsync(pipe, bytesMax + 1, cancellationToken).ConfigureAwait(false);
+        if (printed.Length > bytesMax)
+        {
+            throw new SpawnException($"printed more than {bytesMax} bytes");
+        }
+
+        await finished.ConfigureAwait(false);
+        return printed;
     }
 
     /// <summary>The rest is read too, so that the program does not block.</summary>
