@@ -118,9 +118,8 @@ internal static class QuorumCheck
             return null;
         }
 
-        // The peer may be any program that speaks memberlist, whose protocol has error texts but no codes.
         string symptom = $"The agent {agent.Name} cannot join the datacenter.";
-        return agent.JoinError.Contains("crypt", StringComparison.Ordinal)
+        return agent.HasWrongGossipKey
             ? new Problem(
                 "cannot-join",
                 Severity.Down,

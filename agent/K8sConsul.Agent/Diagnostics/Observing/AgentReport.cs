@@ -7,6 +7,11 @@ namespace K8sConsul.Agent.Diagnostics.Observing;
 public sealed record AgentReport(
     string Name, string Datacenter, string JoinError, string NodeIdError, bool IsSyncDenied, List<CertificateValidity> Certificates)
 {
+    /// <summary>The errors of lookups come before those of peers, and may have any text.</summary>
+    /// <remarks>The peer may be any program that speaks memberlist, whose protocol has error texts but no codes.</remarks>
+    public bool HasWrongGossipKey =>
+        JoinError.Split("Failed to join ", 2) is [_, var ofPeers] && ofPeers.Contains("crypt", StringComparison.Ordinal);
+
     public static AgentReport Of(GoJsonValue json) => new(
         json["NodeName"].Text,
         json["Datacenter"].Text,

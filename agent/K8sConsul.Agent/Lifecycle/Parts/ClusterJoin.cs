@@ -112,9 +112,16 @@ internal sealed partial class ClusterJoin(
         LogJoining(plan.Cluster);
         (IReadOnlyList<string> targets, IReadOnlyList<string> errors) =
             await _targets.FindAsync(plan.Cluster, plan.Addresses, cancellationToken).ConfigureAwait(false);
-        string? failure = targets.Count == 0
-            ? string.Join(": ", errors.Prepend("No servers to join"))
-            : await JoinOnceAsync(plan.Pool, plan.Cluster, targets, cancellationToken).ConfigureAwait(false);
+        string? failure = null;
+        if (targets.Count == 0)
+        {
+            failure = "No servers to join: " + string.Join("; ", errors);
+        }
+        else if (await JoinOnceAsync(plan.Pool, plan.Cluster, targets, cancellationToken).ConfigureAwait(false) is { } unreachable)
+        {
+            failure = string.Join("; ", errors.Append(unreachable));
+        }
+
         NoteOutcome(plan, failure);
         return failure;
     }

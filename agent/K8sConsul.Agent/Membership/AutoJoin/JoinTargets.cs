@@ -10,7 +10,7 @@ namespace K8sConsul.Agent.Membership.AutoJoin;
 internal sealed partial class JoinTargets(TimeProvider time, ILogger logger)
 {
     /// <param name="cluster">Which of the pools is joined, for the log.</param>
-    /// <returns>Plain entries as they are, and what the others give. An entry that fails is logged, and adds its error.</returns>
+    /// <returns>Plain entries as they are, and what the others give. An entry that gives no address adds an error.</returns>
     public async Task<(IReadOnlyList<string> Addresses, IReadOnlyList<string> Errors)> FindAsync(
         string cluster, IReadOnlyList<string> entries, CancellationToken cancellationToken)
     {
@@ -29,6 +29,10 @@ internal sealed partial class JoinTargets(TimeProvider time, ILogger logger)
                 IReadOnlyList<string> found = await DiscoverAsync(entry, cancellationToken).ConfigureAwait(false);
                 LogDiscovered(cluster, string.Join(' ', found));
                 addresses.AddRange(found);
+                if (found.Count == 0)
+                {
+                    errors.Add($"{JoinEntry.Redacted(entry)} found no address");
+                }
             }
             catch (Exception failure) when (failure is DiscoveryException or KubernetesException)
             {

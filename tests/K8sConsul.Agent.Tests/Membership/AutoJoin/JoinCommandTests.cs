@@ -1,4 +1,6 @@
+using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Agent.Membership.AutoJoin;
+using K8sConsul.Agent.Tests.Support;
 
 namespace K8sConsul.Agent.Tests.Membership.AutoJoin;
 
@@ -53,18 +55,79 @@ public sealed class JoinCommandTests
     }
 
     [Fact]
+    public async Task A_descendant_that_holds_the_output_is_killed_after_its_parent_has_exited()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "reads /proc");
+        string file = Path.GetTempFileName();
+        try
+        {
+            Task<IReadOnlyList<string>> run = RunAsync("sh", "-c", "sleep 600 & echo $$ $! >\"$0\"", file);
+            await Eventually.TrueAsync(() => _time.Armed > 0 && Ids() is [var shell, _] && !IsRunning(shell), "the shell exits");
+            Assert.True(IsRunning(Ids()[1]));
+
+            _time.Advance(JoinCommand.Timeout);
+
+            await Assert.ThrowsAsync<DiscoveryException>(() => run);
+            await Eventually.TrueAsync(() => !IsRunning(Ids()[1]), "the descendant is killed");
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+
+        string[] Ids() => File.ReadAllText(file).Trim().Split(' ');
+    }
+
+    [Fact]
+    public async Task The_status_has_the_error_of_a_lookup_beside_that_of_an_address()
+    {
+        SkipOnWindows();
+        string closed = $"127.0.0.1:{Ports.Take()}";
+        await using OurAgent agent = await OurAgent.StartAsync($"""retry_join = ["{closed}", "exec=false"]""");
+        string status = string.Empty;
+
+        await agent.UntilAsync("the join fails", async () =>
+        {
+            status = await agent.Http.GetStringAsync("/v1/agent/status");
+            return status.Contains(closed, StringComparison.Ordinal);
+        });
+
+        Assert.Contains("false: exit status 1", status, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("No servers to join: servers: exit status 1: cannot decrypt the credentials", false)]
+    [InlineData("exec=crypto found no address; Failed to join 127.0.0.1: connection refused", false)]
+    [InlineData("exec=servers found no address; Failed to join 127.0.0.1: No installed keys could decrypt the message", true)]
+    public void The_error_of_a_lookup_is_not_taken_for_a_wrong_gossip_key(string error, bool expected) =>
+        Assert.Equal(expected, new AgentReport("n1", "dc1", error, string.Empty, IsSyncDenied: false, []).HasWrongGossipKey);
+
+    [Fact]
     public async Task An_entry_that_fails_leaves_the_others_and_logs_no_secret()
     {
         SkipOnWindows();
         var log = new CollectingLogger<JoinTargets>();
-        string[] entries = ["exec=false SECRET", "a:1", "secret_access_key=SECRET", "exec=echo 10.0.0.1"];
+        string[] entries = ["exec=false SECRET", "a:1", "secret_access_key=SECRET", "exec=echo 10.0.0.1", "exec=true SECRET"];
 
         var (addresses, errors) = await new JoinTargets(_time, log).FindAsync("LAN", entries, CancellationToken.None).InTimeAsync();
 
         Assert.Equal(["a:1", "10.0.0.1"], addresses);
-        Assert.Equal(["false: exit status 1: ", "no provider"], errors);
+        Assert.Equal(["false: exit status 1: ", "no provider", "exec=true hidden found no address"], errors);
         Assert.Contains(log.Lines, line => line.Contains("address=exec=false hidden ", StringComparison.Ordinal));
         Assert.DoesNotContain("SECRET", string.Concat(log.Lines));
+    }
+
+    /// <summary>A zombie does not count.</summary>
+    private static bool IsRunning(string processId)
+    {
+        try
+        {
+            return !File.ReadAllText($"/proc/{processId}/stat").Contains(") Z ", StringComparison.Ordinal);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
     }
 
     private static void SkipOnWindows() => Assert.SkipWhen(OperatingSystem.IsWindows(), "needs POSIX programs");
