@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -19,6 +20,9 @@ internal sealed partial class CaWatch(ApiHandler send, ApiSource source, TimePro
     private TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile CaVersion? _current;
     private DateTimeOffset? _failingSince;
+
+    /// <summary>Counts each read of the CA after the first.</summary>
+    public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Leaf);
 
     /// <summary>Null before the first use.</summary>
     public CaVersion? Current => _current;
@@ -65,6 +69,7 @@ internal sealed partial class CaWatch(ApiHandler send, ApiSource source, TimePro
                 // The index may have gone back during an outage.
                 Publish(await FetchAsync(failures == 0 ? _current!.Status.Index : 0, cancellationToken).ConfigureAwait(false));
                 failures = 0;
+                Job.Succeeded();
             }
             catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {
@@ -74,6 +79,7 @@ internal sealed partial class CaWatch(ApiHandler send, ApiSource source, TimePro
                 }
 
                 LogFailed(failure.Message);
+                Job.Failed(failure.Message);
                 await Task.Delay(_backoff.Pause(failures++) * (1 + random()), time, cancellationToken).ConfigureAwait(false);
             }
         }

@@ -18,6 +18,7 @@ namespace K8sConsul.Agent.Certificates;
 internal sealed partial class LeafCache(
     CaWatch watch, ApiHandler send, ApiSource source, TimeProvider time, Func<double> random, ILogger logger) : IAsyncDisposable
 {
+    private const int BadRequest = 400;
     private const int TooManyRequests = 429;
 
     private static readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(15));
@@ -205,7 +206,7 @@ internal sealed partial class LeafCache(
             var refused = error as ApiRefusedException;
             failure = new Failure(refused?.Status ?? 500, refused?.Code ?? RefusalCode.None, message, count + 1, retryAt);
             LogFailed(reader.Service, message);
-            if (failure.Status != TooManyRequests)
+            if (failure.Status is not (BadRequest or TooManyRequests))
             {
                 Job.Failed(message);
             }

@@ -35,7 +35,10 @@ internal sealed class MeshCertificates : IAgentPart
         _source = source;
         _config = config;
         _time = time;
-        _watch = new CaWatch(cluster.InvokeAsync, source, time, Random.Shared.NextDouble, logger);
+        _watch = new CaWatch(cluster.InvokeAsync, source, time, Random.Shared.NextDouble, logger)
+        {
+            Job = jobs.Job(JobKinds.Leaf, "CA roots"),
+        };
         _watching = new LoopPart(Name, _watch.RunAsync);
         _leaves = new LeafCache(_watch, cluster.InvokeAsync, source, time, Random.Shared.NextDouble, logger)
         {

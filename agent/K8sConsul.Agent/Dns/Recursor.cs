@@ -16,6 +16,12 @@ internal sealed partial class Recursor(TimeProvider time, ILogger logger) : IRec
 {
     private const int TcpLengthPrefix = 2;
 
+    /// <summary>A recursor that has resolved a name this recently works, so its SERVFAIL is the fault of the domain.</summary>
+    private static readonly TimeSpan _provenFor = TimeSpan.FromSeconds(10);
+
+    /// <summary>A timestamp; 0 before the first success.</summary>
+    private long _resolvedAt;
+
     /// <summary>Counts whether any recursor has an answer to a forwarded query.</summary>
     public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Recursor);
 
@@ -27,6 +33,7 @@ internal sealed partial class Recursor(TimeProvider time, ILogger logger) : IRec
         CancellationToken cancellation)
     {
         string error = "no recursor is configured";
+        bool isDomainBroken = false;
         foreach (EndPoint recursor in InOrder(configuration))
         {
             int length = await ExchangeAsync(recursor, configuration, query, transport, reply, cancellation).ConfigureAwait(false);
@@ -41,14 +48,20 @@ internal sealed partial class Recursor(TimeProvider time, ILogger logger) : IRec
             if (header.RCode is RCode.NoError or RCode.NameError)
             {
                 Job.Succeeded();
+                Volatile.Write(ref _resolvedAt, time.GetTimestamp());
                 return length;
             }
 
             error = $"{recursor} responds with {header.RCode}";
+            isDomainBroken |= header.RCode == RCode.ServerFailure && HasJustResolved();
             LogRefused(logger, recursor, header.RCode);
         }
 
-        Job.Failed(error);
+        if (!isDomainBroken)
+        {
+            Job.Failed(error);
+        }
+
         return 0;
     }
 
@@ -97,6 +110,8 @@ internal sealed partial class Recursor(TimeProvider time, ILogger logger) : IRec
         RandomNumberGenerator.Shuffle<EndPoint>(shuffled);
         return shuffled;
     }
+
+    private bool HasJustResolved() => Volatile.Read(ref _resolvedAt) is not 0 and long at && time.GetElapsedTime(at) < _provenFor;
 
     /// <summary>Asks one recursor.</summary>
     /// <returns>The reply's length; 0 when there was none in time, which is logged.</returns>

@@ -21,7 +21,6 @@ internal sealed class LoggedFailures(JobBoard jobs)
         (JobKinds.Login, [1245]),
         (JobKinds.Http, [2001]),
         (JobKinds.Telemetry, [2401]),
-        (JobKinds.Leaf, [3053]),
         (JobKinds.Disk, [3072, 3122, 6203]),
         (JobKinds.Check, [1353, 6310]),
         (JobKinds.WatchHandler, [6400, 6402, 6403]),

@@ -24,6 +24,10 @@ internal sealed class ProxyReports(Func<LocalSnapshot> local, TimeProvider time)
     /// <summary>What an entry costs if its body is smaller.</summary>
     private const int EntryBytesMin = 1024;
 
+    /// <summary>How long proxies have to recover from the absence of this agent. It must first join the servers.</summary>
+    private const int StartSeconds = 30;
+
+    private readonly long _started = time.GetTimestamp();
     private readonly Lock _gate = new();
 
     // Guarded by _gate. In each list, the process that reported last comes last.
@@ -169,11 +173,18 @@ internal sealed class ProxyReports(Func<LocalSnapshot> local, TimeProvider time)
         // The grace of a lasting job ends only with a report that shows it still failing.
         jobs = jobs.Select(job => job with
         {
-            Minor = job.Minor || isDeregistered,
+            Minor = job.Minor || isDeregistered || IsExplainedByRestart(job, age),
             QuietSeconds = job.QuietSeconds + age,
             Seconds = job.Lasting ? job.Seconds : job.Seconds + age,
         });
         return entry.Report with { Instance = string.Empty, NotReady = string.Empty, Jobs = [.. jobs] };
+    }
+
+    /// <summary>Whether a job that needs the agent has been failing since before this agent started, a moment ago.</summary>
+    private bool IsExplainedByRestart(JobReport job, int age)
+    {
+        int uptime = SecondsSince(_started);
+        return uptime < StartSeconds && job.Seconds + age > uptime && JobKinds.Find(job.Name) is { NeedsLeader: true };
     }
 
     /// <summary>It is a class, so that two entries with equal content are still two.</summary>

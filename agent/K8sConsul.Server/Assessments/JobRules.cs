@@ -36,6 +36,11 @@ internal static class JobRules
             return job.Streak > 0 && job.Seconds >= (NeedsLeader(job) ? LeaderGraceSeconds : GraceSeconds);
         }
 
+        if (job.Name == JobKinds.LoggedError.Name)
+        {
+            return KeepsRecurring(job);
+        }
+
         if (job.Streak >= FailuresMin)
         {
             return true;
@@ -47,9 +52,24 @@ internal static class JobRules
     }
 
     /// <summary>Whether the job has not failed since the last election, and may just not have tried again.</summary>
+    /// <remarks>A lasting job must try again within the leader's first minute. Requests need not come at all.</remarks>
     /// <param name="age">Of the report.</param>
     public static bool IsExplainedByElection(JobReport job, TimeSpan age, Evidence evidence) =>
-        evidence.IsSettling && NeedsLeader(job) && TimeSpan.FromSeconds(job.QuietSeconds) + age + _afterElection > evidence.LeaderAge;
+        (evidence.IsSettling || !job.Lasting)
+        && NeedsLeader(job)
+        && TimeSpan.FromSeconds(job.QuietSeconds) + age + _afterElection > evidence.LeaderAge;
 
     private static bool NeedsLeader(JobReport job) => JobKinds.Find(job.Name)?.NeedsLeader == true;
+
+    /// <summary>A log has no successes. So its errors are over once they have paused for twice their usual distance.</summary>
+    private static bool KeepsRecurring(JobReport job)
+    {
+        int span = job.Seconds - job.QuietSeconds;
+        if (job.Streak < FailuresMin || span < SpanSecondsMin)
+        {
+            return false;
+        }
+
+        return job.QuietSeconds < Math.Max(RecoverySeconds, 2L * span / (job.Streak - 1));
+    }
 }

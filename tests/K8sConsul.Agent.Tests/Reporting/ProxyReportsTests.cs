@@ -97,6 +97,16 @@ public sealed class ProxyReportsTests
     }
 
     [Fact]
+    public void Failures_from_before_the_start_of_the_agent_degrade_only_if_they_last()
+    {
+        PartReport cutOff = Sidecar("web") with { Jobs = [Failing(JobKinds.ProxyConfig), Failing(JobKinds.Listener)] };
+        Put(cutOff);
+        Assert.Equal("listener! proxy-config", After(16));
+        Put(cutOff);
+        Assert.Equal("listener! proxy-config!", After(16));
+    }
+
+    [Fact]
     public void One_token_cannot_fill_the_agent()
     {
         for (int n = 0; n < 1000; n++)

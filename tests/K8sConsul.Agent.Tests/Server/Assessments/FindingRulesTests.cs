@@ -29,6 +29,17 @@ public sealed class FindingRulesTests
     }
 
     [Theory]
+    [InlineData(9, 3, 1, false)] // One burst, as while an agent starts.
+    [InlineData(9, 20, 1, true)]
+    [InlineData(9, 35, 15, false)] // They have stopped.
+    [InlineData(3, 89, 29, true)] // They come every 30 seconds.
+    public void Logged_errors_degrade_only_while_they_recur(int streak, int seconds, int quiet, bool degrades)
+    {
+        var job = new JobReport(JobKinds.LoggedError.Name, Failed: streak, Streak: streak, Seconds: seconds, QuietSeconds: quiet);
+        Assert.Equal(degrades, Assert.Single(Assess(AgentWith(job)).Findings).Degrades);
+    }
+
+    [Theory]
     [InlineData("tls-files", 4, false)]
     [InlineData("tls-files", 5, true)]
     [InlineData("sync", 9, false)]
@@ -62,7 +73,8 @@ public sealed class FindingRulesTests
     [Theory]
     [InlineData("rpc", 20, 18, false)] // The last failure was during the election.
     [InlineData("rpc", 20, 2, true)] // It still fails under the new leader.
-    [InlineData("rpc", 61, 58, true)]
+    [InlineData("rpc", 61, 58, false)] // No request has come since.
+    [InlineData("sync", 61, 58, true)] // It should have tried again by now.
     [InlineData("dns-recursor", 20, 18, true)] // It needs no leader.
     public void An_election_explains_only_the_failures_until_its_end(string name, int leaderSeconds, int quiet, bool degrades)
     {
