@@ -39,8 +39,11 @@ internal sealed class LoggedFailures(JobBoard jobs)
     {
         if (KindOf(line) is { } kind)
         {
+            // The URL, the arguments and the output of a handler may be secrets.
+            string error = kind == JobKinds.WatchHandler ? "the agent's log has the details" : TextOf(line);
+
             // The logger's name keeps these apart from the kind's own counter, whose successes would outweigh them.
-            jobs.Job(kind, line.Name).Failed(TextOf(line));
+            jobs.Job(kind, line.Name).Failed(error);
         }
     }
 
@@ -57,11 +60,11 @@ internal sealed class LoggedFailures(JobBoard jobs)
         return line.Level >= LogLevel.Error && !isGossip ? JobKinds.LoggedError : null;
     }
 
-    /// <summary>Findings have more readers than the log. So paths, which may name keys, are left out.</summary>
+    /// <summary>Findings have more readers than the log. So sessions, and paths, which may name keys, are left out.</summary>
     private static string TextOf(LogLine line)
     {
         IEnumerable<string> pairs = line.Pairs
-            .Where(static pair => pair.Key is not ("url" or "path"))
+            .Where(static pair => pair.Key is not ("url" or "path" or "session"))
             .Select(static pair => $"{pair.Key}={TextOf(pair.Value)}");
         return $"{line.Message}: {string.Join(' ', pairs)}".TrimEnd(':', ' ');
     }

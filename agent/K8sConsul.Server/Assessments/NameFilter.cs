@@ -8,7 +8,7 @@ internal sealed class NameFilter(Authorizer reader)
 {
     private const string HiddenError = "an error that the token may not read";
 
-    /// <summary>An error can quote any name, also one that is in no catalog. So free text needs the right to read all of them.</summary>
+    /// <summary>A proxy's error can quote any service or node, also one that is in no catalog. So it needs the right to read all.</summary>
     private readonly bool _showsText =
         reader.MayAll(AclAccess.Read, AclResource.Service) && reader.MayAll(AclAccess.Read, AclResource.Node);
 
@@ -26,10 +26,9 @@ internal sealed class NameFilter(Authorizer reader)
         bool showsNode = ShowsNode(found.Node);
         bool showsService = ShowsService(found.Service);
 
-        // With agent:read, the same errors can be read in the agent's log. The text about a clock is our own, and has no names.
-        bool showsText = _showsText
-            || seen.Name == FindingNames.Clock
-            || (ReportRules.IsAgent(found.Part) && reader.May(AclAccess.Read, AclResource.Agent, found.Node));
+        // An agent's errors can also name keys and queries, so they need the right to read its log. The text about a clock has no names.
+        bool showsText = seen.Name == FindingNames.Clock
+            || (ReportRules.IsAgent(found.Part) ? reader.May(AclAccess.Read, AclResource.Agent, found.Node) : _showsText);
         bool showsSubject = seen.SubjectService.Length > 0 ? showsService && ShowsService(seen.SubjectService) : showsText;
         FindingCase shown = found with
         {

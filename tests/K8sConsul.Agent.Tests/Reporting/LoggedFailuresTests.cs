@@ -40,6 +40,14 @@ public sealed class LoggedFailuresTests : IDisposable
     }
 
     [Fact]
+    public void The_URL_of_a_watch_handler_is_left_out()
+    {
+        _log.CreateLogger("agent").LogError(6402, "Failed to invoke: watch={Url} error=\"{Error}\"", "https://hook.test/secret", "refused");
+
+        Assert.DoesNotContain("secret", Assert.Single(_board.Read().Jobs).Error);
+    }
+
+    [Fact]
     public void Every_listed_event_is_a_warning_or_an_error_that_the_agent_can_log()
     {
         const BindingFlags Any = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;

@@ -170,12 +170,13 @@ public sealed class FindingRulesTests
     }
 
     [Fact]
-    public void The_errors_of_an_agent_are_shown_to_a_token_that_may_read_its_log()
+    public void The_errors_of_an_agent_are_shown_only_to_a_token_that_may_read_its_log()
     {
         PartReport agent = AgentWith(Failing(JobKinds.Sync));
 
         Assert.Equal("broken", Seen(agent, AclRule.One(AclResource.Agent, "n1", AclAccess.Read)).Error);
         Assert.Empty(Seen(agent, AclRule.One(AclResource.Agent, "n2", AclAccess.Read)).Error);
+        Assert.Empty(Seen(agent, AclRule.All(AclResource.Node, AclAccess.Read), AclRule.All(AclResource.Service, AclAccess.Read)).Error);
     }
 
     [Fact]
