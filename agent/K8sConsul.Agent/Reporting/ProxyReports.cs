@@ -18,6 +18,12 @@ internal sealed class ProxyReports(Func<LocalSnapshot> local, TimeProvider time)
     /// <summary>Per registration, or per service without one. A further process replaces the one that reported longest ago.</summary>
     private const int ProcessesMax = 16;
 
+    /// <summary>For the reports of those processes together, so that one service cannot take the room of the others.</summary>
+    private const int SenderBytesMax = 2 * ReportLimits.PartBytesMax;
+
+    /// <summary>The jobs that a full agent still keeps of a registered proxy.</summary>
+    private const int JobsMin = 2;
+
     /// <summary>For the bodies of all reports. From half of it on, traffic is left out.</summary>
     private const int BytesMax = 16 * 1024 * 1024;
 
@@ -40,7 +46,7 @@ internal sealed class ProxyReports(Func<LocalSnapshot> local, TimeProvider time)
     public PartReport? Registration(string proxyId) => RegistrationIn(local(), proxyId);
 
     /// <param name="report">Clean and authorized.</param>
-    /// <param name="bodyBytes">Stands for the memory that the report takes.</param>
+    /// <param name="bodyBytes">Stands for the memory that the report takes. At most <see cref="ReportLimits.PartBytesMax"/>.</param>
     /// <returns>False if there is no room for it.</returns>
     public bool TryPut(PartReport report, int bodyBytes)
     {
@@ -58,29 +64,25 @@ internal sealed class ProxyReports(Func<LocalSnapshot> local, TimeProvider time)
 
             List<Entry> processes = _senders.GetValueOrDefault(key) ?? [];
             Entry? before = processes.Find(entry => entry.Report.Instance == report.Instance);
+            Remove(processes, entry => entry == before);
             if (report.Leaving)
             {
-                Remove(processes, entry => entry == before);
                 return true;
             }
 
-            Entry? replaced = before ?? (processes.Count == ProcessesMax ? processes[0] : null);
-            long used = _bytes - (replaced?.Bytes ?? 0);
-            if (used > BytesMax / 2 && report.Traffic.Count > 0)
+            while (processes.Count == ProcessesMax || processes.Sum(static entry => entry.Bytes) + bodyBytes > SenderBytesMax)
             {
-                report = report with { Traffic = [] };
-                bodyBytes = JsonSerializer.SerializeToUtf8Bytes(report, OutcomeJson.Default.PartReport).Length;
+                Entry oldest = processes[0];
+                Remove(processes, entry => entry == oldest);
             }
 
-            int bytes = Math.Max(bodyBytes, EntryBytesMin);
-            if (used + bytes > BytesMax)
+            if (Fit(report, bodyBytes, isRegistered) is not ({ } kept, int bytes))
             {
                 return false;
             }
 
             long now = time.GetTimestamp();
-            Remove(processes, entry => entry == replaced);
-            processes.Add(new Entry(report, bytes, now, _ticks, report.NotReady.Length == 0 ? null : before?.NotReadySince ?? now));
+            processes.Add(new Entry(kept, bytes, now, _ticks, report.NotReady.Length == 0 ? null : before?.NotReadySince ?? now));
             _senders[key] = processes;
             _bytes += bytes;
             return true;
@@ -146,6 +148,30 @@ internal sealed class ProxyReports(Func<LocalSnapshot> local, TimeProvider time)
 
     private static bool IsRegistered(LocalSnapshot services, (string Service, string ProxyId) key) =>
         RegistrationIn(services, key.ProxyId)?.Service == key.Service;
+
+    /// <summary>A registered proxy is never refused, because other senders could otherwise make it look silent.</summary>
+    /// <returns>What there is room for, and its size; null if there is no room.</returns>
+    private (PartReport Report, int Bytes)? Fit(PartReport report, int bodyBytes, bool isRegistered)
+    {
+        if (_bytes > BytesMax / 2 && report.Traffic.Count > 0)
+        {
+            report = report with { Traffic = [] };
+            bodyBytes = JsonSerializer.SerializeToUtf8Bytes(report, OutcomeJson.Default.PartReport).Length;
+        }
+
+        int bytes = Math.Max(bodyBytes, EntryBytesMin);
+        if (_bytes + bytes <= BytesMax)
+        {
+            return (report, bytes);
+        }
+
+        if (!isRegistered)
+        {
+            return null;
+        }
+
+        return (report with { Jobs = [.. report.Jobs.OrderBy(static job => job.Minor).Take(JobsMin)], Facts = [] }, EntryBytesMin);
+    }
 
     private bool IsSilent(Entry entry) => _ticks - entry.Tick > SilentTicks;
 

@@ -97,6 +97,20 @@ public sealed class JobBoardTests
     }
 
     [Fact]
+    public void A_lasting_job_also_ends_on_a_full_board()
+    {
+        for (int n = 0; n < ReportLimits.CountersMax; n++)
+        {
+            _board.Job(JobKinds.Upstream, $"s{n}").Succeeded();
+        }
+
+        _board.Job(JobKinds.Listener, ":80").Failed("in use");
+        _board.Remove(JobKinds.Listener, ":80");
+
+        Assert.Empty(_board.Read().Jobs);
+    }
+
+    [Fact]
     public void Traffic_covers_the_last_minute()
     {
         TrafficCounter calls = _board.Traffic(new TrafficKey { Source = "web", Destination = "api" });

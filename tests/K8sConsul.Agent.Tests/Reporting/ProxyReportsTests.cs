@@ -114,7 +114,7 @@ public sealed class ProxyReportsTests
             Assert.True(_reports.TryPut(Sidecar("api") with { ProxyId = $"id{n}", Instance = $"{n}" }, ReportLimits.PartBytesMax));
         }
 
-        Assert.Equal(16, _reports.Read().Count);
+        Assert.Equal(2, _reports.Read().Count);
     }
 
     [Fact]
@@ -127,6 +127,16 @@ public sealed class ProxyReportsTests
         Assert.False(_reports.TryPut(Sidecar("more"), ReportLimits.PartBytesMax));
         Assert.Equal(63, accepted);
         Assert.Empty(_reports.Read().Single(part => part.Service == "busy").Traffic);
+    }
+
+    [Fact]
+    public void Other_senders_cannot_silence_a_registered_proxy()
+    {
+        int accepted = Enumerable.Range(0, 99).Count(n => _reports.TryPut(Sidecar($"s{n}"), ReportLimits.PartBytesMax));
+        Put(Sidecar("web") with { Jobs = [Failing(JobKinds.Handshake), Failing(JobKinds.AccessLog), Failing(JobKinds.Listener)] });
+
+        Assert.Equal(64, accepted);
+        Assert.Equal("listener! handshake", After(2));
     }
 
     private void Put(PartReport report) => Assert.True(_reports.TryPut(report, bodyBytes: 100));

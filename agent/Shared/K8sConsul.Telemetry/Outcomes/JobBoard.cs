@@ -58,7 +58,9 @@ public sealed class JobBoard
     {
         lock (_gate)
         {
-            if (_jobs.Remove((kind.Name, ReportLimits.Cut(subject, ReportLimits.NameLengthMax)), out Job? job))
+            // A subject without a job of its own may have failed on a full board. The others there fail again if they still do.
+            if (_jobs.Remove((kind.Name, ReportLimits.Cut(subject, ReportLimits.NameLengthMax)), out Job? job)
+                || _jobs.Remove((kind.Name, ReportLimits.Other), out job))
             {
                 _removed[kind.Name] = job.Totals().Plus(_removed.GetValueOrDefault(kind.Name));
             }
