@@ -17,22 +17,23 @@ public static class FindingRules
             .Where(static part => part is { Unreported: false, SilentSeconds: 0 });
         int agents = reporting.Count(static part => ReportRules.IsAgent(part.Kind));
         int proxies = reporting.Count() - agents;
-        return new Assessment(evidence.IsSettling, agents, proxies) { Findings = Group(Sightings(evidence), reader) };
+        IEnumerable<Sighting> sightings = ClockRule.Sightings(evidence.Nodes).Concat(OfParts(evidence, static _ => true));
+        return new Assessment(evidence.IsSettling, agents, proxies) { Findings = Group(sightings, reader) };
     }
 
     /// <summary>The findings about the proxies of one service, or about one gateway.</summary>
     internal static IReadOnlyList<PartFinding> OfService(Evidence evidence, string service, Authorizer reader) =>
-        Group(Sightings(evidence).Where(seen => string.Equals(seen.Case.Service, service, StringComparison.Ordinal)), reader);
+        Group(OfParts(evidence, part => string.Equals(part.Service, service, StringComparison.Ordinal)), reader);
 
     /// <summary>Whether a traffic row gives a finding. The leader keeps the others only in packed form.</summary>
     internal static bool Concerns(TrafficRow row) => row.Key.Inbound && row.Denied + row.ApplicationErrors > 0;
 
-    private static List<Sighting> Sightings(Evidence evidence)
+    private static List<Sighting> OfParts(Evidence evidence, Func<PartReport, bool> isIncluded)
     {
-        List<Sighting> sightings = [.. ClockRule.Sightings(evidence.Nodes)];
+        List<Sighting> sightings = [];
         foreach (NodeEvidence node in evidence.Nodes)
         {
-            foreach (PartReport part in node.Parts)
+            foreach (PartReport part in node.Parts.Where(isIncluded))
             {
                 if (part.Unreported || part.SilentSeconds > 0)
                 {

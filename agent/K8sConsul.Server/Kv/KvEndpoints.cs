@@ -185,7 +185,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
     }
 
     private string? FindEmptyTree(string prefix) =>
-        reader.Current.KvList(prefix).Entries.IsEmpty ? $"No key begins with {GoText.Quote(prefix)}, so nothing was deleted." : null;
+        reader.Current.KvEntries(prefix).IsEmpty ? $"No key begins with {GoText.Quote(prefix)}, so nothing was deleted." : null;
 
     /// <summary>A caller that names a folder, or a key that is only a folder, probably means the keys in it.</summary>
     private string?[] FindUndeleted(string key, ApiRequest request)
@@ -200,7 +200,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
 
         string folder = isFolder ? key : key + "/";
         bool leavesKeys = request.Authorizer.MayBelow(AclAccess.Write, AclResource.Key, folder)
-            && state.KvList(folder).Entries.Any(entry => entry.Key != key);
+            && state.KvEntries(folder).Any(entry => entry.Key != key);
         return
         [
             exists ? null : ResponseWarnings.NothingDeleted("key", key),

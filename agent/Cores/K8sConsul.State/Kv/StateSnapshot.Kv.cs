@@ -38,6 +38,9 @@ public sealed partial class StateSnapshot
         return (index == 0 ? KvTableIndex() : index, entries);
     }
 
+    /// <summary>The entries of <see cref="KvList"/> without their index, for which all of them would be visited.</summary>
+    public RadixRange<KvRecord> KvEntries(string prefix) => _tables.Prefix(Schema.Kv, TableKey.Exact(prefix));
+
     /// <summary>The deletions under a prefix. The key of a tombstone is that of one entry, or the prefix of a deleted tree.</summary>
     public RadixRange<TombstoneRecord> KvTombstones(string prefix) => _tables.Prefix(Schema.Tombstones, TableKey.Exact(prefix));
 
