@@ -22,6 +22,11 @@ public static class ReportSchedule
     /// <summary>With one <see cref="Timeout"/> it is still below <see cref="SettlingTime"/>.</summary>
     public static readonly TimeSpan IntervalMax = TimeSpan.FromSeconds(40);
 
+    private static readonly Version _firstRelease = new(2, 2);
+
+    /// <param name="release">An agent's gossip tag, which may have a suffix such as <c>-rc1</c>.</param>
+    public static bool IsKnownTo(string release) => Version.TryParse(release.Split('-')[0], out Version? found) && found >= _firstRelease;
+
     public static TimeSpan IntervalFor(int members) => Clamp(TimeSpan.FromSeconds(members / ReportsPerSecond));
 
     public static TimeSpan Clamp(TimeSpan interval) =>

@@ -8,8 +8,6 @@ namespace K8sConsul.Server.Assessments;
 /// </summary>
 internal sealed class ReportStore(TimeProvider time)
 {
-    private static readonly Version _firstRelease = new(2, 2);
-
     private readonly long _started = time.GetTimestamp();
     private readonly Lock _gate = new();
 
@@ -74,8 +72,7 @@ internal sealed class ReportStore(TimeProvider time)
 
     private static bool IsServer(Member member) => member.Tag("role") == ConsulTags.ServerRole;
 
-    private static bool SendsReports(Member member) =>
-        Version.TryParse(member.Tag(ConsulTags.ReleaseTag).Split('-')[0], out Version? release) && release >= _firstRelease;
+    private static bool SendsReports(Member member) => ReportSchedule.IsKnownTo(member.Tag(ConsulTags.ReleaseTag));
 
     /// <summary>A server of an earlier release does not pass on the reports of the agents that use it.</summary>
     private static bool ReportsArrive(Member[] live) => live.Where(IsServer).All(SendsReports);

@@ -15,6 +15,7 @@ public sealed partial class StatusCommandTests
     [InlineData("dns", true, """{"Part":"server","Failed":3,"Succeeded":7,"Seconds":75}""", 1, "3 of 10 failed. It began 75 seconds ago.")]
     [InlineData("mesh", true, """{"Part":"connect-proxy","Node":"c1","Service":"web","Subject":"db"}""", 1, "the proxy of web on c1 (db)")]
     [InlineData("mesh", true, """{"Part":"connect-proxy","Hidden":true}""", 1, "a hidden proxy. Cause: The token may not read the")]
+    [InlineData("mesh", true, """{"Part":"connect-proxy","Node":"c1"}""", 1, "Seen at an unregistered proxy on c1.")]
     [InlineData("gateways", true, """{"Part":"api-gateway","Service":"edge"}""", 1, "Seen at the api-gateway edge.")]
     [InlineData("mesh", false, """{"Part":"connect-proxy","Service":"web"}""", 0, "has no problems. Notice: It fails.")]
     [InlineData("later", true, "", 1, "agents DEGRADED")]
@@ -47,7 +48,8 @@ public sealed partial class StatusCommandTests
     [Theory]
     [InlineData(404, "", "WELL as far as an older release reports. Not checked: clocks, agents, dns, mesh.")]
     [InlineData(404, "", "Not checked: whether other agents can update the catalog")]
-    [InlineData(200, """{"Settling":true,"Agents":1}""", "dns ok 1 agent reports so far, because the leader is new")]
+    [InlineData(200, """{"Settling":true,"Agents":1}""", "dns ok 1 agent reports so far (the leader is new)")]
+    [InlineData(200, """{"Settling":true,"Agents":4}""", "mesh ok no proxy reports tokens")]
     public async Task An_earlier_release_and_a_new_leader_leave_the_exit_code_unchanged(int status, string body, string text)
     {
         _responses[LeaderFindings] = (status, body);

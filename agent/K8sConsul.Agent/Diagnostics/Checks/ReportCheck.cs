@@ -26,7 +26,10 @@ internal static class ReportCheck
             return PartStatus.Unseen(all.Gap);
         }
 
-        string settling = all.Value.Settling ? " so far, because the leader is new" : string.Empty;
+        // An agent's report includes its proxies, so only a missing agent can add any.
+        int? alive = seen.Members().Value?.Count(static member => member.IsAlive);
+        bool isIncomplete = all.Value.Settling && (alive is null || all.Value.Agents < alive);
+        string settling = isIncomplete ? " so far (the leader is new)" : string.Empty;
         return new PartStatus(summarize(all.Value) + settling, [], Gap: null);
     }
 }

@@ -64,12 +64,14 @@ internal static class ReportedProblems
 
     private static string ProxyName(FindingCase found)
     {
-        if (found.Part == "connect-proxy")
+        bool isSidecar = found.Part == "connect-proxy";
+        if (found.Service.Length > 0)
         {
-            return found.Service.Length > 0 ? $"the proxy of {found.Service}" : "a hidden proxy";
+            return isSidecar ? $"the proxy of {found.Service}" : $"the {found.Part} {found.Service}";
         }
 
-        return found.Service.Length > 0 ? $"the {found.Part} {found.Service}" : $"a hidden {found.Part}";
+        // The leader drops a name that the catalog does not confirm.
+        return $"{(found.Hidden ? "a hidden" : "an unregistered")} {(isSidecar ? "proxy" : found.Part)}";
     }
 
     /// <param name="cases">All have the same error.</param>

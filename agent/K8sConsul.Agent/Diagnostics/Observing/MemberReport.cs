@@ -1,6 +1,7 @@
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Gossip;
+using K8sConsul.Server.Assessments;
 
 namespace K8sConsul.Agent.Diagnostics.Observing;
 
@@ -13,7 +14,7 @@ public sealed record MemberReport(string Name, string Status, bool IsSuspect, st
 
     public bool IsAlive => Status == "alive";
 
-    public bool SendsReports => Version.TryParse(Release, out Version? release) && release >= new Version(2, 2);
+    public bool SendsReports => ReportSchedule.IsKnownTo(Release ?? string.Empty);
 
     public bool HasFailed => Status == "failed";
 
