@@ -19,6 +19,13 @@ internal sealed class RestartCheck(Func<RuntimeConfig> config, ConfigSources? so
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(5);
 
     private readonly ConfigWatcher _watcher = new(sources?.Inputs ?? new ConfigInputs(), config().Tls);
+
+    /// <summary>
+    /// Null if the files say nothing about this agent's next start. On Kubernetes a changed ConfigMap reaches the running pods, but is
+    /// meant for their replacements, which can have other volumes, flags and images.
+    /// </summary>
+    private readonly ConfigSources? _ownSources = sources?.Inputs.Paths.Any(IsMountedByKubelet) == true ? null : sources;
+
     private readonly bool _isServer = config().Server.Enabled;
 
     /// <summary>The certificate of a client agent may be from another CA than those of the servers, which it needs to trust.</summary>
@@ -59,11 +66,19 @@ internal sealed class RestartCheck(Func<RuntimeConfig> config, ConfigSources? so
             return;
         }
 
-        RuntimeConfig? wanted = sources is null ? config() : sources.Loader.Load(sources.Inputs).Config;
-        _configurationError = wanted is null ? InvalidConfiguration : null;
-        _wantedTls = wanted?.Tls;
+        if (_ownSources is { } own)
+        {
+            RuntimeConfig? wanted = own.Loader.Load(own.Inputs).Config;
+            _configurationError = wanted is null ? InvalidConfiguration : null;
+            _wantedTls = wanted?.Tls;
+        }
+
         _filesError = FindFilesError(_wantedTls ?? config().Tls);
     }
+
+    /// <summary>The kubelet keeps the files of a ConfigMap or a Secret behind a link of this name.</summary>
+    private static bool IsMountedByKubelet(string path) =>
+        Directory.Exists(Path.Join(Directory.Exists(path) ? path : Path.GetDirectoryName(path), "..data"));
 
     private string? FindFilesError(TlsConfig wanted)
     {

@@ -57,12 +57,38 @@ public sealed class RestartCheckTests : IDisposable
         Assert.Equal("tls-files", Assert.Single(_jobs.Read().Jobs).Name);
     }
 
+    [Theory]
+    [InlineData("""data_dir = "/data" bind_addr = "127.0.0.1" ca_file = "/a/volume/of/the/next/pod" """)]
+    [InlineData("key_of_the_next_image = true")]
+    public void A_ConfigMap_for_the_next_pod_is_no_failure_but_a_broken_Secret_is(string next)
+    {
+        Directory.CreateDirectory(_authority.PathOf("..data"));
+        (RestartCheck check, _, _) = Start(isServer: true);
+
+        File.WriteAllText(_authority.PathOf("agent.hcl"), next);
+        Assert.Empty(FailuresOf(check));
+
+        File.WriteAllText(_authority.PathOf("own-key.pem"), "no key");
+        Assert.Equal("tls-files", Assert.Single(FailuresOf(check)).Name);
+    }
+
+    /// <summary>As the operator does it: both CAs are trusted while the certificates change, and the agent reloads late or never.</summary>
     [Fact]
-    public void Adding_a_CA_is_no_failure()
+    public void No_step_of_a_rotation_of_the_CA_is_a_failure()
     {
         (RestartCheck check, _, _) = Start(isServer: true);
+
         File.AppendAllText(_authority.PathOf("ca.pem"), "\n" + File.ReadAllText(_other.PathOf("ca.pem")));
         Assert.Empty(FailuresOf(check));
+
+        Replace("own.pem");
+        Replace("own-key.pem");
+        Assert.Empty(FailuresOf(check));
+
+        Replace("ca.pem");
+        Assert.Empty(FailuresOf(check));
+
+        void Replace(string file) => File.Copy(_other.PathOf(file), _authority.PathOf(file), overwrite: true);
     }
 
     [Theory]
