@@ -2,7 +2,6 @@ using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Outcomes;
-using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Timing;
@@ -31,15 +30,15 @@ internal sealed class OutcomeReporter(IProxyWatcher watcher, DataPlane plane, Ag
     /// <summary>Runs until the proxy begins to drain, and then says that it leaves.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        ProxyConfig? reported = null;
+        PartReport? reported = null;
         while (!stop.IsCancellationRequested && !IsDraining())
         {
             string? notReady = NotReady();
             TimeSpan interval = ReportLimits.ProxyInterval;
-            if (watcher.Config is { } config && !HasPredecessor())
+            if (watcher.Identity is { } identity && !HasPredecessor())
             {
-                reported = config;
-                bool isOldAgent = !await SendAsync(() => Describe(config, notReady), ReportLimits.ProxyInterval, stop);
+                reported = identity with { Instance = _instance };
+                bool isOldAgent = !await SendAsync(() => Describe(reported, notReady), ReportLimits.ProxyInterval, stop);
                 interval = isOldAgent ? _oldAgentInterval : interval;
             }
 
@@ -48,7 +47,7 @@ internal sealed class OutcomeReporter(IProxyWatcher watcher, DataPlane plane, Ag
 
         if (reported is not null)
         {
-            await SendAsync(() => Identify(reported) with { Leaving = true }, _lastReportTimeout, CancellationToken.None);
+            await SendAsync(() => reported with { Leaving = true }, _lastReportTimeout, CancellationToken.None);
         }
     }
 
@@ -63,12 +62,10 @@ internal sealed class OutcomeReporter(IProxyWatcher watcher, DataPlane plane, Ag
 
     private string? NotReady() => plane.NotReady() ?? watcher.NotReady;
 
-    private PartReport Identify(ProxyConfig config) => new(config.Kind, config.Service, config.ProxyId, _instance);
-
-    private PartReport Describe(ProxyConfig config, string? notReady)
+    private PartReport Describe(PartReport identity, string? notReady)
     {
         (IReadOnlyList<JobReport> jobs, IReadOnlyList<TrafficRow> traffic) = plane.Jobs.Read();
-        return Identify(config) with
+        return identity with
         {
             NotReady = ReportLimits.Cut(notReady ?? string.Empty, ReportLimits.ErrorLengthMax),
             Jobs = [.. _runtime.Jobs.Read().Jobs.Concat(jobs).Take(ReportLimits.JobsMax)],
@@ -80,15 +77,20 @@ internal sealed class OutcomeReporter(IProxyWatcher watcher, DataPlane plane, Ag
     /// <returns>False if the agent is of a release that takes no reports.</returns>
     private async Task<bool> SendAsync(Func<PartReport> describe, TimeSpan timeout, CancellationToken cancellationToken)
     {
+        string? token = null;
         try
         {
             byte[] json = Encode(describe());
             using var deadline = new Deadline(timeout, _runtime.Time, cancellationToken);
-            using ConsulClient client = session.Connect(await session.TokenAsync(deadline.Token));
+            token = await session.TokenAsync(deadline.Token);
+            using ConsulClient client = session.Connect(token);
             await client.SendAsync(ProxyApi.Report(json), deadline.Token);
         }
         catch (Exception failure) when (failure is ConsulException or OperationCanceledException)
         {
+            // A gateway may have no watch that would notice a lost token.
+            session.ReportFailure(token, failure);
+
             // The watches log why the agent cannot be reached.
             _runtime.Logger.ReportFailed(failure.Message);
             return failure is not ConsulException { StatusCode: 404 };

@@ -1,12 +1,12 @@
-using K8sConsul.Proxy.Configuration;
+using K8sConsul.Outcomes;
 
 namespace K8sConsul.Proxy.Control;
 
 /// <summary>Follows the configuration of one proxy, and publishes it to a <c>DataPlane</c>.</summary>
 internal interface IProxyWatcher
 {
-    /// <summary>What the agent has last sent, also while a certificate is missing; null before its first feed.</summary>
-    ProxyConfig? Config { get; }
+    /// <summary>Names the proxy in its reports, also while a certificate is missing. Null as long as it must send none.</summary>
+    PartReport? Identity { get; }
 
     /// <summary>Why calls to the agent fail at present; null if they do not.</summary>
     string? Error { get; }

@@ -60,7 +60,7 @@ internal sealed class ServiceWatcher : IProxyWatcher
         _leafWatch = new AgentWatch("leaf", session) { Attempted = ReportAgent, Job = jobs.Job(JobKinds.ProxyCertificate, "leaf") };
     }
 
-    public ProxyConfig? Config => _config;
+    public PartReport? Identity => _config is { } config ? new PartReport(config.Kind, config.Service, config.ProxyId) : null;
 
     public string? Error => _configWatch.Error ?? _feed.RegistrationError ?? _rootsWatch.Error ?? _leafWatch.Error;
 

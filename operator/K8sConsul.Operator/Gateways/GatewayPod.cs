@@ -154,6 +154,7 @@ internal sealed record GatewayPod(string Kind, string Service, string Account, s
         [
             .. AgentConnection.PodVariables,
             .. Agent?.Variables(usesNodeDns: false) ?? [],
+            .. Cluster is null || Arguments is null ? [] : new[] { AgentConnection.ProxyIdVariable(Service) },
             .. Cluster is null ? [] : PodParts.Tracing(Cluster),
         ],
         Ports = [.. Ports, PodParts.Port("consul-metrics", MetricsPort)],

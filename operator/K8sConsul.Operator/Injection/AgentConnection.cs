@@ -43,7 +43,10 @@ internal sealed class AgentConnection(ClusterLayout layout, string? agentIp)
     private bool UsesTls => Spec.Tls.Mode != "off";
 
     /// <summary>Names the registration that the registrator makes for this pod under <paramref name="name"/>.</summary>
-    public static string ProxyIdFlag(string name) => "-proxy-id=$(NODE_NAME):$(POD_NAMESPACE).$(POD_NAME):" + name;
+    public static string ProxyIdFlag(string name) => "-proxy-id=" + ProxyId(name);
+
+    /// <summary>The same as a variable, which a proxy of an earlier release ignores where it would refuse the flag.</summary>
+    public static V1EnvVar ProxyIdVariable(string name) => PodParts.Variable("CONNECT_PROXY_ID", ProxyId(name));
 
     public V1Volume Volume()
     {
@@ -80,4 +83,6 @@ internal sealed class AgentConnection(ClusterLayout layout, string? agentIp)
             yield return PodParts.Variable("K8SCONSUL_AGENT_IP", agentIp);
         }
     }
+
+    private static string ProxyId(string name) => "$(NODE_NAME):$(POD_NAMESPACE).$(POD_NAME):" + name;
 }

@@ -41,6 +41,11 @@ public sealed class GatewayMeshTests
 
     private string Model => Convert.ToBase64String(MeshJson.Serialize(_scene.Plan.Model));
 
+    [Fact]
+    public void The_gateway_is_told_the_ID_of_its_registration() => Assert.Equal(
+        "$(NODE_NAME):$(POD_NAMESPACE).$(POD_NAME):" + _scene.Plan.Mesh!.Service,
+        _running.Spec.Template.Spec.Containers[0].Env.Single(variable => variable.Name == "CONNECT_PROXY_ID").Value);
+
     [Theory]
     [InlineData(-1)]
     [InlineData(0)]

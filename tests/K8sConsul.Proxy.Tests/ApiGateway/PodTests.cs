@@ -5,6 +5,7 @@ using System.Text.Json;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Kubernetes.Access;
 using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Tests.Support;
@@ -21,6 +22,8 @@ public sealed class PodTests : GatewayTest
     private readonly int _admin = Ports.Take();
     private readonly ChangeSignal _changed = new();
     private readonly ConcurrentQueue<string> _agentCalls = [];
+    private readonly ConcurrentQueue<PartReport> _reports = [];
+    private string _proxyId = string.Empty;
     private volatile byte[]? _content;
     private volatile Dictionary<string, byte[]>? _secret;
     private volatile bool _isKubernetesDown;
@@ -58,6 +61,23 @@ public sealed class PodTests : GatewayTest
 
         Assert.Empty(_agentCalls);
         Assert.Equal(0, _secretReads);
+    }
+
+    [Fact]
+    public async Task A_registered_gateway_reports_under_its_ID_although_it_has_no_backend_from_the_catalog()
+    {
+        _proxyId = "node:shop.pod:web";
+        await AddBackendAsync("a");
+        Write(Model(Listener("", Host("", Rule("a")))));
+        await RunAsync(async () =>
+        {
+            await UntilAsync("/ready", "200");
+            Assert.Equal("200 a GET /", await GetAsync());
+            await UntilAsync(() => Task.FromResult(_reports.Any(report => report.Traffic is [{ Succeeded: 1 }])));
+        });
+
+        Assert.All(_reports, report => Assert.Equal(("api-gateway", "web", _proxyId), (report.Kind, report.Service, report.ProxyId)));
+        Assert.All(_agentCalls, call => Assert.EndsWith("/report", call));
     }
 
     [Fact]
@@ -229,7 +249,7 @@ public sealed class PodTests : GatewayTest
         var access = new ClusterAccess { Server = new Uri($"http://127.0.0.1:{await StartServerAsync(KubernetesAsync)}") };
         var options = new ProxyOptions(new ConsulClientOptions { Address = $"127.0.0.1:{await StartServerAsync(AgentAsync)}" }, [])
         {
-            Gateway = new ConfigMapGateway("web", "shop", "edge", access),
+            Gateway = new ConfigMapGateway("web", "shop", "edge", access) { ProxyId = _proxyId },
             AdminAddress = new IPEndPoint(IPAddress.Loopback, _admin),
         };
         using var stop = new CancellationTokenSource();
@@ -309,6 +329,12 @@ public sealed class PodTests : GatewayTest
         if (_isAgentDown)
         {
             context.Response.StatusCode = 500;
+            return;
+        }
+
+        if (context.Request.Path == "/v1/agent/connect/report")
+        {
+            _reports.Enqueue((await JsonSerializer.DeserializeAsync(context.Request.Body, OutcomeJson.Default.PartReport))!);
             return;
         }
 

@@ -139,13 +139,19 @@ internal sealed class ProxyCommand : ClientCommand
     {
         Require(_gateway.Kind == ServiceKinds.ApiGateway && _service.Value.Length > 0, "-config-map needs -gateway=api and -service");
         Require(
-            !(_sidecarFor.IsSet || _proxyIds.IsSet || _listen.IsSet || _serviceAddress.IsSet || _upstreams.IsSet
+            !(_sidecarFor.IsSet || _listen.IsSet || _serviceAddress.IsSet || _upstreams.IsSet
                 || _register.Value || _registerId.IsSet || _gateway.DescribeRegistration),
-            "-config-map cannot be combined with flags that name a registration, an address or an upstream");
+            "-config-map cannot be combined with flags that describe a registration, an address or an upstream");
         Describe("Gateway", ServiceKinds.ApiGateway);
         Describe("Service", _service.Value);
         Describe("ConfigMap", _configMap.Value);
-        return ConfigMapGateway.Parse(_service.Value, _configMap.Value, Terminal.Environment);
+        return ConfigMapGateway.Parse(_service.Value, _configMap.Value, Terminal.Environment) with { ProxyId = GatewayId() };
+    }
+
+    private string GatewayId()
+    {
+        Require(_proxyIds.Values.Count <= 1, "-gateway takes only one -proxy-id");
+        return _proxyIds.Values is [string given] ? given : Terminal.Environment("CONNECT_PROXY_ID") ?? string.Empty;
     }
 
     private ProxySource Gateway(string kind)
@@ -153,8 +159,7 @@ internal sealed class ProxyCommand : ClientCommand
         Require(
             !(_sidecarFor.IsSet || _listen.IsSet || _serviceAddress.IsSet || _upstreams.IsSet || _registerId.IsSet),
             "-gateway cannot be combined with -sidecar-for, -listen, -service-addr, -upstream or -register-id");
-        Require(_proxyIds.Values.Count <= 1, "-gateway takes only one -proxy-id");
-        string id = _proxyIds.Values is [string given] ? given : Terminal.Environment("CONNECT_PROXY_ID") ?? string.Empty;
+        string id = GatewayId();
         Describe("Gateway", kind);
         if (!_register.Value)
         {

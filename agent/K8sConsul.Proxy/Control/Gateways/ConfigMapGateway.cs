@@ -7,6 +7,9 @@ namespace K8sConsul.Proxy.Control;
 /// <param name="Service">The identity under which it calls the mesh.</param>
 public sealed record ConfigMapGateway(string Service, string Namespace, string Name, ClusterAccess Access)
 {
+    /// <summary>The ID under which the registrator registers its pod; empty if it belongs to no Consul cluster.</summary>
+    public string ProxyId { get; init; } = string.Empty;
+
     /// <param name="configMap"><c>NAMESPACE/NAME</c>.</param>
     /// <exception cref="FormatException">The name is malformed, or the process has no access to a Kubernetes cluster.</exception>
     public static ConfigMapGateway Parse(string service, string configMap, Func<string, string?> environment)

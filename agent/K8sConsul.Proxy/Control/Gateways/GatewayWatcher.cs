@@ -1,12 +1,12 @@
+using K8sConsul.Mesh;
 using K8sConsul.Outcomes;
-using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Transport;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy.Control;
 
-/// <summary>Runs the watches of an API gateway in a pod. The agent is first called when a model has a backend from the catalog.</summary>
+/// <summary>Runs the watches of an API gateway in a pod. The agent is first watched when a model has a backend from the catalog.</summary>
 internal sealed class GatewayWatcher : IProxyWatcher
 {
     private readonly ConfigMapGateway _gateway;
@@ -31,7 +31,9 @@ internal sealed class GatewayWatcher : IProxyWatcher
         jobs.Probe(JobKinds.ProxyConfig, () => KubernetesError, "Kubernetes");
     }
 
-    public ProxyConfig? Config => _agent.Config;
+    /// <summary>A registered gateway has an agent, so it also reports while it needs nothing from that agent.</summary>
+    public PartReport? Identity =>
+        _gateway.ProxyId.Length > 0 ? new PartReport(ServiceKinds.ApiGateway, _gateway.Service, _gateway.ProxyId) : _agent.Identity;
 
     public string? Error => _agent.Error;
 
