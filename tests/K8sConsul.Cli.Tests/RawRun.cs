@@ -9,13 +9,22 @@ internal static class RawRun
     /// <param name="address">Of the agent.</param>
     /// <param name="line">The arguments, separated by spaces.</param>
     /// <param name="variables">More environment variables.</param>
-    public static async Task<RunResult> OfAsync(string address, string line, params (string Name, string Value)[] variables)
+    public static Task<RunResult> OfAsync(string address, string line, params (string Name, string Value)[] variables) =>
+        RunAsync(address, line, isTerminal: false, variables);
+
+    public static Task<RunResult> OnTerminalAsync(string address, string line, params (string Name, string Value)[] variables) =>
+        RunAsync(address, line, isTerminal: true, variables);
+
+    private static async Task<RunResult> RunAsync(string address, string line, bool isTerminal, (string Name, string Value)[] variables)
     {
         Dictionary<string, string> environment = variables.ToDictionary(StringComparer.Ordinal);
         environment["CONSUL_HTTP_ADDR"] = address;
         using var output = new MemoryStream();
         using var error = new MemoryStream();
-        var terminal = new Terminal(output, error, () => Stream.Null, environment.GetValueOrDefault, TimeProvider.System);
+        var terminal = new Terminal(output, error, () => Stream.Null, environment.GetValueOrDefault, TimeProvider.System)
+        {
+            IsOutputTerminal = () => isTerminal,
+        };
         string[] arguments = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         int code = await Task.Factory.StartNew(
             () => CommandLine.Run(arguments, terminal), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

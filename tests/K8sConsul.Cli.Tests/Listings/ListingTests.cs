@@ -36,6 +36,15 @@ public sealed class ListingTests(SecuredAgent agent) : IClassFixture<SecuredAgen
         Assert.Equal(new RunResult(Expected, string.Empty, 0), await RunAsync("health web"));
     }
 
+    [Fact]
+    public async Task Troubleshoot_has_colour_on_a_terminal()
+    {
+        RunResult result =
+            await RawRun.OnTerminalAsync(agent.Address, "troubleshoot upstream nobody web", ("CONSUL_HTTP_TOKEN", SecuredAgent.Management));
+
+        Assert.Contains("\e[1;31mFAIL\e[0m ", result.Output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("health -all -node=app", 0, "passing ")]
     [InlineData("config list", 0, "service-intentions/web\n")]

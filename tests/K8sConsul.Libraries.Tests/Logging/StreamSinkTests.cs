@@ -10,7 +10,7 @@ public sealed class StreamSinkTests
     public void Lines_wait_for_the_banner()
     {
         var output = new MemoryStream();
-        var sink = new StreamSink(output, prefix: "    ");
+        var sink = new StreamSink(output);
         using LogHub hub = Hub(sink);
         ILogger logger = hub.CreateLogger("agent");
         logger.ErrorStarting("early");
@@ -19,8 +19,8 @@ public sealed class StreamSinkTests
         logger.ErrorStarting("late");
         hub.Flush();
         Assert.Equal(
-            "==> banner\n    1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=early\n"
-            + "    1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=late\n",
+            "==> banner\n1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=early\n"
+            + "1970-01-01T00:00:01.000Z [ERROR] agent: Error starting agent: error=late\n",
             Encoding.UTF8.GetString(output.ToArray()));
     }
 

@@ -54,7 +54,7 @@ internal sealed class ProxyRunner(Terminal terminal)
         using var tracing = new ProxyTracing();
         options = options with { Identified = tracing.Identify };
         using var hub = new LogHub(LogLevel, LogsJson, terminal.Clock) { FlushTimeout = ProxyHost.LogFlushTimeout };
-        var output = new StreamSink(terminal.Output, LogsJson ? string.Empty : "    ");
+        var output = new StreamSink(terminal.Output);
         hub.Add(output);
         FatalExit.Register(hub);
         output.WriteRaw(LogsJson ? string.Empty : $"{_banner}\n==> Log data will now stream in as it occurs:\n\n");

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using K8sConsul.Cli.Commands.Config;
 using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Client;
@@ -6,7 +7,7 @@ using K8sConsul.Mesh;
 
 namespace K8sConsul.Cli.Commands.Troubleshoot;
 
-internal sealed class TroubleshootUpstreamCommand : MeshCommand
+internal sealed partial class TroubleshootUpstreamCommand : MeshCommand
 {
     private const string NotChecked = """
         Not checked: whether the application and the sidecars answer. If calls fail, read the response's
@@ -97,6 +98,9 @@ internal sealed class TroubleshootUpstreamCommand : MeshCommand
         _ => "FAIL",
     };
 
+    [GeneratedRegex("^((?<good>ok)|(?<warning>WARN)|(?<bad>FAIL))(?= )", RegexOptions.Multiline | RegexOptions.ExplicitCapture, -1)]
+    private static partial Regex Labels();
+
     private void PrintFindings(List<Finding> findings)
     {
         if (WantsJson)
@@ -105,7 +109,8 @@ internal sealed class TroubleshootUpstreamCommand : MeshCommand
         }
         else if (findings.Count > 0)
         {
-            Terminal.Print(Columns.Format([.. findings.Select(static one => new[] { LabelOf(one.Severity), one.Subject, one.Text })]));
+            string table = Columns.Format([.. findings.Select(static one => new[] { LabelOf(one.Severity), one.Subject, one.Text })]);
+            Terminal.Print(table, Labels());
         }
     }
 }

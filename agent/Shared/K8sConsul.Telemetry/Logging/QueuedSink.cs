@@ -19,12 +19,9 @@ public abstract class QueuedSink : ILogSink, IDisposable
     /// <summary>Formats the line that reports a number of lost lines. The hub sets it.</summary>
     internal Func<long, string>? DescribeLoss { get; set; }
 
-    /// <summary>Precedes each line of the log.</summary>
-    private protected string Prefix { get; init; } = string.Empty;
-
     public virtual void Write(LogLine line, string text)
     {
-        Enqueue(line.Time, Prefix + text);
+        Enqueue(line.Time, text);
     }
 
     /// <inheritdoc cref="LogQueue{T}.Flush"/>
@@ -57,7 +54,7 @@ public abstract class QueuedSink : ILogSink, IDisposable
     private void WriteBatch(IReadOnlyList<(DateTimeOffset Time, string Text)> batch)
     {
         long lost = LostLines;
-        string report = lost > _reported && DescribeLoss is { } describe ? Prefix + describe(lost - _reported) : string.Empty;
+        string report = lost > _reported && DescribeLoss is { } describe ? describe(lost - _reported) : string.Empty;
         WriteOutput(batch[0].Time, report + string.Concat(batch.Select(static line => line.Text)));
         _reported = lost;
     }

@@ -19,13 +19,10 @@ public sealed class StreamSink : QueuedSink
     private readonly Lock _lock = new();
     private List<(LogLine Line, string Text)>? _held = [];
 
-    /// <param name="output">Where to.</param>
-    /// <param name="prefix">In front of each line.</param>
-    public StreamSink(Stream output, string prefix = "")
+    public StreamSink(Stream output)
         : base(BatchCharactersMax)
     {
         _output = output;
-        Prefix = prefix;
     }
 
     /// <summary>Lets the held lines out.</summary>
