@@ -93,6 +93,10 @@ public sealed class WriteWarningTests(SecuredAgent agent) : IClassFixture<Secure
         RunResult valid = await RunAsync("validate " + file);
         Assert.Equal((0, "Configuration is valid!\n"), (valid.ExitCode, valid.Output));
 
+        string folder = Directory.CreateDirectory(agent.PathOf("only-services")).FullName;
+        File.Copy(file, Path.Combine(folder, "web.hcl"));
+        Assert.Equal(1, (await RunAsync("validate " + folder)).ExitCode);
+
         await File.WriteAllTextAsync(file, "service {\n  name = \"web\"\n  prot = 80\n}");
         Assert.Contains("invalid config key service.prot (line 3; did you mean port?)", (await RunAsync("validate " + file)).Error);
 

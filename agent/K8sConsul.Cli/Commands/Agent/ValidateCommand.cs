@@ -57,7 +57,9 @@ internal sealed class ValidateCommand : Command
         }
 
         var inputs = new ConfigInputs { Paths = arguments, Format = _format.Value };
-        bool hasOnlyDefinitions = ConfigLoader.HasOnlyDefinitions(inputs);
+
+        // A directory is what an agent starts with, so it stays invalid if it has lost the agent's own settings.
+        bool hasOnlyDefinitions = !arguments.Any(Directory.Exists) && ConfigLoader.HasOnlyDefinitions(inputs);
         if (hasOnlyDefinitions)
         {
             // The settings that other files would have are assumed to allow these definitions.
