@@ -11,9 +11,11 @@ groups:
           summary: No Consul server leads.
           description: Writes fail, and so do reads without "stale". Run "consul status" on a server.
       - alert: ConsulServersAbsent
-        # Only servers have these metrics, so the others of this file end with the last server. This one ends a day later.
+        # Only servers have these metrics, so the other alerts end with the last server. This one keeps itself active for as long as
+        # the job has any target, up or down. It ends a day after the datacenter has been removed.
         expr: |-
-          count by (namespace, job) (count_over_time(consul_raft_state_follower[1d]))
+          (count by (namespace, job) (count_over_time(consul_raft_state_follower[1d]))
+            or count by (namespace, job) (count_over_time(ALERTS{alertname="ConsulServersAbsent"}[1d])) and count by (namespace, job) (up))
             unless count by (namespace, job) ({__name__=~"consul(_.+)?_raft_last_index"})
         for: 1m
         labels: {severity: critical}

@@ -33,6 +33,32 @@ public sealed class StatusMetricsTests : IDisposable
     }
 
     [Fact]
+    public void Every_finding_of_a_report_has_a_series()
+    {
+        var gap = new Gap(GapKind.Disabled, "not read");
+        var all = new Assessment { Findings = [.. FindingNames.All.Select(static name => new PartFinding(name, "dns", Degrades: true))] };
+        var seen = new Observations
+        {
+            Now = _time.GetUtcNow(),
+            LeaderFindings = new(all),
+            AgentFindings = new(null, gap),
+            Leader = new("s1:8300"),
+            Agent = new(null, gap),
+            Cluster = new(null, gap),
+            AgentMembers = new(null, gap),
+            BareNodes = new(null, gap),
+            Services = new(null, gap),
+            CriticalChecks = new(null, gap),
+            Tokens = new(null, gap),
+            Autopilot = new(null, gap),
+        };
+
+        _metrics.Publish(Diagnosis.Of(seen, skipped: []));
+
+        Assert.All(FindingNames.All, name => Assert.Contains(($"status.problems;part=dns;kind={name};severity=degraded", 1), Gauges()));
+    }
+
+    [Fact]
     public void An_old_diagnosis_expires()
     {
         Publish(("a", Severity.Down));

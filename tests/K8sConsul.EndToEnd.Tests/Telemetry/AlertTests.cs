@@ -70,6 +70,30 @@ public sealed partial class AlertTests
             IsFiring(".+", minute: 45, expected: 0)),
     ]);
 
+    [Fact]
+    public Task The_absence_of_servers_alerts_until_one_returns_or_the_datacenter_is_removed()
+    {
+        const string Alert = "ConsulServersAbsent";
+        const int Later = 26 * 60;
+        (string, string) seen = ("consul_raft_state_follower", "1 1 1 stale");
+        (string, string) target = ("up", $"0x{Later}");
+        return RunAsync(
+        [
+            Case([seen, target], IsFiring(Alert, Later, expected: 1)),
+            Case([seen, target, ("consul_a_raft_last_index", $"_x{Later - 2} 7 7 7")], IsFiring(Alert, Later, expected: 0)),
+            Case([seen], IsFiring(Alert, 23 * 60, expected: 1), IsFiring(Alert, Later, expected: 0)),
+        ]);
+    }
+
+    /// <summary>The rules treat only the part quorum and the kind service-maintenance differently from all others.</summary>
+    [Fact]
+    public Task Every_problem_of_the_status_has_an_alert() => RunAsync(
+        from part in (string[])["quorum", "other"]
+        from kind in (string[])["service-maintenance", "other"]
+        from severity in (string[])["notice", "unknown", "degraded", "down"]
+        where kind == "other" || severity == "degraded"
+        select Case([Problem(part, kind, severity)], IsFiring("ConsulStatus.+", minute: 30, expected: 1)));
+
     private static (string Series, string Values) Problem(string part, string kind, string severity) =>
         ($$"""consul_a_status_problems{part="{{part}}", kind="{{kind}}", severity="{{severity}}"}""", "1" + Constant);
 
