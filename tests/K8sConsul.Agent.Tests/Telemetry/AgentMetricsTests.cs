@@ -78,6 +78,18 @@ public sealed class AgentMetricsTests
         {
             Assert.Fail($"{failure.Message}; missing:\n{missing}");
         }
+
+        // What we have besides must be a name that Consul has as well, at another time, or one of these.
+        string[] onlyOurs =
+        [
+            "consul_jobs counter", "consul_memory_capacity_bytes gauge", "consul_memory_heap_limit_bytes gauge",
+            "consul_memory_used_bytes gauge", "consul_status_problems gauge", "consul_status_verdict gauge",
+        ];
+        string[] others = [.. found.Except(await FamiliesAsync(real.Http)).Except(onlyOurs).Order(StringComparer.Ordinal)];
+        const string Later = "^consul_(api_http|version|server_isLeader|state_|autopilot_|leader_|memberlist_|serf_|raft_|rpc_"
+            + "|http_GET_v1_agent_metrics|client_rpc|runtime_(alloc_bytes|sys_bytes|total_gc_|gc_pause_ns)"
+            + "|dns_|fsm_|session|catalog_|health_)";
+        Assert.All(others, name => Assert.Matches(Later, name));
     }
 
     [Fact]
