@@ -81,7 +81,9 @@ internal static class RouteSamples
         new("GET", "/v1/agent/status"),
         new("GET", "/v1/agent/findings"), new("GET", "/v1/operator/findings"), new("GET", "/v1/internal/ui/traffic"),
         new("PUT", "/v1/agent/connect/report", Body: """{"Kind":"connect-proxy","Service":"web","Instance":"1"}"""),
-        new("PUT", "/v1/event/fire/", "deploy"), new("GET", "/v1/event/list"),
+
+        // Events arrive a moment later. This one is for no node, so that it cannot change the list between two callers.
+        new("PUT", "/v1/event/fire/", "deploy?node=none"), new("GET", "/v1/event/list"),
         new("GET", "/v1/operator/keyring"), new("POST", "/v1/operator/keyring"), new("PUT", "/v1/operator/keyring"), new("DELETE", "/v1/operator/keyring"),
         new("GET", "/v1/agent/services"), new("GET", "/v1/agent/service/", "web"), new("GET", "/v1/agent/checks"),
         new("PUT", "/v1/agent/service/register", Body: """{"Name":"web","Check":{"CheckID":"c","TTL":"1h"}}"""), new("PUT", "/v1/agent/service/deregister/", "{service}"),
