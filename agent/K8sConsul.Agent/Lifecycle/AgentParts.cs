@@ -106,7 +106,7 @@ internal sealed class AgentParts
         {
             OwnFindings = reporter.Assess,
         };
-        _grpc = config.Addresses.Grpc.Count + config.Addresses.GrpcTls.Count == 0
+        _grpc = config.Addresses is { Grpc: [], GrpcTls: [], GrpcTlsMistake: null }
             ? null
             : new GrpcPorts(agent, new ApiRouter(new GrpcPortRoutes(cluster, feeds.HasProxyForAsync).Select(ofMesh)), cluster, authorizers);
         _watches = new ConfiguredWatches(currentConfig, agent.Jobs, agent.Time, agent.Logger);

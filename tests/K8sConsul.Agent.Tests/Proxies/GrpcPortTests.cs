@@ -1,10 +1,12 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Grpc.Net.Client;
 using K8sConsul.Agent.Tests.Acl;
 using K8sConsul.Agent.Tests.Support;
+using K8sConsul.Outcomes;
 
 namespace K8sConsul.Agent.Tests.Proxies;
 
@@ -21,7 +23,7 @@ public sealed class GrpcPortTests
     public async Task It_serves_what_a_proxy_needs_and_refuses_the_rest_even_to_a_management_token()
     {
         await using OurAgent agent = await StartWithSidecarAsync();
-        await agent.JsonAsync("PUT query", new { Name = "near", Service = new { Service = "web" } });
+        await agent.JsonAsync("POST query", new { Name = "near", Service = new { Service = "web" } });
         string[] served =
         [
             "GET agent/connect/proxy-config/web-sidecar-proxy", "GET agent/connect/proxy-health?target=service%3Dweb",
@@ -103,6 +105,11 @@ public sealed class GrpcPortTests
 
         using var http = new HttpClient(Accepting(expected)) { DefaultRequestVersion = HttpVersion.Version20 };
         Assert.Contains("127.0.0.1", await http.GetStringAsync($"https://127.0.0.1:{_port}/v1/status/leader"), StringComparison.Ordinal);
+        Assert.Equal("grpc_tls", Assert.Single(await FindingsAsync(agent)).Subject);
+
+        ca.Issue("agent").Dispose();
+        await agent.ReloadAsync();
+        Assert.Empty(await FindingsAsync(agent));
     }
 
     [Theory]
@@ -112,7 +119,9 @@ public sealed class GrpcPortTests
     [InlineData("ports { grpc_tls = FREE }")]
     [InlineData("""ports { grpc_tls = FREE } tls { grpc { cert_file = "/no/such.pem", key_file = "/no/such-key.pem" } }""")]
     [InlineData("ports { grpc_tls = FREE } tls { grpc { use_auto_cert = true } }")]
-    public async Task An_agent_starts_without_a_port_that_it_cannot_use_and_does_not_report_it(string settings)
+    [InlineData("ports { grpc_tls = 70000 }")]
+    [InlineData("""ports { grpc_tls = FREE } addresses { grpc_tls = "nowhere" }""")]
+    public async Task A_port_that_cannot_be_used_is_a_finding_and_is_hidden_from_Nomad(string settings)
     {
         using var other = new TcpListener(IPAddress.Loopback, _port);
         other.Start();
@@ -122,7 +131,24 @@ public sealed class GrpcPortTests
             .Replace("FREE", $"{Ports.Take()}", StringComparison.Ordinal));
 
         Assert.Equal((-1, -1), await ReportedPortsAsync(agent));
+        Assert.NotEmpty(Assert.Single(await FindingsAsync(agent)).Error);
     }
+
+    [Theory]
+    [InlineData("""addresses { grpc_tls = "nowhere" }""")]
+    [InlineData("""ports { grpc = 8502 } addresses { grpc = "unix:///no/such/folder/grpc.sock" }""")]
+    public async Task A_port_that_is_off_or_only_the_default_of_dev_is_no_finding(string settings)
+    {
+        await using OurAgent agent = await OurAgent.StartAsync(settings);
+
+        Assert.Equal((-1, -1), await ReportedPortsAsync(agent));
+        Assert.Empty(await FindingsAsync(agent));
+    }
+
+    private static async Task<IEnumerable<FindingCase>> FindingsAsync(OurAgent agent) =>
+        (await agent.Http.GetFromJsonAsync("/v1/agent/findings", OutcomeJson.Default.Assessment))!.Findings
+            .Where(static finding => finding.Name == JobKinds.GrpcPort.Name)
+            .SelectMany(static finding => finding.Cases);
 
     private static string TlsOf(TestAuthority ca) =>
         $$"""tls { grpc { cert_file = "{{ca.PathOf("agent.pem")}}", key_file = "{{ca.PathOf("agent-key.pem")}}" } }""";

@@ -121,7 +121,7 @@ internal static class ConfigDefaults
     /// <summary>
     /// One server in memory with quick gossip, the web UI and the gRPC port. Consul also switches Go's profiles on here.
     /// </summary>
-    public static ConfigSource Development { get; } = Source("dev", """
+    public static ConfigSource Development { get; } = Source("dev", $$"""
         bind_addr = "127.0.0.1"
         disable_anonymous_signature = true
         disable_keyring_file = true
@@ -144,7 +144,7 @@ internal static class ConfigDefaults
           raft_multiplier = 1
         }
         ports {
-          grpc = 8502
+          grpc = {{PortConfig.DevelopmentGrpc}}
         }
         """);
 

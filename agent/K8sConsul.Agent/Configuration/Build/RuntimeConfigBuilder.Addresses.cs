@@ -90,6 +90,7 @@ internal sealed partial class RuntimeConfigBuilder
         List<ClientEndpoint> dns = Listeners(_values, "dns", client, ports.Dns);
         List<ClientEndpoint> http = Listeners(_values, "http", client, ports.Http);
         List<ClientEndpoint> grpc = GrpcListeners(client, ports.Grpc);
+        (List<ClientEndpoint> grpcTls, string? grpcTlsMistake) = GrpcTlsListeners(client);
         _dnsHasUnixSocket = dns.Exists(endpoint => endpoint.IsUnixSocket);
         return new AddressConfig
         {
@@ -108,7 +109,8 @@ internal sealed partial class RuntimeConfigBuilder
             Http = http,
             Https = Listeners(_values, "https", client, ports.Https),
             Grpc = grpc,
-            GrpcTls = GrpcTlsListeners(client),
+            GrpcTls = grpcTls,
+            GrpcTlsMistake = grpcTlsMistake,
             Tagged = tagged,
             TranslateWan = Flag("translate_wan_addrs"),
             SerfLanAllowed = AllowedNetworks("serf_lan_allowed_cidrs"),

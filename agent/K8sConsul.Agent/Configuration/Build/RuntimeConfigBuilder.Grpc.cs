@@ -14,16 +14,17 @@ internal sealed partial class RuntimeConfigBuilder
     }
 
     /// <summary>Releases before 2.2 ignored these settings, so a mistake in them closes the port and does not stop the agent.</summary>
-    private List<ClientEndpoint> GrpcTlsListeners(List<IPAddress> client)
+    private (List<ClientEndpoint> Listeners, string? Mistake) GrpcTlsListeners(List<IPAddress> client)
     {
         var values = new ValueReader(new AddressTemplate(_host.Interfaces));
-        int port = values.Port("ports.grpc_tls", _settings.Section("ports").Integer("grpc_tls"));
-        List<ClientEndpoint> listeners = Listeners(values, "grpc_tls", client, port);
+        long? port = _settings.Section("ports").Integer("grpc_tls");
+        List<ClientEndpoint> listeners = Listeners(values, "grpc_tls", client, values.Port("ports.grpc_tls", port));
         TlsEndpointConfig tls = new TlsSettings(_settings, values.Mistakes).Grpc();
         if (values.Mistakes.Any)
         {
-            _warnings.AddLoss($"the gRPC port with TLS stays closed: {string.Join("; ", values.Mistakes.All)}");
-            return [];
+            string mistake = string.Join("; ", values.Mistakes.All);
+            _warnings.AddLoss($"the gRPC port with TLS stays closed: {mistake}");
+            return ([], port > 0 ? mistake : null);
         }
 
         if (listeners.Count > 0 && tls.VerifyIncoming && !_settings.Section("tls").Section("grpc").Has("verify_incoming"))
@@ -33,6 +34,6 @@ internal sealed partial class RuntimeConfigBuilder
                 + "set tls.grpc.verify_incoming");
         }
 
-        return listeners;
+        return (listeners, null);
     }
 }

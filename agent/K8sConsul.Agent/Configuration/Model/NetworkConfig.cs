@@ -100,6 +100,9 @@ public sealed record AddressConfig
     /// <summary>As <see cref="Grpc"/>, with TLS.</summary>
     public required IReadOnlyList<ClientEndpoint> GrpcTls { get; init; }
 
+    /// <summary>Why <see cref="GrpcTls"/> is empty although its port is set; null if nothing is wrong.</summary>
+    public required string? GrpcTlsMistake { get; init; }
+
     /// <summary>lan, lan_ipv4 or lan_ipv6, wan, and the user's own.</summary>
     public required IReadOnlyDictionary<string, string> Tagged { get; init; }
 
@@ -116,6 +119,9 @@ public sealed record PortConfig
 {
     /// <summary>The system chooses a port.</summary>
     public const int AnyFree = 0;
+
+    /// <summary>The gRPC port of <c>-dev</c>. Other agents have none by default.</summary>
+    public const int DevelopmentGrpc = 8502;
 
     public required int Dns { get; init; }
 

@@ -5,6 +5,7 @@ using K8sConsul.Agent.Http;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Api;
+using K8sConsul.Outcomes;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
@@ -14,6 +15,9 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 internal sealed partial class GrpcPorts(AgentContext agent, ApiRouter router, IClusterApi cluster, AgentAuthorizers authorizers)
     : IAgentPart
 {
+    /// <summary>The subject of the job for the settings and files of the port with TLS. That of a listener is its address.</summary>
+    private const string TlsSubject = "grpc_tls";
+
     private readonly ILogger _logger = agent.Logger;
     private readonly HttpMetrics _metrics = new(agent.Telemetry.Registry, router, agent.Source.Node);
 
@@ -22,11 +26,19 @@ internal sealed partial class GrpcPorts(AgentContext agent, ApiRouter router, IC
 
     public string Name => "gRPC ports";
 
+    /// <summary>Several <c>-dev</c> agents can share a machine, and only one of them gets the port that none has asked for.</summary>
+    private bool IsPlainPortOptional => agent.Config is { DevMode: true, Ports.Grpc: PortConfig.DevelopmentGrpc };
+
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         AddressConfig wanted = agent.Config.Addresses;
         IReadOnlyList<ClientEndpoint> secure = wanted.GrpcTls;
-        if (secure.Count > 0 && agent.Tls.ReloadGrpc() is { } problem)
+        if (wanted.GrpcTlsMistake is { } mistake)
+        {
+            agent.Jobs.Job(JobKinds.GrpcPort, TlsSubject).Failed(mistake);
+        }
+
+        if (secure.Count > 0 && ReadTlsFiles() is { } problem)
         {
             LogClosed(string.Join(' ', secure), problem);
             secure = [];
@@ -41,13 +53,21 @@ internal sealed partial class GrpcPorts(AgentContext agent, ApiRouter router, IC
     public void Reload()
     {
         _servers.ForEach(server => server.Options = HttpSettings.OfGrpcPorts(agent.Config));
-        if (agent.Config.Addresses.GrpcTls.Count > 0 && agent.Tls.ReloadGrpc() is { } problem)
+        if (agent.Config.Addresses.GrpcTls.Count > 0 && ReadTlsFiles() is { } problem)
         {
             LogNotReloaded(problem);
         }
     }
 
     public Task StopAsync() => Task.WhenAll(_servers.Select(static server => server.DisposeAsync().AsTask()));
+
+    /// <returns>Why they cannot be used; null if they can.</returns>
+    private string? ReadTlsFiles()
+    {
+        string? problem = agent.Tls.ReloadGrpc();
+        agent.Jobs.Job(JobKinds.GrpcPort, TlsSubject).Record(problem);
+        return problem;
+    }
 
     /// <returns>The addresses that could be opened.</returns>
     private async Task<List<ClientEndpoint>> OpenAsync(
@@ -71,6 +91,10 @@ internal sealed partial class GrpcPorts(AgentContext agent, ApiRouter router, IC
             {
                 // An ArgumentException is about the path of a Unix socket.
                 LogClosed(address.ToString(), failure.Message);
+                if (usesTls || !IsPlainPortOptional)
+                {
+                    agent.Jobs.Job(JobKinds.GrpcPort, address.ToString()).Failed(failure.Message);
+                }
             }
         }
 

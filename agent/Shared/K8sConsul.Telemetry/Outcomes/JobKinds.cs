@@ -79,6 +79,13 @@ public static class JobKinds
         "A port cannot accept connections.",
         "Raise the limit that the error names, or find the client that holds the connections.");
 
+    public static readonly JobKind GrpcPort = new(
+        "grpc-port",
+        "agents",
+        "A gRPC port is closed, or would be after a restart. Nomad's mesh jobs need it.",
+        "Correct what the error names, and restart the agent. If you do not need the port, set it to -1.")
+    { IsLasting = true };
+
     public static readonly JobKind Configuration = new(
         "configuration",
         "agents",
@@ -264,9 +271,9 @@ public static class JobKinds
     public static readonly IReadOnlyList<JobKind> All =
     [
         TlsFiles, CertificateExpiry, AgentCertificate, CaUpkeep, CaSigning, Leaf, Disk, Snapshot, Commit, LeaderDuty, Accept,
-        Configuration, Rpc, RateLimit, Sync, Views, Report, Http, AgentTask, Watch, WatchHandler, Check, Token, Login, Datacenter, Dns,
-        Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady, JwtKeys, Upstream, Inbound, Handshake,
-        AccessLog,
+        GrpcPort, Configuration, Rpc, RateLimit, Sync, Views, Report, Http, AgentTask, Watch, WatchHandler, Check, Token, Login,
+        Datacenter, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady, JwtKeys, Upstream, Inbound,
+        Handshake, AccessLog,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =
