@@ -8,8 +8,7 @@ namespace K8sConsul.Agent.Http;
 
 /// <summary>Answers each call of a real gRPC client, such as Envoy, with a status that says why it fails. HTTP/1 passes.</summary>
 /// <remarks>Without TLS, Kestrel serves only one HTTP version on a port. So this is the least of HTTP/2 (RFC 9113) that does it.</remarks>
-/// <param name="timeout">For the first bytes of a connection, and for the whole of an HTTP/2 connection.</param>
-internal sealed class GrpcRefusal(TimeSpan timeout, TimeProvider time)
+internal sealed class GrpcRefusal(TimeProvider time)
 {
     private const string Message = "K8sConsul has no xDS or gRPC API. This port serves only its own proxy: see the Nomad guide";
     private const string Unimplemented = "12";
@@ -27,6 +26,9 @@ internal sealed class GrpcRefusal(TimeSpan timeout, TimeProvider time)
 
     /// <summary><c>:status: 200</c> in HPACK's static table.</summary>
     private const byte StatusOk = 0x88;
+
+    /// <summary>For the first bytes of a connection, and for the whole of an HTTP/2 connection.</summary>
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(10);
 
     private static readonly byte[] _trailers =
         [StatusOk, .. Field("content-type", "application/grpc"), .. Field("grpc-status", Unimplemented), .. Field("grpc-message", Message)];
@@ -96,7 +98,7 @@ internal sealed class GrpcRefusal(TimeSpan timeout, TimeProvider time)
     /// <returns>Whether the connection is left to be served as HTTP/1.</returns>
     private async Task<bool> ScreenAsync(IDuplexPipe transport)
     {
-        using var deadline = new CancellationTokenSource(timeout, time);
+        using var deadline = new CancellationTokenSource(_timeout, time);
         try
         {
             if (!await IsHttp2Async(transport.Input, deadline.Token).ConfigureAwait(false))

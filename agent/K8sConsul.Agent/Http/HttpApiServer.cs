@@ -122,7 +122,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 if (listener.RefusesGrpc)
                 {
                     listen.Protocols = HttpProtocols.Http1;
-                    listen.Use(new GrpcRefusal(Options.HandshakeTimeout, _time).Guard);
+                    listen.Use(new GrpcRefusal(_time).Guard);
                 }
             };
             if (listener.EndPoint is UnixDomainSocketEndPoint unix)

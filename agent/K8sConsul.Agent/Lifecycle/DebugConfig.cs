@@ -19,7 +19,7 @@ internal static class DebugConfig
         Values values = Unbuilt();
         AddIdentity(values, config, nodeId);
         AddNetwork(values, config);
-        AddGrpc(values, config.Addresses);
+        AddGrpc(values, config.Addresses, config.Ports);
         AddTls(values, config.Tls);
         AddGossip(values, config.Gossip);
         AddConsensus(values, config);
@@ -118,17 +118,15 @@ internal static class DebugConfig
         values["NonVotingServer"] = config.Server.ReadReplica;
     }
 
-    /// <summary>Where both endpoints have the same, it stands for the older key that sets both.</summary>
     /// <summary>Nomad places a sidecar or a gateway only where the port is positive.</summary>
-    private static void AddGrpc(Values values, AddressConfig addresses)
+    private static void AddGrpc(Values values, AddressConfig addresses, PortConfig ports)
     {
         values["GRPCAddrs"] = addresses.Grpc.Select(address => (address.IsUnixSocket ? "unix://" : "tcp://") + address);
-        values["GRPCPort"] = PortOf(addresses.Grpc);
-        values["GRPCTLSPort"] = PortOf(addresses.GrpcTls);
-
-        static int PortOf(IReadOnlyList<ClientEndpoint> listeners) => listeners.Max(static listener => listener.Address?.Port) ?? -1;
+        values["GRPCPort"] = addresses.Grpc.Count > 0 ? ports.Grpc : -1;
+        values["GRPCTLSPort"] = addresses.GrpcTls.Count > 0 ? ports.GrpcTls : -1;
     }
 
+    /// <summary>Where both endpoints have the same, it stands for the older key that sets both.</summary>
     private static void AddTls(Values values, TlsConfig tls)
     {
         TlsEndpointConfig rpc = tls.InternalRpc;

@@ -95,6 +95,11 @@ public sealed class AgentTls : IRpcTls
     public string? ReloadGrpc()
     {
         TlsConfig config = _now.Config;
+        if (config.GrpcMistake is { } mistake)
+        {
+            return mistake;
+        }
+
         bool awaitsCertificate = config.GrpcUsesAutoCert && config.AutoEncrypt.Tls;
         try
         {

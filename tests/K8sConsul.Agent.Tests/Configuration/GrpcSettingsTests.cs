@@ -4,14 +4,18 @@ namespace K8sConsul.Agent.Tests.Configuration;
 
 public sealed class GrpcSettingsTests
 {
+    private const string Everywhere = """client_addr = "0.0.0.0" ports { grpc = 8502, grpc_tls = 8503 } """;
+
     [Theory]
     [InlineData("", "", "")]
+    [InlineData("""addresses { grpc = "unix:///a.sock", grpc_tls = "unix:///b.sock" }""", "", "")]
     [InlineData("""addresses { grpc = "0.0.0.0", grpc_tls = "0.0.0.0" }""", "", "")]
     [InlineData("ports { grpc = 8502, grpc_tls = 8503 }", "127.0.0.1:8502", "127.0.0.1:8503")]
-    [InlineData("""client_addr = "0.0.0.0" ports { grpc = 8502, grpc_tls = 8503 }""", "127.0.0.1:8502", "0.0.0.0:8503")]
+    [InlineData(Everywhere + """acl { enabled = true, default_policy = "deny" }""", "127.0.0.1:8502", "0.0.0.0:8503")]
+    [InlineData(Everywhere + "tls { grpc { verify_incoming = true } }", "127.0.0.1:8502", "0.0.0.0:8503")]
+    [InlineData(Everywhere + """addresses { grpc_tls = "::1" }""", "127.0.0.1:8502", "[::1]:8503")]
     [InlineData("""client_addr = "::" ports { grpc = 8502 }""", "127.0.0.1:8502", "")]
     [InlineData("""client_addr = "10.0.0.1 ::1 127.0.0.7" ports { grpc = 8502 }""", "[::1]:8502 127.0.0.7:8502", "")]
-    [InlineData("""addresses { grpc = "10.0.0.1" } ports { grpc = 8502 }""", "10.0.0.1:8502", "")]
     public void The_ports_are_closed_unless_configured_and_plain_text_stays_on_loopback(string settings, string plain, string secure)
     {
         ConfigOutcome outcome = Load(settings);
@@ -19,6 +23,22 @@ public sealed class GrpcSettingsTests
         Assert.Empty(outcome.Warnings);
         AddressConfig addresses = outcome.Config!.Addresses;
         Assert.Equal((plain, secure), (string.Join(' ', addresses.Grpc), string.Join(' ', addresses.GrpcTls)));
+    }
+
+    [Theory]
+    [InlineData(Everywhere, "127.0.0.1:8502 127.0.0.1:8503", "only on loopback")]
+    [InlineData(Everywhere + "verify_incoming = true", "127.0.0.1:8502 127.0.0.1:8503", "only on loopback")]
+    [InlineData(Everywhere + """acl { enabled = true, default_policy = "allow" }""", "127.0.0.1:8502 127.0.0.1:8503", "only on loopback")]
+    [InlineData(Everywhere + """addresses { grpc_tls = "10.0.0.1" }""", "127.0.0.1:8502 10.0.0.1:8503", "anyone who reaches the port")]
+    [InlineData("""addresses { grpc = "10.0.0.1" } ports { grpc = 8502 }""", "10.0.0.1:8502", "in plain text")]
+    [InlineData("""ports { grpc = 8502 } tls { grpc { cert_file = "a.pem" } }""", "127.0.0.1:8502", "tls.grpc has no effect")]
+    public void Unprotected_keys_leave_loopback_only_on_request_and_with_a_warning(string settings, string listeners, string warning)
+    {
+        ConfigOutcome outcome = Load(settings);
+
+        AddressConfig addresses = outcome.Config!.Addresses;
+        Assert.Equal(listeners, string.Join(' ', addresses.Grpc.Concat(addresses.GrpcTls)));
+        Assert.Contains(warning, Assert.Single(outcome.Warnings), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -98,24 +99,69 @@ public sealed class GrpcPortTests
         await using OurAgent agent = await OurAgent.StartAsync($"ports {{ grpc_tls = {_port} }} {TlsOf(ca)}");
         Assert.Equal((-1, _port), await ReportedPortsAsync(agent));
 
-        string expected = ca.Issue("agent").Thumbprint;
+        using X509Certificate2 renewed = ca.Issue("agent");
         await agent.ReloadAsync();
         await File.WriteAllTextAsync(ca.PathOf("agent-key.pem"), "broken");
         await agent.ReloadAsync();
 
-        using var http = new HttpClient(Accepting(expected)) { DefaultRequestVersion = HttpVersion.Version20 };
+        using var http = new HttpClient(Accepting(renewed.Thumbprint)) { DefaultRequestVersion = HttpVersion.Version20 };
         Assert.Contains("127.0.0.1", await http.GetStringAsync($"https://127.0.0.1:{_port}/v1/status/leader"), StringComparison.Ordinal);
         Assert.Equal("grpc_tls", Assert.Single(await FindingsAsync(agent)).Subject);
 
         ca.Issue("agent").Dispose();
         await agent.ReloadAsync();
         Assert.Empty(await FindingsAsync(agent));
+
+        await agent.ReloadAsync(TlsOf(ca, "tls_cipher_suites = \"none\""));
+        Assert.Contains("unsupported cipher", Assert.Single(await FindingsAsync(agent)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task With_verify_incoming_it_needs_a_client_certificate()
+    {
+        using var ca = new TestAuthority();
+        using X509Certificate2 certificate = ca.Issue("agent");
+        using var own = X509Certificate2.CreateFromPemFile(ca.PathOf("agent.pem"), ca.PathOf("agent-key.pem"));
+        string tls = TlsOf(ca, $"verify_incoming = true, ca_file = \"{ca.PathOf("ca.pem")}\"");
+        await using OurAgent agent = await OurAgent.StartAsync($"ports {{ grpc_tls = {_port} }} {tls}");
+        SocketsHttpHandler handler = Accepting(certificate.Thumbprint);
+        handler.SslOptions.ClientCertificates = [own];
+        using var known = new HttpClient(handler);
+        using var stranger = new HttpClient(Accepting(certificate.Thumbprint));
+        string url = $"https://127.0.0.1:{_port}/v1/status/leader";
+
+        Assert.NotEmpty(await known.GetStringAsync(url));
+        await Assert.ThrowsAsync<HttpRequestException>(() => stranger.GetStringAsync(url));
+    }
+
+    [Fact]
+    public async Task It_has_no_configured_headers_and_works_without_the_limits_of_HTTP()
+    {
+        await using OurAgent agent = await OurAgent.StartAsync($$"""
+            ports { grpc = {{_port}} }
+            http_config { response_headers { Access-Control-Allow-Origin = "*" } }
+            limits { https_handshake_timeout = "0s", http_max_conns_per_client = 0 }
+            """);
+
+        using HttpResponseMessage response = await agent.Http.GetAsync($"http://127.0.0.1:{_port}/v1/status/leader");
+
+        Assert.Equal((HttpStatusCode.OK, false), (response.StatusCode, response.Headers.Contains("Access-Control-Allow-Origin")));
+    }
+
+    [Fact]
+    public async Task A_Unix_socket_is_reported_with_the_configured_port()
+    {
+        using var folder = new TestAuthority();
+        await using OurAgent agent = await OurAgent.StartAsync(
+            $$"""ports { grpc = {{_port}} } addresses { grpc = "unix://{{folder.PathOf("grpc.sock")}}" }""");
+
+        Assert.Equal((_port, -1), await ReportedPortsAsync(agent));
     }
 
     [Theory]
     [InlineData("ports { grpc = TAKEN }")]
-    [InlineData("""addresses { grpc = "unix://relative.sock" }""")]
-    [InlineData("""addresses { grpc = "unix:///no/such/folder/grpc.sock" }""")]
+    [InlineData("""ports { grpc = FREE } addresses { grpc = "unix://relative.sock" }""")]
+    [InlineData("""ports { grpc = FREE } addresses { grpc = "unix:///no/such/folder/grpc.sock" }""")]
     [InlineData("ports { grpc_tls = FREE }")]
     [InlineData("""ports { grpc_tls = FREE } tls { grpc { cert_file = "/no/such.pem", key_file = "/no/such-key.pem" } }""")]
     [InlineData("ports { grpc_tls = FREE } tls { grpc { use_auto_cert = true } }")]
@@ -150,8 +196,8 @@ public sealed class GrpcPortTests
             .Where(static finding => finding.Name == JobKinds.GrpcPort.Name)
             .SelectMany(static finding => finding.Cases);
 
-    private static string TlsOf(TestAuthority ca) =>
-        $$"""tls { grpc { cert_file = "{{ca.PathOf("agent.pem")}}", key_file = "{{ca.PathOf("agent-key.pem")}}" } }""";
+    private static string TlsOf(TestAuthority ca, string more = "") =>
+        $$"""tls { grpc { cert_file = "{{ca.PathOf("agent.pem")}}", key_file = "{{ca.PathOf("agent-key.pem")}}" {{more}} } }""";
 
     private static SocketsHttpHandler Accepting(string thumbprint) => new()
     {

@@ -103,6 +103,19 @@ public sealed class AutoEncryptTests : IDisposable
     }
 
     [Fact]
+    public void With_use_auto_cert_the_gRPC_port_shows_the_issued_certificate()
+    {
+        var tls = new AgentTls(Config("auto_encrypt { tls = true } ports { grpc_tls = 8503 } tls { grpc { use_auto_cert = true } }").Tls);
+        _authority.Issue("client").Dispose();
+        using var issued = X509Certificate2.CreateFromPemFile(_authority.PathOf("client.pem"), _authority.PathOf("client-key.pem"));
+
+        Assert.Null(tls.ReloadGrpc());
+        tls.Use(issued);
+
+        Assert.Equal(issued, tls.GrpcServer().ServerCertificateContext!.TargetCertificate);
+    }
+
+    [Fact]
     public async Task A_server_that_may_not_sign_refuses_the_connection()
     {
         await using OurAgent server = await StartServerAsync(string.Empty);

@@ -18,6 +18,7 @@ internal sealed partial class RuntimeConfigBuilder
             Https = Port("https"),
             Server = Port("server"),
             Grpc = Port("grpc"),
+            GrpcTls = ports.Integer("grpc_tls") is > 0 and <= ushort.MaxValue and long grpcTls ? (int)grpcTls : -1,
             SerfLan = ports.Integer("serf_lan") is 0 ? PortConfig.AnyFree : Port("serf_lan"),
             SerfWan = Port("serf_wan"),
             SidecarMin = Port("sidecar_min_port"),
@@ -89,8 +90,7 @@ internal sealed partial class RuntimeConfigBuilder
         List<IPAddress> client = _values.Addresses("client_addr", Text("client_addr"));
         List<ClientEndpoint> dns = Listeners(_values, "dns", client, ports.Dns);
         List<ClientEndpoint> http = Listeners(_values, "http", client, ports.Http);
-        List<ClientEndpoint> grpc = GrpcListeners(client, ports.Grpc);
-        (List<ClientEndpoint> grpcTls, string? grpcTlsMistake) = GrpcTlsListeners(client);
+        List<ClientEndpoint> grpc = PlainGrpcListeners(client, ports.Grpc);
         _dnsHasUnixSocket = dns.Exists(endpoint => endpoint.IsUnixSocket);
         return new AddressConfig
         {
@@ -109,8 +109,6 @@ internal sealed partial class RuntimeConfigBuilder
             Http = http,
             Https = Listeners(_values, "https", client, ports.Https),
             Grpc = grpc,
-            GrpcTls = grpcTls,
-            GrpcTlsMistake = grpcTlsMistake,
             Tagged = tagged,
             TranslateWan = Flag("translate_wan_addrs"),
             SerfLanAllowed = AllowedNetworks("serf_lan_allowed_cidrs"),

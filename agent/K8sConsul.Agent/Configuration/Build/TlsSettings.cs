@@ -40,12 +40,12 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
             ?? false;
         TlsEndpointConfig rpc = Endpoint("internal_rpc", "verify_incoming_rpc");
         AutoEncryptConfig autoEncrypt = AutoEncrypt(settings.Section("auto_encrypt"));
+        var grpcMistakes = new ErrorList();
         return new TlsConfig
         {
             Https = Endpoint("https", "verify_incoming_https"),
-
-            // Its mistakes only close the port, which the addresses take care of.
-            Grpc = new TlsSettings(settings, new ErrorList()).Grpc(),
+            Grpc = new TlsSettings(settings, grpcMistakes).Grpc(),
+            GrpcMistake = grpcMistakes.Any ? string.Join("; ", grpcMistakes.All) : null,
             GrpcUsesAutoCert = _tls.Section("grpc").Flag("use_auto_cert") ?? false,
             InternalRpc = rpc with { VerifyOutgoing = rpc.VerifyOutgoing || verifyHostname || autoEncrypt.Tls },
             VerifyServerHostname = verifyHostname,
@@ -57,9 +57,6 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
         };
     }
 
-    /// <summary>As in Consul, the flat <c>verify_incoming</c> does not apply. The endpoint makes no outgoing connections.</summary>
-    public TlsEndpointConfig Grpc() => Endpoint("grpc", flatVerifyIncoming: null) with { VerifyOutgoing = false };
-
     /// <summary>Addresses that are none were warned of.</summary>
     private static AutoEncryptConfig AutoEncrypt(Settings section) => new()
     {
@@ -68,6 +65,9 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
         DnsNames = section.Texts("dns_san"),
         IpAddresses = [.. section.Texts("ip_san").Where(static text => IpText.TryParse(text, out _)).Select(IPAddress.Parse)],
     };
+
+    /// <summary>As in Consul, the flat <c>verify_incoming</c> does not apply. The endpoint makes no outgoing connections.</summary>
+    private TlsEndpointConfig Grpc() => Endpoint("grpc", flatVerifyIncoming: null) with { VerifyOutgoing = false };
 
     private TlsEndpointConfig Endpoint(string section, string? flatVerifyIncoming)
     {

@@ -98,10 +98,10 @@ public sealed record AddressConfig
     public required IReadOnlyList<ClientEndpoint> Grpc { get; init; }
 
     /// <summary>As <see cref="Grpc"/>, with TLS.</summary>
-    public required IReadOnlyList<ClientEndpoint> GrpcTls { get; init; }
+    public IReadOnlyList<ClientEndpoint> GrpcTls { get; init; } = [];
 
     /// <summary>Why <see cref="GrpcTls"/> is empty although its port is set; null if nothing is wrong.</summary>
-    public required string? GrpcTlsMistake { get; init; }
+    public string? GrpcTlsMistake { get; init; }
 
     /// <summary>lan, lan_ipv4 or lan_ipv6, wan, and the user's own.</summary>
     public required IReadOnlyDictionary<string, string> Tagged { get; init; }
@@ -130,6 +130,9 @@ public sealed record PortConfig
     public required int Https { get; init; }
 
     public required int Grpc { get; init; }
+
+    /// <summary>Also -1 for an invalid number, which <see cref="AddressConfig.GrpcTlsMistake"/> reports.</summary>
+    public required int GrpcTls { get; init; }
 
     /// <summary>Never off; it may be <see cref="AnyFree"/>.</summary>
     public required int SerfLan { get; init; }

@@ -10,6 +10,9 @@ public sealed record TlsConfig
 
     public required TlsEndpointConfig Grpc { get; init; }
 
+    /// <summary>Why <see cref="Grpc"/> must not be used; null if it may. Unlike other mistakes, it does not stop the agent.</summary>
+    public required string? GrpcMistake { get; init; }
+
     /// <summary>Without a file of its own, the gRPC port shows the certificate of <c>auto_encrypt</c>.</summary>
     public required bool GrpcUsesAutoCert { get; init; }
 

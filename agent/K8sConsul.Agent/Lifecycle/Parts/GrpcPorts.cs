@@ -78,7 +78,10 @@ internal sealed partial class GrpcPorts(AgentContext agent, ApiRouter router, IC
         {
             HttpApiOptions options = HttpSettings.OfGrpcPorts(agent.Config);
             var server = new HttpApiServer(
-                options, router, cluster, authorizers, () => agent.Source, agent.Logs, _metrics, agent.Memory, agent.Time);
+                options, router, cluster, authorizers, () => agent.Source, agent.Logs, _metrics, agent.Memory, agent.Time)
+            {
+                Refusals = new LimitRefusals(agent.Jobs),
+            };
             _servers.Add(server);
             try
             {

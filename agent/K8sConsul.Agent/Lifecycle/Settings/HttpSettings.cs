@@ -13,7 +13,7 @@ internal static class HttpSettings
     /// <summary>Without the default token and the configured headers, with which CORS could open the private keys to a browser.</summary>
     public static HttpApiOptions OfGrpcPorts(RuntimeConfig config) => Of(config, defaultToken: string.Empty) with
     {
-        ConnectionsPerClientMax = Math.Max(config.Limits.HttpConnectionsPerClientMax, GrpcConnectionsMin),
+        ConnectionsPerClientMax = config.Limits.HttpConnectionsPerClientMax is > 0 and int limit ? Math.Max(limit, GrpcConnectionsMin) : 0,
         ResponseHeaders = [],
         Page = null,
         RootText = GrpcPortRoutes.Purpose,
