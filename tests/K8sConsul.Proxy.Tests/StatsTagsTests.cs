@@ -10,7 +10,7 @@ public sealed class StatsTagsTests
     [Theory]
     [InlineData("nomad.job=shop", "# HELP up Up.\nup 1\n", "# HELP up Up.\nup{nomad_job=\"shop\"} 1\n")]
     [InlineData("canary;a=b=c;a=d", """calls{code="200"} 2""", """calls{canary="1",a="b=c",code="200"} 2""")]
-    [InlineData("code=x;le=y", """calls{code="200",le="1"} 2""", """calls{code="200",le="1"} 2""")]
+    [InlineData("code=x;to=y", """calls{code="200",to="1"} 2""", """calls{code="200",to="1"} 2""")]
     [InlineData("a=\"\\\n", "up 1", """up{a="\"\\\n"} 1""")]
     public void Each_sample_gets_the_labels_that_it_lacks(string tags, string metrics, string expected)
     {
@@ -23,7 +23,8 @@ public sealed class StatsTagsTests
     [Fact]
     public void Invalid_and_surplus_tags_are_left_out_with_a_warning()
     {
-        string[] tags = ["", "__name__=a", "1=a", "long=" + new string('a', 600), .. Enumerable.Range(0, 40).Select(static n => $"t{n}")];
+        string[] invalid = ["", "__name__=a", "1=a", "le=1", "quantile", "long=" + new string('a', 600)];
+        string[] tags = [.. invalid, .. Enumerable.Range(0, 40).Select(static n => $"t{n}")];
 
         string text = Encoding.UTF8.GetString(StatsTags.Parse(tags, _warnings).AddTo("up 1"u8));
 

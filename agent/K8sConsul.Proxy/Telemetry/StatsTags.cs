@@ -26,7 +26,9 @@ internal sealed class StatsTags
         (string Name, string Value)[] valid = [.. tags.Where(IsValid).Take(TagsMax).Select(LabelOf)];
         if (valid.Length < tags.Count)
         {
-            warnings.Add($"envoy_stats_tags: use at most {TagsMax} tags, each of up to {TagLengthMax} characters and with a letter first");
+            warnings.Add(
+                $"envoy_stats_tags: use at most {TagsMax} tags, each of up to {TagLengthMax} characters and with a letter first; "
+                + "the names le and quantile are reserved");
         }
 
         return new StatsTags([.. valid.DistinctBy(static label => label.Name, StringComparer.Ordinal)]);
@@ -37,7 +39,9 @@ internal sealed class StatsTags
         ? metrics.ToArray()
         : Encoding.UTF8.GetBytes(string.Join('\n', Encoding.UTF8.GetString(metrics).Split('\n').Select(AddToLine)));
 
-    private static bool IsValid(string tag) => tag.Length is > 0 and <= TagLengthMax && char.IsAsciiLetter(tag[0]);
+    /// <summary>Prometheus reserves two names for the samples of histograms and summaries.</summary>
+    private static bool IsValid(string tag) =>
+        tag.Length is > 0 and <= TagLengthMax && char.IsAsciiLetter(tag[0]) && LabelOf(tag).Name is not ("le" or "quantile");
 
     private static (string Name, string Value) LabelOf(string tag)
     {
