@@ -44,10 +44,12 @@ public sealed class BootstrapTests : IDisposable
     [InlineData("-grpc-ca-file CA -http-addr https://agent.example:8501", "agent.example")]
     [InlineData("-grpc-ca-file CA -http-addr [::1]:8501", "::1")]
     [InlineData("-grpc-ca-file CA -http-addr unix:///run/consul.sock", "localhost")]
-    [InlineData("-grpc-ca-file CA -grpc-addr 127.0.0.1:8502 -http-addr agent.example:8501", "agent.example")]
+    [InlineData("-grpc-ca-file CA -grpc-addr 127.0.0.1:8502 -http-addr https://agent.example:8501", null)]
+    [InlineData("-grpc-ca-file CA -grpc-addr http://agent.example:8502", null)]
+    [InlineData("-grpc-ca-file CA -grpc-addr https://127.0.0.1:8503 -http-addr agent.example:8501", "agent.example")]
     [InlineData("-ca-file CA -grpc-addr https://other.example:8503", "other.example")]
     [InlineData("-grpc-ca-file CA -tls-server-name given", "given")]
-    public void TLS_needs_a_CA_or_a_scheme_and_the_file_gets_no_private_key(string flags, string? serverName)
+    public void TLS_needs_https_or_a_socket_with_a_CA_and_the_file_gets_no_private_key(string flags, string? serverName)
     {
         _ca.Issue("nomad").Dispose();
         string certificate = File.ReadAllText(_ca.PathOf("ca.pem"));
@@ -60,6 +62,23 @@ public sealed class BootstrapTests : IDisposable
         Assert.Equal(
             serverName is null ? (false, "", "") : (true, serverName, certificate), (agent.UseTls, agent.TlsServerName, agent.CaPem));
         Assert.DoesNotContain("PRIVATE", File.ReadAllText(BootstrapFile), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Config_entries_may_name_files_in_the_directories_of_the_task_and_of_the_option()
+    {
+        Dictionary<string, string> variables = new(StringComparer.Ordinal)
+        {
+            ["NOMAD_SECRETS_DIR"] = "/secrets",
+            ["NOMAD_TASK_DIR"] = string.Empty,
+            ["NOMAD_ALLOC_DIR"] = "/alloc",
+        };
+        var envoy = EnvoyArguments.Parse(["-tls-dir=/a", "-tls-dir", "/b", "-tls-dir="]);
+
+        Assert.Empty(OptionsOf(Sidecar).TlsDirectories);
+        Assert.Equal(
+            ["/secrets", "/alloc", "/a", "/b"],
+            EnvoyProgram.ReadOptions(BootstrapFile, envoy.TlsDirectories, variables.GetValueOrDefault).TlsDirectories);
     }
 
     [Fact]
@@ -101,7 +120,7 @@ public sealed class BootstrapTests : IDisposable
     {
         File.WriteAllText(BootstrapFile, content);
 
-        FormatException refusal = Assert.Throws<FormatException>(() => EnvoyProgram.ReadOptions(BootstrapFile, allocationDirectory: null));
+        FormatException refusal = Assert.Throws<FormatException>(() => EnvoyProgram.ReadOptions(BootstrapFile, [], static _ => null));
 
         Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", refusal.Message, StringComparison.Ordinal);
@@ -123,6 +142,6 @@ public sealed class BootstrapTests : IDisposable
         (int code, string output, string error) = Run(arguments);
         Assert.Equal((0, string.Empty), (code, error));
         File.WriteAllText(BootstrapFile, output);
-        return EnvoyProgram.ReadOptions(BootstrapFile, allocation);
+        return EnvoyProgram.ReadOptions(BootstrapFile, [], name => name == "NOMAD_ALLOC_DIR" ? allocation : null);
     }
 }

@@ -13,6 +13,9 @@ internal sealed record EnvoyArguments
     /// <summary>The number of threads; null for the proxy's default.</summary>
     public int? Concurrency { get; private init; }
 
+    /// <summary>The values of <c>-tls-dir</c>, which is an option of ours.</summary>
+    public IReadOnlyList<string> TlsDirectories { get; private init; } = [];
+
     public bool WantsHelp { get; private init; }
 
     public bool WantsVersion { get; private init; }
@@ -56,7 +59,8 @@ internal sealed record EnvoyArguments
         "-l" or "--log-level" when LevelOf(value) is { } level => this with { LogLevel = level },
         "--concurrency" when int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int threads) =>
             this with { Concurrency = threads > 0 ? threads : null },
-        "-l" or "--log-level" or "--concurrency" => WithWarning($"{option} has an invalid value and has no effect"),
+        "-tls-dir" when value is { Length: > 0 } => this with { TlsDirectories = [.. TlsDirectories, value] },
+        "-l" or "--log-level" or "--concurrency" or "-tls-dir" => WithWarning($"{option} has an invalid value and has no effect"),
         "--disable-hot-restart" => this,
         "-h" or "--help" => this with { WantsHelp = true },
         "--version" => this with { WantsVersion = true },

@@ -40,7 +40,7 @@ internal sealed class EnvoyCommand : Command
         _proxyId = Flags.String("proxy-id", "The ID of the registered sidecar or gateway. Required.");
         _gateway = Flags.String("gateway", "The kind of gateway: mesh, terminating, ingress or api.");
         _grpcAddress = Flags.String("grpc-addr", "The agent's gRPC port: [https://]HOST:PORT or unix://PATH.", "127.0.0.1:8502");
-        _grpcCaFile = Flags.String("grpc-ca-file", "A PEM file with the CA certificates of the gRPC port. It turns TLS on.");
+        _grpcCaFile = Flags.String("grpc-ca-file", "A PEM file with the CA certificates of the gRPC port. It turns TLS on for a socket.");
         _admin = Flags.String("admin-bind", "The address of the proxy's admin port.", "localhost:19000");
         _ready = Flags.String("address", "An address at which a gateway serves /ready.");
     }
@@ -153,7 +153,10 @@ internal sealed class EnvoyCommand : Command
             "" or "http" or "https" when EndPoints.Split(address).Host.Length > 0 => bootstrap with { AgentAddress = address },
             _ => throw new FormatException("-grpc-addr must be [https://]HOST:PORT or unix://PATH"),
         };
-        if (scheme != "https" && _grpcCaFile.Value.Length == 0)
+
+        // As in Consul. Nomad passes the CA to a gateway in the host's network too, which dials the plain port.
+        bool usesTls = scheme == "https" || (scheme == "unix" && _grpcCaFile.Value.Length > 0);
+        if (!usesTls)
         {
             return bootstrap;
         }
@@ -167,7 +170,7 @@ internal sealed class EnvoyCommand : Command
         };
     }
 
-    /// <summary>Nomad's socket and its default of 127.0.0.1 say nothing about the certificate. The address of the HTTP API does.</summary>
+    /// <summary>Nomad's socket and 127.0.0.1 say nothing about the certificate. The address of the HTTP API does.</summary>
     private string ServerName(ConsulClientOptions http) =>
         HostOf(_grpcAddress.Value) is { } host and not "127.0.0.1" ? host : HostOf(http.Address) ?? "localhost";
 }

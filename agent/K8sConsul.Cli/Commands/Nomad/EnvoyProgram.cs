@@ -10,26 +10,34 @@ namespace K8sConsul.Cli.Commands.Nomad;
 /// <summary>The program under the name <c>envoy</c>: our proxy, started with the arguments that Nomad has for Envoy.</summary>
 internal sealed class EnvoyProgram(Terminal terminal) : Command(terminal)
 {
+    private const string AllocationDirectory = "NOMAD_ALLOC_DIR";
     private const string SocketInAllocation = "unix://alloc/";
 
     /// <summary>A shutdown has two such phases, and Nomad kills a task after 5 s.</summary>
     private static readonly TimeSpan _drainTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>The variables with the folders of the task. Only its job puts files there.</summary>
+    private static readonly string[] _taskDirectories = ["NOMAD_SECRETS_DIR", "NOMAD_TASK_DIR", AllocationDirectory];
+
     protected override string UsageText => """
-        Usage: envoy -c FILE [-l LEVEL] [--concurrency THREADS]
+        Usage: envoy -c FILE [-l LEVEL] [--concurrency THREADS] [-tls-dir DIRECTORY]
 
           This is the proxy of K8sConsul, which Nomad starts in Envoy's place. FILE is
           the output of "consul connect envoy -bootstrap". Other options have no effect.
+
+          A file that a config entry names must be in one of the task's directories,
+          or in a -tls-dir, which can be repeated.
         """;
 
-    /// <param name="allocationDirectory">The value of NOMAD_ALLOC_DIR.</param>
     /// <exception cref="FormatException">The file cannot be used.</exception>
-    public static ProxyOptions ReadOptions(string path, string? allocationDirectory)
+    public static ProxyOptions ReadOptions(string path, IEnumerable<string> tlsDirectories, Func<string, string?> environment)
     {
+        string? allocationDirectory = environment(AllocationDirectory);
         var bootstrap = ProxyBootstrap.Read(path);
         ProxySource source = bootstrap.GatewayKind is { } kind
             ? new RegisteredGateway(kind, bootstrap.ProxyId!, name: string.Empty)
             : new RegisteredProxy(bootstrap.ProxyId!);
+        IEnumerable<string> own = _taskDirectories.Select(environment).OfType<string>().Where(static directory => directory.Length > 0);
         ConsulClientOptions last = AgentOf(bootstrap, allocationDirectory);
         return new ProxyOptions(last, [source])
         {
@@ -39,6 +47,7 @@ internal sealed class EnvoyProgram(Terminal terminal) : Command(terminal)
             AdminAddress = bootstrap.AdminAddress is { } admin ? EndPoints.Bind(admin) : null,
             ReadyAddress = bootstrap.ReadyAddress is { } ready ? EndPoints.Bind(ready) : null,
             DrainTimeout = _drainTimeout,
+            TlsDirectories = [.. own, .. tlsDirectories],
         };
     }
 
@@ -65,7 +74,7 @@ internal sealed class EnvoyProgram(Terminal terminal) : Command(terminal)
 
         var runner = new ProxyRunner(Terminal) { LogLevel = envoy.LogLevel };
         runner.Describe("Program", $"K8sConsul {ConsulVersion.Product}, in Envoy's place");
-        string? error = runner.Run(_ => Task.FromResult(ReadOptions(path, Terminal.Environment("NOMAD_ALLOC_DIR"))));
+        string? error = runner.Run(_ => Task.FromResult(ReadOptions(path, envoy.TlsDirectories, Terminal.Environment)));
         return error is null ? ExitCode.Success : FailWithoutBlocking(error);
     }
 

@@ -25,10 +25,9 @@ internal sealed class NomadHost : IAsyncDisposable
         _usesTls = usesTls;
         Shell = new Shell(Program("consul"), _variables);
         Shell.Provide("nomad", Program("nomad"));
-        Shell.Provide("docker", Program("docker"));
     }
 
-    /// <summary>Its <c>consul</c>, <c>nomad</c> and <c>docker</c> are those of the host. It has the guide's files.</summary>
+    /// <summary>Its <c>consul</c> and <c>nomad</c> are those of the host. It has the guide's files.</summary>
     public Shell Shell { get; }
 
     /// <param name="usesTls">Whether Nomad talks HTTPS to the agent, with a client certificate.</param>
@@ -44,7 +43,8 @@ internal sealed class NomadHost : IAsyncDisposable
         var host = new NomadHost(usesTls);
         try
         {
-            await host.RunOutsideAsync($"{host._script} up {host._folder} {image} {AgentProcess.Program}");
+            ShellResult setup = await host.RunOutsideAsync($"{host._script} up {host._folder} {image} {AgentProcess.Program}");
+            Assert.True(setup.ExitCode == 0, setup.Output + setup.Error);
             await host.StartConsulAsync();
             await host.ConfigureNomadAsync();
             await host.StartNomadAsync();
@@ -110,7 +110,13 @@ internal sealed class NomadHost : IAsyncDisposable
             await process.DisposeAsync();
         }
 
-        await RunOutsideAsync($"{_script} down {_folder} && rm -rf {_folder}");
+        // An assertion here would hide the test's own failure.
+        ShellResult cleanup = await RunOutsideAsync($"{_script} down {_folder} && rm -rf {_folder}");
+        if (cleanup.ExitCode != 0)
+        {
+            TestContext.Current.AddWarning($"{_folder} was not removed: {cleanup.Error}");
+        }
+
         Shell.Dispose();
     }
 
@@ -118,11 +124,10 @@ internal sealed class NomadHost : IAsyncDisposable
 
     private string PathOf(string file) => Path.Combine(Shell.Directory, file);
 
-    private async Task RunOutsideAsync(string command)
+    private async Task<ShellResult> RunOutsideAsync(string command)
     {
         using var outside = new Shell(AgentProcess.Program, new(StringComparer.Ordinal) { ["TMPDIR"] = _folder });
-        ShellResult result = await outside.RunAsync(command);
-        Assert.True(result.ExitCode == 0, $"{command}\n{result.Output}{result.Error}");
+        return await outside.RunAsync(command);
     }
 
     private void Start(string program, params string[] arguments)
@@ -141,7 +146,7 @@ internal sealed class NomadHost : IAsyncDisposable
             await File.WriteAllTextAsync(PathOf(text.Split('\n')[0][2..]), text);
         }
 
-        await RunAsync("consul tls ca create && consul tls cert create -client && consul tls cert create -cli");
+        await RunAsync("set -e; consul tls ca create; for kind in server client cli; do consul tls cert create -$kind; done");
         await File.WriteAllTextAsync(PathOf("common.hcl"), $$"""
             acl {
               enabled = true
@@ -156,8 +161,13 @@ internal sealed class NomadHost : IAsyncDisposable
               defaults { ca_file = "consul-agent-ca.pem", cert_file = "dc1-client-consul-0.pem", key_file = "dc1-client-consul-0-key.pem" }
             }
             """);
+        await File.WriteAllTextAsync(PathOf("server.hcl"), """
+            ports { https = 8501 }
+            tls { https { cert_file = "dc1-server-consul-0.pem", key_file = "dc1-server-consul-0-key.pem" } }
+            """);
         string[] common = ["agent", "-config-file=common.hcl"];
-        Start("consul", [.. common, "-server", "-bootstrap", "-node=server", "-bind=10.99.1.1", "-client=10.99.1.1", "-data-dir=server"]);
+        string[] server = ["-server", "-bootstrap", "-node=server", "-bind=10.99.1.1", "-client=10.99.1.1", "-data-dir=server"];
+        Start("consul", [.. common, .. server, "-config-file=server.hcl"]);
         Start(
             "consul",
             [
@@ -182,6 +192,7 @@ internal sealed class NomadHost : IAsyncDisposable
                 endpoint = "unix://{{_folder}}/docker.sock"
                 infra_image = "pause:1"
                 gc { image = false }
+                volumes { enabled = true }
               }
             }
             client {

@@ -31,7 +31,7 @@ public sealed class NomadMeshTests
     public async Task No_request_fails_until_an_intention_denies_it(bool usesTls, string gatewayNetwork)
     {
         await using NomadHost host = await NomadHost.StartAsync(usesTls);
-        string deploy = $"nomad job run -var edge_network={gatewayNetwork}";
+        string deploy = $"nomad job run -var edge_network={gatewayNetwork} -var ca_file=$PWD/consul-agent-ca.pem";
         await PrepareAsync(host);
         await host.RunAsync($"{deploy} {_job}");
         await host.WaitUntilAsync("all paths work", () => Task.FromResult(_paths.All(path => Calls(host, path) is [.., "200", "200"])));
@@ -59,11 +59,11 @@ public sealed class NomadMeshTests
 
     private static async Task PrepareAsync(NomadHost host)
     {
+        // The server's HTTPS port stands for a service outside of the mesh that needs TLS.
         await host.RunAsync("""
             set -e
             echo '{"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}}' | consul config write -
-            docker run -d --network host busybox:1.36 sh -c 'echo paid >/tmp/index.html; exec httpd -f -p 10.99.0.1:9100 -h /tmp'
-            consul services register -name billing -address 10.99.0.1 -port 9100
+            consul services register -name billing -address 10.99.1.1 -port 8501
             """);
         await host.RunAsync(ConsoleStep.Parse(Readme.BlocksOf(NomadHost.Guide, "console").First()).Single().Command);
         foreach (string pair in _intentions)

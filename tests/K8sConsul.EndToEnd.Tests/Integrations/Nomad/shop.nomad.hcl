@@ -1,6 +1,7 @@
 # Each caller appends the status of its requests to a file in /alloc/data. A request without a response gives an empty line.
 variable "release" { default = "1" }
 variable "edge_network" { default = "bridge" }
+variable "ca_file" {}
 
 locals {
   call = "call() { echo $(curl -sk -m 20 -D - -o /dev/null $2 $3 | head -n 1 | cut -d ' ' -f 2) >>/alloc/data/$1; }"
@@ -137,7 +138,16 @@ job "shop" {
       connect {
         gateway {
           terminating {
-            service { name = "billing" }
+            service {
+              name    = "billing"
+              ca_file = "/certs/ca.pem"
+              sni     = "server.dc1.consul"
+            }
+          }
+        }
+        sidecar_task {
+          config {
+            volumes = ["${var.ca_file}:/certs/ca.pem:ro"]
           }
         }
       }
