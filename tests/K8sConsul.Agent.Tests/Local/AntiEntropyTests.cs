@@ -54,6 +54,23 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         Assert.Equal("passing", _catalog.Node.Checks["disk"].Status);
     }
 
+    [Fact]
+    public async Task An_agent_that_leaves_sends_nothing_and_keeps_no_caller_waiting()
+    {
+        _state.PutCheck(Check("disk"));
+        await StartAndSettle();
+        _catalog.Requests.Clear();
+
+        await _sync.SuspendAsync(TestContext.Current.CancellationToken).InTimeAsync();
+        _state.UpdateCheck("disk", CheckStatus.Passing, "fine");
+        await _sync.FlushAsync(TestContext.Current.CancellationToken).InTimeAsync();
+        Assert.Empty(_catalog.Requests);
+
+        _sync.EndSuspension();
+        await Settled();
+        Assert.Equal(["register checks=disk token=user skip"], _catalog.Requests);
+    }
+
     /// <summary>Tags that somebody set in the catalog outlive whatever the agent does, until it is given other tags itself.</summary>
     [Fact]
     public async Task Tags_of_the_catalog_stay_with_tag_override()

@@ -2,6 +2,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server;
 using K8sConsul.Server.Consensus;
@@ -63,6 +64,7 @@ internal sealed partial class Departure(AgentContext agent, GossipPools gossip, 
         }
         catch (Exception failure) when (failure is GossipException or ConsensusException)
         {
+            sync.EndSuspension();
             throw new AgentFailedException(failure.Message, failure);
         }
     }
@@ -74,6 +76,13 @@ internal sealed partial class Departure(AgentContext agent, GossipPools gossip, 
         {
             LogServerLeaving();
             await StepDownAsync(server.Raft, cancellationToken).ConfigureAwait(false);
+        }
+
+        // The leader deregisters the node when it leaves, and a later sync would bring it back without its serfHealth check. An agent
+        // that has announced a restart stays in the catalog, and keeps it up to date.
+        if (RestartTags.GraceOf(gossip.Lan.LocalMember) == TimeSpan.Zero)
+        {
+            await sync.SuspendAsync(cancellationToken).ConfigureAwait(false);
         }
 
         // At the same time: news takes seconds to spread in the WAN pool, and whoever stops the agent waits for both.

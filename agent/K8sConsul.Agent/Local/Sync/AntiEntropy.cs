@@ -39,6 +39,7 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
     private TaskCompletionSource? _flushed;
     private bool _isHeld;
     private bool _wasHeld;
+    private bool _isSuspended;
 
     // Why ACLs denied a write, until a full sync has shown that they no longer do.
     private volatile string? _denial;
@@ -124,6 +125,15 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
         machine.Resume();
     });
 
+    /// <summary>Starts no sync until <see cref="EndSuspension"/>, and waits for the running one as <see cref="FlushAsync"/> does.</summary>
+    public Task SuspendAsync(CancellationToken cancellationToken)
+    {
+        Tell(_ => _isSuspended = true);
+        return FlushAsync(cancellationToken);
+    }
+
+    public void EndSuspension() => Tell(_ => _isSuspended = false);
+
     /// <summary>How many members the LAN pool has.</summary>
     public void SetClusterSize(int members) => Tell(machine => machine.Members = Math.Max(1, members));
 
@@ -160,7 +170,7 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
         while (!stop.IsCancellationRequested)
         {
             SyncStep step;
-            TimeSpan? until;
+            TimeSpan? until = null;
             TaskCompletionSource? flushed = null;
             (string, string, string) tokens = Tokens;
             lock (_lock)
@@ -171,8 +181,8 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
                     _machine.Resync(Now);
                 }
 
-                step = _machine.Next(Now, out until);
-                if (step != SyncStep.Wait || _machine.IsFailing)
+                step = _isSuspended ? SyncStep.Wait : _machine.Next(Now, out until);
+                if (step != SyncStep.Wait || _machine.IsFailing || _isSuspended)
                 {
                     (flushed, _flushed) = (_flushed, null);
                 }
