@@ -61,7 +61,7 @@ public sealed partial class ConnectionsPerClient(Func<int> most, string setting,
         LogRefused(address, setting, limit);
     }
 
-    [LoggerMessage(7111, LogLevel.Warning, "closed a connection, because its client has too many: from={Address} {Setting}={Limit}")]
+    [LoggerMessage(7111, LogLevel.Warning, "closed a connection, because its client exceeds {Setting}: from={Address} limit={Limit}")]
     private partial void LogRefused(IPAddress address, string setting, int limit);
 }
 

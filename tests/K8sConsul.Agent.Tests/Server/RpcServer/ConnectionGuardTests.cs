@@ -48,7 +48,7 @@ public sealed class ConnectionGuardTests
 
         await ConnectAsync();
         await ConnectAsync();
-        Assert.EndsWith("from=127.0.0.1 http_max_conns_per_client=1", Assert.Single(log.Lines), StringComparison.Ordinal);
+        Assert.EndsWith("http_max_conns_per_client: from=127.0.0.1 limit=1", Assert.Single(log.Lines), StringComparison.Ordinal);
         time.Advance(TimeSpan.FromSeconds(10));
         await ConnectAsync();
         Assert.Equal(2, log.Lines.Count);
