@@ -21,6 +21,9 @@ internal sealed partial class LeafCache(
     private const int BadRequest = 400;
     private const int TooManyRequests = 429;
 
+    /// <summary>With the backoff, this many attempts that meet the rate limit take about ten seconds.</summary>
+    private const int LimitedAttemptsMax = 4;
+
     private static readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(15));
 
     /// <summary>For a signing request, and for a reader that has no leaf and meets the rate limit.</summary>
@@ -150,11 +153,6 @@ internal sealed partial class LeafCache(
             && failure is not null
             && (failure.Status == TooManyRequests ? waited >= SigningTimeout : reader.HasAwaitedSigning))
         {
-            if (failure.Status == TooManyRequests)
-            {
-                Job.Failed(failure.Message);
-            }
-
             throw new ApiRefusedException(failure.Status, failure.Message) { Code = failure.Code };
         }
 
@@ -206,7 +204,8 @@ internal sealed partial class LeafCache(
             var refused = error as ApiRefusedException;
             failure = new Failure(refused?.Status ?? 500, refused?.Code ?? RefusalCode.None, message, count + 1, retryAt);
             LogFailed(reader.Service, message);
-            if (failure.Status is not (BadRequest or TooManyRequests))
+            bool keepsReaderWaiting = count >= LimitedAttemptsMax && !(time.GetUtcNow() < entry.Leaf?.NotAfter);
+            if (failure.Status != BadRequest && (failure.Status != TooManyRequests || keepsReaderWaiting))
             {
                 Job.Failed(message);
             }

@@ -34,11 +34,12 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
         .Select(static part => part.Status.IsUnsupported || part.Status.Severity == Severity.Notice ? Severity.Well : part.Status.Severity)
         .Max();
 
-    /// <summary>Root causes first, and then the worst.</summary>
+    /// <summary>Root causes first, then the worst, and among those causes before effects.</summary>
     public IEnumerable<(string Part, Problem Problem)> Problems => Parts
         .SelectMany(static part => part.Status.Problems.Select(problem => (part.Name, problem)))
         .OrderByDescending(static found => found.problem.IsRootCause)
-        .ThenByDescending(static found => found.problem.Severity);
+        .ThenByDescending(static found => found.problem.Severity)
+        .ThenBy(static found => found.problem.Rank);
 
     /// <summary>What only other agents know, and the verdict leaves out without their reports; otherwise empty.</summary>
     public string NotChecked =>

@@ -26,7 +26,8 @@ public sealed record PartStatus(string Summary, IReadOnlyList<Problem> Problems,
                 .Select(static problem => problem.Kind)
                 .Distinct(StringComparer.Ordinal),
         ];
-        string[] summary = failing.Length == 0 ? [Summary] : [Summary, $"reported: {Phrases.List(failing)}"];
+        string own = Severity is Severity.Degraded or Severity.Down ? Summary : string.Empty;
+        string[] summary = failing.Length == 0 ? [Summary] : [own, $"reported: {Phrases.List(failing)}"];
         return new PartStatus(string.Join("; ", summary.Where(static text => text.Length > 0)), [.. Problems, .. added], Gap);
     }
 }

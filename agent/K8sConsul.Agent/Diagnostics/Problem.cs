@@ -2,10 +2,14 @@ namespace K8sConsul.Agent.Diagnostics;
 
 /// <summary>One finding of <c>consul status</c>. Each text consists of full sentences.</summary>
 /// <param name="Kind">Names the problem in metrics and in the JSON format, so it never changes and contains no name of a user's.</param>
+/// <param name="Cause">Empty if it is not known.</param>
 public sealed record Problem(string Kind, Severity Severity, string Symptom, string Cause, string NextStep)
 {
     /// <summary>Whether it can cause worse problems, and is therefore listed before them.</summary>
     public bool IsRootCause { get; init; }
+
+    /// <summary>Orders problems of equal severity: causes have a lower rank than their effects.</summary>
+    public int Rank { get; init; }
 
     /// <summary>For a finding of the leader that this program does not know.</summary>
     public static Problem OfLaterRelease(string kind, string subjects) => new(

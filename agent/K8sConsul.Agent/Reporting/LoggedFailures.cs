@@ -43,7 +43,7 @@ internal sealed class LoggedFailures(JobBoard jobs)
             string error = kind == JobKinds.WatchHandler ? "the agent's log has the details" : TextOf(line);
 
             // The logger's name keeps these apart from the kind's own counter, whose successes would outweigh them.
-            jobs.Job(kind, line.Name).Failed(error);
+            jobs.Job(kind, line.Name).Observed(error);
         }
     }
 

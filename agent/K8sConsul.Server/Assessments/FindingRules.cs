@@ -65,15 +65,21 @@ public static class FindingRules
         {
             // Unknown names share one finding, so that senders cannot add findings without limit.
             JobKind? kind = JobKinds.Find(job.Name);
+            bool degrades = JobRules.IsFailing(job)
+                && !JobRules.IsExplainedByElection(job, node.Age, evidence)
+                && !JobRules.IsExplainedByOutage(job, part);
+
+            // The numbers of other jobs are those of polls, retries and lines of the log.
+            bool countsRequests = !job.Lasting && !job.OnlyFailures;
             FindingCase found = CaseOf(node, part) with
             {
                 Subject = kind is null ? job.Name : job.Subject,
-                Error = job.Error,
+                Error = FindingTexts.WithLimit(job.Error),
                 Seconds = Aged(job.Seconds, node),
-                Failed = job.Failed,
-                Succeeded = job.Succeeded,
+                QuietSeconds = degrades || job.Lasting ? 0 : Aged(job.QuietSeconds, node),
+                Failed = countsRequests ? job.Failed : 0,
+                Succeeded = countsRequests ? job.Succeeded : 0,
             };
-            bool degrades = JobRules.IsFailing(job) && !JobRules.IsExplainedByElection(job, node.Age, evidence);
             yield return new Sighting(kind?.Name ?? FindingNames.OtherJob, AreaOf(part, kind), degrades, found, job.Service);
         }
     }
@@ -117,7 +123,7 @@ public static class FindingRules
         var findings = new List<PartFinding>();
         foreach (var same in sightings.GroupBy(static seen => (seen.Name, seen.Area, seen.Degrades)))
         {
-            (string summary, string advice) = FindingTexts.Of(same.Key.Name, same.Key.Area);
+            (string summary, string advice) = FindingTexts.Of(same.Key.Name, same.Key.Area, same.Key.Degrades);
             IEnumerable<Sighting> worst = same
                 .OrderByDescending(static seen => seen.Case.Failed)
                 .ThenBy(static seen => seen.Case.Node, StringComparer.Ordinal)

@@ -6,36 +6,51 @@ namespace K8sConsul.Server.Assessments;
 /// <summary>What each finding means, and what to do. Those of jobs are in <see cref="JobKinds"/>.</summary>
 internal static class FindingTexts
 {
-    public static (string Summary, string Advice) Of(string name, string area)
+    /// <summary>These refusals have Consul's words, which clients may compare, and which do not say what was exceeded.</summary>
+    private static readonly (string Refusal, string Limit)[] _limits =
+    [
+        ("rate limit exceeded, try again later", "limits.request_limits.write_rate of the servers"),
+        ("rate limit exceeded, try a different server", "limits.request_limits of the servers"),
+        ("Rate limit reached, try again later", "CSRMaxPerSecond or CSRMaxConcurrent of the CA"),
+    ];
+
+    /// <summary>Adds the name of the setting to an error that quotes a refusal by a limit.</summary>
+    public static string WithLimit(string error) =>
+        Array.Find(_limits, known => error.Contains(known.Refusal, StringComparison.Ordinal)).Limit is { } limit
+            ? $"{error}. The limit is {limit}"
+            : error;
+
+    public static (string Summary, string Advice) Of(string name, string area, bool degrades)
     {
         if (JobKinds.Find(name) is { } kind)
         {
-            return (kind.Summary, kind.Advice);
+            string summary = degrades ? kind.Summary : kind.PastSummary ?? kind.Summary;
+            return (summary, area == "gateways" ? kind.GatewayAdvice ?? kind.Advice : kind.Advice);
         }
 
         return (name, area) switch
         {
             (FindingNames.Silent, "agents") => (
                 "An agent is a member, but does not report to the leader.",
-                "Run \"consul status\" at that agent. It may not reach the servers, or its agent token may lack node:write."),
+                "Run \"consul status\" at that agent. Check that it can connect to port 8300, and that its agent token has node:write."),
             (FindingNames.Silent, _) => (
                 "A proxy is registered, but has stopped reporting to its agent.",
-                "Check that its process runs, and that its token is valid. If it is gone for good, deregister it."),
+                "Check that it runs, can connect to its agent and has a valid token, and read its log. If it is gone, deregister it."),
             (FindingNames.NotReporting, "agents") => (
                 "An agent does not report, because it or a server is of a release before 2.2.",
                 "Upgrade all agents. Until then, run \"consul status\" at that agent."),
             (FindingNames.NotReporting, _) => (
-                "A proxy is registered, but does not report. It is not running, or is of a release before 2.2.",
-                "Start or upgrade it."),
+                "A proxy is registered, but does not report.",
+                "Start it, or upgrade it if it is older than 2.2. Otherwise read its log, and check its connection to the agent."),
             (FindingNames.Clock, _) => (
                 "The clocks of the agents differ, so certificates and tokens may be refused.",
                 "Synchronize the clocks, for example with NTP."),
             (FindingNames.DeniedCalls, _) => (
-                "Calls to a service are denied.",
+                "Calls to a service were denied.",
                 "If that is not intended, run \"consul intention check\" with the caller and the service."),
             (FindingNames.ApplicationErrors, _) => (
-                "An application responds with errors, or does not respond.",
-                "Read the application's log."),
+                "An application responded with errors, or its proxy could not reach it.",
+                "Read the logs of the application and its proxy."),
             (FindingNames.OtherJob, _) => (
                 "A job of a later release fails.",
                 "Run \"consul status\" at that agent."),

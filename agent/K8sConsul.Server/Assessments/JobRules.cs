@@ -36,9 +36,14 @@ internal static class JobRules
             return job.Streak > 0 && job.Seconds >= (NeedsLeader(job) ? LeaderGraceSeconds : GraceSeconds);
         }
 
-        if (job.Name == JobKinds.LoggedError.Name)
+        if (job.OnlyFailures)
         {
             return KeepsRecurring(job);
+        }
+
+        if (JobKinds.Find(job.Name) is { OutageSeconds: > 0 } patient)
+        {
+            return job.Streak >= FailuresMin && job.Seconds - job.QuietSeconds >= patient.OutageSeconds;
         }
 
         if (job.Streak >= FailuresMin)
@@ -58,6 +63,15 @@ internal static class JobRules
         (evidence.IsSettling || !job.Lasting)
         && NeedsLeader(job)
         && TimeSpan.FromSeconds(job.QuietSeconds) + age + _afterElection > evidence.LeaderAge;
+
+    /// <summary>Whether the job last failed while its agent could not reach the servers, and has not been tried since it can.</summary>
+    public static bool IsExplainedByOutage(JobReport job, PartReport part) =>
+        job is { Lasting: false, QuietSeconds: >= RecoverySeconds }
+        && NeedsLeader(job)
+        && part.Jobs.Any(rpc => rpc.Name == JobKinds.Rpc.Name
+            && rpc.Streak == 0
+            && job.QuietSeconds >= rpc.QuietSeconds - GraceSeconds
+            && job.Seconds <= rpc.Seconds + GraceSeconds);
 
     private static bool NeedsLeader(JobReport job) => JobKinds.Find(job.Name)?.NeedsLeader == true;
 

@@ -27,7 +27,7 @@ public sealed class LoggedFailuresTests : IDisposable
     {
         _log.CreateLogger(logger).Log(level, id, "it failed");
 
-        Assert.Equal(job, _board.Read().Jobs.SingleOrDefault()?.Name);
+        Assert.Equal(job, _board.Read().Jobs.SingleOrDefault(found => found.OnlyFailures)?.Name);
     }
 
     [Fact]
@@ -50,14 +50,22 @@ public sealed class LoggedFailuresTests : IDisposable
     [Fact]
     public void Every_listed_event_is_a_warning_or_an_error_that_the_agent_can_log()
     {
-        const BindingFlags Any = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
-        IEnumerable<int> known = new[] { typeof(LoggedFailures), typeof(ConsulServer), typeof(LogHub) }
-            .SelectMany(type => type.Assembly.GetTypes())
-            .SelectMany(type => type.GetMethods(Any | BindingFlags.DeclaredOnly))
-            .SelectMany(method => method.GetCustomAttributes<LoggerMessageAttribute>())
-            .Where(message => message.Level >= LogLevel.Warning)
-            .Select(message => message.EventId);
+        IEnumerable<int> known = Messages().Where(message => message.Level >= LogLevel.Warning).Select(message => message.EventId);
 
         Assert.Empty(LoggedFailures.Kinds.Keys.Except(known));
+    }
+
+    /// <summary>The key of a pair is printed as it is written.</summary>
+    [Fact]
+    public void No_message_has_a_placeholder_as_a_key() =>
+        Assert.DoesNotContain(Messages(), message => message.Message.Contains("}=", StringComparison.Ordinal));
+
+    private static IEnumerable<LoggerMessageAttribute> Messages()
+    {
+        const BindingFlags Any = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
+        return new[] { typeof(LoggedFailures), typeof(ConsulServer), typeof(LogHub) }
+            .SelectMany(type => type.Assembly.GetTypes())
+            .SelectMany(type => type.GetMethods(Any | BindingFlags.DeclaredOnly))
+            .SelectMany(method => method.GetCustomAttributes<LoggerMessageAttribute>());
     }
 }

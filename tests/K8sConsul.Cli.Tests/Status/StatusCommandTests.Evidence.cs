@@ -11,11 +11,14 @@ public sealed partial class StatusCommandTests
 
     [Theory]
     [InlineData("dns", true, """{"Part":"agent","Node":"c1","Error":"no servers"}""", 1, "Seen at agent c1. Cause: no servers. Next: Fix.")]
-    [InlineData("dns", true, """{"Part":"agent","Node":"c1"}""", 1, "dns DEGRADED 4 agents report; reported: job")]
+    [InlineData("dns", true, """{"Part":"agent","Node":"c1"}""", 1, "dns DEGRADED reported: job")]
+    [InlineData("dns", true, """{"Part":"agent","Node":"c1","Seconds":30}""", 1, "Seen at agent c1. It began 30 seconds ago. Next: Fix.")]
+    [InlineData("dns", false, """{"Part":"agent","Seconds":30,"QuietSeconds":9}""", 0, "The last reported failure was 9 seconds ago.")]
     [InlineData("dns", true, """{"Part":"server","Failed":3,"Succeeded":7,"Seconds":75}""", 1, "3 of 10 failed. It began 75 seconds ago.")]
     [InlineData("mesh", true, """{"Part":"connect-proxy","Node":"c1","Service":"web","Subject":"db"}""", 1, "the proxy of web on c1 (db)")]
     [InlineData("mesh", true, """{"Part":"connect-proxy","Hidden":true}""", 1, "a hidden proxy. Cause: The token may not read the")]
     [InlineData("mesh", true, """{"Part":"connect-proxy","Node":"c1"}""", 1, "Seen at an unregistered proxy on c1.")]
+    [InlineData("mesh", true, """{"Part":"x","Service":"a","ProxyId":"1"},{"Part":"x","Service":"a"}""", 1, "the x a [1], the x a.")]
     [InlineData("gateways", true, """{"Part":"api-gateway","Service":"edge"}""", 1, "Seen at the api-gateway edge.")]
     [InlineData("mesh", false, """{"Part":"connect-proxy","Service":"web"}""", 0, "has no problems. Notice: It fails.")]
     [InlineData("later", true, "", 1, "agents DEGRADED")]
@@ -23,6 +26,20 @@ public sealed partial class StatusCommandTests
     {
         _responses[LeaderFindings] = Findings(area, degrades, count: 1, cases);
         await ExpectAsync(exitCode, text);
+    }
+
+    [Fact]
+    public async Task A_service_that_is_down_comes_after_its_causes_and_before_its_effects()
+    {
+        _responses[Overview] = (200, """{"Services":[{"Name":"db","Total":1,"Critical":1}]}""");
+        IEnumerable<string> findings = new[] { ("upstream", "mesh"), ("proxy-ready", "mesh"), ("leaf-certificate", "certificates") }
+            .Append(("rpc", "agents"))
+            .Select(static it => $$"""{"Name":"{{it.Item1}}","Area":"{{it.Item2}}","Degrades":true}""");
+        _responses[LeaderFindings] = (200, $$"""{"Agents":4,"Findings":[{{string.Join(',', findings)}}]}""");
+
+        JsonArray problems = JsonNode.Parse((await RunAsync("-format=json")).Output)!["Problems"]!.AsArray();
+
+        Assert.Equal(["rpc", "leaf-certificate", "proxy-ready", "service-down", "upstream"], problems.Select(it => (string?)it!["Kind"]));
     }
 
     [Fact]

@@ -14,7 +14,7 @@ internal static class ReportedProblems
 
     public static ILookup<string, Problem> ByPart(Observations seen, IReadOnlyCollection<string> parts) => seen.Findings()
         .Where(finding => !RepeatsCertificateCheck(finding, seen))
-        .SelectMany(Describe, (finding, problem) => (finding.Area, Problem: problem))
+        .SelectMany(Describe, (finding, problem) => (finding.Area, Problem: problem with { Rank = FindingNames.RankOf(finding.Name) }))
         .ToLookup(
             found => parts.Contains(found.Area, StringComparer.Ordinal) ? found.Area : DefaultPart,
             static found => found.Problem,
@@ -39,17 +39,27 @@ internal static class ReportedProblems
         ];
         if (errors.Length == 0)
         {
-            yield return new Problem(
-                finding.Name, severity, finding.Summary, $"It applies to {Phrases.Count(finding.Count, "part")}.", finding.Advice);
+            string symptom = $"{finding.Summary} It applies to {Phrases.Count(finding.Count, "part")}.";
+            yield return new Problem(finding.Name, severity, symptom, Cause: string.Empty, finding.Advice);
         }
 
         int unlisted = finding.Count - errors.Sum(static same => same.Length);
         foreach (FindingCase[] same in errors)
         {
-            string names = Phrases.List([.. same.Select(NameOf)]);
+            string names = Phrases.List([.. same.Select(found => NameAmong(same, found))]);
             string rest = unlisted > 0 && same == errors[^1] ? $" Not listed: {Phrases.Count(unlisted, "more case")}." : string.Empty;
-            yield return new Problem(finding.Name, severity, $"{finding.Summary} Seen at {names}.{rest}", CauseOf(same), finding.Advice);
+            string symptom = string.Join(' ', ExtentOf(same).Prepend($"{finding.Summary} Seen at {names}.{rest}"));
+            yield return new Problem(finding.Name, severity, symptom, CauseOf(same), finding.Advice);
         }
+    }
+
+    /// <summary>Several proxies of a service on one node are told apart by their IDs.</summary>
+    private static string NameAmong(FindingCase[] cases, FindingCase found)
+    {
+        string name = NameOf(found);
+        bool isAmbiguous = found.ProxyId.Length > 0
+            && Array.Exists(cases, other => other.ProxyId != found.ProxyId && NameOf(other) == name);
+        return isAmbiguous ? $"{name} [{found.ProxyId}]" : name;
     }
 
     private static string NameOf(FindingCase found)
@@ -77,28 +87,31 @@ internal static class ReportedProblems
     /// <param name="cases">All have the same error.</param>
     private static string CauseOf(FindingCase[] cases)
     {
-        List<string> facts = [];
         if (cases[0].Error.Length > 0)
         {
-            facts.Add(Phrases.Sentence(cases[0].Error));
-        }
-        else if (Array.Exists(cases, static found => found.Hidden))
-        {
-            facts.Add("The token may not read the details.");
+            return Phrases.Sentence(cases[0].Error);
         }
 
+        return Array.Exists(cases, static found => found.Hidden) ? "The token may not read the details." : string.Empty;
+    }
+
+    /// <returns>Sentences that say how many requests failed, and when.</returns>
+    private static IEnumerable<string> ExtentOf(FindingCase[] cases)
+    {
         long failed = cases.Sum(static found => found.Failed);
         long succeeded = cases.Sum(static found => found.Succeeded);
         if (failed > 0)
         {
-            facts.Add($"In the last minute, {Phrases.Number(failed)} of {Phrases.Number(failed + succeeded)} failed.");
+            yield return $"In the last minute, {Phrases.Number(failed)} of {Phrases.Number(failed + succeeded)} failed.";
         }
 
-        if (cases.Max(static found => found.Seconds) is > 0 and int seconds)
+        if (cases.Min(static found => found.QuietSeconds) is > 0 and int quiet)
         {
-            facts.Add($"It began {Phrases.Duration(TimeSpan.FromSeconds(seconds))} ago.");
+            yield return $"The last reported failure was {Phrases.Duration(TimeSpan.FromSeconds(quiet))} ago.";
         }
-
-        return facts.Count > 0 ? string.Join(' ', facts) : "No details were reported.";
+        else if (cases.Max(static found => found.Seconds) is > 0 and int seconds)
+        {
+            yield return $"It began {Phrases.Duration(TimeSpan.FromSeconds(seconds))} ago.";
+        }
     }
 }

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Outcomes;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
 
@@ -41,7 +42,10 @@ internal static class ServiceCheck
         }
 
         string summary = $"{Phrases.Number(services.Count - down.Length)} of {Phrases.Number(services.Count + absent.Length)} available";
-        return new PartStatus(summary, problems, gap);
+
+        // A failing agent or proxy takes services down, which in turn fails their callers.
+        int rank = FindingNames.RankOf(JobKinds.Delivery.Name);
+        return new PartStatus(summary, [.. problems.Select(problem => problem with { Rank = rank })], gap);
     }
 
     /// <summary>Failures come before planned maintenance.</summary>

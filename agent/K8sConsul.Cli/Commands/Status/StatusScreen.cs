@@ -75,7 +75,9 @@ internal static partial class StatusScreen
     private static string Describe(Problem problem)
     {
         string label = problem.Severity == Severity.Notice ? "Notice:  " : "Problem: ";
-        return string.Join('\n', Wrap(label, problem.Symptom), Wrap("  Cause: ", problem.Cause), Wrap("  Next:  ", problem.NextStep));
+        string[] cause = problem.Cause.Length > 0 ? [Wrap("  Cause: ", problem.Cause)] : [];
+        string[] lines = [Wrap(label, problem.Symptom), .. cause, Wrap("  Next:  ", problem.NextStep)];
+        return string.Join('\n', lines);
     }
 
     private static string Servers(ClusterReport cluster, List<MemberReport> members)

@@ -5,9 +5,10 @@ namespace K8sConsul.Outcomes;
 /// <param name="Service">The service of a sidecar, or the name of a gateway.</param>
 /// <param name="Subject">See <see cref="Job.Subject"/>. For denied calls and application errors, it is the caller.</param>
 /// <param name="Seconds">For how long it has been failing or silent; 0 if that is not known.</param>
-/// <param name="Failed">In the last minute.</param>
+/// <param name="Failed">In the last minute; 0 for a state, and where the number is not known.</param>
 /// <param name="Succeeded">In the last minute.</param>
 /// <param name="Hidden">Whether a name or the error is empty because the token may not read it.</param>
+/// <param name="QuietSeconds">Since the last failure, in a notice about requests; otherwise 0.</param>
 public sealed record FindingCase(
     string Part = "",
     string Node = "",
@@ -18,4 +19,5 @@ public sealed record FindingCase(
     int Seconds = 0,
     long Failed = 0,
     long Succeeded = 0,
-    bool Hidden = false);
+    bool Hidden = false,
+    int QuietSeconds = 0);

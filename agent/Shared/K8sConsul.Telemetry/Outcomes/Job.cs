@@ -18,6 +18,7 @@ public sealed class Job
     private long _firstFailure;
     private long _lastFailure;
     private string _error = string.Empty;
+    private bool _onlyFailures;
     private (long Time, long Outcomes)? _start;
 
     internal Job(JobKind kind, string subject, string service, TimeProvider time)
@@ -39,6 +40,11 @@ public sealed class Job
     /// <summary>Returns the present error, or null. Only for a job that is polled.</summary>
     internal Func<string?>? Probe { get; set; }
 
+    /// <summary>The job whose successes this one uses, because both judge the same requests.</summary>
+    internal Job? Partner { get; set; }
+
+    private long Successes => Volatile.Read(ref (Partner ?? this)._succeeded);
+
     public void Succeeded() => Interlocked.Increment(ref _succeeded);
 
     /// <param name="error">Shown to operators, so it must contain no secret.</param>
@@ -47,9 +53,11 @@ public sealed class Job
         lock (_gate)
         {
             long now = _time.GetTimestamp();
-            long succeeded = Volatile.Read(ref _succeeded);
+            long succeeded = Successes;
             bool continuesStreak = _failed > 0 && succeeded == _succeededAtFailure;
-            bool continuesEpisode = Kind.IsLasting ? continuesStreak : _failed > 0 && IsRecent(_lastFailure, now);
+            bool endsWithSuccess = Kind.IsLasting || Kind.OutageSeconds > 0;
+            bool endsWithPause = !Kind.IsLasting;
+            bool continuesEpisode = (endsWithSuccess ? continuesStreak : _failed > 0) && (!endsWithPause || IsRecent(_lastFailure, now));
             if (!continuesEpisode)
             {
                 _firstFailure = now;
@@ -60,6 +68,16 @@ public sealed class Job
             _succeededAtFailure = succeeded;
             _lastFailure = now;
             _error = ReportLimits.Cut(error, ReportLimits.ErrorLengthMax);
+        }
+    }
+
+    /// <summary>Counts a failure of work whose successes nobody counts, such as a line of the log.</summary>
+    public void Observed(string error)
+    {
+        lock (_gate)
+        {
+            _onlyFailures = true;
+            Failed(error);
         }
     }
 
@@ -81,7 +99,7 @@ public sealed class Job
     {
         lock (_gate)
         {
-            _start = (_time.GetTimestamp(), Volatile.Read(ref _succeeded) + _failed);
+            _start = (_time.GetTimestamp(), Successes + _failed);
         }
     }
 
@@ -89,7 +107,7 @@ public sealed class Job
     {
         lock (_gate)
         {
-            return new JobTotals(Kind, Volatile.Read(ref _succeeded), _failed);
+            return new JobTotals(Kind, Successes, _failed);
         }
     }
 
@@ -100,7 +118,7 @@ public sealed class Job
         lock (_gate)
         {
             long now = _time.GetTimestamp();
-            long succeeded = Volatile.Read(ref _succeeded);
+            long succeeded = Successes;
             if (_start is { } start && start.Outcomes == succeeded + _failed && !IsRecent(start.Time, now))
             {
                 return Identity() with { Lasting = true, Streak = 1, Error = StalledError, Seconds = SecondsSince(start.Time, now) };
@@ -120,6 +138,7 @@ public sealed class Job
                 Error = _error,
                 Seconds = SecondsSince(_firstFailure, now),
                 QuietSeconds = SecondsSince(_lastFailure, now),
+                OnlyFailures = _onlyFailures,
             };
         }
     }

@@ -49,6 +49,17 @@ public sealed class JobBoard
         }
     }
 
+    /// <summary>
+    /// Gets or adds a job for another kind of failure of the same requests. It uses the successes of <paramref name="job"/>, so that a
+    /// request is counted only once.
+    /// </summary>
+    public Job PartnerOf(Job job, JobKind kind)
+    {
+        Job partner = Job(kind, job.Subject, job.Service);
+        partner.Partner ??= job;
+        return partner;
+    }
+
     /// <summary>Adds a job whose outcome is polled whenever the board is read.</summary>
     /// <param name="error">Returns null if all is well. It must be cheap and thread-safe, and must not throw.</param>
     public void Probe(JobKind kind, Func<string?> error, string subject = "") => Job(kind, subject).Probe = error;

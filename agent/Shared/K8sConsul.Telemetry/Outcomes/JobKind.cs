@@ -18,4 +18,13 @@ public sealed record JobKind(string Name, string Area, string Summary, string Ad
 
     /// <summary>Whether it is expected to fail during an election.</summary>
     public bool NeedsLeader { get; init; }
+
+    /// <summary>If positive, only a run of failures that lasts for this many seconds without any success degrades.</summary>
+    public int OutageSeconds { get; init; }
+
+    /// <summary>The summary in the past tense, for a notice about requests that have failed. A lasting kind has none.</summary>
+    public string? PastSummary { get; init; }
+
+    /// <summary>Null if <see cref="Advice"/> also fits a gateway.</summary>
+    public string? GatewayAdvice { get; init; }
 }

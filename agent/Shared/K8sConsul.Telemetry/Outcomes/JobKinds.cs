@@ -38,46 +38,70 @@ public static class JobKinds
         "certificates",
         "The CA does not sign certificates.",
         "Check the CA's provider, and its settings in \"consul connect ca get-config\".")
-    { NeedsLeader = true };
+    { NeedsLeader = true, PastSummary = "The CA did not sign certificates." };
 
     public static readonly JobKind Leaf = new(
         "leaf-certificate",
         "certificates",
         "An agent cannot get certificates for its services.",
         "Check the CA, and the tokens of the services. A service stops working when its certificate expires.")
-    { NeedsLeader = true };
+    { NeedsLeader = true, PastSummary = "An agent could not get certificates for its services." };
+
+    public static readonly JobKind DataDirectory = new(
+        "data-directory",
+        "disk",
+        "An agent cannot create files in its data directory, so registrations fail.",
+        "Free space on that disk, and check its permissions and the kernel's log.")
+    { IsLasting = true };
 
     public static readonly JobKind Disk = new(
         "disk",
         "disk",
         "An agent cannot write to its data directory.",
-        "Free space on that disk, and check its permissions and the kernel's log.");
+        "Free space on that disk, and check its permissions and the kernel's log.")
+    { PastSummary = "An agent could not write to its data directory." };
 
     public static readonly JobKind Snapshot = new(
         "raft-snapshot",
         "disk",
         "A server cannot save a snapshot, so its log keeps growing.",
-        "Free space on that disk, and check its permissions and the kernel's log.");
+        "Free space on that disk, and check its permissions and the kernel's log.")
+    { PastSummary = "A server could not save a snapshot." };
 
     public static readonly JobKind Commit = new(
         "commit",
         "quorum",
         "Writes are not committed.",
         "Check the disks of the servers, and the network between them.")
-    { NeedsLeader = true };
+    { NeedsLeader = true, PastSummary = "Writes were not committed." };
 
     public static readonly JobKind LeaderDuty = new(
         "leader-duty",
         "quorum",
         "A background task of the leader fails.",
         "Read the leader's log. \"consul operator raft transfer-leader\" starts the task on another server.")
-    { NeedsLeader = true };
+    { NeedsLeader = true, PastSummary = "A background task of the leader failed." };
 
     public static readonly JobKind Accept = new(
         "accept",
         "agents",
         "A port cannot accept connections.",
-        "Raise the limit that the error names, or find the client that holds the connections.");
+        "Raise the limit that the error names, or find the client that holds the connections.")
+    { PastSummary = "A port could not accept connections." };
+
+    public static readonly JobKind ApiPort = new(
+        "api-port",
+        "agents",
+        "An agent cannot connect to its own HTTP port.",
+        "Check the firewall of that machine, and the agent's limit on open files.")
+    { IsLasting = true };
+
+    public static readonly JobKind Rejoin = new(
+        "rejoin",
+        "agents",
+        "The servers refuse an agent at the address of a former member.",
+        "Compare that agent's gossip key and datacenter with those of the servers. If it belongs elsewhere, correct its retry_join.")
+    { IsLasting = true };
 
     public static readonly JobKind GrpcPort = new(
         "grpc-port",
@@ -98,13 +122,14 @@ public static class JobKinds
         "agents",
         "An agent's requests do not reach the servers.",
         "Check that it can connect to port 8300 of each server, and that their TLS settings agree.")
-    { NeedsLeader = true };
+    { NeedsLeader = true, PastSummary = "An agent's requests did not reach the servers." };
 
     public static readonly JobKind RateLimit = new(
         "rate-limit",
         "agents",
-        "An agent refuses requests because of a limit on rate, connections or memory.",
-        "Raise the limit that the error names, or find the client that exceeds it.");
+        "Requests are refused because of a limit on rate, connections or memory.",
+        "Raise the limit that the error names, or find the client that exceeds it.")
+    { PastSummary = "Requests were refused because of a limit on rate, connections or memory." };
 
     public static readonly JobKind Sync = new(
         "sync",
@@ -131,7 +156,8 @@ public static class JobKinds
         "http",
         "agents",
         "Requests to the HTTP API fail with an internal error.",
-        "Correct what the error names. The agent's log has each request that failed.");
+        "Correct what the error names. The agent's log has each request that failed.")
+    { PastSummary = "Requests to the HTTP API failed with an internal error." };
 
     public static readonly JobKind AgentTask = new(
         "agent-task",
@@ -152,13 +178,14 @@ public static class JobKinds
         "agents",
         "The handler of a watch fails.",
         "Check the handler's command or URL.")
-    { IsMinor = true };
+    { IsMinor = true, PastSummary = "The handler of a watch failed." };
 
     public static readonly JobKind Check = new(
         "check",
         "services",
         "An agent cannot run a health check, so its status says nothing about the service.",
-        "Correct the check's definition, or what the error names.");
+        "Correct the check's definition, or what the error names.")
+    { PastSummary = "An agent could not run a health check." };
 
     public static readonly JobKind Token = new(
         "token",
@@ -171,40 +198,50 @@ public static class JobKinds
         "login",
         "tokens",
         "An auth method cannot use its identity provider.",
-        "Check the auth method's settings, and that the servers can reach its provider.");
+        "Check the auth method's settings, and that the servers can reach its provider.")
+    { PastSummary = "An auth method could not use its identity provider." };
 
     public static readonly JobKind Datacenter = new(
         "datacenter",
         "replication",
         "Requests to another datacenter fail.",
-        "Run \"consul members -wan\", and check port 8300 of that datacenter's servers.");
+        "Run \"consul members -wan\", and check port 8300 of that datacenter's servers.")
+    { PastSummary = "Requests to another datacenter failed." };
+
+    public static readonly JobKind DnsPort = new(
+        "dns-port",
+        "dns",
+        "An agent gets no response from its own DNS port.",
+        "Check the firewall of that machine for UDP and TCP, and read the agent's log.")
+    { IsLasting = true };
 
     public static readonly JobKind Dns = new(
         "dns",
         "dns",
         "DNS queries fail.",
         "Correct what the error names. Check the agent's connection to the servers, and its DNS token.")
-    { NeedsLeader = true };
+    { NeedsLeader = true, PastSummary = "DNS queries failed." };
 
     public static readonly JobKind Recursor = new(
         "dns-recursor",
         "dns",
         "DNS queries for other domains fail.",
-        "Check the servers in the agent's \"recursors\".");
+        "Check the servers in the agent's \"recursors\".")
+    { PastSummary = "DNS queries for other domains failed." };
 
     public static readonly JobKind LoggedError = new(
         "logged-error",
         "agents",
         "An agent keeps logging errors.",
         "Correct what the error names. The agent's log has the details.")
-    { NeedsLeader = true };
+    { NeedsLeader = true, PastSummary = "An agent logged errors." };
 
     public static readonly JobKind Telemetry = new(
         "telemetry",
         "agents",
         "An agent cannot send its metrics.",
         "Check the addresses in the agent's telemetry settings.")
-    { IsMinor = true };
+    { IsMinor = true, PastSummary = "An agent could not send its metrics." };
 
     public static readonly JobKind Listener = new(
         "listener",
@@ -223,9 +260,13 @@ public static class JobKinds
     public static readonly JobKind ProxyCertificate = new(
         "proxy-certificate",
         "mesh",
-        "A proxy lacks a valid certificate.",
+        "A proxy cannot get or renew a certificate, or has one that is not valid.",
         "Check the proxy's token, the CA, and the certificate that the error names.")
-    { IsLasting = true, NeedsLeader = true };
+    {
+        IsLasting = true,
+        NeedsLeader = true,
+        GatewayAdvice = "Replace the certificate that the error names. If it is the gateway's own, check its token and the CA.",
+    };
 
     public static readonly JobKind ProxyReady = new(
         "proxy-ready",
@@ -241,39 +282,52 @@ public static class JobKinds
         "Check the provider's JWKS address and its CA.")
     { IsLasting = true };
 
+    public static readonly JobKind Delivery = new(
+        "delivery",
+        "mesh",
+        "No call reaches an application, although none of its health checks fails.",
+        "Check that it listens where its proxy connects (local_service_address and local_service_port), and read that proxy's log.")
+    { OutageSeconds = 15, PastSummary = "Calls did not reach an application, although none of its health checks failed." };
+
     public static readonly JobKind Upstream = new(
         "upstream",
         "mesh",
         "A proxy cannot deliver calls to an upstream.",
-        "Run \"consul troubleshoot upstream\" for that caller and destination.");
+        "Run \"consul troubleshoot upstream\" for that caller and destination.")
+    { PastSummary = "A proxy could not deliver calls to an upstream." };
 
     public static readonly JobKind Inbound = new(
         "inbound",
         "mesh",
         "A proxy fails the calls that it receives.",
-        "Correct what the error names. The proxy's log has the details.");
+        "Correct what the error names. The proxy's log has the details.")
+    { PastSummary = "A proxy failed calls that it received." };
 
     public static readonly JobKind Handshake = new(
         "handshake",
         "mesh",
         "TLS handshakes fail at a proxy's listener.",
         "Find out who connects. A caller must use its own proxy.")
-    { IsMinor = true };
+    {
+        IsMinor = true,
+        PastSummary = "TLS handshakes failed at a proxy's listener.",
+        GatewayAdvice = "Check the listener's certificate and TLS settings, and whether its clients accept them.",
+    };
 
     public static readonly JobKind AccessLog = new(
         "access-log",
         "mesh",
         "A proxy drops lines of its access log.",
         "Check the log's file, or the program that reads it.")
-    { IsMinor = true };
+    { IsMinor = true, PastSummary = "A proxy dropped lines of its access log." };
 
     /// <summary>Causes come before their effects. Findings have the same order.</summary>
     public static readonly IReadOnlyList<JobKind> All =
     [
-        TlsFiles, CertificateExpiry, AgentCertificate, CaUpkeep, CaSigning, Leaf, Disk, Snapshot, Commit, LeaderDuty, Accept,
-        GrpcPort, Configuration, Rpc, RateLimit, Sync, Views, Report, Http, AgentTask, Watch, WatchHandler, Check, Token, Login,
-        Datacenter, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady, JwtKeys, Upstream, Inbound,
-        Handshake, AccessLog,
+        TlsFiles, CertificateExpiry, AgentCertificate, DataDirectory, Disk, Snapshot, Commit, Accept, ApiPort, GrpcPort, Rejoin,
+        Configuration, Rpc, CaUpkeep, CaSigning, Leaf, LeaderDuty, RateLimit, Token, Sync, Views, Report, Http, AgentTask, Watch,
+        WatchHandler, Check, Login, Datacenter, DnsPort, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate,
+        ProxyReady, JwtKeys, Inbound, Delivery, Upstream, Handshake, AccessLog,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =

@@ -12,6 +12,7 @@ namespace K8sConsul.Outcomes;
 /// <param name="Error">The last one.</param>
 /// <param name="Seconds">Since the failures began.</param>
 /// <param name="QuietSeconds">Since the last failure.</param>
+/// <param name="OnlyFailures">Successes are not counted, and repeated failures may have been counted as one.</param>
 public sealed record JobReport(
     string Name = "",
     string Subject = "",
@@ -23,4 +24,5 @@ public sealed record JobReport(
     long Streak = 0,
     string Error = "",
     int Seconds = 0,
-    int QuietSeconds = 0);
+    int QuietSeconds = 0,
+    bool OnlyFailures = false);

@@ -35,8 +35,66 @@ public sealed class FindingRulesTests
     [InlineData(3, 89, 29, true)] // They come every 30 seconds.
     public void Logged_errors_degrade_only_while_they_recur(int streak, int seconds, int quiet, bool degrades)
     {
-        var job = new JobReport(JobKinds.LoggedError.Name, Failed: streak, Streak: streak, Seconds: seconds, QuietSeconds: quiet);
-        Assert.Equal(degrades, Assert.Single(Assess(AgentWith(job)).Findings).Degrades);
+        foreach (JobKind kind in new[] { JobKinds.LoggedError, JobKinds.Http, JobKinds.RateLimit })
+        {
+            var job = new JobReport(kind.Name, Failed: streak, Streak: streak, Seconds: seconds, QuietSeconds: quiet, OnlyFailures: true);
+
+            PartFinding found = Assert.Single(Assess(AgentWith(job)).Findings);
+
+            Assert.Equal((degrades, 0), (found.Degrades, found.Cases[0].Failed));
+        }
+    }
+
+    [Theory]
+    [InlineData(500, 14, 0, false)] // An application restarts.
+    [InlineData(500, 50, 40, false)] // It has restarted, and no call has come since.
+    [InlineData(3, 15, 0, true)]
+    [InlineData(0, 50, 1, false)] // Some calls arrive.
+    public void Undelivered_calls_degrade_if_none_arrives_for_longer_than_a_restart(int streak, int seconds, int quiet, bool degrades)
+    {
+        var job = new JobReport(JobKinds.Delivery.Name, Failed: 500, Streak: streak, Seconds: seconds, QuietSeconds: quiet);
+
+        Assert.Equal(degrades, Assert.Single(Assess(Sidecar("web") with { Jobs = [job] }).Findings).Degrades);
+    }
+
+    [Theory]
+    [InlineData("dns", 55, 22, 0, false)]
+    [InlineData("dns", 55, 22, 4, true)] // The servers are still out of reach.
+    [InlineData("dns", 55, 1, 0, true)] // It has failed since.
+    [InlineData("dns", 90, 22, 0, true)] // It failed before.
+    [InlineData("dns-recursor", 55, 22, 0, true)] // It needs no server.
+    public void An_outage_that_has_ended_explains_the_failures_within_it(string name, int seconds, int quiet, int rpcStreak, bool degrades)
+    {
+        var rpc = new JobReport(JobKinds.Rpc.Name, Succeeded: 9, Failed: 9, Streak: rpcStreak, Seconds: 60, QuietSeconds: 20);
+        JobReport job = Failing(JobKinds.Find(name)!) with { Seconds = seconds, QuietSeconds = quiet };
+
+        Assert.Equal(degrades, Assess(AgentWith(rpc, job)).Findings.Single(it => it.Name == name).Degrades);
+    }
+
+    [Fact]
+    public void A_notice_about_requests_is_in_the_past_tense()
+    {
+        foreach (JobKind kind in JobKinds.All.Where(static kind => !kind.IsLasting))
+        {
+            PartFinding found = Assert.Single(Assess(AgentWith(Failing(kind) with { Streak = 0, QuietSeconds = 30 })).Findings);
+
+            Assert.Equal((false, kind.PastSummary, 30), (found.Degrades, found.Summary, found.Cases[0].QuietSeconds));
+        }
+    }
+
+    [Theory]
+    [InlineData("/v1/kv/: rate limit exceeded, try again later", "limits.request_limits.write_rate")]
+    [InlineData("rate limit exceeded, try a different server", "limits.request_limits")]
+    [InlineData("Unexpected response code: 429 (Rate limit reached, try again later)", "CSRMaxPerSecond")]
+    public void A_refusal_by_a_limit_names_the_setting_in_any_job(string error, string setting) =>
+        Assert.Contains(setting, Assess(AgentWith(Failing(JobKinds.Sync) with { Error = error })).Findings[0].Cases[0].Error);
+
+    [Fact]
+    public void A_gateway_gets_advice_of_its_own()
+    {
+        var gateway = new PartReport(ServiceKinds.ApiGateway, "edge") { Jobs = [Failing(JobKinds.Handshake)] };
+
+        Assert.Equal(JobKinds.Handshake.GatewayAdvice, Assert.Single(Assess(gateway).Findings).Advice);
     }
 
     [Theory]
@@ -58,7 +116,8 @@ public sealed class FindingRulesTests
         {
             PartFinding found = Assert.Single(Assess(AgentWith(Failing(kind))).Findings);
 
-            Assert.Equal((kind.Name, !kind.IsMinor, kind.Summary), (found.Name, found.Degrades, found.Summary));
+            string summary = kind.IsMinor ? kind.PastSummary! : kind.Summary;
+            Assert.Equal((kind.Name, !kind.IsMinor, summary), (found.Name, found.Degrades, found.Summary));
         }
     }
 
@@ -187,7 +246,7 @@ public sealed class FindingRulesTests
 
         Assessment merged = Assessment.Merge(leaders, local)!;
 
-        Assert.Equal([("report", 1, 9L), ("dns", 1, 20L)], merged.Findings.Select(it => (it.Name, it.Count, it.Cases.Single().Failed)));
+        Assert.Equal([("report", 1, 0L), ("dns", 1, 20L)], merged.Findings.Select(it => (it.Name, it.Count, it.Cases.Single().Failed)));
     }
 
     private static Assessment Assess(params PartReport[] parts) =>
