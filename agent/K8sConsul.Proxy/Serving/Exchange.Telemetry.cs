@@ -131,11 +131,11 @@ internal sealed partial class Exchange
         if (IsConnecting && (status == LocalReply.Timeout.Status || (status == LocalReply.CallerGone.Status && duration >= _slowConnect)))
         {
             // Where packets are dropped, the caller's own timeout usually ends the request before the connect timeout does.
-            calls.CountError(ProxyError.ConnectionTimeout, $"connect to {Peer}: no response", known: null, duration);
+            calls.CountUndelivered(ProxyError.ConnectionTimeout, $"connect to {Peer}: no response", known: null, duration);
         }
         else if (_reply is { } reply && reply.Status == status)
         {
-            calls.CountError(reply.Error, DetailsOf(reply), reply.CountsAs, duration);
+            reply.CountIn(calls, DetailsOf(reply), duration);
         }
         else if (Response is null)
         {

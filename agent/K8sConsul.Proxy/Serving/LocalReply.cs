@@ -107,6 +107,19 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, Proxy
 
     public LocalReply Because(string cause) => this with { Cause = cause };
 
+    /// <summary>Counts the call that this reply has ended.</summary>
+    public void CountIn(CallCounter calls, string details, TimeSpan? duration = null)
+    {
+        if (Flag == ResponseFlag.UpstreamConnectFailure)
+        {
+            calls.CountUndelivered(Error, details, CountsAs, duration);
+        }
+        else
+        {
+            calls.CountError(Error, details, CountsAs, duration);
+        }
+    }
+
     /// <summary>Whether a response from one of our proxies is its refusal by an intention, a JWT or a rate limit.</summary>
     public static bool IsDenial(MessageHead response)
     {

@@ -6,7 +6,8 @@ namespace K8sConsul.Proxy.Telemetry;
 /// <summary>Counts the requests or connections of one row of a proxy's report, and decides who is responsible for an error.</summary>
 /// <param name="job">Fails only for what is the mesh's fault, because only that makes the datacenter degraded.</param>
 /// <param name="callsApplication">The next hop is an application, and not another proxy.</param>
-internal sealed class CallCounter(TrafficCounter traffic, Job job, bool callsApplication)
+/// <param name="delivery">The partner of <paramref name="job"/> for calls that reach no application. Only a caller has one.</param>
+internal sealed class CallCounter(TrafficCounter traffic, Job job, bool callsApplication, Job? delivery = null)
 {
     /// <summary>Counts a call that the mesh has done its part of.</summary>
     /// <param name="duration">Null for a TCP connection.</param>
@@ -29,6 +30,20 @@ internal sealed class CallCounter(TrafficCounter traffic, Job job, bool callsApp
         else if (outcome is { } other)
         {
             Count(other, duration);
+        }
+    }
+
+    /// <summary>Counts a call for which no instance could be reached, although the catalog calls them healthy.</summary>
+    public void CountUndelivered(ProxyError error, string details, CallOutcome? known = null, TimeSpan? duration = null)
+    {
+        if (delivery is not null && (known ?? OutcomeOf(error, callsApplication)) == CallOutcome.ApplicationError)
+        {
+            traffic.Count(CallOutcome.ApplicationError, duration);
+            delivery.Failed(details);
+        }
+        else
+        {
+            CountError(error, details, known, duration);
         }
     }
 

@@ -23,8 +23,12 @@ internal sealed class CallCounters(JobBoard board, string service)
 
     /// <param name="upstream">The name that was called, without its place.</param>
     /// <param name="key">Without a source.</param>
-    public CallCounter Outbound(string upstream, TrafficKey key, bool callsApplication) =>
-        new(board.Traffic(key with { Source = service }), board.Job(JobKinds.Upstream, key.Destination, upstream), callsApplication);
+    public CallCounter Outbound(string upstream, TrafficKey key, bool callsApplication)
+    {
+        Job job = board.Job(JobKinds.Upstream, key.Destination, upstream);
+        Job delivery = board.PartnerOf(job, JobKinds.Delivery);
+        return new CallCounter(board.Traffic(key with { Source = service }), job, callsApplication, delivery);
+    }
 
     /// <summary>For the requests that a route of an API gateway refuses before it has a backend.</summary>
     public CallCounter WithoutBackend(string route) =>

@@ -184,7 +184,7 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
         }
 
         LocalReply error = lastFailure is null ? NoInstance(split) : LocalReply.Of(lastFailure);
-        calls.CountError(error.Error, error.Cause ?? error.Text, error.CountsAs);
+        error.CountIn(calls, error.Cause ?? error.Text);
         _runtime.Failures.Report(TrafficTo(upstream.Name), error.Label, error.Cause ?? error.Text);
     }
 

@@ -35,19 +35,21 @@ public sealed class CallCountingTests : MeshTest
     [InlineData("tcp", true)]
     [InlineData("tcp", false)]
     [InlineData("http", true)]
-    public async Task A_dead_application_is_not_the_mesh_s_fault(string protocol, bool multiplex)
+    public async Task A_dead_application_fails_the_delivery_until_the_catalog_knows_of_it(string protocol, bool multiplex)
     {
         Sidecar db = AddSidecar("db", Ports.Take());
         Web.UpstreamConfig["multiplex"] = multiplex;
         Apply(Speaking(protocol));
         await CallAsync();
+        Assert.Matches(@"^delivery \[db\] .*cannot reach its application", Assert.Single(Web.Plane.Failures()));
         db.IsHealthy = false;
         Apply(Speaking(protocol));
         await CallAsync();
 
         Assert.Equal(["out web>db: 0 2 0 0"], Web.Plane.Traffic());
         Assert.Equal(["in web>db: 0 1 0 0"], db.Plane.Traffic());
-        Assert.Empty(Web.Plane.Failures().Concat(db.Plane.Failures()));
+        Assert.Equal(0, Assert.Single(Web.Plane.Jobs.Read().Jobs).Streak);
+        Assert.Empty(db.Plane.Failures());
     }
 
     [Fact]

@@ -20,7 +20,10 @@ public sealed class GatewayCountingTests : GatewayTest
         }
 
         Assert.Equal(["out web> missing: 0 0 0 1", "out web>dead dead: 0 1 0 0", "out web>shop shop: 1 0 0 0"], Web.Plane.Traffic());
-        Assert.StartsWith("inbound [] route missing", Assert.Single(Web.Plane.Failures()));
+        Assert.Collection(
+            Web.Plane.Failures().Order(StringComparer.Ordinal),
+            static failure => Assert.StartsWith("delivery [dead] connect to", failure),
+            static failure => Assert.StartsWith("inbound [] route missing", failure));
         Assert.Equal([new PartFact(PartFact.Listener, "for-", $"http 127.0.0.1:{Port}")], Web.Plane.Facts());
     }
 
