@@ -147,6 +147,8 @@ internal sealed class AgentParts
                 new LoopPart("reports", reporter.RunAsync),
                 tokens is null ? null : new LoopPart("tokens", tokens.RunAsync),
                 SelfChecks.Restart(agent),
+                SelfChecks.Ports(agent),
+                SelfChecks.DataDirectory(agent),
                 SelfChecks.Metrics(agent, observer),
                 _watches,
                 new LoopPart("joins", joins.RunAsync),

@@ -1,8 +1,12 @@
+using System.Net;
+using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Agent.Hosting;
+using K8sConsul.Agent.Reporting;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Metrics;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Settings;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
@@ -15,6 +19,25 @@ internal static class SelfChecks
         var check = new RestartCheck(() => agent.Config, agent.Sources, agent.Tls, agent.Time);
         check.ReportTo(agent.Jobs);
         return new LoopPart("restart check", check.RunAsync);
+    }
+
+    public static LoopPart Ports(AgentContext agent)
+    {
+        AddressConfig addresses = agent.Config.Addresses;
+        IPEndPoint[] api = [.. addresses.Http.Select(static listener => listener.Address).OfType<IPEndPoint>()];
+        return new LoopPart("port probes", new PortProbes(addresses.Dns, api, agent.Jobs, agent.Time).RunAsync);
+    }
+
+    /// <returns>Null without a data directory, and on servers, whose Raft log tells of their disk.</returns>
+    public static LoopPart? DataDirectory(AgentContext agent)
+    {
+        if (agent.Config.Server.Enabled || agent.Config.Identity.DataDirectory is not { Length: > 0 } directory)
+        {
+            return null;
+        }
+
+        var probe = new DataDirectoryProbe(directory, agent.Jobs.Job(JobKinds.DataDirectory), agent.Time);
+        return new LoopPart("data directory probe", probe.RunAsync);
     }
 
     /// <returns>Null if nobody collects the metrics, because the checks then are not worth their cost.</returns>

@@ -1,0 +1,40 @@
+using K8sConsul.Outcomes;
+
+namespace K8sConsul.Agent.Reporting;
+
+/// <summary>
+/// Writes a small file to the data directory and deletes it. That finds a disk that is full or read-only before a registration fails,
+/// and shows at once when it works again.
+/// </summary>
+internal sealed class DataDirectoryProbe(string directory, Job job, TimeProvider time)
+{
+    private const string FileName = ".write-probe";
+
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(10);
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            await Task.Delay(_interval, time, cancellationToken).ConfigureAwait(false);
+            job.Started();
+            job.Record(FindError());
+        }
+    }
+
+    internal string? FindError()
+    {
+        try
+        {
+            // It is not flushed to the disk, because the file system reserves the space at the write.
+            using var file = new FileStream(
+                Path.Combine(directory, FileName), FileMode.Create, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
+            file.WriteByte(0);
+            return null;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return failure.Message;
+        }
+    }
+}
