@@ -132,6 +132,11 @@ public sealed partial class GossipPool
                 break;
             case GossipLog log:
                 Write(log);
+                if (log.Refusal is var (peer, reason))
+                {
+                    _options.PeerRefused?.Invoke(peer, reason);
+                }
+
                 break;
             default:
                 throw new UnreachableException();

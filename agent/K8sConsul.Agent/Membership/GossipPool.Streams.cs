@@ -101,12 +101,14 @@ public sealed partial class GossipPool
         catch (GossipFormatException e)
         {
             LogStreamRefused(e.Message, from);
+            _options.PeerRefused?.Invoke(from, e.Message);
             return _streamCodec.SealError(e.Message);
         }
 
         if (await RefusalOfAsync(message, _stop.Token) is { } refusal)
         {
             LogStreamRefused(refusal, from);
+            _options.PeerRefused?.Invoke(from, refusal);
             return _streamCodec.SealError($"this agent runs K8sConsul, and {refusal}");
         }
 

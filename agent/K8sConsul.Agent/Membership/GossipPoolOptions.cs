@@ -52,4 +52,7 @@ public sealed record GossipPoolOptions
 
     /// <summary>If set, no state is exchanged with a pool whose servers run HashiCorp's Consul.</summary>
     public ForeignServers? ForeignServers { get; init; }
+
+    /// <summary>Gets the sender and the reason when a stream is refused. It is called from any thread, and must not throw.</summary>
+    public Action<MemberAddress, string>? PeerRefused { get; init; }
 }

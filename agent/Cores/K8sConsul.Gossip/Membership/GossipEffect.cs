@@ -58,4 +58,8 @@ public enum GossipLogLevel
 }
 
 /// <summary>A log line, in the words of memberlist and Serf where they have some.</summary>
-public sealed record GossipLog(GossipLogLevel Level, string Text) : GossipEffect;
+public sealed record GossipLog(GossipLogLevel Level, string Text) : GossipEffect
+{
+    /// <summary>Set if the line says that a peer's state was not merged.</summary>
+    public (MemberAddress Peer, string Reason)? Refusal { get; init; }
+}

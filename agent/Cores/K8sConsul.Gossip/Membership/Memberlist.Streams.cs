@@ -168,7 +168,8 @@ internal sealed partial class Memberlist
         string? error = Merge(remote, ignoreOldEvents: false, asked: null);
         if (error is not null)
         {
-            _context.Error($"memberlist: Failed push/pull merge: {error} from={from}");
+            string line = $"memberlist: Failed push/pull merge: {error} from={from}";
+            _context.Emit(new GossipLog(GossipLogLevel.Error, line) { Refusal = (from, error) });
         }
         else if (remote.Join)
         {

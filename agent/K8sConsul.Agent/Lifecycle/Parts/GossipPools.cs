@@ -4,6 +4,8 @@ using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Agent.Reporting;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc;
 using Microsoft.Extensions.Logging;
@@ -27,7 +29,11 @@ internal sealed partial class GossipPools : IAgentPart
             static (server, timeout) => HashiCorpRpc.ProbeAsync(server.RpcAddress.ToEndPoint(), server.UseTls, timeout),
             agent.Time,
             _logger);
-        Lan = Pool(GossipSettings.Lan(agent.Config, agent.NodeId, agent.Restart.HasRegistrator) with { ForeignServers = Foreign });
+        Lan = Pool(GossipSettings.Lan(agent.Config, agent.NodeId, agent.Restart.HasRegistrator) with
+        {
+            ForeignServers = Foreign,
+            PeerRefused = agent.Config.Server.Enabled ? WatchRefusals().Take : null,
+        });
         Wan = GossipSettings.Wan(agent.Config, agent.NodeId) is { } wan ? Pool(wan) : null;
     }
 
@@ -115,6 +121,13 @@ internal sealed partial class GossipPools : IAgentPart
         // Consul's WAN pool opens its ports itself, so its error lacks the prefix of memberlist.
         string told = pool == "LAN" ? failure.Message : failure.ListenError ?? failure.Message;
         return $"Failed to start Consul server: Failed to start {pool} Serf: {told}";
+    }
+
+    private RefusedMembers WatchRefusals()
+    {
+        var refused = new RefusedMembers(() => Lan.Members, _agent.Time);
+        _agent.Jobs.Probe(JobKinds.Rejoin, refused.FindError);
+        return refused;
     }
 
     private GossipPool Pool(GossipPoolOptions options)
