@@ -1,5 +1,9 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using Reply = K8sConsul.Outside.Tests.MockService.Reply;
 
 namespace K8sConsul.Outside.Tests;
@@ -39,6 +43,27 @@ public sealed class ConnectionFailureTests
         second.Shutdown(SocketShutdown.Send);
 
         Assert.Contains("EOF", await failing, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, "x509: certificate signed by unknown authority")]
+    [InlineData(true, "x509: cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs")]
+    public async Task A_refused_certificate_is_reported_with_the_reason(bool isTrusted, string reason)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using X509Certificate2 certificate = new CertificateRequest("CN=other.test", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(100));
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        TrustedAuthorities trusted = isTrusted ? new([certificate]) : TrustedAuthorities.None;
+
+        Task<string> failing = FailAsync(new() { Tls = trusted.ClientOptions(), RetriesMax = 0 }, $"https://{server.LocalEndpoint}");
+        using Socket accepted = await server.AcceptSocketAsync().InTimeAsync();
+        await using var tls = new SslStream(new NetworkStream(accepted));
+        Task handshake = tls.AuthenticateAsServerAsync(certificate);
+
+        Assert.Equal(reason, await failing);
+        await handshake.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     [Fact]

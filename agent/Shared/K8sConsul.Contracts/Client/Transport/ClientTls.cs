@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
@@ -60,47 +59,10 @@ internal sealed class ClientTls
     {
         string name = _options.TlsServerName.Length > 0 ? _options.TlsServerName : host;
         SslClientAuthenticationOptions options =
-            _options.SkipTlsVerification ? TrustedAuthorities.UnverifiedClientOptions() : VerifyingOptions(name);
+            _options.SkipTlsVerification ? TrustedAuthorities.UnverifiedClientOptions() : _authorities.ClientOptions();
         options.TargetHost = name;
         options.ClientCertificateContext = _certificate;
         return options;
-    }
-
-    private SslClientAuthenticationOptions VerifyingOptions(string name) => new()
-    {
-        CertificateChainPolicy = _authorities.Policy(),
-        RemoteCertificateValidationCallback = (_, certificate, chain, errors) => _authorities.Judge(chain, errors) == SslPolicyErrors.None
-            ? true
-            : throw new CertificateRefusedException(Reason(name, certificate as X509Certificate2, chain)),
-    };
-
-    private static string Reason(string name, X509Certificate2? certificate, X509Chain? chain)
-    {
-        if (certificate is null)
-        {
-            return "tls: server sent no certificate";
-        }
-
-        if (chain is not null && TrustedAuthorities.Explain(chain) is { } untrusted)
-        {
-            return untrusted;
-        }
-
-        bool isIp = IPAddress.TryParse(name, out _);
-        List<string> valid = [];
-        foreach (X509Extension extension in certificate.Extensions)
-        {
-            if (extension is X509SubjectAlternativeNameExtension names)
-            {
-                valid.AddRange(isIp ? names.EnumerateIPAddresses().Select(address => address.ToString()) : names.EnumerateDnsNames());
-            }
-        }
-
-        return valid.Count == 0
-            ? isIp
-                ? $"x509: cannot validate certificate for {name} because it doesn't contain any IP SANs"
-                : $"x509: certificate is not valid for any names, but wanted to match {name}"
-            : $"x509: certificate is valid for {string.Join(", ", valid)}, not {name}";
     }
 
     private static X509Certificate2Collection? LoadAuthorities(ConsulClientOptions options, out string error)
@@ -170,6 +132,3 @@ internal sealed class ClientTls
         return error.Length == 0;
     }
 }
-
-/// <summary>The server's certificate is not acceptable; the message is Go's.</summary>
-internal sealed class CertificateRefusedException(string message) : AuthenticationException(message);

@@ -42,11 +42,11 @@ public sealed class TrustedAuthorities(X509Certificate2Collection certificates)
     public static string? Explain(X509Chain chain) =>
         chain is { ChainStatus.Length: 0, ChainElements.Count: > 0 } ? null : ErrorOf(chain, chain.ChainPolicy.CustomTrustStore);
 
-    /// <summary>Options of a client that verifies servers against these CAs.</summary>
+    /// <summary>Options of a client that verifies servers against these CAs. The error of a failed handshake says why.</summary>
     public SslClientAuthenticationOptions ClientOptions() => new()
     {
         CertificateChainPolicy = Policy(),
-        RemoteCertificateValidationCallback = (_, _, chain, errors) => Judge(chain, errors) == SslPolicyErrors.None,
+        RemoteCertificateValidationCallback = VerifyServer,
     };
 
     /// <summary>For connections to one peer, whose validation callback must call <see cref="Judge"/>.</summary>
@@ -113,6 +113,18 @@ public sealed class TrustedAuthorities(X509Certificate2Collection certificates)
     {
         X509ChainStatusFlags errors = ChainErrors.Of(failed, anchors);
         return errors == X509ChainStatusFlags.NoError ? null : ChainErrors.Describe(errors, failed);
+    }
+
+    /// <summary>If it returned false, .NET would only say that a callback has rejected the certificate.</summary>
+    private bool VerifyServer(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (Judge(chain, errors) != SslPolicyErrors.None)
+        {
+            string name = sender is SslStream stream ? stream.TargetHostName : string.Empty;
+            throw new CertificateRefusedException(name, certificate as X509Certificate2, chain);
+        }
+
+        return true;
     }
 
     private string? FindError(X509Certificate2 leaf, IEnumerable<X509Certificate2> intermediates, X509ChainPolicy policy)
