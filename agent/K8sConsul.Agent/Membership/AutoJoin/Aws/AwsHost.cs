@@ -1,3 +1,7 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Outside;
 
 namespace K8sConsul.Agent.Membership.AutoJoin.Aws;
@@ -12,6 +16,8 @@ internal sealed class AwsHost(
 {
     /// <summary>A page of instances has about 10 KiB for each.</summary>
     private const int PageBytesMax = 8 * 1024 * 1024;
+
+    private const int CaBundleBytesMax = 4 * 1024 * 1024;
 
     /// <summary>Never through a proxy, which would get the token and answer with its own machine's role.</summary>
     private static readonly OutsideOptions _metadataOptions = new() { Timeout = TimeSpan.FromSeconds(5), ResponseBytesMax = 64 * 1024 };
@@ -41,6 +47,7 @@ internal sealed class AwsHost(
             Timeout = TimeSpan.FromSeconds(30),
             ResponseBytesMax = PageBytesMax,
             Proxy = new EnvironmentProxy(variables),
+            Tls = Variable("AWS_CA_BUNDLE") is { } bundle ? OptionsThatTrust(bundle) : null,
         };
         return SendAsync(request, options, cancellationToken);
     }
@@ -49,6 +56,16 @@ internal sealed class AwsHost(
     /// <returns>The response, whatever its status is.</returns>
     public Task<OutsideResponse> ReadMetadataAsync(OutsideRequest request, CancellationToken cancellationToken) =>
         SendAsync(request, _metadataOptions, cancellationToken);
+
+    private static SslClientAuthenticationOptions OptionsThatTrust(string bundle)
+    {
+        byte[] pem = GoFile.TryReadAll(bundle, CaBundleBytesMax, out string error)
+            ?? throw new DiscoveryException($"AWS_CA_BUNDLE: {error}");
+        var authorities = new X509Certificate2Collection();
+        return CertificateFiles.TryAddAuthorities(Encoding.UTF8.GetString(pem), authorities)
+            ? new TrustedAuthorities(authorities).ClientOptions()
+            : throw new DiscoveryException($"AWS_CA_BUNDLE: {bundle} contains no PEM certificate, or a damaged one");
+    }
 
     private async Task<OutsideResponse> SendAsync(OutsideRequest request, OutsideOptions options, CancellationToken cancellationToken)
     {

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Membership.AutoJoin.Aws;
 
 namespace K8sConsul.Agent.Tests.Membership.AutoJoin.Aws;
@@ -39,6 +41,22 @@ public sealed class Ec2QueryTests : IDisposable
             "?Action=DescribeInstances&Filter.1.Name=tag%3Aconsul&Filter.1.Value.1=server&Filter.2.Name=instance-state-name"
                 + "&Filter.2.Value.1=running&MaxResults=100&NextToken=a%2B%26%3D&Version=2016-11-15",
             _aws.Ec2Requests.ElementAt(1).Url.Query);
+    }
+
+    [Fact]
+    public async Task A_bundle_of_CAs_replaces_those_of_the_system_and_a_damaged_one_is_refused()
+    {
+        using var key = ECDsa.Create();
+        var request = new CertificateRequest("CN=Company", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        using X509Certificate2 authority = request.CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(100));
+        _aws.Variables["AWS_CA_BUNDLE"] = _aws.Write("ca.pem", authority.ExportCertificatePem());
+
+        await _aws.FindAsync();
+        Assert.Equal(authority, Assert.Single(_aws.Sent[^1].Options.Tls!.CertificateChainPolicy!.CustomTrustStore));
+
+        _aws.Write("ca.pem", "no certificate");
+        Assert.Contains("contains no PEM certificate", await _aws.FailureAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
