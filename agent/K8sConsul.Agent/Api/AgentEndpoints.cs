@@ -139,6 +139,12 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
 
     private async ValueTask<ApiResponse> JoinAsync(ApiRequest request, CancellationToken cancellationToken)
     {
+        // The error of a failed name lookup would repeat the entry, with its credentials.
+        if (!JoinEntry.IsAddress(request.Argument))
+        {
+            throw ApiRefusedException.Failed("Only an address can be joined here. Put provider= or exec= into the agent's retry_join");
+        }
+
         bool wan = request.Query["wan"].Length > 0;
         GossipPool pool = wan
             ? agent.Wan ?? throw ApiRefusedException.Failed("Must be a server to join WAN cluster")

@@ -8,6 +8,9 @@ namespace K8sConsul.Agent.Membership;
 /// <param name="Errors">One text for each address that failed.</param>
 public sealed record JoinResult(int Contacted, IReadOnlyList<string> Errors)
 {
+    /// <summary>A lookup can give a thousand addresses, and the text is logged at each attempt.</summary>
+    private const int ShownErrorsMax = 20;
+
     public bool Succeeded => Contacted > 0;
 
     /// <summary>The errors in the form of Go's multierror, which Consul's clients are shown; empty when the join succeeded.</summary>
@@ -22,9 +25,14 @@ public sealed record JoinResult(int Contacted, IReadOnlyList<string> Errors)
 
             var text = new StringBuilder();
             text.Append(CultureInfo.InvariantCulture, $"{Errors.Count} error{(Errors.Count == 1 ? string.Empty : "s")} occurred:");
-            foreach (string error in Errors)
+            foreach (string error in Errors.Take(ShownErrorsMax))
             {
                 text.Append("\n\t* ").Append(error);
+            }
+
+            if (Errors.Count > ShownErrorsMax)
+            {
+                text.Append(CultureInfo.InvariantCulture, $"\n\t* and {Errors.Count - ShownErrorsMax} more");
             }
 
             return text.Append("\n\n").ToString();

@@ -119,6 +119,12 @@ internal static class QuorumCheck
         }
 
         string symptom = $"The agent {agent.Name} cannot join the datacenter.";
+        if (agent.HasNoAddressToJoin)
+        {
+            const string Next = "Check the lookup in retry_join: its tags or selector, its region and its permissions, or its program.";
+            return new Problem("cannot-join", Severity.Down, symptom, agent.JoinError, Next);
+        }
+
         return agent.HasWrongGossipKey
             ? new Problem(
                 "cannot-join",

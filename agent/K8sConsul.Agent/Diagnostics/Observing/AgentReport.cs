@@ -7,6 +7,9 @@ namespace K8sConsul.Agent.Diagnostics.Observing;
 public sealed record AgentReport(
     string Name, string Datacenter, string JoinError, string NodeIdError, bool IsSyncDenied, List<CertificateValidity> Certificates)
 {
+    /// <summary>No entry of <c>retry_join</c> has given an address.</summary>
+    public bool HasNoAddressToJoin => JoinError.StartsWith("No servers to join", StringComparison.Ordinal);
+
     /// <summary>The errors of lookups come before those of peers, and may have any text.</summary>
     /// <remarks>The peer may be any program that speaks memberlist, whose protocol has error texts but no codes.</remarks>
     public bool HasWrongGossipKey =>

@@ -9,6 +9,8 @@ namespace K8sConsul.Agent.Membership.AutoJoin;
 /// <remarks>An entry can start a program, so only the agent's own configuration may supply one.</remarks>
 internal sealed partial class JoinTargets(TimeProvider time, ILogger logger)
 {
+    private const int LoggedAddressesMax = 20;
+
     /// <param name="cluster">Which of the pools is joined, for the log.</param>
     /// <returns>Plain entries as they are, and what the others give. An entry that gives no address adds an error.</returns>
     public async Task<(IReadOnlyList<string> Addresses, IReadOnlyList<string> Errors)> FindAsync(
@@ -27,7 +29,7 @@ internal sealed partial class JoinTargets(TimeProvider time, ILogger logger)
             try
             {
                 IReadOnlyList<string> found = await DiscoverAsync(entry, cancellationToken).ConfigureAwait(false);
-                LogDiscovered(cluster, string.Join(' ', found));
+                LogDiscovered(cluster, Abridged(found));
                 addresses.AddRange(found);
                 if (found.Count == 0)
                 {
@@ -42,6 +44,12 @@ internal sealed partial class JoinTargets(TimeProvider time, ILogger logger)
         }
 
         return (addresses, errors);
+    }
+
+    private static string Abridged(IReadOnlyList<string> addresses)
+    {
+        string first = string.Join(' ', addresses.Take(LoggedAddressesMax));
+        return addresses.Count > LoggedAddressesMax ? $"{first} and {addresses.Count - LoggedAddressesMax} more" : first;
     }
 
     private async Task<IReadOnlyList<string>> DiscoverAsync(string entry, CancellationToken cancellationToken)

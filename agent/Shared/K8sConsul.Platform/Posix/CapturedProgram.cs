@@ -33,7 +33,10 @@ public sealed record CapturedProgram(ExitStatus Status, byte[] Output, byte[] Er
         }
         catch (TimeoutException)
         {
-            throw new SpawnException($"did not finish within {GoDuration.Format(timeout)}");
+            string limit = GoDuration.Format(timeout);
+            throw new SpawnException(ended.IsCompleted
+                ? $"has exited, but a process that it started held its output open for {limit}"
+                : $"did not finish within {limit}");
         }
         finally
         {

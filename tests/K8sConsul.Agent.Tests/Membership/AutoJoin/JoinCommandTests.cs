@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Membership.AutoJoin;
 using K8sConsul.Agent.Tests.Support;
 
@@ -93,6 +94,27 @@ public sealed class JoinCommandTests
         });
 
         Assert.Contains("false: exit status 1", status, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_API_refuses_a_lookup_without_repeating_it()
+    {
+        await using OurAgent agent = await OurAgent.StartAsync(string.Empty);
+
+        using HttpResponseMessage response = await agent.Http.PutAsync("/v1/agent/join/provider=aws secret_access_key=SECRET", null);
+
+        string error = await response.Content.ReadAsStringAsync();
+        Assert.StartsWith("Only an address can be joined", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("SECRET", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_error_of_a_join_lists_only_the_first_addresses()
+    {
+        var result = new JoinResult(0, [.. Enumerable.Range(1, 1000).Select(static number => $"Failed to join {number}")]);
+
+        Assert.StartsWith("1000 errors occurred:", result.ErrorText, StringComparison.Ordinal);
+        Assert.EndsWith("Failed to join 20\n\t* and 980 more\n\n", result.ErrorText, StringComparison.Ordinal);
     }
 
     [Theory]
