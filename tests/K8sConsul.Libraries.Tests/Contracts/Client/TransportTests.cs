@@ -72,6 +72,18 @@ public abstract class TransportTests
     }
 
     [Fact]
+    public async Task A_connection_that_is_not_established_in_time_is_an_error_and_no_cancellation()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        TimeSpan limit = TimeSpan.FromMilliseconds(50);
+        var options = new ConsulClientOptions { Address = $"https://{silent.LocalEndpoint}", ConnectTimeout = limit };
+        using ConsulClient client = ConsulClient.TryCreate(options, out _)!;
+        ConsulException failure = await Assert.ThrowsAsync<ConsulException>(async () => await SendAsync(client, KvApi.Get("foo")));
+        Assert.EndsWith($"dial tcp {silent.LocalEndpoint}: i/o timeout", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_raw_read_fails_in_the_words_of_a_plain_one()
     {
         using ConsulClient client = ConsulClient.TryCreate(new ConsulClientOptions { Address = "127.0.0.1:1" }, out _)!;

@@ -214,9 +214,10 @@ internal sealed class HandlerTransport : IDisposable
     }
 
     /// <summary>A new connection that is reset while .NET looks where it leads fails with the socket's error as it is.</summary>
+    /// <remarks>.NET reports its connect timeout as a cancellation, which no caller has asked for.</remarks>
     private static bool IsOfConnection(Exception failure)
     {
-        return failure is HttpRequestException or SocketException;
+        return failure is HttpRequestException or SocketException or OperationCanceledException { InnerException: TimeoutException };
     }
 
     private TransportException Explain(Exception failure)
@@ -229,6 +230,7 @@ internal sealed class HandlerTransport : IDisposable
             // .NET knows no such socket error and names another.
             SocketException when _address.SocketPath is { } path && !File.Exists(path) => $"dial {target}: connect: no such file or directory",
             SocketException socket => $"dial {target}: connect: {GoErrors.OfSocket(socket)}",
+            TimeoutException => $"dial {target}: i/o timeout",
             CertificateRefusedException refused => refused.Message,
             AuthenticationException tls => ClientTls.Explain(tls),
             HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } => "EOF",
