@@ -121,6 +121,21 @@ public sealed partial class StatusCommandTests
         await ExpectAsync(exitCode, text);
     }
 
+    [Theory]
+    [InlineData("2.1.0", """,{"Name":"c1","Status":3}""")] // It has restarted.
+    [InlineData("2.2.0", "")] // It is new.
+    public async Task An_agent_that_the_servers_hear_of_first_is_not_taken_for_hidden(string release, string member)
+    {
+        foreach (JsonNode? known in _cluster["Members"]!.AsArray())
+        {
+            known!["Release"] = release;
+        }
+
+        string servers = string.Join(',', _servers.Select(static name => $$"""{"Name":"{{name}}","Status":1}"""));
+        _responses["agent/members"] = (200, $"[{servers}{member}]");
+        await ExpectAsync(0, "agents ok 4 alive");
+    }
+
     [Fact]
     public async Task A_suspected_agent_is_no_problem_yet()
     {

@@ -99,15 +99,17 @@ internal static class AgentCheck
         }
 
         // Each new agent is unregistered for a moment. If that lasts, its report or its silence is a problem of its own.
-        bool isWatched = seen.LeaderFindings.HasValue && Array.TrueForAll(members, static member => member.SendsReports);
         return new Problem(
             Kind,
-            isWatched ? Severity.Notice : Severity.Degraded,
+            AreWatched(members, seen) ? Severity.Notice : Severity.Degraded,
             symptom,
             "The agent is in the gossip pool, but has not written its node. It has just started, cannot connect to the servers, "
             + "or has no token with node:write.",
             $"Run \"consul status\" on {names[0]} to see which it is.");
     }
+
+    private static bool AreWatched(MemberReport[] members, Observations seen) =>
+        seen.LeaderFindings.HasValue && Array.TrueForAll(members, static member => member.SendsReports);
 
     private static Gap? DenialGap(Observations seen, List<MemberReport> members)
     {
@@ -116,9 +118,12 @@ internal static class AgentCheck
             return null;
         }
 
-        // The anonymous token is not told that a list was filtered, but the agent's list of members then is shorter than the servers'.
-        bool isFiltered = seen.AgentMembers.Value?.Select(MemberReport.Of).Count(static member => member.IsAlive)
-            < members.Count(static member => member.IsAlive);
+        // The anonymous token is not told that a list was filtered, but the agent's list of members then lacks names. It also lacks an
+        // agent that has just joined, so this guess is used only where reports do not show the denials anyway.
+        MemberReport[] alive = [.. members.Where(static member => member.IsAlive)];
+        bool isFiltered = !AreWatched(alive, seen)
+            && seen.AgentMembers.Value is { } visible
+            && alive.ExceptBy(visible.Select(static member => member.Name), static member => member.Name, StringComparer.Ordinal).Any();
         return seen.BareNodes.Gap ?? (isFiltered ? Gap.Denied("node:read for some nodes") : seen.Agent.Gap);
     }
 }
