@@ -1,4 +1,4 @@
 namespace K8sConsul.Proxy;
 
-/// <summary>A proxy with <see cref="ProxyOptions.ExitsWhenCutOff"/> has lost its token, or its certificate has expired.</summary>
+/// <summary>A proxy with <see cref="ProxyOptions.ExitsWhenCutOff"/> has no configuration, no token or no valid certificate.</summary>
 public sealed class ProxyCutOffException(string message) : Exception(message);

@@ -26,6 +26,9 @@ public sealed class ProxyHost : IAsyncDisposable
 
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>By default, Nomad takes a task that has run for 10 s for healthy, and goes on with a rolling update.</summary>
+    private static readonly TimeSpan _firstConfigTimeout = TimeSpan.FromSeconds(6);
+
     private readonly ProxyOptions _options;
     private readonly ProxyRuntime _runtime;
     private readonly AgentSession _session;
@@ -316,8 +319,7 @@ public sealed class ProxyHost : IAsyncDisposable
     {
         while (!stop.IsCancellationRequested)
         {
-            if (_services.Exists(static service => service.Watcher.NotReady is not null || service.Plane.HasExpiredCertificate)
-                && NotReady(withError: true) is { } reason)
+            if (_services.Exists(service => IsCutOff(service.Watcher, service.Plane)) && NotReady(withError: true) is { } reason)
             {
                 return reason;
             }
@@ -327,6 +329,12 @@ public sealed class ProxyHost : IAsyncDisposable
 
         return null;
     }
+
+    /// <summary>A first read that is only slow has no error, and does not count.</summary>
+    private bool IsCutOff(IProxyWatcher watcher, DataPlane plane) =>
+        watcher.NotReady is not null
+        || plane.HasExpiredCertificate
+        || (watcher is { Identity: null, Error: not null } && _runtime.Time.GetElapsedTime(_started) >= _firstConfigTimeout);
 
     private async Task AnnounceAsync(CancellationToken stop)
     {

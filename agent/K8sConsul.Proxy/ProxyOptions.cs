@@ -15,12 +15,12 @@ public sealed record ProxyOptions(ConsulClientOptions Agent, IReadOnlyList<Proxy
 
     public bool WaitsForRegistration { get; init; }
 
-    /// <summary>Replaces <see cref="Agent"/> whenever a watch connects anew, as it does after each failure.</summary>
+    /// <summary>Replaces <see cref="Agent"/> before each call of a watch.</summary>
     public Func<ConsulClientOptions>? RereadAgent { get; init; }
 
     /// <summary>
-    /// Ends the proxy when it has lost its token, or its certificate has expired. For a scheduler that only checks whether the port is
-    /// open, and would keep sending calls to a proxy with frozen intentions.
+    /// Ends the proxy when it cannot get its first configuration, has lost its token, or its certificate has expired. For a scheduler
+    /// that never asks for readiness, and would roll out a proxy that does not listen, or keep one with frozen intentions.
     /// </summary>
     public bool ExitsWhenCutOff { get; init; }
 

@@ -206,6 +206,41 @@ public sealed class ProxyHostTests : MeshTest
     }
 
     [Fact]
+    public async Task A_proxy_that_exits_when_cut_off_does_not_keep_waiting_for_its_first_configuration()
+    {
+        _failWith = 400;
+        await using var host = new ProxyHost(await OptionsAsync() with { ExitsWhenCutOff = true }, Log, Time);
+
+        Task running = host.RunAsync(TestContext.Current.CancellationToken);
+        await UntilAsync("it exits", () => Task.FromResult(running.IsCompleted));
+
+        Assert.Contains("code: 400", (await Assert.ThrowsAsync<ProxyCutOffException>(() => running)).Message);
+    }
+
+    [Fact]
+    public async Task A_watch_that_never_fails_connects_anew_when_its_options_change()
+    {
+        var options = new ConsulClientOptions { Address = "unix:///unused.sock" };
+        await using var runtime = new ProxyRuntime(Log, Time);
+        await using var session = new AgentSession(options, login: null, runtime) { Reread = () => options };
+        using var stop = new CancellationTokenSource();
+        ConcurrentQueue<bool> fresh = [];
+
+        Task running = new AgentWatch("test", session).RunAsync(
+            (_, isFresh, _) =>
+            {
+                fresh.Enqueue(isFresh);
+                options = options with { UseTls = fresh.Count >= 2 };
+                return Task.CompletedTask;
+            },
+            stop.Token);
+        await UntilAsync(() => fresh.Count >= 4);
+        await stop.EndAsync(running);
+
+        Assert.Equal([true, false, true, false], fresh.Take(4));
+    }
+
+    [Fact]
     public async Task The_status_has_the_traffic_and_no_caller_gets_it_through_the_proxy()
     {
         _entries = [Http];

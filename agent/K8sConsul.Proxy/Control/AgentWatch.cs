@@ -51,9 +51,12 @@ internal sealed class AgentWatch(string name, AgentSession session)
             try
             {
                 token = await session.TokenAsync(stop);
+
+                // A step may handle its own failures, so new options must not wait for one.
+                ConsulClientOptions? options = session.Reread?.Invoke();
                 using ConsulClient client = session.Connect(token);
                 hasCredentials = true;
-                for (bool isFresh = true; token == await session.TokenAsync(stop); isFresh = false)
+                for (bool isFresh = true; token == await session.TokenAsync(stop) && options == session.Reread?.Invoke(); isFresh = false)
                 {
                     using (var deadline = new Deadline(session.WaitTime + _responseMargin, _runtime.Time, stop))
                     {
