@@ -48,7 +48,8 @@ public static class TlsIdentity
     /// <exception cref="NotSupportedException">It has no key that can sign a handshake.</exception>
     public static SslStreamCertificateContext Of(X509Certificate2 own, X509Certificate2Collection intermediates)
     {
-        var built = SslStreamCertificateContext.Create(WithUsableKey(own), intermediates, offline: true);
+        X509Certificate2 usable = OperatingSystem.IsWindows() && own.HasPrivateKey ? StoredKeys.CopyOf(own) : own;
+        var built = SslStreamCertificateContext.Create(usable, intermediates, offline: true);
         List<X509Certificate2> issuers = IssuersOf(own, intermediates, built.IntermediateCertificates);
         if (!OperatingSystem.IsLinux() || issuers.SequenceEqual(built.IntermediateCertificates))
         {
@@ -95,28 +96,6 @@ public static class TlsIdentity
         }
 
         return issuers;
-    }
-
-    /// <summary>
-    /// Windows signs handshakes in another process, which cannot use a key that is only in our memory. An import stores the key in the
-    /// user's profile until the copy is finalized.
-    /// </summary>
-    private static X509Certificate2 WithUsableKey(X509Certificate2 own)
-    {
-        if (!OperatingSystem.IsWindows() || !own.HasPrivateKey)
-        {
-            return own;
-        }
-
-        byte[] archive = own.Export(X509ContentType.Pkcs12);
-        try
-        {
-            return X509CertificateLoader.LoadPkcs12(archive, password: null, X509KeyStorageFlags.UserKeySet);
-        }
-        finally
-        {
-            CryptographicOperations.ZeroMemory(archive);
-        }
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
