@@ -12,21 +12,38 @@ public sealed class WindowsCommandTests
     [InlineData(@"a\\""", @"""a\\\\\""""")]
     [InlineData("a&b", "a&b")]
     public void An_argument_is_quoted_for_the_C_runtime(string argument, string expected) =>
-        Assert.Equal($@"""C:\a b\p.exe"" {expected}", WindowsCommand.Line("C:/a b/p.exe", [argument]));
+        Assert.Equal($@"""C:\a b\p.exe"" {expected}", WindowsCommand.Compose("C:/a b/p.exe", [argument]).Line);
 
     [Fact]
     public void A_command_reaches_the_shell_as_it_was_written() => Assert.Equal(
-        @"""cmd.exe"" /d /s /c """"a b"" ""c\"" & d""", WindowsCommand.Line("cmd.exe", ["/d", "/s", "/c", @"""a b"" ""c\"" & d"]));
+        @"""cmd.exe"" /d /s /c """"a b"" ""c\"" & d""", WindowsCommand.Compose("cmd.exe", ["/d", "/s", "/c", @"""a b"" ""c\"" & d"]).Line);
+
+    [Fact]
+    public void A_command_of_several_lines_is_refused_because_the_shell_would_run_only_the_first()
+    {
+        Assert.Throws<SpawnException>(() => WindowsCommand.Compose("cmd.exe", ["/d", "/s", "/c", "a\r\nb"]));
+        Assert.EndsWith("/c \"a\"", WindowsCommand.Compose("cmd.exe", ["/d", "/s", "/c", "a\r\n"]).Line);
+    }
+
+    [Fact]
+    public void A_batch_file_gets_each_argument_as_one()
+    {
+        (string application, string line) = WindowsCommand.Compose("C:/a b/p.cmd", ["a=b", "c,d", "e f", "g", ""]);
+
+        Assert.Equal("cmd.exe", Path.GetFileName(application));
+        Assert.EndsWith("""/d /s /c ""C:\a b\p.cmd" "a=b" "c,d" "e f" g """ + "\"\"\"", line);
+    }
 
     [Theory]
     [InlineData("p.bat", "a&b")]
     [InlineData("p.CMD", "%PATH%")]
     [InlineData("p.cmd. ", "a\"b")]
     [InlineData("p.cmd", "a\nb")]
+    [InlineData("%TEMP%.cmd", "a")]
     public void Data_cannot_become_a_command_of_a_batch_file(string program, string argument)
     {
-        Assert.Throws<SpawnException>(() => WindowsCommand.Line(program, [argument]));
-        Assert.Throws<SpawnException>(() => WindowsCommand.Line(program, ["/d", "/s", "/c", argument]));
+        Assert.Throws<SpawnException>(() => WindowsCommand.Compose(program, [argument]));
+        Assert.Throws<SpawnException>(() => WindowsCommand.Compose(program, ["/d", "/s", "/c", argument]));
     }
 
     [Theory]

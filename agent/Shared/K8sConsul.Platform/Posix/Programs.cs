@@ -54,13 +54,13 @@ public static class Programs
 
     /// <param name="pid">Not reaped yet: after that the number may be a stranger's.</param>
     /// <param name="signal">Any of the system's.</param>
-    /// <param name="toGroup">Also to whatever it has started that is still in its group.</param>
+    /// <param name="toGroup">Also to whatever it has started that is still in its group. On Windows it always does.</param>
     /// <returns>False when there is nobody to take it.</returns>
     public static bool Signal(int pid, int signal, bool toGroup)
     {
         if (OperatingSystem.IsWindows())
         {
-            return CanSend(signal) && WindowsProgram.Find(pid) is { } program && (signal == 0 || program.Terminate(signal, toGroup));
+            return CanSend(signal) && WindowsProgram.Find(pid) is { } program && (signal == 0 || program.Terminate(signal));
         }
 
         return NativeMethods.Kill(toGroup ? -pid : pid, signal) == 0;

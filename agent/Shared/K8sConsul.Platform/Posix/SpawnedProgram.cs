@@ -3,6 +3,8 @@ namespace K8sConsul.Posix;
 /// <summary>A running program that can be sent signals until it has ended.</summary>
 public sealed class SpawnedProgram
 {
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly int _pid;
     private readonly bool _ownGroup;
 
@@ -14,7 +16,7 @@ public sealed class SpawnedProgram
     {
         _pid = pid;
         _ownGroup = ownGroup;
-        Ended = Task.Factory.StartNew(Wait, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Ended = WaitAsync();
     }
 
     public int Pid => _pid;
@@ -51,16 +53,30 @@ public sealed class SpawnedProgram
         }
     }
 
-    /// <summary>A thread for the whole life of the program: it ends at once when the program does, and costs nothing else.</summary>
-    private ExitStatus Wait()
+    private async Task<ExitStatus> WaitAsync()
     {
-        Programs.AwaitEnd(_pid);
+        // A thread for the whole life of the program: it ends at once when the program does, and costs nothing else.
+        await Task.Factory
+            .StartNew(() => Programs.AwaitEnd(_pid), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            .ConfigureAwait(false);
+
+        // On macOS that wait also ends when the program is suspended.
+        ExitStatus? status;
+        while (!TryReap(out status))
+        {
+            await Task.Delay(_pollInterval, TimeProvider.System).ConfigureAwait(false);
+        }
+
+        // Somebody else may have reaped it, and the status is lost.
+        return status ?? new ExitStatus(Code: 0, Programs.SignalKill);
+    }
+
+    private bool TryReap(out ExitStatus? status)
+    {
         lock (_gate)
         {
-            _reaped = true;
-
-            // Somebody else may have reaped it, and the status is lost.
-            return Programs.TryReap(_pid, out ExitStatus? status) && status is { } ended ? ended : new ExitStatus(Code: 0, Programs.SignalKill);
+            _reaped = Programs.TryReap(_pid, out status);
+            return _reaped;
         }
     }
 }

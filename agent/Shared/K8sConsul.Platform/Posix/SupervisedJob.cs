@@ -13,7 +13,7 @@ public sealed class SupervisedJob : IAsyncDisposable
     private readonly TimeProvider _time;
 
     /// <summary>Members seen so far. They stay members when their parent exits.</summary>
-    private readonly HashSet<(long Id, long StartTicks)> _known = [];
+    private readonly HashSet<(long Id, string Start)> _known = [];
 
     private SupervisedJob(SpawnedProgram program, bool ownGroup, Watchdog? watchdog, TimeProvider time)
     {
@@ -91,7 +91,7 @@ public sealed class SupervisedJob : IAsyncDisposable
         List<ProcessEntry> members = FindMembers();
         if (members.Count == 0)
         {
-            // All have exited, or /proc does not show them.
+            // All have exited, or the system does not show them.
             Program.Signal(signal);
         }
         else if (members.Exists(IsInGroup))
@@ -117,11 +117,11 @@ public sealed class SupervisedJob : IAsyncDisposable
         ILookup<long, ProcessEntry> children = all.ToLookup(static process => process.Parent);
         List<ProcessEntry> members = all.FindAll(process => IsInGroup(process)
             || (process.Id == Program.Pid && process.Parent == Environment.ProcessId)
-            || _known.Contains((process.Id, process.StartTicks)));
-        _known.UnionWith(members.Select(static member => (member.Id, member.StartTicks)));
+            || _known.Contains((process.Id, process.Start)));
+        _known.UnionWith(members.Select(static member => (member.Id, member.Start)));
         for (int i = 0; i < members.Count; i++)
         {
-            members.AddRange(children[members[i].Id].Where(child => _known.Add((child.Id, child.StartTicks))));
+            members.AddRange(children[members[i].Id].Where(child => _known.Add((child.Id, child.Start))));
         }
 
         return members;

@@ -12,11 +12,15 @@ internal static class WindowsCommand
     /// <summary><c>cmd.exe</c> acts on these in the arguments of a batch file, some of them even within quotes.</summary>
     private const string ShellLetters = "\"%!&|<>^\r\n";
 
+    private const string Separators = " \t\n\"";
+    private const string BatchSeparators = Separators + ",;=()";
+
     /// <summary>Without AutoRun commands, and with only the outer quotes of the command removed.</summary>
     private static readonly string[] _shellOptions = ["/d", "/s", "/c"];
 
-    public static IReadOnlyList<string> Shell(string command) =>
-        [Path.Combine(Environment.SystemDirectory, "cmd.exe"), .. _shellOptions, command];
+    private static string Interpreter => Path.Combine(Environment.SystemDirectory, "cmd.exe");
+
+    public static IReadOnlyList<string> Shell(string command) => [Interpreter, .. _shellOptions, command];
 
     /// <summary>As in Go, the extension may be left out, and a bare name is not looked for in the current folder.</summary>
     /// <returns>Null for a bare name that is not in PATH.</returns>
@@ -40,25 +44,27 @@ internal static class WindowsCommand
             .FirstOrDefault(exists);
     }
 
-    /// <summary>The line that the C runtime splits into these arguments again.</summary>
+    /// <summary>The program to start, and the line that it splits into these arguments again.</summary>
     /// <param name="path">From <see cref="LookUp"/>.</param>
     /// <param name="arguments">Without the program.</param>
     /// <exception cref="SpawnException">An argument cannot be passed safely.</exception>
-    public static string Line(string path, IReadOnlyList<string> arguments)
+    public static (string Application, string Line) Compose(string path, IReadOnlyList<string> arguments)
     {
-        if (IsBatchFile(path) && arguments.Any(static argument => argument.AsSpan().ContainsAny(ShellLetters)))
-        {
-            throw new SpawnException($"fork/exec {path}: an argument of a batch file has a character that cmd.exe would interpret");
-        }
-
         // cmd.exe takes a slash for an option.
-        string program = $"\"{path.Replace('/', '\\')}\"";
-        if (arguments.Count > 0 && arguments.SkipLast(1).SequenceEqual(_shellOptions, StringComparer.Ordinal))
+        path = path.Replace('/', '\\');
+        if (IsBatchFile(path))
         {
-            return $"{program} {string.Join(' ', _shellOptions)} \"{arguments[^1]}\"";
+            if (path.Contains('%', StringComparison.Ordinal) || arguments.Any(static text => text.AsSpan().ContainsAny(ShellLetters)))
+            {
+                throw new SpawnException($"fork/exec {path}: its path or an argument has a character that cmd.exe would interpret");
+            }
+
+            // Windows would start the interpreter itself, but with AutoRun commands and other rules for quotes.
+            return (Interpreter, ShellLine(Interpreter, Line(path, arguments, BatchSeparators)));
         }
 
-        return string.Join(' ', arguments.Select(Quoted).Prepend(program));
+        bool isShell = arguments.Count > 0 && arguments.SkipLast(1).SequenceEqual(_shellOptions, StringComparer.Ordinal);
+        return (path, isShell ? ShellLine(path, arguments[^1]) : Line(path, arguments, Separators));
     }
 
     /// <summary>Names ignore case, and the last wins. Many programs fail without <c>SystemRoot</c>, so it is always there.</summary>
@@ -79,10 +85,24 @@ internal static class WindowsCommand
     /// <summary>Windows ignores dots and spaces at the end of a name.</summary>
     private static bool IsBatchFile(string path) => Path.GetExtension(path.TrimEnd('.', ' ')).ToUpperInvariant() is ".BAT" or ".CMD";
 
-    /// <summary>Backslashes are literal, except before a quote, where each is doubled.</summary>
-    private static string Quoted(string argument)
+    private static string Line(string path, IReadOnlyList<string> arguments, string separators) =>
+        string.Join(' ', arguments.Select(argument => Quoted(argument, separators)).Prepend($"\"{path}\""));
+
+    private static string ShellLine(string shell, string command)
     {
-        if (argument.Length > 0 && !argument.AsSpan().ContainsAny(" \t\n\""))
+        string line = command.Trim();
+        if (line.Contains('\n', StringComparison.Ordinal))
+        {
+            throw new SpawnException($"fork/exec {shell}: cmd.exe would run only the first line of the command; use a batch file");
+        }
+
+        return $"\"{shell}\" {string.Join(' ', _shellOptions)} \"{line}\"";
+    }
+
+    /// <summary>Backslashes are literal, except before a quote, where each is doubled.</summary>
+    private static string Quoted(string argument, string separators)
+    {
+        if (argument.Length > 0 && !argument.AsSpan().ContainsAny(separators))
         {
             return argument;
         }

@@ -51,14 +51,15 @@ internal sealed class WindowsProgram(nint process, nint job)
     }
 
     /// <summary>Windows cannot ask another program to stop, so each signal that would do that terminates it at once.</summary>
-    public bool Terminate(int signal, bool withDescendants)
+    /// <remarks>Its descendants end too, because it gets no chance to pass the signal on. It is often only <c>cmd.exe</c>.</remarks>
+    public bool Terminate(int signal)
     {
         if (!HasEnded)
         {
             _signal = signal;
         }
 
-        return withDescendants ? Kernel32.TerminateJobObject(job, KilledCode) : Kernel32.TerminateProcess(process, KilledCode);
+        return Kernel32.TerminateJobObject(job, KilledCode);
     }
 
     public void AwaitEnd() => _ = Kernel32.WaitForSingleObject(process, Kernel32.Forever);
@@ -88,8 +89,10 @@ internal sealed class WindowsProgram(nint process, nint job)
 
     private static unsafe Kernel32.ProcessInformation CreateSuspended(string path, SpawnRequest request)
     {
+        (string application, string command) = WindowsCommand.Compose(path, [.. request.Arguments.Skip(1)]);
+
         // Windows may write to the line.
-        char[] line = [.. WindowsCommand.Line(path, [.. request.Arguments.Skip(1)]), '\0'];
+        char[] line = [.. command, '\0'];
         string environment = WindowsCommand.Block(request.Environment, Environment.GetEnvironmentVariable);
         using SafeFileHandle input = Inheritable(request.EmptyInput ? 0 : request.Input ?? Kernel32.GetStdHandle(Kernel32.StandardInput));
         using SafeFileHandle output = Inheritable(request.Output ?? Kernel32.GetStdHandle(Kernel32.StandardOutput));
@@ -109,7 +112,7 @@ internal sealed class WindowsProgram(nint process, nint job)
         fixed (char* text = line)
         {
             bool isCreated = Kernel32.CreateProcess(
-                path, text, 0, 0, inheritHandles: 1, flags, environment, folder: null, &startup, &started);
+                application, text, 0, 0, inheritHandles: 1, flags, environment, folder: null, &startup, &started);
             return isCreated ? started : throw LastFailure(path);
         }
     }
