@@ -9,26 +9,32 @@ public sealed class SignalHandler : IDisposable
 {
     private readonly PosixSignal _signal;
     private readonly Action _handler;
-    private readonly PosixSignalRegistration _registration;
+    private readonly PosixSignalRegistration? _registration;
 
     public SignalHandler(PosixSignal signal, Action handler)
     {
         _signal = signal;
         _handler = handler;
+        if (OperatingSystem.IsWindows())
+        {
+            WindowsService.Subscribe(signal, handler);
+            if (signal == PosixSignal.SIGHUP)
+            {
+                // The runtime raises it when the console is closed. Windows then ends the process, so a reload must not begin.
+                return;
+            }
+        }
+
         _registration = PosixSignalRegistration.Create(signal, context =>
         {
             context.Cancel = true;
             handler();
         });
-        if (OperatingSystem.IsWindows())
-        {
-            WindowsService.Subscribe(signal, handler);
-        }
     }
 
     public void Dispose()
     {
-        _registration.Dispose();
+        _registration?.Dispose();
         if (OperatingSystem.IsWindows())
         {
             WindowsService.Unsubscribe(_signal, _handler);

@@ -26,6 +26,7 @@ internal static unsafe partial class WindowsService
     private const int AcceptedControls = 0x1 | 0x4 | 0x8;
 
     private const int ErrorNotImplemented = 120;
+    private const int ErrorNotAService = 1063;
     private const int ErrorOfService = 1066;
 
     /// <summary>More than an agent takes to leave, and a proxy to drain by default.</summary>
@@ -38,6 +39,7 @@ internal static unsafe partial class WindowsService
     private static nint _service;
     private static int _exitCode;
     private static bool _isStopping;
+    private static bool _hasStopped;
 
     /// <returns>The exit code of <paramref name="main"/>.</returns>
     public static int Run(Func<int> main)
@@ -52,8 +54,14 @@ internal static unsafe partial class WindowsService
         {
             // One entry of a name and a function, and an empty one. A process with one service may state any name.
             nint* table = stackalloc nint[] { (nint)unnamed, (nint)(delegate* unmanaged<int, char**, void>)&Serve, 0, 0 };
-            return StartDispatcher(table) ? _exitCode : throw new Win32Exception();
+            if (StartDispatcher(table))
+            {
+                return _exitCode;
+            }
         }
+
+        // Any program may have the manager's name.
+        return Marshal.GetLastPInvokeError() == ErrorNotAService ? main() : throw new Win32Exception();
     }
 
     /// <summary>A stop that came before its handler is not lost.</summary>
@@ -83,6 +91,11 @@ internal static unsafe partial class WindowsService
     private static void Serve(int count, char** arguments)
     {
         _service = RegisterHandler(arguments[0], &Control, 0);
+        if (_service == 0)
+        {
+            Environment.FailFast($"cannot register with the service manager: {Marshal.GetLastPInvokeErrorMessage()}");
+        }
+
         Report(Running, exitCode: 0);
         _exitCode = _main!();
 
@@ -126,9 +139,15 @@ internal static unsafe partial class WindowsService
         int accepted = state == Running ? AcceptedControls : 0;
         int wait = state == StopPending ? StopMillisecondsMax : 0;
         int* status = stackalloc int[] { OwnProcess, state, accepted, exitCode == 0 ? 0 : ErrorOfService, exitCode, 0, wait };
-        if (!SetServiceStatus(_service, status))
+        lock (_gate)
         {
-            throw new Win32Exception();
+            // The manager closes the handle at the report of the end, and a stop can arrive just then.
+            if (!_hasStopped && !SetServiceStatus(_service, status))
+            {
+                Environment.FailFast($"cannot report to the service manager: {Marshal.GetLastPInvokeErrorMessage()}");
+            }
+
+            _hasStopped |= state == Stopped;
         }
     }
 
@@ -160,7 +179,7 @@ internal static unsafe partial class WindowsService
     [return: MarshalAs(UnmanagedType.Bool)]
     private static partial bool StartDispatcher(nint* table);
 
-    [LibraryImport(Library, EntryPoint = "RegisterServiceCtrlHandlerExW")]
+    [LibraryImport(Library, EntryPoint = "RegisterServiceCtrlHandlerExW", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
     private static partial nint RegisterHandler(char* name, delegate* unmanaged<int, int, nint, nint, int> handler, nint context);
 
