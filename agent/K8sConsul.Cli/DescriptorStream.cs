@@ -45,7 +45,7 @@ internal sealed partial class DescriptorStream : Stream
     /// <param name="descriptor">1 for output, 2 for errors.</param>
     public static Stream Open(int descriptor)
     {
-        return HostSystem.UsesLinuxCalls ? new DescriptorStream(descriptor) : OpenConsole(descriptor);
+        return HostSystem.UsesLinuxCalls ? new DescriptorStream(descriptor) : ConsoleOutput.Open(descriptor);
     }
 
     public override unsafe void Write(ReadOnlySpan<byte> buffer)
@@ -108,17 +108,12 @@ internal sealed partial class DescriptorStream : Stream
     {
         try
         {
-            OpenConsole(_descriptor).Write(buffer);
+            ConsoleOutput.Open(_descriptor).Write(buffer);
         }
         catch (IOException failure)
         {
             throw new OutputFailedException(GoErrors.OfFile(failure));
         }
-    }
-
-    private static Stream OpenConsole(int descriptor)
-    {
-        return descriptor == 1 ? Console.OpenStandardOutput() : Console.OpenStandardError();
     }
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]

@@ -35,7 +35,7 @@ internal static class OwnerOnlyFile
                 file.Flush(flushToDisk: true);
             }
 
-            File.Move(temporary, path, overwrite: true);
+            NativeFiles.Replace(temporary, path);
             return true;
         }
         catch (Exception failure) when (GoErrors.IsFileFailure(failure))

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using K8sConsul.Cli.Output;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli;
 
@@ -46,7 +47,7 @@ internal sealed class Terminal
             DescriptorStream.Open(1), DescriptorStream.Open(2), Console.OpenStandardInput,
             System.Environment.GetEnvironmentVariable, TimeProvider.System)
         {
-            IsOutputTerminal = static () => !Console.IsOutputRedirected,
+            IsOutputTerminal = static () => ConsoleOutput.IsTerminal(),
         };
     }
 

@@ -19,7 +19,7 @@ internal static class PrivateFile
             file.Flush(flushToDisk: true);
         }
 
-        File.Move(temporary, path, overwrite: true);
+        NativeFiles.Replace(temporary, path);
         PhysicalFileSystem.Instance.FlushDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }
 }

@@ -7,8 +7,10 @@ using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
+using K8sConsul.Go;
 using K8sConsul.Logging;
 using K8sConsul.Outcomes;
+using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle;
@@ -34,6 +36,7 @@ internal sealed class AgentContext
         Memory = MemoryBudget.OfProcess(Time);
         MemoryMetrics.Register(Telemetry.Registry, Memory);
         Telemetry.Registry.Gauge("log.dropped_lines", () => Logs.LostLines is > 0 and long lost ? lost : null);
+        ProtectDataDirectory(_config.Identity.DataDirectory);
         NodeId = NodeIdentity.LoadOrCreate(_config.Identity, Restart.NodeIdSeed);
         Tokens = new AgentTokens(_config.Acl, _config.Identity.DataDirectory);
         Source = new ApiSource(_config.Identity.NodeName, _config.Identity.Datacenter, string.Empty);
@@ -99,6 +102,23 @@ internal sealed class AgentContext
         catch (TlsRefusedException refused)
         {
             throw new AgentFailedException(refused.Message, refused);
+        }
+    }
+
+    private static void ProtectDataDirectory(string path)
+    {
+        if (path.Length == 0)
+        {
+            return;
+        }
+
+        try
+        {
+            FileModes.PreparePrivateFolder(path);
+        }
+        catch (Exception failure) when (GoErrors.IsFileFailure(failure))
+        {
+            throw new AgentFailedException($"data_dir: mkdir {path}: {GoErrors.OfFile(failure)}", failure);
         }
     }
 }

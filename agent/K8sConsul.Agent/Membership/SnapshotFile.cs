@@ -205,7 +205,7 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
 
         _file?.Dispose();
         _file = null;
-        File.Move(compacted, _path, overwrite: true);
+        NativeFiles.Replace(compacted, _path);
         _file = OwnerWritable.Open(_path, FileMode.Append);
     }
 }

@@ -172,7 +172,7 @@ public static partial class ClusterRecovery
                 file.Flush(flushToDisk: true);
             }
 
-            File.Move(temporary, Path.Combine(directory, name), overwrite: true);
+            NativeFiles.Replace(temporary, Path.Combine(directory, name));
         }
     }
 

@@ -92,8 +92,10 @@ internal static class ConfigFiles
     /// <summary>Without the doubled and idle parts that the path of the directory brought along.</summary>
     private static string Cleaned(string path)
     {
+        // On Windows the root may be a drive or a share.
+        string root = Path.GetPathRoot(path) ?? string.Empty;
         var kept = new List<string>();
-        foreach (string part in path.Split('/'))
+        foreach (string part in path[root.Length..].Split('/'))
         {
             if (part is "" or ".")
             {
@@ -109,6 +111,6 @@ internal static class ConfigFiles
             kept.Add(part);
         }
 
-        return (path.StartsWith('/') ? "/" : string.Empty) + string.Join('/', kept);
+        return Path.Join(root, string.Join('/', kept));
     }
 }

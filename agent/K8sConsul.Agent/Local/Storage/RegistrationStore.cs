@@ -3,6 +3,7 @@ using System.Text;
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Posix;
 using K8sConsul.Storage;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -173,7 +174,7 @@ public sealed partial class RegistrationStore
                 foreach (FileContent file in files.DistinctBy(static file => file.Path, StringComparer.Ordinal))
                 {
                     path = file.Path;
-                    File.Move(path + TemporarySuffix, path, overwrite: true);
+                    NativeFiles.Replace(path + TemporarySuffix, path);
                     File.Delete(Path.Combine(file.Directory, LaterFileName(file.Id)));
                     if (durable)
                     {

@@ -16,7 +16,7 @@ internal static class DebugArchive
             TarFile.CreateFromDirectory(folder, packed, includeBaseDirectory: true);
         }
 
-        File.Move(temporary, archive, overwrite: true);
+        NativeFiles.Replace(temporary, archive);
         Directory.Delete(folder, recursive: true);
     }
 }

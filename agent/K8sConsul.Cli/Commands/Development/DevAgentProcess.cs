@@ -56,7 +56,12 @@ internal sealed class DevAgentProcess
         }
     }
 
-    public string EndOfLog() => string.Join('\n', File.ReadLines(_log).TakeLast(LogLinesShown));
+    public string EndOfLog()
+    {
+        // Windows lets only a reader that allows writing open the file while the agent runs.
+        using var reader = new StreamReader(new FileStream(_log, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        return string.Join('\n', reader.ReadToEnd().TrimEnd('\n').Split('\n').TakeLast(LogLinesShown));
+    }
 
     /// <summary>The file that runs; for the shared runtime, that and our code.</summary>
     private static string[] OwnProgram()

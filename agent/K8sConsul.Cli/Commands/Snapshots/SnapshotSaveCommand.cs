@@ -114,7 +114,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
                 return ExitCode.Failure;
             }
 
-            File.Move(unverified, file, overwrite: true);
+            NativeFiles.Replace(unverified, file);
         }
         catch (Exception failure) when (GoErrors.IsFileFailure(failure))
         {

@@ -78,5 +78,23 @@ public static class FileModes
         }
     }
 
+    /// <summary>Copies a file with its permissions, over an existing one. Windows alone would give the copy those of its folder.</summary>
+    public static void Copy(string source, string target)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            File.Copy(source, target, overwrite: true);
+            return;
+        }
+
+        using (FileStream original = File.OpenRead(source))
+        using (FileStream copy = CreatePrivate(target, FileMode.Create))
+        {
+            original.CopyTo(copy);
+        }
+
+        PrivateAccess.Copy(source, target);
+    }
+
     private static bool IsPrivate(UnixFileMode mode) => !mode.HasFlag(UnixFileMode.OtherRead);
 }

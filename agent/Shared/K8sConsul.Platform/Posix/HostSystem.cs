@@ -19,6 +19,10 @@ public static class HostSystem
     /// <summary>On Windows, <see cref="Environment.MachineName"/> is the NetBIOS name: in capitals, and cut to 15 letters.</summary>
     public static string HostName => OperatingSystem.IsWindows() ? System.Net.Dns.GetHostName() : Environment.MachineName;
 
+    /// <returns>Empty if the environment names none.</returns>
+    public static string HomeFolder(Func<string, string?> environment) =>
+        environment("HOME") is { Length: > 0 } home ? home : environment("USERPROFILE") ?? string.Empty;
+
     /// <returns>The lines of a file below <c>/proc</c>, or none on other systems.</returns>
     public static IEnumerable<string> ReadLinuxLines(string path) => UsesLinuxCalls ? File.ReadLines(path) : [];
 

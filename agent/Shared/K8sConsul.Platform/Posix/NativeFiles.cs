@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using K8sConsul.Go;
 using K8sConsul.Windows;
 using Microsoft.Win32.SafeHandles;
 
@@ -17,11 +18,32 @@ public static partial class NativeFiles
         NativeMethods.ChangeOwner(path, user, group) == 0 ? 0 : Marshal.GetLastPInvokeError();
 
     /// <summary>Gives a file a second name.</summary>
-    /// <returns>0, or the system's number of the error.</returns>
-    public static int Link(string existing, string added)
+    /// <returns>Null, or why it failed.</returns>
+    public static string? Link(string existing, string added)
     {
-        bool isLinked = OperatingSystem.IsWindows() ? Kernel32.CreateHardLink(added, existing, 0) : LinkFile(existing, added) == 0;
-        return isLinked ? 0 : Marshal.GetLastPInvokeError();
+        if (OperatingSystem.IsWindows())
+        {
+            return Kernel32.CreateHardLink(added, existing, 0) ? null : Marshal.GetLastPInvokeErrorMessage();
+        }
+
+        return LinkFile(existing, added) == 0 ? null : GoErrors.OfErrno(Marshal.GetLastPInvokeError());
+    }
+
+    /// <summary>Renames a file over the target, if that exists. Windows refuses while a reader of the target forbids deletion.</summary>
+    public static void Replace(string source, string target)
+    {
+        try
+        {
+            File.Move(source, target, overwrite: true);
+        }
+        catch (UnauthorizedAccessException) when (OperatingSystem.IsWindows())
+        {
+            // The ordinary rename fails whenever the target is open.
+            if (!PosixRename.TryReplace(source, target))
+            {
+                throw;
+            }
+        }
     }
 
     /// <summary>Marks a file as in use until it is closed, where the file system has locks. On Windows, being open is the mark.</summary>

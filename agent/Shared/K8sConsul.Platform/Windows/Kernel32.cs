@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace K8sConsul.Windows;
 
-/// <summary>The calls for processes, jobs and links. Handles are closed by their owners with <see cref="CloseHandle"/>.</summary>
+/// <summary>The calls for processes, jobs, files and the console. The owner of a handle closes it.</summary>
 internal static unsafe partial class Kernel32
 {
     public const int StandardInput = -10;
@@ -18,6 +18,9 @@ internal static unsafe partial class Kernel32
     public const uint UseStandardHandles = 0x100;
     public const int JobExtendedLimits = 9;
     public const uint JobKillOnClose = 0x2000;
+    public const uint VirtualTerminal = 0x4;
+    public const uint DeleteAccess = 0x10000;
+    public const int FileRenameInfoEx = 22;
 
     private const string Library = "kernel32.dll";
 
@@ -70,6 +73,22 @@ internal static unsafe partial class Kernel32
     [LibraryImport(Library, EntryPoint = "CreateHardLinkW", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
     [return: MarshalAs(UnmanagedType.Bool)]
     public static partial bool CreateHardLink(string added, string existing, nint security);
+
+    [LibraryImport(Library, EntryPoint = "CreateFileW", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
+    public static partial SafeFileHandle CreateFile(
+        string path, uint access, FileShare share, nint security, FileMode mode, uint flags, nint template);
+
+    [LibraryImport(Library)]
+    [return: MarshalAs(UnmanagedType.Bool)]
+    public static partial bool SetFileInformationByHandle(SafeFileHandle file, int kind, ReadOnlySpan<byte> information, int size);
+
+    [LibraryImport(Library)]
+    [return: MarshalAs(UnmanagedType.Bool)]
+    public static partial bool GetConsoleMode(nint console, out uint mode);
+
+    [LibraryImport(Library)]
+    [return: MarshalAs(UnmanagedType.Bool)]
+    public static partial bool SetConsoleMode(nint console, uint mode);
 
     /// <summary>STARTUPINFOW of a 64-bit process.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 104)]

@@ -23,6 +23,13 @@ internal static class PrivateAccess
         int bufferSize = Math.Max(options.BufferSize, 1);
         const FileSystemRights Rights = FileSystemRights.Write | FileSystemRights.ReadAttributes | FileSystemRights.Synchronize;
         FileMode mode = options.Mode == FileMode.Append ? FileMode.OpenOrCreate : options.Mode;
+        if (mode == FileMode.Create)
+        {
+            // An overwritten file would keep its list, and another user may have made it.
+            File.Delete(path);
+            mode = FileMode.CreateNew;
+        }
+
         FileSecurity list = Restricted(new FileSecurity(), InheritanceFlags.None);
         FileStream file = new FileInfo(path).Create(mode, Rights, options.Share, bufferSize, options.Options, list);
         if (options.Mode == FileMode.Append)

@@ -1,4 +1,5 @@
 using K8sConsul.Go;
+using K8sConsul.Posix;
 using K8sConsul.Vault;
 
 namespace K8sConsul.TemplateRunner.Configuration;
@@ -125,7 +126,7 @@ internal sealed class VaultConfigBuilder(SettingMap settings, Func<string, strin
 
     private string FindLoginFile()
     {
-        string file = environment("HOME") is { Length: > 0 } home ? Path.Combine(home, ".vault-token") : string.Empty;
+        string file = HostSystem.HomeFolder(environment) is { Length: > 0 } home ? Path.Combine(home, ".vault-token") : string.Empty;
         return File.Exists(file) ? file : string.Empty;
     }
 

@@ -24,7 +24,7 @@ internal sealed class OverwritingFile(TemplateConfig config, byte[] content, Own
         string path = config.Destination;
         if (config.Backup && File.Exists(path))
         {
-            File.Copy(path, path + ".bak", overwrite: true);
+            FileModes.Copy(path, path + ".bak");
         }
 
         var options = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write, BufferSize = 0 };

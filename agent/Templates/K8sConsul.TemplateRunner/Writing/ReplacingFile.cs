@@ -1,4 +1,3 @@
-using K8sConsul.Go;
 using K8sConsul.Posix;
 using K8sConsul.TemplateRunner.Configuration;
 
@@ -60,18 +59,17 @@ internal sealed class ReplacingFile : PreparedFile
         bool hadBackup = File.Exists(backup);
         if (hadBackup)
         {
-            File.Move(backup, older, overwrite: true);
+            NativeFiles.Replace(backup, older);
         }
 
-        int error = NativeFiles.Link(path, backup);
-        if (error != 0)
+        if (NativeFiles.Link(path, backup) is { } error)
         {
             if (hadBackup)
             {
-                File.Move(older, backup, overwrite: true);
+                NativeFiles.Replace(older, backup);
             }
 
-            throw new RenderFailedException($"link {path} {backup}: {GoErrors.OfErrno(error)}");
+            throw new RenderFailedException($"link {path} {backup}: {error}");
         }
 
         if (hadBackup)

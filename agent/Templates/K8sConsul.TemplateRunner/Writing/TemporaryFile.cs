@@ -91,7 +91,7 @@ internal sealed class TemporaryFile : IDisposable
     /// <summary>It is at its place then, and no longer ours.</summary>
     public void MoveTo(string destination)
     {
-        File.Move(Path, destination, overwrite: true);
+        NativeFiles.Replace(Path, destination);
     }
 
     public void Dispose()

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Posix;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -23,7 +24,7 @@ public sealed class KubeConfig
     public static IReadOnlyList<string> UsualFiles(Func<string, string?> environment)
     {
         string[] named = (environment("KUBECONFIG") ?? string.Empty).Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
-        return named.Length > 0 ? named : [Path.Combine(environment("HOME") ?? string.Empty, ".kube", "config")];
+        return named.Length > 0 ? named : [Path.Combine(HostSystem.HomeFolder(environment), ".kube", "config")];
     }
 
     /// <param name="paths">Missing files are passed over.</param>
