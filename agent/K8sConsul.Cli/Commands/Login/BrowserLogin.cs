@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using K8sConsul.Api;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Login;
 
@@ -40,6 +41,23 @@ internal sealed class BrowserLogin(Terminal terminal, string listenAddress)
         }
     }
 
+    /// <returns>Null on Linux without a graphical session, where <c>xdg-open</c> would start a text browser.</returns>
+    internal static ProcessStartInfo? BrowserStart(Uri url, Func<string, string?> environment, bool isLinux)
+    {
+        if (environment("BROWSER") is { Length: > 0 } chosen)
+        {
+            return new ProcessStartInfo(chosen, [url.AbsoluteUri]);
+        }
+
+        if (!isLinux)
+        {
+            return new ProcessStartInfo(url.AbsoluteUri) { UseShellExecute = true };
+        }
+
+        bool hasDisplay = environment("DISPLAY") is { Length: > 0 } || environment("WAYLAND_DISPLAY") is { Length: > 0 };
+        return hasDisplay ? new ProcessStartInfo("xdg-open", [url.AbsoluteUri]) : null;
+    }
+
     private static string CodeIn(ApiQuery callback)
     {
         if (callback["code"] is { Length: > 0 } code)
@@ -51,17 +69,9 @@ internal sealed class BrowserLogin(Terminal terminal, string listenAddress)
         throw new CommandFailedException($"Error logging in: the provider refused the login: {GoText.Quote(reason)}");
     }
 
-    /// <summary>Without a graphical session the user opens the URL, because <c>xdg-open</c> would start a text browser.</summary>
     private void OpenBrowser(Uri url)
     {
-        bool hasDisplay = terminal.Environment("DISPLAY") is { Length: > 0 } || terminal.Environment("WAYLAND_DISPLAY") is { Length: > 0 };
-        string? program = hasDisplay ? "xdg-open" : null;
-        if (terminal.Environment("BROWSER") is { Length: > 0 } chosen)
-        {
-            program = chosen;
-        }
-
-        if (program is null)
+        if (BrowserStart(url, terminal.Environment, HostSystem.UsesLinuxCalls) is not { } start)
         {
             return;
         }
@@ -69,11 +79,12 @@ internal sealed class BrowserLogin(Terminal terminal, string listenAddress)
         try
         {
             // The browser may outlive this command.
-            using Process? browser = Process.Start(program, [url.AbsoluteUri]);
+            using Process? browser = Process.Start(start);
         }
         catch (Win32Exception)
         {
-            terminal.Hint($"{GoText.Quote(program)} could not be started. Open the URL yourself.");
+            string program = start.UseShellExecute ? "The browser" : GoText.Quote(start.FileName);
+            terminal.Hint($"{program} could not be started. Open the URL yourself.");
         }
     }
 }
