@@ -1,5 +1,7 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Mesh;
 using K8sConsul.Proxy.Identity;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Tests.Support;
@@ -112,6 +114,17 @@ public sealed class IdentityTests : MeshTest
 
         Assert.Equal(Suite, tls.NegotiatedCipherSuite);
         Assert.Equal("closed", await CallAsync());
+    }
+
+    [Fact]
+    public void Cipher_suites_that_the_system_cannot_enforce_leave_only_TLS_1_3()
+    {
+        List<string> warnings = [];
+        var restricted = new DirectionalTlsConfig { CipherSuites = ["TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"] };
+
+        Assert.Equal(SslProtocols.Tls12 | SslProtocols.Tls13, TlsPolicy.Of(config: null, warnings, canChooseSuites: false).Versions);
+        Assert.Equal(new TlsPolicy(SslProtocols.Tls13, string.Empty), TlsPolicy.Of(restricted, warnings, canChooseSuites: false));
+        Assert.StartsWith("CipherSuites cannot be chosen on Windows", Assert.Single(warnings));
     }
 
     [Fact]

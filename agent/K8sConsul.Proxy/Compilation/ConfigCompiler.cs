@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Mesh;
+using K8sConsul.Posix;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Gateways;
 using K8sConsul.Proxy.Identity;
@@ -47,6 +48,14 @@ internal sealed partial class ConfigCompiler
     public static ProxyConfig Compile(ProxyFeed feed) => new ConfigCompiler(feed).Compile();
 
     private static bool IsBindable(string host) => host == "localhost" || IPAddress.TryParse(host, out _);
+
+    private static void RequireLinux(string setting)
+    {
+        if (!HostSystem.UsesLinuxCalls)
+        {
+            throw new FormatException($"{setting} works only on Linux");
+        }
+    }
 
     private ProxyConfig Compile()
     {
@@ -215,11 +224,17 @@ internal sealed partial class ConfigCompiler
             : EndPoints.Bind(definition.LocalBindAddress.Length > 0 ? definition.LocalBindAddress : "localhost", definition.LocalBindPort);
         UnixFileMode? mode =
             definition.LocalBindSocketMode is { Length: > 0 } octal ? (UnixFileMode)(Convert.ToInt32(octal, 8) & 0x1FF) : null;
+        if (mode is not null && address is UnixDomainSocketEndPoint)
+        {
+            RequireLinux("LocalBindSocketMode");
+        }
+
         return new UpstreamListenerConfig(address, _routes.Compile(upstream), mode);
     }
 
     private TransparentListenerConfig TransparentListener()
     {
+        RequireLinux("transparent mode");
         DestinationTable destinations = new DestinationCompiler(_feed, _routes, _warnings).Compile();
         int port = _proxy.TransparentProxy.OutboundListenerPort is > 0 and int given ? given : TransparentListenerConfig.DefaultPort;
         return new TransparentListenerConfig(EndPoints.Bind("localhost", port), destinations, _mesh.TransparentProxy.MeshDestinationsOnly);

@@ -8,7 +8,11 @@ namespace K8sConsul.Proxy.Identity;
 /// <param name="Tls12Suites">Names, separated by commas; empty for the system's.</param>
 internal sealed record TlsPolicy(SslProtocols Versions, string Tls12Suites)
 {
-    public static TlsPolicy Of(DirectionalTlsConfig? config, ICollection<string> warnings)
+    public static TlsPolicy Of(DirectionalTlsConfig? config, ICollection<string> warnings) =>
+        Of(config, warnings, canChooseSuites: !OperatingSystem.IsWindows());
+
+    /// <summary>A list of suites that cannot be enforced turns TLS 1.2 off, to which it applies.</summary>
+    public static TlsPolicy Of(DirectionalTlsConfig? config, ICollection<string> warnings, bool canChooseSuites)
     {
         config ??= new();
         if (config.TlsMinVersion is "TLSv1_0" or "TLSv1_1")
@@ -19,6 +23,12 @@ internal sealed record TlsPolicy(SslProtocols Versions, string Tls12Suites)
         if (config.CipherSuites.Count > 0 && !config.CipherSuites.All(static name => Enum.TryParse<TlsCipherSuite>(name, out _)))
         {
             warnings.Add("CipherSuites has an unknown name, so only TLS 1.3 is used");
+            return new TlsPolicy(SslProtocols.Tls13, string.Empty);
+        }
+
+        if (config.CipherSuites.Count > 0 && !canChooseSuites)
+        {
+            warnings.Add("CipherSuites cannot be chosen on Windows, so only TLS 1.3 is used, which needs Windows 11 or Server 2022");
             return new TlsPolicy(SslProtocols.Tls13, string.Empty);
         }
 
