@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli;
 
@@ -25,7 +26,7 @@ internal static partial class InheritedSignals
     /// <summary>Before the first registration, at which .NET looks which signals are ignored.</summary>
     public static void StopIgnoring(params ReadOnlySpan<PosixSignal> signals)
     {
-        if (!OperatingSystem.IsLinux())
+        if (!HostSystem.UsesLinuxCalls)
         {
             return;
         }

@@ -13,6 +13,12 @@ internal static class Program
     private static int Run(string[] arguments)
     {
         string name = ProgramName.Read();
+        if (name is ProgramName.Envoy or ProgramName.Cni && !HostSystem.UsesLinuxCalls)
+        {
+            Terminal.OfProcess().Error($"{name} works only on Linux, in the network namespace of a container");
+            return ExitCode.Failure;
+        }
+
         if (name == ProgramName.Envoy)
         {
             ProxyProcess.Prepare(arguments, EnvoyArguments.Parse(arguments).Concurrency);
@@ -30,7 +36,7 @@ internal static class Program
                 return RunTemplate(arguments);
             }
 
-            if (name == ProgramName.Cni && OperatingSystem.IsLinux())
+            if (name == ProgramName.Cni && HostSystem.UsesLinuxCalls)
             {
                 return CniProgram.Run(arguments, Terminal.OfProcess());
             }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli;
 
@@ -14,16 +15,24 @@ internal static partial class ProgramName
 
     public static bool IsOnSharedRuntime => Environment.GetCommandLineArgs()[0].EndsWith(".dll", StringComparison.Ordinal);
 
-    /// <summary>Without its folder.</summary>
-    public static string Read() => Path.GetFileName(Called());
+    /// <summary>Without its folder, and without the extension that it has on Windows.</summary>
+    public static string Read()
+    {
+        string name = Path.GetFileName(Called());
+        return name.EndsWith(".exe", StringComparison.OrdinalIgnoreCase) ? Path.GetFileNameWithoutExtension(name) : name;
+    }
 
     /// <summary>Native code is told by the system. The shared runtime only tells the file with the code, which is the same under every name.</summary>
     public static string Called()
     {
         string name = Environment.GetCommandLineArgs()[0];
-        return IsOnSharedRuntime && OperatingSystem.IsLinux()
-            ? Marshal.PtrToStringUTF8(AuxiliaryValue(CalledPath)) ?? name
-            : name;
+        if (!IsOnSharedRuntime)
+        {
+            return name;
+        }
+
+        // Other systems tell the launcher's file, so there the name must be that of a copy, and not of a link.
+        return (HostSystem.UsesLinuxCalls ? Marshal.PtrToStringUTF8(AuxiliaryValue(CalledPath)) : Environment.ProcessPath) ?? name;
     }
 
     [LibraryImport("libc", EntryPoint = "getauxval")]

@@ -10,6 +10,7 @@ using K8sConsul.Api.Memory;
 using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Listening;
+using K8sConsul.Posix;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Acl;
 using Microsoft.AspNetCore.Connections;
@@ -168,7 +169,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         try
         {
             // The kernel would queue megabytes for each stalled reader, and charge them to the container. Connections inherit this.
-            if (OperatingSystem.IsLinux())
+            if (HostSystem.UsesLinuxCalls)
             {
                 socket.SetRawSocketOption(IpProtocolTcp, TcpUnsentBytesMax, BitConverter.GetBytes(ResponseTransfer.OnePieceBytesMax));
             }

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands;
 
@@ -53,8 +54,8 @@ internal sealed class MonitorCommand : ClientCommand
     {
         // Being interrupted is how this command ends well. The thread may be waiting for the agent, so the process just ends.
         InheritedSignals.StopIgnoring(PosixSignal.SIGINT, PosixSignal.SIGTERM);
-        using PosixSignalRegistration interrupted = PosixSignalRegistration.Create(PosixSignal.SIGINT, EndWell);
-        using PosixSignalRegistration terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, EndWell);
+        using var interrupted = new SignalHandler(PosixSignal.SIGINT, EndWell);
+        using var terminated = new SignalHandler(PosixSignal.SIGTERM, EndWell);
         byte[] buffer = new byte[BufferBytes];
         try
         {
@@ -74,9 +75,5 @@ internal sealed class MonitorCommand : ClientCommand
         return ExitCode.Failure;
     }
 
-    private static void EndWell(PosixSignalContext signal)
-    {
-        signal.Cancel = true;
-        Environment.Exit(ExitCode.Success);
-    }
+    private static void EndWell() => Environment.Exit(ExitCode.Success);
 }

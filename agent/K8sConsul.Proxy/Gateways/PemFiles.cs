@@ -35,7 +35,7 @@ internal static class PemFiles
         }
 
         // Opening a pipe would wait until something writes to it.
-        if (OperatingSystem.IsLinux() && File.Exists(full) && !FileStatus.IsRegular(full, followLinks: true))
+        if (File.Exists(full) && !FileStatus.IsRegular(full, followLinks: true))
         {
             throw new IOException($"{field} {path} is not a regular file");
         }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Proxy.Transport;
 
@@ -14,7 +15,7 @@ internal static class OriginalDestination
     /// <returns>Null if the connection was not redirected.</returns>
     public static IPEndPoint? Of(Socket socket)
     {
-        if (!OperatingSystem.IsLinux() || socket.LocalEndPoint is not IPEndPoint local)
+        if (!HostSystem.UsesLinuxCalls || socket.LocalEndPoint is not IPEndPoint local)
         {
             return null;
         }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Proxy.Transport;
 
@@ -27,7 +28,7 @@ internal readonly record struct TcpInfo(bool IsClosed, int Unanswered, TimeSpan 
     /// <returns>Null on other systems, and for a Unix socket or a disposed one.</returns>
     public static TcpInfo? Of(Socket socket)
     {
-        if (!OperatingSystem.IsLinux() || socket.AddressFamily == AddressFamily.Unix)
+        if (!HostSystem.UsesLinuxCalls || socket.AddressFamily == AddressFamily.Unix)
         {
             return null;
         }

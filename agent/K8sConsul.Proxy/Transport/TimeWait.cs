@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Proxy.Transport;
 
@@ -21,7 +22,7 @@ internal static class TimeWait
     /// <returns>False if the link holds no port of its own, has failed, or is on another system.</returns>
     public static bool TryAvoid(Link link)
     {
-        if (!OperatingSystem.IsLinux() || link.Socket.AddressFamily == AddressFamily.Unix || link.Stream is not (SocketStream or SslStream))
+        if (!HostSystem.UsesLinuxCalls || link.Socket.AddressFamily == AddressFamily.Unix || link.Stream is not (SocketStream or SslStream))
         {
             return false;
         }

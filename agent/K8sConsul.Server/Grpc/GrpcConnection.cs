@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Grpc.Net.Client;
 using K8sConsul.Grpc.Net;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Grpc;
 
@@ -93,7 +94,7 @@ public sealed record GrpcConnection
             TcpKeepAlive.Enable(socket);
         }
 
-        if (UnacknowledgedMax is { } longest && OperatingSystem.IsLinux())
+        if (UnacknowledgedMax is { } longest && HostSystem.UsesLinuxCalls)
         {
             socket.SetRawSocketOption(IpProtocolTcp, TcpUserTimeout, BitConverter.GetBytes((int)longest.TotalMilliseconds));
         }

@@ -27,7 +27,7 @@ internal readonly partial record struct FileIdentity(ulong Device, ulong Inode)
     /// <returns>Null if the system does not tell, as in a sandbox without statx.</returns>
     public static unsafe FileIdentity? Of(string path)
     {
-        if (!OperatingSystem.IsLinux())
+        if (!LinuxCalls.AreUsed)
         {
             return null;
         }

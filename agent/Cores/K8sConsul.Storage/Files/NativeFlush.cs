@@ -13,7 +13,7 @@ internal static partial class NativeFlush
 
     public static void Data(SafeFileHandle file)
     {
-        if (!OperatingSystem.IsLinux())
+        if (!LinuxCalls.AreUsed)
         {
             RandomAccess.FlushToDisk(file);
             return;

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using K8sConsul.Posix;
 using K8sConsul.Proxy.Overload;
 
 namespace K8sConsul.Cli.Commands.Proxy;
@@ -10,7 +11,7 @@ internal sealed partial class ProcessMemory : IProcessMemory
     /// <summary>A TLS connection takes less than this many times as much from <c>malloc</c> as from the runtime's heap.</summary>
     private const int NativeRatioMax = 7;
 
-    private static readonly bool _hasMallocInfo = OperatingSystem.IsLinux()
+    private static readonly bool _hasMallocInfo = HostSystem.UsesLinuxCalls
         && NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "mallinfo2", out _);
 
     /// <summary>Guards <see cref="_isCheckDue"/> and <see cref="_hasStarted"/>, and wakes the thread.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Cli.Commands.Proxy;
 
@@ -9,7 +10,7 @@ internal static partial class ProxyProcess
     /// <param name="threads">Null for the default.</param>
     public static void Prepare(string[] arguments, int? threads = null)
     {
-        if (!OperatingSystem.IsLinux() || Environment.ProcessPath is not { } path || Path.GetFileName(path) == "dotnet")
+        if (!HostSystem.UsesLinuxCalls || Environment.ProcessPath is not { } path || Path.GetFileName(path) == "dotnet")
         {
             return;
         }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using K8sConsul.Mesh;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Proxy.Gateways.Mesh;
 
@@ -19,15 +20,18 @@ internal sealed record KeepAlivePolicy(bool IsEnabled, int? IdleSeconds, int? In
     public void ApplyTo(Socket socket)
     {
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, IsEnabled);
-        Set(SocketOptionName.TcpKeepAliveTime, IdleSeconds, SecondsMax);
-        Set(SocketOptionName.TcpKeepAliveInterval, IntervalSeconds, SecondsMax);
-        Set(SocketOptionName.TcpKeepAliveRetryCount, Probes, ProbesMax);
+        SetSeconds(SocketOptionName.TcpKeepAliveTime, IdleSeconds);
+        SetSeconds(SocketOptionName.TcpKeepAliveInterval, IntervalSeconds);
+        if (Probes is { } probes)
+        {
+            SocketOptions.SetKeepAliveProbes(socket, Math.Min(probes, ProbesMax));
+        }
 
-        void Set(SocketOptionName option, int? value, int max)
+        void SetSeconds(SocketOptionName option, int? value)
         {
             if (value is { } chosen)
             {
-                socket.SetSocketOption(SocketOptionLevel.Tcp, option, Math.Min(chosen, max));
+                socket.SetSocketOption(SocketOptionLevel.Tcp, option, Math.Min(chosen, SecondsMax));
             }
         }
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Addresses;
 
@@ -29,7 +30,7 @@ public sealed class SystemNetworkInterfaces : INetworkInterfaces
 
     public string? DefaultInterface()
     {
-        if (!File.Exists(RouteTable))
+        if (!HostSystem.UsesLinuxCalls || !File.Exists(RouteTable))
         {
             return NetworkInterface.GetAllNetworkInterfaces()
                 .FirstOrDefault(device => device.GetIPProperties().GatewayAddresses.Count > 0)?.Name;
@@ -58,7 +59,8 @@ public sealed class SystemNetworkInterfaces : INetworkInterfaces
     private static InterfaceFlags FlagsOf(NetworkInterface device)
     {
         string path = $"/sys/class/net/{device.Name}/flags";
-        if (File.Exists(path)
+        if (HostSystem.UsesLinuxCalls
+            && File.Exists(path)
             && int.TryParse(
                 File.ReadAllText(path).AsSpan().Trim()[2..], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out int flags))
         {

@@ -14,7 +14,7 @@ public static unsafe partial class DescriptorPassing
     private const int CloseOnExec = 0x40000000;
 
     /// <summary>The structures and constants are those of Linux.</summary>
-    public static bool IsSupported => OperatingSystem.IsLinux();
+    public static bool IsSupported => HostSystem.UsesLinuxCalls;
 
     /// <exception cref="IOException">The receiver is gone, or does not read.</exception>
     public static void Send(Socket channel, Socket passed)

@@ -43,7 +43,7 @@ public static partial class OpenSslHandshake
         failure.GetBaseException() is CryptographicException { HResult: NoCertificateError };
 
     /// <summary>The handle must go to the library that created it. A library that is missing would fail every handshake.</summary>
-    private static bool IsKnownPlatform() => OperatingSystem.IsLinux()
+    private static bool IsKnownPlatform() => HostSystem.UsesLinuxCalls
         && Environment.Version.Major == KnownRuntime
         && SafeEvpPKeyHandle.OpenSslVersion >> 28 == 3
         && NativeLibrary.TryLoad(Library, out _);

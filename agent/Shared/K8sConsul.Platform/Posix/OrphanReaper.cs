@@ -23,7 +23,7 @@ public sealed class OrphanReaper : IDisposable
     /// <summary>Null when another process has the duty.</summary>
     public static OrphanReaper? StartIfFirst()
     {
-        return OperatingSystem.IsLinux() && Environment.ProcessId == FirstProcess ? new OrphanReaper() : null;
+        return HostSystem.UsesLinuxCalls && Environment.ProcessId == FirstProcess ? new OrphanReaper() : null;
     }
 
     public void Dispose()
