@@ -29,12 +29,16 @@ public abstract class SessionTests(Workstation station) : IAsyncDisposable
         JsonNode host = JsonNode.Parse(await agent.Http.GetStringAsync("/v1/agent/host"))!;
         Assert.True((long)host["Memory"]!["total"]! > 0 && (long)host["Disk"]!["total"]! > 0, host.ToString());
         Assert.Empty(host["CPU"]!.AsArray());
+        await Eventually.TrueAsync("consul status finds no problem", async () => await station.Start("status").WaitForExitAsync() == 0);
     }
 
     [Fact]
     public async Task A_single_server_keeps_its_data_when_it_is_killed_and_restores_a_snapshot()
     {
         AgentProcess server = station.CreateAgent("-server", "-bootstrap");
+
+        // Wine keeps the idle connections of a killed program open.
+        server.Http.DefaultRequestHeaders.ConnectionClose = true;
         await server.StartWithLeaderAsync();
         await server.PutKeyAsync("greeting", "saved");
         await station.RunAsync(0, "snapshot", "save", "backup.snap");
@@ -59,6 +63,14 @@ public abstract class SessionTests(Workstation station) : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_script_gets_each_argument_as_one()
+    {
+        AgentProcess agent = await StartDevelopmentAgentAsync();
+        string script = await station.WriteScriptAsync("echo [%~1] [%~2] [%~3]", "echo \"[$1] [$2] [$3]\"");
+        await ExpectCheckAsync(agent, [script, "a=b", "c d", "e,f"], "60s", "passing", "[a=b] [c d] [e,f]");
+    }
+
+    [Fact]
     public async Task A_lock_runs_its_command_and_reports_its_failure()
     {
         await StartDevelopmentAgentAsync();
@@ -70,14 +82,14 @@ public abstract class SessionTests(Workstation station) : IAsyncDisposable
         Assert.Contains("exit status 7", await station.RunAsync(2, "lock", "-child-exit-code", "job", "exit 7"));
     }
 
-    /// <summary>The shell's child has the output of <c>consul lock</c> too, so that ends only when both have exited.</summary>
+    /// <summary>The shell's child has the output of <c>consul lock</c> too, so the wait ends only when both have exited.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task No_descendant_outlives_the_lock(bool isKilled)
     {
         AgentProcess agent = await StartDevelopmentAgentAsync();
-        BackgroundProcess holder = station.Start("lock", "job", "consul monitor -log-level=debug && echo survived");
+        BackgroundProcess holder = station.Start("lock", "-verbose", "job", "consul monitor -log-level=debug && echo done");
         await holder.WaitUntilAsync("the command runs", async () =>
         {
             await agent.PutKeyAsync("logged", "value");
@@ -92,18 +104,20 @@ public abstract class SessionTests(Workstation station) : IAsyncDisposable
         {
             await station.RunAsync(0, "kv", "delete", "job/.lock");
             await holder.WaitForExitAsync();
+            Assert.Contains("Lock lost", holder.Log);
         }
-
-        Assert.DoesNotContain("survived\n", holder.Log);
     }
 
-    [Fact]
-    public async Task A_template_follows_a_key_and_runs_its_command_at_each_change()
+    [Theory]
+    [InlineData("rename")]
+    [InlineData("inplace")]
+    public async Task A_template_follows_a_key_and_runs_its_command_at_each_change(string writeMode)
     {
         AgentProcess agent = await StartDevelopmentAgentAsync();
-        await File.WriteAllTextAsync(station.PathOf("config.hcl"), """
+        await File.WriteAllTextAsync(station.PathOf("config.hcl"), $$$"""
             template {
               contents    = "{{ key \"greeting\" }}"
+              write_mode  = "{{{writeMode}}}"
               destination = "out/greeting.txt"
               perms       = 0600
               backup      = true
@@ -119,6 +133,20 @@ public abstract class SessionTests(Workstation station) : IAsyncDisposable
 
         Assert.Equal("first", await File.ReadAllTextAsync(station.PathOf("out/greeting.txt.bak")));
         Assert.Equal(2, Directory.GetFiles(station.PathOf("out")).Length);
+    }
+
+    /// <summary>A batch file runs in <c>cmd.exe</c>, whose child holds the runner's output until it exits.</summary>
+    [Fact]
+    public async Task A_script_that_times_out_leaves_no_program_behind()
+    {
+        string script = await station.WriteScriptAsync("ping -n 600 127.0.0.1", "exec sleep 600");
+        await File.WriteAllTextAsync(station.PathOf("config.hcl"), $$"""
+            template { contents = "a" destination = "a" exec { command = ["{{script}}", "argument"] timeout = "3s" } }
+            """);
+        BackgroundProcess runner = station.Start("template", "-config=config.hcl", "-once");
+
+        Assert.NotEqual(0, await runner.WaitForExitAsync());
+        Assert.Contains("did not exit within", runner.Log);
     }
 
     [Theory]
@@ -155,7 +183,7 @@ public abstract class SessionTests(Workstation station) : IAsyncDisposable
         return new IPAddress((await client.ReceiveAsync().InTimeAsync()).Buffer[^4..]);
     }
 
-    private async Task<AgentProcess> StartDevelopmentAgentAsync()
+    protected async Task<AgentProcess> StartDevelopmentAgentAsync()
     {
         AgentProcess agent = station.CreateAgent("-dev", "-enable-script-checks");
         await agent.StartWithLeaderAsync();

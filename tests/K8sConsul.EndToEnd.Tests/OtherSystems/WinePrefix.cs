@@ -41,7 +41,9 @@ public sealed class WinePrefix : IAsyncLifetime
         return new Workstation(["env", .. Variables, "wine"], Path.Combine(Folder, "consul.exe"), isWindows: true);
     }
 
-    public Task<string> RunAsync(string script) => ReleaseTests.RunAsync(_shell, $"export '{string.Join("' '", Variables)}'\n{script}");
+    /// <summary>Wine's programs report errors only in its debug output, so that is on here.</summary>
+    public Task<string> RunAsync(string script) =>
+        ReleaseTests.RunAsync(_shell, $"export '{string.Join("' '", Variables)}' WINEDEBUG=fixme-all\n{script}");
 
     public async ValueTask DisposeAsync()
     {

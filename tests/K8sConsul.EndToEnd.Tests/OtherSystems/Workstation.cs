@@ -21,6 +21,20 @@ public sealed class Workstation(string[] launcher, string program, bool isWindow
     /// <summary>The arguments that run a command line in the system's shell.</summary>
     public string[] InShell(string command) => isWindows ? ["cmd", "/d", "/s", "/c", command] : ["sh", "-c", command];
 
+    /// <summary>Writes a batch file or a shell script.</summary>
+    /// <returns>Its path, which has no backslash and so can be put into JSON or HCL.</returns>
+    public async Task<string> WriteScriptAsync(string batch, string shell)
+    {
+        string path = PathOf(isWindows ? "a script.cmd" : "a script");
+        await File.WriteAllTextAsync(path, isWindows ? $"@echo off\r\n{batch}\r\n" : $"#!/bin/sh\n{shell}\n");
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        }
+
+        return path.Replace('\\', '/');
+    }
+
     public AgentProcess CreateAgent(params string[] arguments)
     {
         Agent = new AgentProcess("workstation", Folder, arguments) { Executable = program, Launcher = launcher };
@@ -29,9 +43,11 @@ public sealed class Workstation(string[] launcher, string program, bool isWindow
     }
 
     /// <summary>The commands that it starts find <c>consul</c> on the PATH.</summary>
-    public BackgroundProcess Start(params string[] arguments)
+    public BackgroundProcess Start(params string[] arguments) => StartProgram(program, arguments);
+
+    public BackgroundProcess StartProgram(string path, params string[] arguments)
     {
-        string[] command = [.. launcher, program, .. arguments];
+        string[] command = [.. launcher, path, .. arguments];
         var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Folder };
         start.Environment["CONSUL_HTTP_ADDR"] = $"127.0.0.1:{Agent?.HttpPort}";
         start.Environment["PATH"] = Path.GetDirectoryName(program) + Path.PathSeparator + start.Environment["PATH"];
