@@ -25,9 +25,10 @@ public sealed class WinePrefix : IAsyncLifetime
         }
 
         // Wine's own processes stay, and must not inherit the output of a program that a test waits for.
+        // The first program creates the prefix. wineboot would leave a second service manager running.
         _isStarted = true;
         Directory.CreateDirectory(Prefix);
-        await RunAsync("(wineserver -p && wine wineboot -i && wine winecfg -v win10) >wine.log 2>&1 </dev/null");
+        await RunAsync("(wineserver -p && wine winecfg -v win10) >wine.log 2>&1 </dev/null");
         await ZipFile.ExtractToDirectoryAsync(Zip, Folder);
     }
 
