@@ -90,9 +90,10 @@ internal sealed partial class GrpcPorts(AgentContext agent, ApiRouter router, IC
                 opened.Add(address);
                 LogOpened(address, usesTls);
             }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+            catch (Exception failure)
+                when (failure is IOException or UnauthorizedAccessException or ArgumentException or PlatformNotSupportedException)
             {
-                // An ArgumentException is about the path of a Unix socket.
+                // The last two are about a Unix socket: its path is too long, or the system has none.
                 LogClosed(address.ToString(), failure.Message);
                 if (usesTls || !IsPlainPortOptional)
                 {
