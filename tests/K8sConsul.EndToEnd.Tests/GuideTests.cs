@@ -4,43 +4,62 @@ namespace K8sConsul.EndToEnd.Tests;
 
 /// <summary>
 /// Follows the pages of the manual that need only a development agent, and compares the output. A block whose first line is a comment
-/// with a file name is saved as that file. Only the ports are replaced.
+/// with a file name is saved as that file. Only the ports are replaced. Each command runs once, as soon as the one before has ended.
 /// </summary>
 public sealed class GuideTests
 {
-    private static readonly string[] _documentedPorts = ["8500", "8600", "9001", "9002", "9102", "9191"];
+    private static readonly string[] _documentedPorts = ["8080", "8443", "8500", "8600", "9001", "9002", "9102", "9191"];
+
+    /// <summary>These need Vault, several datacenters or many proxies.</summary>
+    private static readonly string[] _slowPages = ["mesh-gateway", "peering", "terminating-gateway", "vault-ca", "zones"];
 
     private readonly int[] _ports = Ports.Take(_documentedPorts.Length + 3);
 
     /// <summary>Vault also listens on the port after its own.</summary>
     private readonly int _vaultPort = Ports.Take(2)[0];
 
+    public static TheoryData<string> QuickPages => [.. GuidePage.WithDevelopmentAgent().Where(static page => !IsSlow(page))];
+
+    public static TheoryData<string> SlowPages => [.. GuidePage.WithDevelopmentAgent().Where(IsSlow)];
+
     [Theory]
-    [InlineData("docs/start/machine.md")]
-    [InlineData("docs/start/mesh.md")]
-    [InlineData("docs/guides/api-gateway-machines.md")]
-    [InlineData("docs/guides/applications.md")]
-    [InlineData("docs/guides/dns.md")]
-    [InlineData("docs/guides/gateway-protection.md")]
-    [InlineData("docs/guides/health-checks.md")]
-    [InlineData("docs/guides/keys-and-locks.md")]
-    [InlineData("docs/guides/prepared-queries.md")]
-    [InlineData("docs/operate/backup-machines.md")]
-    public async Task The_commands_print_what_the_page_shows(string page)
+    [MemberData(nameof(QuickPages))]
+    public Task The_commands_print_what_the_page_shows(string page) => TypeAsync(page);
+
+    [Theory]
+    [Tier(Tier.Full)]
+    [MemberData(nameof(SlowPages))]
+    public Task The_guides_with_many_processes_work(string page) => TypeAsync(page);
+
+    private static bool IsSlow(string page) => _slowPages.Contains(Path.GetFileNameWithoutExtension(page), StringComparer.Ordinal);
+
+    private static string Logs(Shell shell) =>
+        string.Join('\n', Directory.GetFiles(shell.Directory, "*.log").SelectMany(log => File.ReadLines(log).TakeLast(8).Prepend(log)));
+
+    private int PortFor(string documented) => _ports[Array.IndexOf(_documentedPorts, documented)];
+
+    private async Task TypeAsync(string page)
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");
         Testbed.Program("curl");
         Testbed.Program("dig");
         Testbed.Program("jq");
         Testbed.Program("openssl");
-        using var shell = new Shell(AgentProcess.Program, new(StringComparer.Ordinal) { ["CONSUL_HTTP_ADDR"] = $"127.0.0.1:{_ports[0]}" });
-        IEnumerable<string> blocks = Readme.BlocksOf(page, "hcl").Concat(Readme.BlocksOf(page, "python"));
+        string text = GuidePage.TextOf(page);
+        if (text.Contains("\n$ vault ", StringComparison.Ordinal))
+        {
+            Testbed.Program("vault");
+        }
+
+        string address = $"127.0.0.1:{PortFor("8500")}";
+        using var shell = new Shell(AgentProcess.Program, new(StringComparer.Ordinal) { ["CONSUL_HTTP_ADDR"] = address });
+        IEnumerable<string> blocks = Readme.BlocksIn(text, "hcl").Concat(Readme.BlocksIn(text, "python"));
         foreach (string file in blocks.Where(static block => block.StartsWith("# ", StringComparison.Ordinal)))
         {
             await File.WriteAllTextAsync(Path.Combine(shell.Directory, file.Split('\n')[0][2..]), WithFreePorts(file));
         }
 
-        IReadOnlyList<ConsoleStep> steps = ConsoleStep.Parse(WithFreePorts(string.Concat(Readme.BlocksOf(page, "console"))));
+        IReadOnlyList<ConsoleStep> steps = ConsoleStep.Parse(WithFreePorts(string.Concat(Readme.BlocksIn(text, "console"))));
         Assert.NotEmpty(steps);
         List<Process> jobs = [];
         try
@@ -68,29 +87,6 @@ public sealed class GuideTests
         }
     }
 
-    [Fact]
-    [Tier(Tier.Full)]
-    public Task The_guide_for_mesh_gateways_works() => The_commands_print_what_the_page_shows("docs/guides/mesh-gateway.md");
-
-    /// <summary>Each waits for the health checks of several proxies.</summary>
-    [Theory]
-    [Tier(Tier.Full)]
-    [InlineData("docs/guides/peering.md")]
-    [InlineData("docs/guides/terminating-gateway.md")]
-    [InlineData("docs/guides/zones.md")]
-    public Task The_guides_with_several_proxies_work(string page) => The_commands_print_what_the_page_shows(page);
-
-    [Fact]
-    [Tier(Tier.Full)]
-    public Task The_guide_to_the_CA_in_Vault_works_with_a_real_Vault()
-    {
-        Testbed.Program("vault");
-        return The_commands_print_what_the_page_shows("docs/guides/vault-ca.md");
-    }
-
-    private static string Logs(Shell shell) =>
-        string.Join('\n', Directory.GetFiles(shell.Directory, "*.log").SelectMany(log => File.ReadLines(log).TakeLast(8).Prepend(log)));
-
     private string WithFreePorts(string text)
     {
         // Two steps, so that the digits of a new port are not replaced again.
@@ -101,7 +97,7 @@ public sealed class GuideTests
         }
 
         text = text.Replace("127.0.0.1:8200", $"127.0.0.1:{_vaultPort}", StringComparison.Ordinal);
-        string flags = $"-http-port={_ports[0]} -dns-port={_ports[1]} "
+        string flags = $"-http-port={PortFor("8500")} -dns-port={PortFor("8600")} "
             + $"-server-port={_ports[^3]} -serf-lan-port={_ports[^2]} -serf-wan-port={_ports[^1]}";
         text = text.Replace(":8302", $":{_ports[^1]}", StringComparison.Ordinal);
         return text.Replace("agent -dev", "agent -dev " + flags, StringComparison.Ordinal)
