@@ -16,7 +16,7 @@ data_dir = "/var/lib/k8s-consul"
 # }
 # tls {
 #   defaults {
-#     ca_file         = "/etc/k8s-consul/consul-agent-ca.pem"
+#     ca_file         = "/etc/k8s-consul/tls/consul-agent-ca.pem"
 #     verify_outgoing = true
 #   }
 #   internal_rpc { verify_server_hostname = true }
@@ -29,10 +29,10 @@ data_dir = "/var/lib/k8s-consul"
 # auto_encrypt { allow_tls = true }
 # tls {
 #   defaults {
-#     cert_file       = "/etc/k8s-consul/server.pem"
-#     key_file        = "/etc/k8s-consul/server-key.pem"
-#     verify_incoming = true
+#     cert_file = "/etc/k8s-consul/tls/server.pem"
+#     key_file  = "/etc/k8s-consul/tls/server-key.pem"
 #   }
+#   internal_rpc { verify_incoming = true }
 # }
 
 # A client agent also has:

@@ -26,11 +26,16 @@ public sealed class DebianPackageTests
         {
             string log = await machines.RunAsync(name, "journalctl -u k8s-consul");
             Assert.Contains("Gossip: true, TLS-Outgoing: true", log);
+            Assert.DoesNotContain("skipping file", log);
             Assert.Equal(Servers.Contains(name), log.Contains("TLS-Incoming: true", StringComparison.Ordinal));
 
             // An agent writes its node's metadata with its own token.
             await machines.PrintsAsync("server-1", $"consul catalog nodes {Token} -detailed | grep -c '^{name} .*consul-version'", "1");
         }
+
+        await AssertUiAndMetricsAsync(machines);
+        await AssertMeshCallAsync(machines);
+        await AssertBackupAsync(machines);
 
         foreach (string server in Servers)
         {
@@ -117,7 +122,47 @@ public sealed class DebianPackageTests
         await machines.PrintsAsync("one", $"journalctl -u {Unit} | grep -c 'proxy shutdown'", "2");
     }
 
-    /// <summary>The first line of each block says where it runs. A block of type console is a command and its output.</summary>
+    private static async Task AssertUiAndMetricsAsync(Machines machines)
+    {
+        // Like a browser, this caller has no certificate of its own.
+        const string Browser = "curl -sS --cacert ~/secrets/consul-agent-ca.pem";
+        const string Services = "https://10.0.0.2:8501/v1/catalog/services";
+        Assert.Contains("<script", await machines.RunAsync("server-1", $"{Browser} https://10.0.0.2:8501/ui/"));
+        Assert.Contains("web", await machines.RunAsync("server-1", $"{Browser} --oauth2-bearer $(cat ~/secrets/ui.token) {Services}"));
+        Assert.DoesNotContain("web", await machines.RunAsync("server-1", $"{Browser} {Services}"));
+        Assert.NotEqual(0, (await machines.TryAsync("server-1", "curl -s 10.0.0.2:8500/ui/")).ExitCode);
+
+        await machines.PrintsAsync("app-1", "curl -s localhost:9090/api/v1/targets | grep -o 'health.:.up' | wc -l", "4");
+    }
+
+    private static async Task AssertMeshCallAsync(Machines machines)
+    {
+        await machines.RunAsync("server-1", """
+            . ~/secrets/admin.sh
+            consul intention create caller web
+            systemd-run consul connect proxy -token=$(new_token -service-identity caller) -service caller -upstream web:9191
+            """);
+        await machines.PrintsAsync("server-1", "curl -s -o /dev/null -w '%{http_code}' localhost:9191", "200");
+    }
+
+    private static async Task AssertBackupAsync(Machines machines)
+    {
+        string restored = await machines.RunAsync("server-1", """
+            . ~/secrets/admin.sh
+            systemctl is-active consul-backup.timer
+            touch -d '8 days ago' /var/backups/consul/old.snap
+            systemctl start consul-backup
+            test ! -e /var/backups/consul/old.snap
+            consul kv put greeting changed
+            consul snapshot restore "$(ls /var/backups/consul/* | tail -n 1)"
+            consul kv get greeting
+            """);
+        Assert.EndsWith("Restored snapshot\nhello\n", restored);
+    }
+
+    /// <summary>
+    /// Types each block once. Its first line says where it runs. A block of type console is a command and its output.
+    /// </summary>
     private static async Task FollowPageAsync(Machines machines)
     {
         string[] pieces = (await File.ReadAllTextAsync(Checkout.File(Page))).Split("```");
@@ -134,7 +179,7 @@ public sealed class DebianPackageTests
                 if (block[0] == "console")
                 {
                     string[] session = block[2]["$ ".Length..].Split('\n', 2);
-                    await machines.PrintsAsync(name, session[0], session[1]);
+                    Assert.Equal(session[1], await machines.RunAsync(name, session[0]));
                 }
                 else
                 {
