@@ -84,15 +84,15 @@ public sealed class OutagePageTests : IAsyncDisposable
     [Fact]
     public async Task An_expired_certificate()
     {
-        string config = _site.ConfigOf("server-1");
-        WriteCaAndExpiredCertificate(config);
+        string tls = Directory.CreateDirectory(Path.Combine(_site.ConfigOf("server-1"), "tls")).FullName;
+        WriteCaAndExpiredCertificate(tls);
         string verify = $$"""
             tls { defaults { ca_file = "{{_site.Home}}/consul-agent-ca.pem" verify_outgoing = true } }
             """;
         _site.Configure("app-1", "tls.hcl", verify);
         _site.Configure("server-1", "tls.hcl", verify);
         _site.Configure(
-            "server-1", "own.hcl", $$"""tls { defaults { cert_file = "{{config}}/server.pem" key_file = "{{config}}/server-key.pem" } }""");
+            "server-1", "own.hcl", $$"""tls { defaults { cert_file = "{{tls}}/server.pem" key_file = "{{tls}}/server-key.pem" } }""");
         AgentProcess server = _site.Start("server-1", 1);
         AgentProcess client = _site.Start("app-1", 0);
         await _site.UntilAsync(client, "consul status", Down, "Problem: The agent reaches no server.\n…certificate has expired…");
@@ -169,7 +169,7 @@ public sealed class OutagePageTests : IAsyncDisposable
         return refusal.Message;
     }
 
-    private void WriteCaAndExpiredCertificate(string config)
+    private void WriteCaAndExpiredCertificate(string folder)
     {
         DateTimeOffset now = DateTimeOffset.UtcNow;
         using var caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -183,7 +183,7 @@ public sealed class OutagePageTests : IAsyncDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=server.dc1.consul", key, HashAlgorithmName.SHA256);
         using X509Certificate2 expired = request.Create(ca, now.AddYears(-1), now.AddDays(-1), [1]);
-        File.WriteAllText(Path.Combine(config, "server.pem"), expired.ExportCertificatePem());
-        File.WriteAllText(Path.Combine(config, "server-key.pem"), key.ExportECPrivateKeyPem());
+        File.WriteAllText(Path.Combine(folder, "server.pem"), expired.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(folder, "server-key.pem"), key.ExportECPrivateKeyPem());
     }
 }
