@@ -1,7 +1,7 @@
 # A cluster for production: ACLs, TLS, the service mesh, one server for each node, metrics, and hourly backups outside of Kubernetes.
 # It needs three nodes, a default StorageClass, your bucket below, and its credentials:
 #   kubectl create secret generic s3 --from-literal=AWS_ACCESS_KEY_ID=... --from-literal=AWS_SECRET_ACCESS_KEY=...
-# Install the chart with --set operator.priority=1000000, which gives the operator a PriorityClass too. It has a PodDisruptionBudget by default.
+# Install the chart with operator.priority: 1000000 in its values file, which gives the operator a PriorityClass too. It has a PodDisruptionBudget by default.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:
