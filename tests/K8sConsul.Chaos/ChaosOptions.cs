@@ -10,7 +10,7 @@ internal sealed record ChaosOptions
 
         Starts real servers and client agents, each in a network namespace of its own, and injects faults on a schedule drawn
         from a seed. Meanwhile callers use keys, transactions, the catalog, blocking queries and sessions. At the end everything
-        is healed, and the recorded histories are checked; docs/contributing/testing.md lists the checks. It needs root,
+        is healed, and the recorded histories are checked; tests/README.md lists the checks. It needs root,
         iproute2 and iptables, and libfaketime for the faults of the clock.
 
           --servers N      servers; default 3

@@ -13,7 +13,7 @@ internal static partial class Readme
     private const string FirstPage = "README.md";
 
     /// <summary>In the order of a reader.</summary>
-    private static readonly string[] _pages = [FirstPage, "docs/reference/command-line.md", "docs/reference/compatibility.md", Tls, "docs/guides/templates.md", "docs/contributing/testing.md", Performance];
+    private static readonly string[] _pages = [FirstPage, "docs/reference/command-line.md", "docs/reference/compatibility.md", Tls, "docs/guides/templates.md", "tests/README.md", Performance];
 
     /// <summary>Lines of the fenced <c>sh</c> blocks, in the order of a reader.</summary>
     public static IReadOnlyList<string> Commands { get; } = [.. _pages.SelectMany(CommandsOf)];

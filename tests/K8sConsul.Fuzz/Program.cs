@@ -3,7 +3,7 @@ using SharpFuzz;
 
 namespace K8sConsul.Fuzz;
 
-/// <summary>The steps of <c>.ci/fuzz</c>. See docs/contributing/testing.md.</summary>
+/// <summary>The steps of <c>.ci/fuzz</c>. See tests/README.md.</summary>
 internal static class Program
 {
     private const string Usage = """

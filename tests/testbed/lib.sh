@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by the scripts of the test bed and of CI. See docs/contributing/testing.md.
+# Sourced by the scripts of the test bed and of CI. See tests/README.md.
 TESTBED=${K8SCONSUL_TESTBED:-/var/cache/k8sconsul-testbed}
 CHECKOUT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 export CHECKOUT PATH=$TESTBED/bin:$PATH DOCKER_HOST=unix://$TESTBED/docker/docker.sock

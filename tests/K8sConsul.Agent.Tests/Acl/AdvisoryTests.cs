@@ -7,7 +7,7 @@ using static K8sConsul.Agent.Tests.Acl.AclHttp;
 
 namespace K8sConsul.Agent.Tests.Acl;
 
-/// <summary>Regression tests for Consul's published advisories about the HTTP API. docs/contributing/advisories.md lists them.</summary>
+/// <summary>Regression tests for Consul's published advisories about the HTTP API. SECURITY.md lists them.</summary>
 [Collection(nameof(SecuredAgents))]
 public sealed class AdvisoryTests(SecuredAgents agents)
 {

@@ -14,7 +14,7 @@ using K8sConsul.Server.Settings;
 
 namespace K8sConsul.Agent.Tests.Acl;
 
-/// <summary>Every endpoint with every kind of token. docs/contributing/permissions.md is what came of it; with K8SCONSUL_RECORD=1 it is written anew.</summary>
+/// <summary>Every endpoint with every kind of token. tests/results/permissions.md is what came of it; with K8SCONSUL_RECORD=1 it is written anew.</summary>
 public sealed class PermissionTests
 {
     private const string Management = "11111111-1111-1111-1111-111111111111";
@@ -55,7 +55,7 @@ public sealed class PermissionTests
             table.Append(CultureInfo.InvariantCulture, $"| {operation.Method} {route.Path} | {operation.Permission.Text} |").AppendJoin("|", answers.Select(a => a.Status == 0 ? " not tried " : a.Status == 200 && a.Rows < all ? (a.Rows == 0 ? " none " : " some ") : $" {a.Status} ")).Append("|\n");
         }
 
-        string page = Path.Combine(AppContext.BaseDirectory, "../../../../docs/contributing/permissions.md");
+        string page = Path.Combine(AppContext.BaseDirectory, "../../../../tests/results/permissions.md");
         if (Environment.GetEnvironmentVariable("K8SCONSUL_RECORD") == "1")
         {
             await File.WriteAllTextAsync(page, table.ToString(), TestContext.Current.CancellationToken);

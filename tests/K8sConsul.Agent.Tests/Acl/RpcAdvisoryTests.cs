@@ -7,7 +7,7 @@ using K8sConsul.Server.Rpc.Wire;
 
 namespace K8sConsul.Agent.Tests.Acl;
 
-/// <summary>Regression tests for Consul's published advisories about the RPC port and the CA. docs/contributing/advisories.md lists them.</summary>
+/// <summary>Regression tests for Consul's published advisories about the RPC port and the CA. SECURITY.md lists them.</summary>
 public sealed class RpcAdvisoryTests(RpcAdvisoryTests.TlsServer server) : IClassFixture<RpcAdvisoryTests.TlsServer>
 {
     [Fact]

@@ -7,7 +7,7 @@ using K8sConsul.Api;
 namespace K8sConsul.Agent.Tests.Api;
 
 /// <summary>
-/// How each endpoint was compared with Consul 1.8.7: the conformance scripts, counted by endpoint. docs/contributing/endpoints.md is what came of it; with
+/// How each endpoint was compared with Consul 1.8.7: the conformance scripts, counted by endpoint. tests/results/endpoints.md is what came of it; with
 /// K8SCONSUL_RECORD=1 it is written anew.
 /// </summary>
 public sealed partial class EndpointTableTests
@@ -31,7 +31,7 @@ public sealed partial class EndpointTableTests
                 $"| {endpoint} | {Count(made, static c => c.Status < 400)} | {Count(made, static c => c.Status >= 400 && !c.IsDenied)} | {Count(made, static c => c.IsDenied)} | {Count(made, static c => c.Blocks)} | {string.Join("; ", differences[endpoint].Distinct())} |\n");
         }
 
-        string file = Path.Combine(_root, "docs/contributing/endpoints.md");
+        string file = Path.Combine(_root, "tests/results/endpoints.md");
         if (Environment.GetEnvironmentVariable("K8SCONSUL_RECORD") == "1")
         {
             File.WriteAllText(file, page.ToString());
@@ -47,8 +47,8 @@ public sealed partial class EndpointTableTests
         The HTTP API, with the number of requests whose responses tests compare with those of Consul 1.8.7. The last column states where they differ on purpose.
         This page is generated.
 
-        A row without numbers is from a later release of Consul, such as [peerings](../guides/peering.md), or K8sConsul's own, such as
-        [`/v1/operator/cluster`](../reference/http-api.md#state-of-the-cluster). These are tested without Consul 1.8.7.
+        A row without numbers is from a later release of Consul, such as [peerings](../../docs/guides/peering.md), or K8sConsul's own, such as
+        [`/v1/operator/cluster`](../../docs/reference/http-api.md#state-of-the-cluster). These are tested without Consul 1.8.7.
 
         | endpoint | successes | errors | permission denied | blocking | differences |
         |---|--:|--:|--:|--:|---|

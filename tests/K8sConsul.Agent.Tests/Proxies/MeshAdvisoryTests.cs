@@ -4,7 +4,7 @@ using K8sConsul.Agent.Tests.Support;
 
 namespace K8sConsul.Agent.Tests.Proxies;
 
-/// <summary>Regression tests for Consul's published advisories about the service mesh. docs/contributing/advisories.md lists them.</summary>
+/// <summary>Regression tests for Consul's published advisories about the service mesh. SECURITY.md lists them.</summary>
 public sealed class MeshAdvisoryTests(MeshAgents agents) : IClassFixture<MeshAgents>
 {
     // Each test has services of its own.

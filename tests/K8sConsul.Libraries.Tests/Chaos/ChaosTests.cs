@@ -4,7 +4,7 @@ using K8sConsul.Chaos.Cluster;
 namespace K8sConsul.Chaos.Tests;
 
 /// <summary>
-/// The promises of the command in docs/contributing/testing.md, on real servers whose network and processes are broken. Goal: no violation; method: the same options, for three
+/// The promises of the command in tests/README.md, on real servers whose network and processes are broken. Goal: no violation; method: the same options, for three
 /// minutes or as many as K8SCONSUL_CHAOS_MINUTES says, with a <see cref="FreshSeed"/>.
 /// </summary>
 [Tier(Tier.Full)]
@@ -12,7 +12,7 @@ namespace K8sConsul.Chaos.Tests;
 [Collection(nameof(ChaosTests))]
 public sealed class ChaosTests(ITestOutputHelper output)
 {
-    /// <summary>As docs/contributing/testing.md has it.</summary>
+    /// <summary>As tests/README.md has it.</summary>
     private const string Documented = "dotnet run --project tests/K8sConsul.Chaos -c Release -- --servers 3 --minutes 3 --seed 1 --report chaos";
 
     [Fact]

@@ -3,13 +3,13 @@ using System.Globalization;
 namespace K8sConsul.Gossip.Tests.Figures;
 
 /// <summary>
-/// The figures of docs/contributing/gossip.md come from the simulation, which gives the same ones on every machine. With K8SCONSUL_RECORD=1 the pools of
+/// The figures of tests/results/gossip.md come from the simulation, which gives the same ones on every machine. With K8SCONSUL_RECORD=1 the pools of
 /// K8SCONSUL_MEMBERS members are measured, and their rows written anew; otherwise one row is looked at.
 /// </summary>
 public sealed class FiguresTests
 {
     private static readonly double[] _losses = [0, 0.05, 0.15];
-    private static readonly string _folder = Path.Combine(AppContext.BaseDirectory, "../../../../docs/contributing");
+    private static readonly string _folder = Path.Combine(AppContext.BaseDirectory, "../../../../tests/results");
 
     private static string Page => File.ReadAllText(Path.Combine(_folder, "gossip.md"));
 
