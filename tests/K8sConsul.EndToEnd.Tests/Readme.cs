@@ -6,11 +6,12 @@ namespace K8sConsul.EndToEnd.Tests;
 internal static partial class Readme
 {
     /// <summary>The page with the table that the benchmark writes.</summary>
-    public const string Performance = "docs/reference/performance.md";
+    public const string BenchmarkResults = "tests/results/benchmarks.md";
 
     public const string Tls = "docs/operate/tls.md";
 
     private const string FirstPage = "README.md";
+    private const string Performance = "docs/reference/performance.md";
 
     /// <summary>In the order of a reader.</summary>
     private static readonly string[] _pages = [FirstPage, "docs/reference/command-line.md", "docs/reference/compatibility.md", Tls, "docs/guides/templates.md", "tests/README.md", Performance];

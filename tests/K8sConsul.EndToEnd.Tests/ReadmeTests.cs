@@ -142,7 +142,7 @@ public sealed class ReadmeTests
         }
     }
 
-    /// <summary>One quick row of it: the table has the columns of the one in docs/reference/performance.md.</summary>
+    /// <summary>One quick row of it: the table has the columns of the one in tests/results/benchmarks.md.</summary>
     [Fact]
     [Tier(Tier.Full)]
     public async Task The_benchmark_writes_a_table_like_the_one_shown()
@@ -157,7 +157,7 @@ public sealed class ReadmeTests
         {
             await SucceedAsync($"{command} --quick --only {Row}");
             string[] table = await File.ReadAllLinesAsync(figures);
-            string[] page = await File.ReadAllLinesAsync(Checkout.File(Readme.Performance));
+            string[] page = await File.ReadAllLinesAsync(Checkout.File(Readme.BenchmarkResults));
             Assert.Contains(table[0], page);
             Assert.Contains(table[1], page);
             Assert.Matches($@"^\| {Row} \| ms \| [0-9.]+ \| [0-9.]+ \| [0-9.]+ \|", table[2]);

@@ -48,7 +48,7 @@ public sealed partial class EndpointTableTests
         This page is generated.
 
         A row without numbers is from a later release of Consul, such as [peerings](../../docs/guides/peering.md), or K8sConsul's own, such as
-        [`/v1/operator/cluster`](../../docs/reference/http-api.md#state-of-the-cluster). These are tested without Consul 1.8.7.
+        [`/v1/operator/cluster`](../../docs/reference/http-api.md#additions). These are tested without Consul 1.8.7.
 
         | endpoint | successes | errors | permission denied | blocking | differences |
         |---|--:|--:|--:|--:|---|

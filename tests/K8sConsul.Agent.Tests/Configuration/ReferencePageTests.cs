@@ -21,7 +21,8 @@ public sealed class ReferencePageTests
     private static readonly string PageFile = Checkout.File("docs/reference/configuration.md");
 
     /// <summary>Sections that repeat the keys of another one. The introduction explains them.</summary>
-    private static readonly string[] RepeatedSections = ["services[].checks[].", "tls.grpc.", "tls.https.", "tls.internal_rpc."];
+    private static readonly string[] RepeatedSections =
+        ["gossip_wan.", "services[].checks[].", "tls.grpc.", "tls.https.", "tls.internal_rpc."];
 
     /// <summary>Keys without an effect that are listed by their common beginning.</summary>
     private static readonly string[] UnusedGroups =
@@ -46,7 +47,14 @@ public sealed class ReferencePageTests
     [Fact]
     public void Every_switch_states_a_default_and_setting_it_changes_nothing()
     {
-        KeyValuePair<string, Row>[] switches = [.. Rows(File.ReadAllText(PageFile)).Where(row => row.Value.Type == "bool")];
+        HashSet<string> flags =
+        [
+            .. SchemaKeyTests.KeysOf(AgentSchema.Root, string.Empty)
+                .Where(row => row.Node is ScalarSchema { Type: ScalarType.Flag })
+                .Select(row => row.Key),
+        ];
+        KeyValuePair<string, Row>[] switches = [.. Rows(File.ReadAllText(PageFile)).Where(row => flags.Contains(row.Key))];
+        Assert.NotEmpty(switches);
         Assert.Empty(switches.Where(row => row.Value.Default.Length == 0).Select(row => row.Key));
 
         // The baseline is a server, and a key of a service also creates the block that contains it.
@@ -55,6 +63,20 @@ public sealed class ReferencePageTests
             .Where(row => row.Key != "server" && !row.Key.StartsWith("services[].", StringComparison.Ordinal))
             .Where(row => SchemaKeyTests.Changes(row.Key, row.Value.Default.Trim('`')))
             .Select(row => row.Key));
+    }
+
+    [Fact]
+    public void The_introduction_has_the_defaults_in_which_WAN_gossip_differs()
+    {
+        Assert.True(ConfigDefaults.Common.TryRead(new ConfigWarnings(), out Settings defaults, out string error), error);
+        string page = File.ReadAllText(PageFile);
+        foreach (string key in Rows(page).Keys.Where(key => key.StartsWith("gossip_lan.", StringComparison.Ordinal)))
+        {
+            string name = key.Split('.')[1];
+            string? wan = DefaultOf(defaults, "gossip_wan." + name);
+            bool differs = !string.Equals(wan, DefaultOf(defaults, key), StringComparison.Ordinal);
+            Assert.Equal(differs, page.Contains($"{wan} for `{name}`", StringComparison.Ordinal));
+        }
     }
 
     private static string Generate(string present)
@@ -76,11 +98,12 @@ public sealed class ReferencePageTests
         var page = new StringBuilder(present[..present.IndexOf("\n## ", StringComparison.Ordinal)]);
         foreach (IGrouping<string, (string Key, SchemaNode Node)> table in Tables(keys["effective"]))
         {
-            page.Append($"\n## {table.Key}\n\n| key | type | default | description |\n|---|---|---|---|\n");
+            page.Append($"\n## {table.Key}\n\n| key | default | description |\n|---|---|---|\n");
             foreach ((string key, SchemaNode node) in table)
             {
                 Row? edited = rows.GetValueOrDefault(key);
-                page.Append($"| `{key}` | {TypeOf(node)} | {DefaultOf(defaults, key) ?? edited?.Default} | {edited?.Description} |\n");
+                string value = DefaultOf(defaults, key) ?? edited?.Default ?? string.Empty;
+                page.Append($"| `{key}` | {(value.Length > 0 ? value : TypeOf(node))} | {edited?.Description} |\n");
             }
         }
 
@@ -115,19 +138,20 @@ public sealed class ReferencePageTests
     private static Dictionary<string, Row> Rows(string page) => page.Split('\n')
         .Where(line => line.StartsWith("| `", StringComparison.Ordinal))
         .Select(line => line.Split('|', StringSplitOptions.TrimEntries))
-        .ToDictionary(cells => cells[1].Trim('`'), cells => new Row(cells[2], cells[3], cells[4]));
+        .ToDictionary(cells => cells[1].Trim('`'), cells => new Row(cells[2].StartsWith('*') ? string.Empty : cells[2], cells[3]));
 
     private static string SectionOf(string key) => key.Split('.', '[') is [string section, _, ..] ? $"`{section}`" : "Top level";
 
+    /// <summary>What a key without a default shows in its place. Strings, which most such keys are, show nothing.</summary>
     private static string TypeOf(SchemaNode node) => node switch
     {
-        ScalarSchema { Type: ScalarType.Text } => "string",
-        ScalarSchema { Type: ScalarType.Flag } => "bool",
-        ScalarSchema { Type: ScalarType.Real } => "number",
-        ScalarSchema => "integer",
-        ListSchema => "list",
-        MapSchema => "map",
-        _ => "object",
+        ScalarSchema { Type: ScalarType.Text } => string.Empty,
+        ScalarSchema { Type: ScalarType.Flag } => "*bool*",
+        ScalarSchema { Type: ScalarType.Real } => "*number*",
+        ScalarSchema => "*integer*",
+        ListSchema => "*list*",
+        MapSchema => "*map*",
+        _ => "*object*",
     };
 
     private static string? DefaultOf(Settings defaults, string key)
@@ -141,5 +165,5 @@ public sealed class ReferencePageTests
         };
     }
 
-    private sealed record Row(string Type, string Default, string Description);
+    private sealed record Row(string Default, string Description);
 }
