@@ -52,6 +52,6 @@ public sealed partial class MetricsPageTests
     [GeneratedRegex("""(Create|New)(Counter|Gauge|Histogram)\(\s*([\w.]+ \+ )?"(?<name>\w+)["]""", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex PrometheusInstrument();
 
-    [GeneratedRegex("""\.(Counter|Gauge|Sample)\(\s*"(?<name>[^"]+)["]""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""\.(Counter|Gauge|Sample)\(\s*"(?<name>[^"]+)"[,)]""", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex AgentInstrument();
 }
