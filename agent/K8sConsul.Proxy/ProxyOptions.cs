@@ -7,7 +7,7 @@ using K8sConsul.Proxy.Overload;
 
 namespace K8sConsul.Proxy;
 
-/// <summary>The settings of a proxy process. docs/reference/mesh-proxy.md describes them as flags.</summary>
+/// <summary>The settings of a proxy process. <c>consul connect proxy -h</c> describes them as flags.</summary>
 public sealed record ProxyOptions(ConsulClientOptions Agent, IReadOnlyList<ProxySource> Sources)
 {
     /// <summary>Runs besides the <see cref="Sources"/>, which come from the agent.</summary>
