@@ -8,12 +8,16 @@ namespace K8sConsul.EndToEnd.Tests;
 /// </summary>
 internal static partial class GuidePage
 {
-    /// <summary>The pages of the manual whose reader starts a development agent, by their paths from the root of the checkout.</summary>
-    public static IEnumerable<string> WithDevelopmentAgent() =>
+    /// <summary>The pages of the manual that show commands with their output, by their paths from the root of the checkout.</summary>
+    public static IEnumerable<string> WithSession() =>
         Directory.EnumerateFiles(Checkout.File("docs"), "*.md", SearchOption.AllDirectories)
             .Select(static file => Path.GetRelativePath(Checkout.Root, file).Replace('\\', '/'))
-            .Where(static page => TextOf(page).Contains("\n$ consul agent -dev", StringComparison.Ordinal))
+            .Where(static page => File.ReadAllText(Checkout.File(page)).Contains("```console", StringComparison.Ordinal))
             .Order(StringComparer.Ordinal);
+
+    /// <summary>Those whose reader starts a development agent.</summary>
+    public static IEnumerable<string> WithDevelopmentAgent() =>
+        WithSession().Where(static page => TextOf(page).Contains("\n$ consul agent -dev", StringComparison.Ordinal));
 
     /// <summary>The text of a page, after the text that it continues.</summary>
     public static string TextOf(string page) => Read(Checkout.File(page), string.Empty);

@@ -31,6 +31,22 @@ public sealed class GuideTests
     [MemberData(nameof(SlowPages))]
     public Task The_guides_with_many_processes_work(string page) => TypeAsync(page);
 
+    /// <summary>A page that no longer says which page it continues would otherwise leave these tests unnoticed.</summary>
+    [Fact]
+    public void The_pages_that_need_more_than_a_development_agent_are_known()
+    {
+        string[] withOwnTests =
+        [
+            "api-gateway", "dotnet", "kubernetes-gateways", "nomad", "production", "recovery", "resources", "single-sign-on",
+            "troubleshooting", "vault-templates",
+        ];
+        string[] withExamplesOnly = ["cni", "external-services", "mesh-troubleshooting"];
+
+        IEnumerable<string> others = GuidePage.WithSession().Except(GuidePage.WithDevelopmentAgent(), StringComparer.Ordinal);
+
+        Assert.Equivalent(withOwnTests.Concat(withExamplesOnly), others.Select(Path.GetFileNameWithoutExtension), strict: true);
+    }
+
     private static bool IsSlow(string page) => _slowPages.Contains(Path.GetFileNameWithoutExtension(page), StringComparer.Ordinal);
 
     private static string Logs(Shell shell) =>

@@ -62,6 +62,12 @@ public sealed class ReadmeTests
                 () => agent.HasExited ? throw new InvalidOperationException(Text(log)) : Task.FromResult(Text(log).Contains("Consul agent running!", StringComparison.Ordinal)),
                 () => Text(log),
                 _longestBuild);
+
+            // The election ends before a reader has opened a second terminal.
+            await Eventually.TrueAsync(
+                "the agent has registered itself",
+                async () => (await shell.RunAsync("curl -s 127.0.0.1:8500/v1/catalog/nodes")).Output.Contains("\"Node\"", StringComparison.Ordinal),
+                () => Text(log));
             Assert.NotEmpty(Readme.Session);
             foreach (ConsoleStep step in Readme.Session)
             {
@@ -70,16 +76,9 @@ public sealed class ReadmeTests
 
             foreach (string command in Readme.Commands.Where(_templates.ContainsKey))
             {
-                // A reader takes longer to type than anti-entropy takes to tell the catalog.
-                ShellResult result = new(0, string.Empty, string.Empty);
-                await Eventually.TrueAsync(
-                    command + " prints " + _templates[command],
-                    async () =>
-                    {
-                        result = await shell.RunAsync(command);
-                        return result.ExitCode == 0 && Regex.IsMatch(result.Output, _templates[command], RegexOptions.None, TimeSpan.FromSeconds(1));
-                    },
-                    () => result + Text(log));
+                ShellResult result = await shell.RunAsync(command);
+                Assert.True(result.ExitCode == 0, result + Text(log));
+                Assert.Matches(_templates[command], result.Output);
             }
         }
         finally
