@@ -15,6 +15,9 @@ public sealed class WinePrefix : IAsyncLifetime
     /// <summary>The path on this machine of <c>C:\consul</c>.</summary>
     public string Folder => Path.Combine(Prefix, "drive_c", "consul");
 
+    /// <summary>What Wine's own processes and its services have printed. That includes errors for the event log.</summary>
+    public string Log => File.ReadAllText(Path.Combine(_shell.Directory, "wine.log"));
+
     private static string Zip => Checkout.File($"artifacts/release/k8s-consul_{ReleaseTests.Version}_windows_amd64.zip");
 
     public async ValueTask InitializeAsync()

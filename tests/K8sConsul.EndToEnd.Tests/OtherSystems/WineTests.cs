@@ -69,6 +69,23 @@ public sealed class WineTests(WinePrefix wine) : SessionTests(wine.CreateWorksta
     }
 
     [Fact]
+    public async Task A_service_with_a_refused_setting_tells_the_event_log_why()
+    {
+        await File.WriteAllTextAsync(Path.Combine(wine.Folder, "refused.hcl"), "enable_syslog = true");
+        await wine.RunAsync("""
+            wine sc.exe create refused binPath= 'C:\consul\consul.exe agent -dev -config-file=C:\consul\refused.hcl'
+            wine sc.exe start refused
+            """);
+
+        await Eventually.TrueAsync(
+            "the event is logged", () => Task.FromResult(wine.Log.Contains("enable_syslog: Windows has no syslog")), () => wine.Log);
+    }
+
+    [Fact]
+    public async Task Creating_a_key_fails_with_a_message_because_Wine_cannot_do_it() =>
+        Assert.Contains("The system's cryptography failed", await Station.RunAsync(1, "tls", "ca", "create"));
+
+    [Fact]
     public async Task The_service_of_the_manual_starts_and_stops()
     {
         AgentProcess ports = Station.CreateAgent();

@@ -442,6 +442,11 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
             Refuse("addresses: this system has no Unix sockets; use an IP address");
         }
 
+        if (host.IsWindows && config.Log.Syslog)
+        {
+            Refuse("enable_syslog: Windows has no syslog; use log_file");
+        }
+
         HttpConfig http = config.Http;
         if (host.IsWindows && http.UnixSocketUser.Length + http.UnixSocketGroup.Length + http.UnixSocketMode.Length > 0)
         {

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using K8sConsul.Contracts.Certificates;
 using K8sConsul.Go;
 using K8sConsul.Posix;
@@ -8,6 +9,18 @@ namespace K8sConsul.Cli.Commands.Tls;
 internal abstract class TlsCommand(Terminal terminal) : Command(terminal)
 {
     protected override int HelpFlagCode => ExitCode.Success;
+
+    public override int Run(IReadOnlyList<string> arguments)
+    {
+        try
+        {
+            return base.Run(arguments);
+        }
+        catch (CryptographicException failure)
+        {
+            return Fail($"The system's cryptography failed: {failure.Message}");
+        }
+    }
 
     protected override void OnRefused(string error)
     {

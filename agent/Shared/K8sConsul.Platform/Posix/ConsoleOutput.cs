@@ -13,6 +13,11 @@ public static class ConsoleOutput
     /// <returns>A stream for UTF-8. A file or a pipe gets the bytes unchanged.</returns>
     public static Stream Open(int descriptor)
     {
+        if (OperatingSystem.IsWindows() && descriptor == 2 && WindowsService.Errors is { } errors)
+        {
+            return errors;
+        }
+
         if (!OperatingSystem.IsWindows() || (descriptor == 1 ? Console.IsOutputRedirected : Console.IsErrorRedirected))
         {
             return OpenBytes(descriptor);

@@ -41,6 +41,9 @@ internal static unsafe partial class WindowsService
     private static bool _isStopping;
     private static bool _hasStopped;
 
+    /// <summary>Null unless this process runs as a service.</summary>
+    public static ServiceErrors? Errors { get; private set; }
+
     /// <returns>The exit code of <paramref name="main"/>.</returns>
     public static int Run(Func<int> main)
     {
@@ -97,10 +100,17 @@ internal static unsafe partial class WindowsService
         }
 
         Report(Running, exitCode: 0);
+        Errors = new ServiceErrors();
         _exitCode = _main!();
 
         // A server exits with 1 when it stops without leaving. After a stop that was asked for, that is no failure to recover from.
-        Report(Stopped, Volatile.Read(ref _isStopping) ? 0 : _exitCode);
+        int failure = Volatile.Read(ref _isStopping) ? 0 : _exitCode;
+        if (failure != 0)
+        {
+            Errors.ReportFailure(failure);
+        }
+
+        Report(Stopped, failure);
     }
 
     [UnmanagedCallersOnly]
