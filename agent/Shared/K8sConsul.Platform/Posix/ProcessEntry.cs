@@ -62,7 +62,8 @@ internal sealed record ProcessEntry(long Id, long Parent, long Group, long Termi
         }
 
         string[] arguments = ["-A", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "tpgid=", "-o", "stat=", "-o", "lstart="];
-        using Process lister = Process.Start(new ProcessStartInfo(Lister, arguments) { RedirectStandardOutput = true })!;
+        var request = new ProcessStartInfo(Lister, arguments) { UseShellExecute = false, RedirectStandardOutput = true };
+        using Process lister = Process.Start(request)!;
         List<ProcessEntry> processes = [];
         while (lister.StandardOutput.ReadLine() is { } line)
         {
