@@ -75,6 +75,7 @@ public sealed partial class AutopilotLoop(
         finally
         {
             _health = ClusterHealth.Unknown;
+            metrics.Clear();
         }
     }
 

@@ -2,15 +2,18 @@ using K8sConsul.Metrics;
 
 namespace K8sConsul.Server.Autopilot;
 
-/// <summary>The <c>autopilot.*</c> gauges, which the leader sets after each health check.</summary>
-public sealed class AutopilotMetrics(MetricsRegistry registry)
+/// <summary>The <c>autopilot.*</c> gauges. Only the leader has them, and alerts rely on that.</summary>
+public sealed class AutopilotMetrics
 {
-    private readonly Gauge _healthy = registry.Gauge("autopilot.healthy");
-    private readonly Gauge _failureTolerance = registry.Gauge("autopilot.failure_tolerance");
+    private volatile ClusterHealth? _health;
 
-    public void Record(ClusterHealth health)
+    public AutopilotMetrics(MetricsRegistry registry)
     {
-        _healthy.Set(health.IsHealthy ? 1 : 0);
-        _failureTolerance.Set(health.FailureTolerance);
+        registry.Gauge("autopilot.healthy", () => _health is { } health ? Convert.ToInt32(health.IsHealthy) : null);
+        registry.Gauge("autopilot.failure_tolerance", () => _health?.FailureTolerance);
     }
+
+    public void Record(ClusterHealth health) => _health = health;
+
+    public void Clear() => _health = null;
 }

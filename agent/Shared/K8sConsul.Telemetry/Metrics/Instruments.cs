@@ -139,16 +139,25 @@ public sealed class Gauge : Instrument
     /// <summary>When it was set last, in the registry's monotonic time.</summary>
     internal long Updated => Volatile.Read(ref _updated);
 
-    /// <summary>If the gauge is a polled one, reads its value and sets it.</summary>
+    /// <summary>If the gauge is a polled one, reads its value and sets it. Without a value, it does not keep the last one.</summary>
     internal void Poll()
     {
-        if (_read is not null && IsAllowed && _read() is { } value)
+        if (_read is null || !IsAllowed)
+        {
+            return;
+        }
+
+        if (_read() is { } value)
         {
             Set(value);
         }
+        else
+        {
+            _isSet = false;
+        }
     }
 
-    /// <summary>The value, or null when it was never set.</summary>
+    /// <summary>The value, or null when it has none.</summary>
     internal float? Value => _isSet ? Volatile.Read(ref _value) : null;
 
     /// <summary>The value, or null when it was not set in this interval.</summary>

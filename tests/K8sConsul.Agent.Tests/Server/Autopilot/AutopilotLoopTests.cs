@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using K8sConsul.Gossip;
+using K8sConsul.Metrics;
 using K8sConsul.Raft;
 using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Consensus;
@@ -17,6 +18,7 @@ public sealed class AutopilotLoopTests : IAsyncLifetime
     private readonly ManualTime _time = new();
     private readonly CancellationTokenSource _reign = new();
     private readonly ConcurrentQueue<string> _forcedOut = new();
+    private readonly MetricsRegistry _metrics = TestMetrics.New().Registry;
     private TestPeer _leader = null!;
     private TestPeer _new = null!;
     private AutopilotLoop _loop = null!;
@@ -47,7 +49,7 @@ public sealed class AutopilotLoopTests : IAsyncLifetime
             },
             _time,
             NullLogger<AutopilotLoop>.Instance,
-            new AutopilotMetrics(TestMetrics.New().Registry));
+            new AutopilotMetrics(_metrics));
         _running = _loop.RunAsync(_reign.Token);
         await Eventually.TrueAsync(() => _time.Armed == 1, "it has looked");
     }
@@ -86,6 +88,17 @@ public sealed class AutopilotLoopTests : IAsyncLifetime
         Assert.Equal([true, false], _loop.Health.Servers.Select(server => server.IsLeader));
         await _reign.EndAsync(_running);
         Assert.Same(ClusterHealth.Unknown, _loop.Health);
+    }
+
+    [Fact]
+    public async Task A_former_leader_exports_no_gauge_of_the_autopilot()
+    {
+        Assert.Equal(2, Exported().Count());
+        await _reign.EndAsync(_running);
+        Assert.Empty(Exported());
+
+        IEnumerable<GaugeValue> Exported() =>
+            _metrics.Totals([]).Gauges.Where(static gauge => gauge.Identity.BaseName.StartsWith("autopilot.", StringComparison.Ordinal));
     }
 
     [Fact]
