@@ -65,10 +65,11 @@ internal sealed class OutcomeReporter(IProxyWatcher watcher, DataPlane plane, Ag
     private PartReport Describe(PartReport identity, string? notReady)
     {
         (IReadOnlyList<JobReport> jobs, IReadOnlyList<TrafficRow> traffic) = plane.Jobs.Read();
+        JobReport[] all = [.. _runtime.Jobs.Read().Jobs, .. jobs];
         return identity with
         {
             NotReady = ReportLimits.Cut(notReady ?? string.Empty, ReportLimits.ErrorLengthMax),
-            Jobs = [.. _runtime.Jobs.Read().Jobs.Concat(jobs).Take(ReportLimits.JobsMax)],
+            Jobs = JobReport.Shortened(all, [.. all.Take(ReportLimits.JobsMax)]),
             Traffic = traffic,
             Facts = plane.Facts(),
         };

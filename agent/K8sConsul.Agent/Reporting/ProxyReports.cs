@@ -170,7 +170,8 @@ internal sealed class ProxyReports(Func<LocalSnapshot> local, TimeProvider time)
             return null;
         }
 
-        return (report with { Jobs = [.. report.Jobs.OrderBy(static job => job.Minor).Take(JobsMin)], Facts = [] }, EntryBytesMin);
+        JobReport[] kept = [.. report.Jobs.OrderBy(static job => job.Minor).Take(JobsMin)];
+        return (report with { Jobs = JobReport.Shortened(report.Jobs, kept), Facts = [] }, EntryBytesMin);
     }
 
     private bool IsSilent(Entry entry) => _ticks - entry.Tick > SilentTicks;

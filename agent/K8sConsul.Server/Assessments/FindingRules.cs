@@ -80,7 +80,10 @@ public static class FindingRules
                 Failed = countsRequests ? job.Failed : 0,
                 Succeeded = countsRequests ? job.Succeeded : 0,
             };
-            yield return new Sighting(kind?.Name ?? FindingNames.OtherJob, AreaOf(part, kind), degrades, found, job.Service);
+            yield return new Sighting(kind?.Name ?? FindingNames.OtherJob, AreaOf(part, kind), degrades, found, job.Service)
+            {
+                HasMore = job.HasMore,
+            };
         }
     }
 
@@ -130,6 +133,7 @@ public static class FindingRules
                 .Take(PartFinding.CasesMax);
             findings.Add(new PartFinding(same.Key.Name, same.Key.Area, same.Key.Degrades, summary, advice, same.Count())
             {
+                HasMore = same.Any(static seen => seen.HasMore || seen.Case.Subject == ReportLimits.Other),
                 Cases = [.. worst.Select(filter.Apply)],
             });
         }

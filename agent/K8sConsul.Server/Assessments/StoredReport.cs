@@ -36,7 +36,7 @@ internal sealed record StoredReport(IReadOnlyList<PartReport> Parts, PackedTraff
         [
             .. parts.Where(kept.Contains).Select(part => part with
             {
-                Jobs = Kept(part.Jobs),
+                Jobs = JobReport.Shortened(part.Jobs, Kept(part.Jobs)),
                 Facts = Kept(part.Facts),
                 Traffic = Kept(part.Traffic),
             }),

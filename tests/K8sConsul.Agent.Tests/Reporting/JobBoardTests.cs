@@ -94,6 +94,7 @@ public sealed class JobBoardTests
 
         Assert.Equal(ReportLimits.JobsMax, jobs.Count);
         Assert.Equal([(ReportLimits.Other, 10L), ("", 1L)], jobs.Take(2).Select(job => (job.Subject, job.Failed)));
+        Assert.Equal([true, false], jobs.Take(2).Select(job => job.HasMore));
     }
 
     [Fact]

@@ -19,6 +19,8 @@ public sealed partial class StatusCommandTests
     [InlineData("mesh", true, """{"Part":"connect-proxy","Hidden":true}""", 1, "a hidden proxy. Cause: The token may not read the")]
     [InlineData("mesh", true, """{"Part":"connect-proxy","Node":"c1"}""", 1, "Seen at an unregistered proxy on c1.")]
     [InlineData("mesh", true, """{"Part":"x","Service":"a","ProxyId":"1"},{"Part":"x","Service":"a"}""", 1, "the x a [1], the x a.")]
+    [InlineData("mesh", true, """{"Part":"connect-proxy","Service":"a","ProxyId":"a-v2-sidecar-proxy"}""", 1, "of a [a-v2-sidecar-proxy].")]
+    [InlineData("mesh", true, """{"Part":"connect-proxy","Service":"a","ProxyId":"a-sidecar-proxy"}""", 1, "Seen at the proxy of a.")]
     [InlineData("gateways", true, """{"Part":"api-gateway","Service":"edge"}""", 1, "Seen at the api-gateway edge.")]
     [InlineData("mesh", false, """{"Part":"connect-proxy","Service":"web"}""", 0, "has no problems. Notice: It fails.")]
     [InlineData("later", true, "", 1, "agents DEGRADED")]
@@ -49,6 +51,17 @@ public sealed partial class StatusCommandTests
         _responses[LeaderFindings] = Findings("dns", degrades: true, count: 40, string.Join(',', cases));
         string screen = await ExpectAsync(1, "has 3 problems. Problem: It fails. Seen at agent n0, agent n1. Cause: a.");
         Assert.Contains("Seen at agent n3. Not listed: 36 more cases. Cause: c.", screen, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(32, "Seen at agent c1. Not listed: at least 31 more cases.")]
+    [InlineData(1, "Seen at agent c1. There may be more cases.")]
+    public async Task A_count_from_shortened_reports_is_not_stated_as_the_total(int count, string text)
+    {
+        _responses[LeaderFindings] = (200, $$"""
+            {"Agents":4,"Findings":[{"Name":"dns","Degrades":true,"Count":{{count}},"HasMore":true,"Cases":[{"Part":"agent","Node":"c1"}]}]}
+            """);
+        await ExpectAsync(1, text);
     }
 
     [Theory]

@@ -9,6 +9,8 @@ internal static class ReportedProblems
     /// <summary>Takes the findings of a part that this release does not know.</summary>
     private const string DefaultPart = "agents";
 
+    private const string SidecarKind = "connect-proxy";
+
     /// <summary>Each error of a finding is a problem of its own, up to this number.</summary>
     private const int ErrorsMax = 3;
 
@@ -46,20 +48,28 @@ internal static class ReportedProblems
         int unlisted = finding.Count - errors.Sum(static same => same.Length);
         foreach (FindingCase[] same in errors)
         {
-            string names = Phrases.List([.. same.Select(found => NameAmong(same, found))]);
-            string rest = unlisted > 0 && same == errors[^1] ? $" Not listed: {Phrases.Count(unlisted, "more case")}." : string.Empty;
+            string names = Phrases.List([.. same.Select(NameWithId)]);
+            string rest = same == errors[^1] ? UnlistedText(unlisted, finding.HasMore) : string.Empty;
             string symptom = string.Join(' ', ExtentOf(same).Prepend($"{finding.Summary} Seen at {names}.{rest}"));
             yield return new Problem(finding.Name, severity, symptom, CauseOf(same), finding.Advice);
         }
     }
 
-    /// <summary>Several proxies of a service on one node are told apart by their IDs.</summary>
-    private static string NameAmong(FindingCase[] cases, FindingCase found)
+    private static string UnlistedText(int unlisted, bool hasMore)
     {
-        string name = NameOf(found);
-        bool isAmbiguous = found.ProxyId.Length > 0
-            && Array.Exists(cases, other => other.ProxyId != found.ProxyId && NameOf(other) == name);
-        return isAmbiguous ? $"{name} [{found.ProxyId}]" : name;
+        if (unlisted <= 0)
+        {
+            return hasMore ? " There may be more cases." : string.Empty;
+        }
+
+        return $" Not listed: {(hasMore ? "at least " : string.Empty)}{Phrases.Count(unlisted, "more case")}.";
+    }
+
+    /// <summary>A node can have several proxies of a service. So the ID is shown, unless it is the default for the service.</summary>
+    private static string NameWithId(FindingCase found)
+    {
+        string defaultId = found.Part == SidecarKind ? found.Service + "-sidecar-proxy" : found.Service;
+        return found.ProxyId.Length == 0 || found.ProxyId == defaultId ? NameOf(found) : $"{NameOf(found)} [{found.ProxyId}]";
     }
 
     private static string NameOf(FindingCase found)
@@ -74,7 +84,7 @@ internal static class ReportedProblems
 
     private static string ProxyName(FindingCase found)
     {
-        bool isSidecar = found.Part == "connect-proxy";
+        bool isSidecar = found.Part == SidecarKind;
         if (found.Service.Length > 0)
         {
             return isSidecar ? $"the proxy of {found.Service}" : $"the {found.Part} {found.Service}";

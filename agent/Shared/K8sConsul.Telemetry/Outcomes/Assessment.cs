@@ -32,7 +32,12 @@ public sealed record Assessment(bool Settling = false, int Agents = 0, int Proxi
         bool isComplete = leaders.Count == leaders.Cases.Count && !leaders.Cases.Any(static found => found.Hidden);
         int count = Math.Max(isComplete ? leaders.Count + added.Length : leaders.Count, local.Count);
         IEnumerable<FindingCase> cases = local.Cases.Concat(leaders.Cases.Where(found => !IsIn(local, found)));
-        return leaders with { Count = count, Cases = [.. cases.Take(Math.Min(count, PartFinding.CasesMax))] };
+        return leaders with
+        {
+            Count = count,
+            HasMore = leaders.HasMore || local.HasMore,
+            Cases = [.. cases.Take(Math.Min(count, PartFinding.CasesMax))],
+        };
     }
 
     private static bool IsIn(PartFinding finding, FindingCase found) => finding.Cases.Any(other => KeyOf(other) == KeyOf(found));

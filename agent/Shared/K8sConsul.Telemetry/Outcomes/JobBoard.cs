@@ -173,17 +173,20 @@ public sealed class JobBoard
     }
 
     /// <summary>Takes the kinds in turn, so that many failing jobs of one kind do not hide another kind.</summary>
-    private JobReport[] JobsSince(Sample start) =>
-    [
-        .. _jobs.Values
-            .Select(job => job.Report(start.Jobs.GetValueOrDefault(job)))
-            .OfType<JobReport>()
-            .GroupBy(static report => report.Name, StringComparer.Ordinal)
-            .SelectMany(static kind => kind.OrderByDescending(static report => report.Streak).Index())
-            .OrderBy(static ranked => ranked.Index)
-            .Take(ReportLimits.JobsMax)
-            .Select(static ranked => ranked.Item),
-    ];
+    private IReadOnlyList<JobReport> JobsSince(Sample start)
+    {
+        JobReport[] all =
+        [
+            .. _jobs.Values
+                .Select(job => job.Report(start.Jobs.GetValueOrDefault(job)))
+                .OfType<JobReport>()
+                .GroupBy(static report => report.Name, StringComparer.Ordinal)
+                .SelectMany(static kind => kind.OrderByDescending(static report => report.Streak).Index())
+                .OrderBy(static ranked => ranked.Index)
+                .Select(static ranked => ranked.Item),
+        ];
+        return JobReport.Shortened(all, [.. all.Take(ReportLimits.JobsMax)]);
+    }
 
     /// <summary>The busiest keys get a row each. The others are added up, in one row for each direction.</summary>
     private TrafficRow[] TrafficSince(Sample start, int seconds)

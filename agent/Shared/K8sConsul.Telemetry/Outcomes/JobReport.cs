@@ -13,6 +13,7 @@ namespace K8sConsul.Outcomes;
 /// <param name="Seconds">Since the failures began.</param>
 /// <param name="QuietSeconds">Since the last failure.</param>
 /// <param name="OnlyFailures">Successes are not counted, and repeated failures may have been counted as one.</param>
+/// <param name="HasMore">Other jobs of this kind have failed too, and a limit has left them out.</param>
 public sealed record JobReport(
     string Name = "",
     string Subject = "",
@@ -25,4 +26,19 @@ public sealed record JobReport(
     string Error = "",
     int Seconds = 0,
     int QuietSeconds = 0,
-    bool OnlyFailures = false);
+    bool OnlyFailures = false,
+    bool HasMore = false)
+{
+    /// <summary>Whoever shortens a list of jobs passes the result through here, so that nobody takes its length for the total.</summary>
+    /// <returns>The kept jobs, with <see cref="HasMore"/> set for each kind that has lost one.</returns>
+    public static IReadOnlyList<JobReport> Shortened(IReadOnlyList<JobReport> all, IReadOnlyList<JobReport> kept)
+    {
+        if (kept.Count == all.Count)
+        {
+            return kept;
+        }
+
+        var shortened = all.Except(kept).Select(static job => job.Name).ToHashSet(StringComparer.Ordinal);
+        return [.. kept.Select(job => shortened.Contains(job.Name) ? job with { HasMore = true } : job)];
+    }
+}

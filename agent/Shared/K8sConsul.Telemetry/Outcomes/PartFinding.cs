@@ -5,8 +5,9 @@ namespace K8sConsul.Outcomes;
 /// <param name="Area">The part of <c>consul status</c> that shows it.</param>
 /// <param name="Degrades">False for a notice.</param>
 /// <param name="Count">All cases, also those that <see cref="Cases"/> leaves out.</param>
+/// <param name="HasMore">The reports were shortened, so <paramref name="Count"/> is only a lower bound.</param>
 public sealed record PartFinding(
-    string Name = "", string Area = "", bool Degrades = false, string Summary = "", string Advice = "", int Count = 0)
+    string Name = "", string Area = "", bool Degrades = false, string Summary = "", string Advice = "", int Count = 0, bool HasMore = false)
 {
     public const int CasesMax = 20;
 

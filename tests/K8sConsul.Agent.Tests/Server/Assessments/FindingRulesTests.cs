@@ -71,6 +71,21 @@ public sealed class FindingRulesTests
         Assert.Equal(degrades, Assess(AgentWith(rpc, job)).Findings.Single(it => it.Name == name).Degrades);
     }
 
+    [Theory]
+    [InlineData("db", 2, false)]
+    [InlineData("db", 1, true)]
+    [InlineData(ReportLimits.Other, 2, true)]
+    public void The_count_from_a_shortened_report_is_a_lower_bound(string subject, int kept, bool hasMore)
+    {
+        JobReport[] jobs = [Failing(JobKinds.Upstream, subject), Failing(JobKinds.Upstream, "cache")];
+
+        Assessment local = Assess(Sidecar("web") with { Jobs = JobReport.Shortened(jobs, jobs[..kept]) });
+        Assessment leaders = Assess(Sidecar("web") with { Jobs = [jobs[1]] });
+
+        Assert.Equal(hasMore, Assert.Single(local.Findings).HasMore);
+        Assert.Equal(hasMore, Assert.Single(Assessment.Merge(leaders, local)!.Findings).HasMore);
+    }
+
     [Fact]
     public void A_notice_about_requests_is_in_the_past_tense()
     {
