@@ -212,6 +212,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
     private bool ForwardRequest()
     {
         bool hasMoved = !_hasRequestEnded && ForwardRequestBody();
+        exchange.HasSentRequest |= _hasRequestEnded && _outcome is null;
         if (_hasRequestEnded && _outcome is null && !exchange.HasPassedHalfClose && _caller.IsHalfClosed)
         {
             // The application decides whether that means the caller has left, as it does without proxies.

@@ -17,6 +17,9 @@ internal sealed partial class Exchange
     /// <summary>A caller that leaves after this long without a connection to any callee has given up on the proxy.</summary>
     private static readonly TimeSpan _slowConnect = TimeSpan.FromSeconds(1);
 
+    /// <summary>A caller that leaves after this long without a response has given up on the application.</summary>
+    private static readonly TimeSpan _slowResponse = TimeSpan.FromSeconds(1);
+
     private bool _isObserved;
     private AccessLogConfig? _accessLog;
     private Activity? _span;
@@ -32,6 +35,9 @@ internal sealed partial class Exchange
 
     /// <summary>Whether the last attempt is still without a connection to its callee.</summary>
     public bool IsConnecting { get; set; }
+
+    /// <summary>Whether a callee has been sent the whole request.</summary>
+    public bool HasSentRequest { get; set; }
 
     /// <summary>The callee of the last attempt.</summary>
     public EndPoint? Peer { get; set; }
@@ -132,6 +138,14 @@ internal sealed partial class Exchange
         {
             // Where packets are dropped, the caller's own timeout usually ends the request before the connect timeout does.
             calls.CountUndelivered(ProxyError.ConnectionTimeout, $"connect to {Peer}: no response", known: null, duration);
+        }
+        else if (status == LocalReply.CallerGone.Status)
+        {
+            // After a half-close, this status comes from the callee's proxy. A caller that leaves at once says nothing about a service.
+            if (HasSentRequest && duration >= _slowResponse)
+            {
+                calls.CountUnanswered(duration);
+            }
         }
         else if (_reply is { } reply && reply.Status == status)
         {

@@ -17,6 +17,9 @@ internal sealed class CallCounter(TrafficCounter traffic, Job job, bool callsApp
         job.Succeeded();
     }
 
+    /// <summary>Counts a call whose caller gave up waiting. It shows neither that the mesh works nor that it fails.</summary>
+    public void CountUnanswered(TimeSpan duration) => traffic.Count(CallOutcome.ApplicationError, duration);
+
     /// <summary>Counts a call that the proxy has ended with an error of its own.</summary>
     /// <param name="known">Who is responsible, if the place of the error knows more than its type says.</param>
     public void CountError(ProxyError error, string details, CallOutcome? known = null, TimeSpan? duration = null)

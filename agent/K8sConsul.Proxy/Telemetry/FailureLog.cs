@@ -11,6 +11,11 @@ internal sealed class FailureLog(ILogger logger, TimeProvider time)
     private const int Burst = 5;
     private const double LinesPerSecond = 0.1;
 
+    // For one cause and all services together. Otherwise a proxy with hundreds of failing destinations would log every call.
+    private const int CauseBurst = 50;
+    private const double CauseLinesPerSecond = 1;
+
+    private readonly ConcurrentDictionary<string, RateLimiter> _causeLimiters = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(TrafficMetrics, string), RateLimiter> _limiters = new();
 
     public void Report(TrafficMetrics traffic, ProxyError error, string details) => Report(traffic, error.ToCode(), details);
@@ -28,6 +33,7 @@ internal sealed class FailureLog(ILogger logger, TimeProvider time)
     public bool Count(TrafficMetrics traffic, string cause)
     {
         traffic.CountError(cause);
-        return _limiters.GetOrAdd((traffic, cause), static (_, clock) => new RateLimiter(clock), time).TryTake(LinesPerSecond, Burst);
+        return _limiters.GetOrAdd((traffic, cause), static (_, clock) => new RateLimiter(clock), time).TryTake(LinesPerSecond, Burst)
+            && _causeLimiters.GetOrAdd(cause, static (_, clock) => new RateLimiter(clock), time).TryTake(CauseLinesPerSecond, CauseBurst);
     }
 }

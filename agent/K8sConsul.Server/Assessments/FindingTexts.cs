@@ -49,7 +49,7 @@ internal static class FindingTexts
                 "Calls to a service were denied.",
                 "If that is not intended, run \"consul intention check\" with the caller and the service."),
             (FindingNames.ApplicationErrors, _) => (
-                "An application responded with errors, or its proxy could not reach it.",
+                "An application responded with errors or not in time, or its proxy could not reach it.",
                 "Read the logs of the application and its proxy."),
             (FindingNames.OtherJob, _) => (
                 "A job of a later release fails.",

@@ -118,6 +118,42 @@ public sealed class CallCountingTests : MeshTest
         Assert.Equal([row], Web.Plane.Traffic());
     }
 
+    [Theory]
+    [InlineData(2, "out web>db: 0 1 0 0")]
+    [InlineData(0, "")]
+    public async Task A_call_that_its_caller_gives_up_is_no_success_and_after_a_wait_an_error(int seconds, string row)
+    {
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Sidecar db = await AddServiceAsync(context =>
+        {
+            reached.SetResult();
+            return Task.Delay(Timeout.Infinite, context.RequestAborted);
+        });
+        Apply(Http);
+        await using NetworkStream stream = await ConnectAsync(Web.UpstreamPort);
+        Task<string> call = SendRawAsync(stream);
+        await reached.Task.InTimeAsync();
+        Time.Advance(TimeSpan.FromSeconds(seconds));
+
+        stream.Socket.Shutdown(SocketShutdown.Send);
+        await call;
+
+        Assert.Equal(row, string.Concat(Web.Plane.Traffic()));
+        Assert.Equal(row.Replace("out", "in", StringComparison.Ordinal), string.Concat(db.Plane.Traffic()));
+        Assert.Empty(Web.Plane.Failures().Concat(db.Plane.Failures()));
+    }
+
+    [Fact]
+    public void Many_failing_destinations_share_a_limit_in_the_log()
+    {
+        var metrics = new ProxyMetrics();
+
+        int logged = Enumerable.Range(0, 300).Count(n => Runtime.Failures.Count(metrics.Outbound("web", $"d{n}"), "no_such_service"));
+
+        Assert.Equal(50, logged);
+        Assert.True(Runtime.Failures.Count(metrics.Outbound("web", "db"), "connection_refused"));
+    }
+
     [Fact]
     public async Task Requests_are_counted_by_route_target_and_subset_with_their_latency()
     {
