@@ -8,6 +8,11 @@ internal sealed class NameFilter(Authorizer reader)
 {
     private const string HiddenError = "an error that the token may not read";
 
+    private const string HiddenRoute = "(hidden)";
+
+    /// <summary>The routes and certificates of API gateways are config entries that need this right.</summary>
+    private readonly bool _showsGatewayEntries = reader.May(AclAccess.Read, AclResource.Mesh);
+
     /// <summary>A proxy's error can quote any service or node, also one that is in no catalog. So it needs the right to read all.</summary>
     private readonly bool _showsText =
         reader.MayAll(AclAccess.Read, AclResource.Service) && reader.MayAll(AclAccess.Read, AclResource.Node);
@@ -17,6 +22,11 @@ internal sealed class NameFilter(Authorizer reader)
         name is "" or ReportLimits.Other || reader.May(AclAccess.Read, AclResource.Service, ReportRules.ServiceOf(name));
 
     public bool ShowsNode(string name) => reader.May(AclAccess.Read, AclResource.Node, name);
+
+    public bool Shows(PartFact fact) => _showsGatewayEntries || fact.Kind != PartFact.Certificate;
+
+    /// <summary>The route of a service router is a number, and needs only the right to read the service.</summary>
+    public string RouteOf(TrafficKey key) => _showsGatewayEntries || key.Route.All(char.IsAsciiDigit) ? key.Route : HiddenRoute;
 
     public PartFact Apply(PartFact fact) => _showsText || fact.Error.Length == 0 ? fact : fact with { Error = HiddenError };
 

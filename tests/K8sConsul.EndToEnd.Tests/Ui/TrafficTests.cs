@@ -41,6 +41,40 @@ public sealed class TrafficTests(Browser browser, LiveMesh mesh) : IClassFixture
     }
 
     [Fact]
+    public async Task The_first_tab_and_the_topology_agree_with_the_list()
+    {
+        await using Tab tab = await OpenAsync("services/api");
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("30% of the calls to api, subset v2 failed");
+        await Tab.SeesAsync(tab.Page.GetByText("2 of 2 instances healthy, but calls fail"));
+        await Assertions.Expect(tab.Page.Locator(".card", new() { HasText = "Calls fail" })).ToContainTextAsync("api-v2");
+        await Views.JudgeAsync(tab.Page, "failing-instances");
+
+        await mesh.CallAsync();
+        await tab.Page.GotoAsync("/ui/dc1/services/web/topology");
+        await Tab.SeesAsync(tab.Field("Upstreams").GetByLabel("Degraded"));
+    }
+
+    [Theory]
+    [InlineData("null")]
+    [InlineData("""{"Rate":1,"Calls":55,"SuccessRate":1,"ApplicationErrors":0,"Denied":0,"Failed":0,"P50":1,"P95":1,"P99":1}""")]
+    public async Task A_service_whose_proxies_miss_the_failures_is_shown_as_its_callers_see_it(string own)
+    {
+        string traffic = $$$"""
+            {"Services":[{"Name":"web","Stats":{{{own}}},"SeenByCallers":
+              {"Rate":2,"Calls":110,"SuccessRate":0,"ApplicationErrors":0,"Denied":0,"Failed":110,"P50":1,"P95":1,"P99":1}}],
+             "Edges":[],"Routes":[],"Instances":[],"Findings":[]}
+            """;
+        await using Tab tab = await browser.OpenAsync(mesh.Address);
+        await tab.Page.RouteAsync("**/ui/traffic*", route => route.FulfillAsync(new() { Body = traffic }));
+        await tab.Page.GotoAsync("/ui/dc1/services?status=warning");
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Listitem)).ToContainTextAsync("0% success for callers");
+
+        await tab.Link("web").ClickAsync();
+        await Assertions.Expect(tab.Field("Recent traffic as callers see it")).ToContainTextAsync("Last 55 seconds110 calls");
+        await Tab.SeesAsync(tab.Page.GetByText("1 of 1 instance healthy, but calls fail"));
+    }
+
+    [Fact]
     public async Task A_gateway_shows_its_listeners_routes_and_certificates()
     {
         await using Tab tab = await OpenAsync("services/edge");

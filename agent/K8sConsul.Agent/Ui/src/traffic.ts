@@ -1,5 +1,6 @@
 // The calls of the last minute, as the proxies have counted them. The leader sums them up.
 import { apiPath, readForDisplay } from './api';
+import type { Health } from './health';
 import type { Live } from './live';
 import { count, numberText, type Status } from './model';
 import { usePolled } from './polled';
@@ -20,6 +21,15 @@ export interface Stats {
   P99: number | null;
   /** The percentiles are upper bounds: see `sumOf`. */
   isSum?: boolean;
+}
+
+/** Both sides count the same calls, so the two views must not be added up. */
+export interface ServiceTraffic {
+  Name: string;
+  /** As its own proxies have counted them. */
+  Stats: Stats | null;
+  /** Also has the calls that never arrived. Any caller can falsify it, so it is always labelled. */
+  SeenByCallers: Stats | null;
 }
 
 export interface Edge {
@@ -43,6 +53,8 @@ export interface Finding {
   Summary: string;
   Advice: string;
   Count: number;
+  /** `Count` is only a lower bound. */
+  HasMore: boolean;
   Cases: { Node: string; ProxyId: string; Subject: string; Error: string; Seconds: number }[];
 }
 
@@ -59,7 +71,7 @@ export interface Fact {
 export interface Traffic {
   /** The leader is new, and may not have all reports yet. */
   Settling: boolean;
-  Services: { Name: string; Stats: Stats }[];
+  Services: ServiceTraffic[];
   Edges: Edge[];
   Routes: RouteTraffic[];
   Findings: Finding[];
@@ -73,6 +85,12 @@ const timeoutMs = 4000;
 const warningShare = 0.01;
 const criticalShare = 0.1;
 
+/** The two sides report at different moments, so their shares of errors differ a little. */
+const skewShare = 0.05;
+
+/** Stands for the names beyond a proxy's limit. */
+export const otherServices = '(other)';
+
 /** Old figures would pass for the present ones, so there is no data after an error. */
 export function useTraffic(datacenter: string, service?: string): Live<Traffic> {
   const path = apiPath(datacenter, ['internal', 'ui', 'traffic'], service === undefined ? {} : { service });
@@ -83,7 +101,7 @@ export function useTraffic(datacenter: string, service?: string): Live<Traffic> 
 
 /** False for a gateway's clients, for a name in another datacenter or peer, and for the names beyond a proxy's limit. */
 export function isLocalService(name: string): boolean {
-  return name !== '' && !name.includes('@') && name !== '(other)';
+  return name !== '' && !name.includes('@') && name !== otherServices;
 }
 
 /** False for the route of an API gateway, which reports its own route in place of the service router's. */
@@ -98,6 +116,32 @@ export function errorShareOf({ Calls, ApplicationErrors, Failed }: Stats): numbe
 
 export function statusOfErrors(stats: Stats | undefined): Status {
   return stats ? statusOfShare(errorShareOf(stats)) : 'none';
+}
+
+/** The callers' view, if the service's own is missing or looks better. */
+export function callersViewOf({ Stats: own, SeenByCallers: seen }: ServiceTraffic): Stats | undefined {
+  if (!own || !seen) {
+    return seen ?? undefined;
+  }
+
+  const excess = errorShareOf(seen) - errorShareOf(own);
+  return excess >= skewShare || (excess > 0 && statusOfErrors(seen) !== statusOfErrors(own)) ? seen : undefined;
+}
+
+/** The worse of the two views. */
+export function statsOf(traffic: ServiceTraffic | undefined): Stats | undefined {
+  return traffic && (callersViewOf(traffic) ?? traffic.Stats ?? undefined);
+}
+
+export function isFailing(stats: Stats | undefined): boolean {
+  return stats !== undefined && errorShareOf(stats) >= warningShare;
+}
+
+/** A service whose calls fail is degraded, whatever its checks say. Every view of a service's health applies this. */
+export function healthWithCalls(health: Health, traffic: ServiceTraffic | undefined): Health {
+  const status = statusOfErrors(statsOf(traffic));
+  const rank = status === 'critical' ? 1 : status === 'warning' ? 2 : Infinity;
+  return health.rank <= rank ? health : { ...health, status: 'warning', word: 'Degraded', rank };
 }
 
 /** For the success rate, which denied calls lower too. They alone are never critical. */
@@ -148,6 +192,11 @@ export function failuresText({ ApplicationErrors, Failed, Denied }: Stats): stri
     Failed > 0 && count(Failed, 'mesh error'),
     Denied > 0 && `${numberText(Denied)} denied`,
   ].filter(Boolean).join(', ');
+}
+
+/** The period that the counts cover. It is up to ten seconds shorter than a minute, and shorter still in a new proxy. */
+export function periodText({ Calls, Rate }: Stats): string {
+  return count(Math.round(Calls / Rate), 'second');
 }
 
 export function rateText({ Rate, P50 }: Stats): string {

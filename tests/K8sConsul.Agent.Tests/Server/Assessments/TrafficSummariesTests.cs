@@ -27,9 +27,60 @@ public sealed class TrafficSummariesTests
     {
         ServiceTraffic[] services = TrafficSummaries.Services(PackedTraffic.Of(_proxies, long.MaxValue).Rows());
 
-        Assert.Equal(["api", "edge"], services.Select(it => it.Name));
+        Assert.Equal(["api", "edge", "web"], services.Select(it => it.Name));
         Assert.Equal(new TrafficStats(7 + 1 + 6, 660, 606.0 / 660, 54, 0, 0, P50: 1.75, P95: 2.425, P99: 2.485), services[0].Stats);
-        Assert.Null(services[1].Stats.P50);
+        Assert.Null(services[1].Stats!.P50);
+    }
+
+    [Fact]
+    public void What_callers_see_is_kept_apart_and_gives_no_finding_about_the_service()
+    {
+        PartReport[] proxies = [Sidecar("api", Received("web", "api", 60)), Sidecar("liar", Sent("liar", "api", 0, errors: 6000))];
+
+        TrafficSummary summary = Of("api", Authorizer.Unlimited, proxies);
+
+        ServiceTraffic api = Assert.Single(summary.Services);
+        Assert.Equal((60L, 1.0), (api.Stats!.Calls, api.Stats.SuccessRate));
+        Assert.Equal((6000L, 0.0), (api.SeenByCallers!.Calls, api.SeenByCallers.SuccessRate));
+        Assert.Empty(summary.Findings);
+    }
+
+    [Theory]
+    [InlineData("api", "", "api")]
+    [InlineData("api", "api", "api")]
+    [InlineData("api", "next", "api next")]
+    [InlineData("api", "api@dc2", "api")]
+    [InlineData("api@dc2", "", "")]
+    [InlineData(ReportLimits.Other, "", "")]
+    [InlineData("", "", "")]
+    public void Calls_that_never_arrive_count_once_for_each_local_service(string destination, string target, string expected)
+    {
+        var key = new TrafficKey(Inbound: false, "web", destination, Target: target);
+        PartReport[] proxies = [Sidecar("web", new TrafficRow(key, Failed: 9) { Seconds = 60 })];
+
+        ServiceTraffic[] services = TrafficSummaries.Services(PackedTraffic.Of(proxies, long.MaxValue).Rows());
+
+        Assert.Equal(expected, string.Join(' ', services.Select(it => it.Name)));
+        foreach (ServiceTraffic service in services)
+        {
+            Assert.Null(service.Stats);
+            Assert.Equal(9, service.SeenByCallers!.Failed);
+            Assert.Equal([service], Of(service.Name, TokenWith(Reads(service.Name)), proxies).Services);
+        }
+    }
+
+    [Theory]
+    [InlineData(AclAccess.Read, "shop", 1)]
+    [InlineData(AclAccess.Deny, "(hidden)", 0)]
+    public void The_names_of_routes_and_certificates_need_the_right_to_read_the_mesh(AclAccess mesh, string route, int certificates)
+    {
+        PartReport[] proxies = [_proxies[^1] with { Facts = [new PartFact(PartFact.Certificate, "shop", "2030-01-01T00:00:00Z", "")] }];
+        Authorizer reader = TokenWith(
+            Reads("edge"), Reads("web"), AclRule.All(AclResource.Node, AclAccess.Read), AclRule.One(AclResource.Mesh, "", mesh));
+
+        Assert.Equal(route, Assert.Single(Of("edge", reader, proxies).Routes).Route);
+        Assert.Equal(route, Assert.Single(Of("web", reader, proxies).Routes).Route);
+        Assert.Equal(certificates, Of("edge", reader, proxies).Instances.Single().Facts.Count);
     }
 
     [Fact]
@@ -44,7 +95,7 @@ public sealed class TrafficSummariesTests
 
         Assert.Equal("web", Assert.Single(summary.Edges).Source);
         Assert.Equal([("api", "v1", 1.0), ("api", "v2", 0.7)], summary.Routes.Select(it => (it.Target, it.Subset, it.Stats.SuccessRate)));
-        Assert.Equal(660, Assert.Single(summary.Services).Stats.Calls);
+        Assert.Equal(660, Assert.Single(summary.Services).Stats!.Calls);
         Assert.Equal("application-errors", Assert.Single(summary.Findings).Name);
     }
 
@@ -60,6 +111,8 @@ public sealed class TrafficSummariesTests
         Assert.Contains("may not read", limited.Instances.Single().Facts.Single().Error);
     }
 
-    private static TrafficSummary Of(string service, Authorizer reader) => TrafficSummaries.Of(
-        service, [PackedTraffic.Of(_proxies, long.MaxValue)], new Evidence([new NodeEvidence("n1", _proxies)], LeaderAge: null), reader);
+    private static TrafficSummary Of(string service, Authorizer reader) => Of(service, reader, _proxies);
+
+    private static TrafficSummary Of(string service, Authorizer reader, PartReport[] proxies) => TrafficSummaries.Of(
+        service, [PackedTraffic.Of(proxies, long.MaxValue)], new Evidence([new NodeEvidence("n1", proxies)], LeaderAge: null), reader);
 }

@@ -16,13 +16,13 @@ export function SuccessRate({ stats, word }: { stats: Stats; word?: string }) {
 }
 
 /** For a card, a row of a list, or an arrow. Its container decides whether the two parts are on one line. */
-export function TrafficLine({ stats }: { stats: Stats }) {
+export function TrafficLine({ stats, isOfCallers }: { stats: Stats; isOfCallers?: boolean }) {
   const latency = latencyText(stats, 'P95');
   const isDenied = statusOfErrors(stats) === 'passing' && statusOfSuccess(stats) !== 'passing';
   return (
     <span class="traffic">
       {isDenied ? <StatusMark status="warning" word={`${percentText(stats.Denied / stats.Calls)} denied`} />
-        : <SuccessRate stats={stats} word="success" />}{' '}
+        : <SuccessRate stats={stats} word={isOfCallers ? 'success for callers' : 'success'} />}{' '}
       <span class="load">{rateText(stats)}{latency && ` · p95 ${latency}`}</span>
     </span>
   );

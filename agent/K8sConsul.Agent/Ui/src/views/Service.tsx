@@ -12,12 +12,12 @@ import { Search, StatusFilter, countStatuses } from '../parts/Search';
 import { StatusMark } from '../parts/Status';
 import { to, usePlace, useQueryValue } from '../router';
 import { withSidecars, type MeshInstance } from '../sidecars';
-import { useTraffic, type Traffic } from '../traffic';
+import { healthWithCalls, isFailing, statsOf, useTraffic, type Finding, type ServiceTraffic, type Traffic } from '../traffic';
 import { GatewayOverview } from './mesh/GatewayOverview';
 import { GatewayServices } from './mesh/GatewayServices';
 import { IntentionList } from './mesh/Intentions';
 import { RoutingTab } from './mesh/Routing';
-import { TrafficSummary, TrafficTab } from './mesh/ServiceTraffic';
+import { FailingTargets, TrafficSummary, TrafficTab } from './mesh/ServiceTraffic';
 import { Topology } from './mesh/Topology';
 import { Upstreams } from './mesh/Upstreams';
 
@@ -119,7 +119,7 @@ function TabContent({ datacenter, name, parts, tab, kind, live, traffic }: TabPr
     default:
       return withInstances((all) => all.length === 0
         ? <p class="empty">{emptyText(live, 'instances', 'This service has no instances. None is registered, or the last one was deregistered.')}</p>
-        : <InstancesTab {...service} parts={parts} instances={all} hasNotice={!!live.error || live.hasHidden} />);
+        : <InstancesTab {...service} parts={parts} instances={all} traffic={traffic.data} hasNotice={!!live.error || live.hasHidden} />);
   }
 }
 
@@ -134,19 +134,29 @@ function UnhealthyInstances({ datacenter, name, instances }: { datacenter: strin
   );
 }
 
+interface InstancesProps extends Props {
+  instances: Instance[];
+  traffic: Traffic | undefined;
+  hasNotice: boolean;
+}
+
 /** An instance is healthy only if its sidecar is, so the tab says when it cannot read the sidecars, unless a notice is already shown. */
-function InstancesTab({ datacenter, name, parts: [, node, id], instances, hasNotice }: Props & { instances: Instance[]; hasNotice: boolean }) {
+function InstancesTab({ datacenter, name, parts: [, node, id], instances, traffic, hasNotice }: InstancesProps) {
   const proxies = useLive<Instance[]>(apiPath(datacenter, ['health', 'connect', name]));
   const all = useMemo(() => withSidecars(instances, proxies.data ?? []), [instances, proxies.data]);
   const times = useFailureTimes(datacenter, { service: name }, all.flatMap((instance) => instance.Checks));
   const isChosen = (one: Instance) => one.Node.Node === node && (id === undefined || one.Service.ID === id);
+  const calls = traffic?.Services.find((service) => service.Name === name);
+  const findings = isFailing(statsOf(calls)) ? traffic?.Findings.filter((finding) => finding.Degrades || finding.Name === 'application-errors') : [];
+  const list = { datacenter, times, findings: findings ?? [] };
   return (
     <>
       {!hasNotice && <Trouble of={proxies} needs="service:read for the sidecars too" />}
-      {node === undefined ? <Instances datacenter={datacenter} instances={all} times={times} /> : (
+      <FailingTargets datacenter={datacenter} name={name} routes={traffic?.Routes ?? []} />
+      {node === undefined ? <Instances {...list} instances={all} calls={calls} /> : (
         <>
           <p><a href={to([datacenter, 'services', name, 'instances'])}>All {count(all.length, 'instance')}</a></p>
-          <InstanceList datacenter={datacenter} instances={all.filter(isChosen)} times={times} />
+          <InstanceList {...list} instances={all.filter(isChosen)} />
         </>
       )}
     </>
@@ -157,9 +167,11 @@ interface ListProps {
   datacenter: string;
   instances: MeshInstance[];
   times: FailureTimes;
+  /** Those that may explain why calls to the service fail; empty if none fail. */
+  findings: Finding[];
 }
 
-function Instances({ datacenter, instances, times }: ListProps) {
+function Instances({ instances, calls, ...list }: ListProps & { calls: ServiceTraffic | undefined }) {
   const [text, setText] = useQueryValue('filter');
   const [status, setStatus] = useQueryValue('status');
   const [all, setAll] = useQueryValue('all');
@@ -170,22 +182,23 @@ function Instances({ datacenter, instances, times }: ListProps) {
       .filter((instance) => (!status || statusOfInstance(instance) === status) && (!wanted || textOf(instance).includes(wanted)))
       .sort((a, b) => urgency[statusOfInstance(a)] - urgency[statusOfInstance(b)]);
   }, [instances, text, status]);
-  const health = healthOfService(countInstances(instances), instances.some((instance) => instance.Checks.length > 0));
+  const byChecks = healthOfService(countInstances(instances), instances.some((instance) => instance.Checks.length > 0));
+  const health = healthWithCalls(byChecks, calls);
   return (
     <>
-      <p class="summary"><StatusMark status={health.status} word={health.text} /></p>
+      <p class="summary"><StatusMark status={health.status} word={health === byChecks ? health.text : `${health.text}, but calls fail`} /></p>
       <div class="filters">
         <Search label="Search instances" value={text} onChange={setText} />
         <StatusFilter chosen={status} counts={counts} onChange={setStatus} />
       </div>
       <p class="count">{shown.length === instances.length ? count(instances.length, 'instance') : `${shown.length} of ${count(instances.length, 'instance')}`}</p>
-      <InstanceList datacenter={datacenter} instances={all ? shown : shown.slice(0, firstMost)} times={times} />
+      <InstanceList {...list} instances={all ? shown : shown.slice(0, firstMost)} />
       {!all && shown.length > firstMost && <button type="button" onClick={() => setAll('1')}>Show {shown.length - firstMost} more</button>}
     </>
   );
 }
 
-function InstanceList({ datacenter, instances, times }: ListProps) {
+function InstanceList({ datacenter, instances, times, findings }: ListProps) {
   if (instances.length === 0) {
     return <p class="empty">No instance matches.</p>;
   }
@@ -195,7 +208,7 @@ function InstanceList({ datacenter, instances, times }: ListProps) {
       {instances.map((instance) => (
         <li key={`${instance.Node.Node}/${instance.Service.ID}`} class="card">
           <h2>
-            {instance.Checks.some(isNodeDown) ? <StatusMark status="critical" word="Node down" /> : <StatusMark status={statusOfInstance(instance)} />}
+            <InstanceMark instance={instance} findings={findings} />
             <a href={to([datacenter, 'services', instance.Service.Service, 'instances', instance.Node.Node, instance.Service.ID])}>{instance.Service.ID}</a>
           </h2>
           <Facts
@@ -217,6 +230,19 @@ function InstanceList({ datacenter, instances, times }: ListProps) {
       ))}
     </ul>
   );
+}
+
+function InstanceMark({ instance, findings }: { instance: MeshInstance; findings: Finding[] }) {
+  if (instance.Checks.some(isNodeDown)) {
+    return <StatusMark status="critical" word="Node down" />;
+  }
+
+  const status = statusOfInstance(instance);
+  const proxyId = (instance.Sidecar ?? instance.Service).ID;
+  const finding = findings.find(({ Cases }) => Cases.some((one) => one.Node === instance.Node.Node && one.ProxyId === proxyId));
+  return finding && (status === 'passing' || status === 'none')
+    ? <StatusMark status="warning" word={finding.Degrades ? 'Proxy has a problem' : 'Calls fail'} />
+    : <StatusMark status={status} />;
 }
 
 function UpstreamDetails({ datacenter, instance }: { datacenter: string; instance: MeshInstance }) {

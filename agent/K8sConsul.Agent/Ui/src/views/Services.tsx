@@ -13,7 +13,7 @@ import { to, usePlace, useQueryValue } from '../router';
 import { serviceFeed, type ListedService, type ServiceList, type ServiceResponse } from '../serviceList';
 import { useInstanceSearch } from '../serviceSearch';
 import { withoutSidecars } from '../sidecars';
-import { statusOfErrors, useTraffic, type Stats } from '../traffic';
+import { healthWithCalls, statsOf, useTraffic, type ServiceTraffic } from '../traffic';
 
 /** With more tags than this, the filter is a text field that suggests this many. */
 const tagsMax = 200;
@@ -63,12 +63,12 @@ function useFirst(datacenter: string): First | undefined {
 
 function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: ListedService[]; isWhole: boolean; empty: string }) {
   const traffic = useTraffic(datacenter).data;
-  const stats = useMemo(() => new Map(traffic?.Services.map((service) => [service.Name, service.Stats])), [traffic]);
+  const calls = useMemo(() => new Map(traffic?.Services.map((service) => [service.Name, service])), [traffic]);
   const services = useMemo(
     () => withoutSidecars(all)
-      .map((service) => withErrors(service, stats.get(service.Name)))
+      .map((service) => ({ ...service, health: healthWithCalls(service.health, calls.get(service.Name)) }))
       .sort((a, b) => a.health.rank - b.health.rank || compareText(a.Name, b.Name)),
-    [all, stats],
+    [all, calls],
   );
   const [text, setText] = useQueryValue('filter');
   const [status, setStatus] = useQueryValue('status');
@@ -110,7 +110,7 @@ function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: Li
             <ServiceRow
               datacenter={datacenter}
               service={service}
-              stats={stats.get(service.Name)}
+              calls={calls.get(service.Name)}
               match={hasInNameOrTags(service, text.toLowerCase()) ? undefined : search.data?.get(service.Name)}
             />
           )}
@@ -118,13 +118,6 @@ function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: Li
       )}
     </>
   );
-}
-
-/** A service whose calls fail is degraded, whatever its checks say. */
-function withErrors(service: ListedService, stats: Stats | undefined): ListedService {
-  const status = statusOfErrors(stats);
-  const rank = status === 'critical' ? 1 : status === 'warning' ? 2 : Infinity;
-  return service.health.rank <= rank ? service : { ...service, health: { ...service.health, status: 'warning', word: 'Degraded', rank } };
 }
 
 function hasInNameOrTags({ Name, Tags }: ListedService, wanted: string): boolean {
@@ -150,12 +143,13 @@ function TagFilter({ tags, chosen, onChange }: { tags: string[]; chosen: string;
 interface RowProps {
   datacenter: string;
   service: ListedService;
-  stats: Stats | undefined;
+  calls: ServiceTraffic | undefined;
   /** The address, ID or metadata by which the search has found it. */
   match: string | undefined;
 }
 
-function ServiceRow({ datacenter, service, stats, match }: RowProps) {
+function ServiceRow({ datacenter, service, calls, match }: RowProps) {
+  const stats = statsOf(calls);
   const { health, Instances } = service;
   const isWell = Instances ? Instances.Critical + Instances.Warning + Instances.Maintenance === 0 : health.status === 'passing' || health.status === 'none';
   return (
@@ -172,7 +166,7 @@ function ServiceRow({ datacenter, service, stats, match }: RowProps) {
       <span class="figures">
         {!!Instances?.Maintenance && <span class="maintenance">{numberText(Instances.Maintenance)} in maintenance</span>}
         {!!Instances?.Warning && <span class="warning">{numberText(Instances.Warning)} with a warning</span>}
-        {stats && <TrafficLine stats={stats} />}
+        {stats && <TrafficLine stats={stats} isOfCallers={stats === calls?.SeenByCallers} />}
         {isWell ? <span>{health.text}</span> : <b class={health.status}>{health.text}</b>}
       </span>
     </>

@@ -5,7 +5,7 @@ import { StatusIcon } from '../../parts/Status';
 import { TrafficLine } from '../../parts/TrafficFigures';
 import { usePolled } from '../../polled';
 import { to } from '../../router';
-import { errorShareOf, failuresText, isRouterRoute, percentText, statusOfErrors, sumOf, type RouteTraffic } from '../../traffic';
+import { errorShareOf, failuresText, isRouterRoute, percentText, periodText, statusOfErrors, sumOf, type RouteTraffic } from '../../traffic';
 import { conditionsOf, readRouting, type ChainNode, type Routing, type Target } from './chain';
 
 interface Props {
@@ -41,7 +41,7 @@ function Picture({ datacenter, name, routing, calls }: Props & { name: string })
         const stats = sumOf(callsTo(target, datacenter, calls));
         return stats && statusOfErrors(stats) === 'critical' && (
           <Notice key={target.ID} kind="error">
-            {percentText(errorShareOf(stats))} of the calls to <b>{titleOf(target, datacenter)}</b> failed in the last minute: {failuresText(stats)}.
+            {percentText(errorShareOf(stats))} of the calls to <b>{titleOf(target, datacenter)}</b> failed in the last {periodText(stats)}: {failuresText(stats)}.
           </Notice>
         );
       })}

@@ -7,7 +7,8 @@ import { TimeSince } from '../../parts/RelativeTime';
 import { SuccessRate, TrafficTable, type TrafficRow } from '../../parts/TrafficFigures';
 import { to } from '../../router';
 import {
-  failuresText, isLocalService, isRouterRoute, latencyText, rateText, type Edge, type Finding, type RouteTraffic, type Traffic,
+  callersViewOf, errorShareOf, failuresText, isFailing, isLocalService, isRouterRoute, latencyText, percentText, periodText, rateText,
+  statusOfErrors, sumOf, type Edge, type Finding, type RouteTraffic, type Stats, type Traffic,
 } from '../../traffic';
 
 /** `consul status` has the others. */
@@ -21,29 +22,58 @@ interface Props {
 
 /** Renders nothing for a service without traffic or findings. The figures already show the findings about calls that do not degrade. */
 export function TrafficSummary({ name, traffic: { data } }: Omit<Props, 'datacenter'>) {
-  const stats = data?.Services.find((service) => service.Name === name)?.Stats;
+  const calls = data?.Services.find((service) => service.Name === name);
+  const seenByCallers = calls && callersViewOf(calls);
   return (
     <>
-      {stats && (
-        <section class="vitals" aria-label="Traffic of the last minute">
-          <Facts
-            of={{
-              'Success rate': <SuccessRate stats={stats} />,
-              Rate: rateText(stats),
-              'Latency p50': latencyText(stats, 'P50'),
-              p95: latencyText(stats, 'P95'),
-              p99: latencyText(stats, 'P99'),
-              'Last minute': [count(stats.Calls, 'call'), failuresText(stats)].filter(Boolean).join(', '),
-            }}
-          />
-        </section>
-      )}
+      {seenByCallers && <Vitals label="Recent traffic as callers see it" title="Success for callers" stats={seenByCallers} />}
+      {calls?.Stats && <Vitals label="Recent traffic" title={seenByCallers ? 'Success at its proxies' : 'Success rate'} stats={calls.Stats} />}
       {data?.Findings.filter((finding) => finding.Degrades).map((finding) => <FindingNotice key={finding.Name} finding={finding} />)}
     </>
   );
 }
 
-function FindingNotice({ finding: { Summary, Advice, Count, Cases } }: { finding: Finding }) {
+function Vitals({ label, title, stats }: { label: string; title: string; stats: Stats }) {
+  return (
+    <section class="vitals" aria-label={label}>
+      <Facts
+        of={{
+          [title]: <SuccessRate stats={stats} />,
+          Rate: rateText(stats),
+          'Latency p50': latencyText(stats, 'P50'),
+          p95: latencyText(stats, 'P95'),
+          p99: latencyText(stats, 'P99'),
+          [`Last ${periodText(stats)}`]: [count(stats.Calls, 'call'), failuresText(stats)].filter(Boolean).join(', '),
+        }}
+      />
+    </section>
+  );
+}
+
+/** Names the subsets, and the other services, to which the routing of a service sends calls that fail. The worst come first. */
+export function FailingTargets({ datacenter, name, routes }: { datacenter: string; name: string; routes: RouteTraffic[] }) {
+  const byTarget = new Map<string, RouteTraffic[]>();
+  for (const row of routes.filter(({ Source, Destination, Target, Subset }) => !Source && Destination === name && (Subset || Target !== name))) {
+    const title = row.Subset ? `${row.Target}, subset ${row.Subset}` : row.Target;
+    byTarget.set(title, [...byTarget.get(title) ?? [], row]);
+  }
+
+  const failing = [...byTarget]
+    .map(([title, rows]) => ({ title, stats: sumOf(rows)! }))
+    .filter(({ stats }) => isFailing(stats))
+    .sort((a, b) => errorShareOf(b.stats) - errorShareOf(a.stats));
+  return failing.length === 0 ? null : (
+    <Notice kind={statusOfErrors(failing[0]!.stats) === 'critical' ? 'error' : 'warning'}>
+      {failing.slice(0, casesShownMax).map(({ title, stats }) => (
+        <span key={title}>{percentText(errorShareOf(stats))} of the calls to <b>{title}</b> failed in the last {periodText(stats)}.{' '}</span>
+      ))}
+      {failing.length > casesShownMax && `Calls to ${count(failing.length - casesShownMax, 'more target')} failed too. `}
+      <a href={to([datacenter, 'services', name, 'routing'])}>See the routes</a>
+    </Notice>
+  );
+}
+
+function FindingNotice({ finding: { Summary, Advice, Count, HasMore, Cases } }: { finding: Finding }) {
   const shown = Cases.slice(0, casesShownMax);
   return (
     <Notice kind="error">
@@ -55,7 +85,7 @@ function FindingNotice({ finding: { Summary, Advice, Count, Cases } }: { finding
             {Error && <>: <code>{Error}</code></>}
           </li>
         ))}
-        {Count > shown.length && <li>and {numberText(Count - shown.length)} more</li>}
+        {Count > shown.length && <li>and {HasMore && 'at least '}{numberText(Count - shown.length)} more</li>}
       </ul>
     </Notice>
   );
@@ -74,7 +104,7 @@ export function TrafficTab({ datacenter, name, traffic }: Props) {
         return (
           <>
             <p class="count">
-              {Edges.length + Routes.length > 0 ? 'The calls of the last minute, between services that you can read.'
+              {Edges.length + Routes.length > 0 ? 'The calls of about the last minute, between services that you can read.'
                 : 'No proxy has reported a call in the last minute. Only calls through the mesh or a gateway are measured.'}
               {Settling && ' The leader is new, so some reports may still be missing.'}
             </p>

@@ -1,7 +1,7 @@
 // A service between its callers and its upstreams. The lists hold all the information; the arrows only illustrate it.
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { apiPath } from '../../api';
-import { healthOfSummary } from '../../health';
+import { healthOfSummary, type Health } from '../../health';
 import { useLive } from '../../live';
 import { compareText, numberText, urgency, type ServiceSummary } from '../../model';
 import { HiddenByAcls, Loaded } from '../../parts/Notices';
@@ -9,7 +9,7 @@ import { Search } from '../../parts/Search';
 import { StatusIcon } from '../../parts/Status';
 import { TrafficLine } from '../../parts/TrafficFigures';
 import { to, useQueryValue } from '../../router';
-import { isLocalService, statusOfErrors, type Edge, type Stats } from '../../traffic';
+import { healthWithCalls, isLocalService, otherServices, statusOfErrors, useTraffic, type Edge, type ServiceTraffic, type Stats } from '../../traffic';
 import { addressOf, type Verdict } from './intention';
 import { VerdictFilter, VerdictMark, verdictWords } from './Verdict';
 
@@ -24,6 +24,8 @@ interface Neighbor {
   configured: Configured | undefined;
   /** Of the calls between it and the service. */
   stats: Stats | undefined;
+  /** As in the list of services, so all its calls count. */
+  health: Health | undefined;
 }
 
 interface ServiceTopology {
@@ -68,12 +70,14 @@ export function Topology({ datacenter, name, kind, edges }: Props & { kind: stri
 function Picture({ datacenter, name, topology, edges }: Props & { topology: ServiceTopology; edges: Edge[] }) {
   const [text, setText] = useQueryValue('filter');
   const [verdict, setVerdict] = useQueryValue('access');
+  const services = useTraffic(datacenter).data?.Services;
+  const calls = useMemo(() => new Map(services?.map((service) => [service.Name, service])), [services]);
   const select = (neighbors: Neighbor[]) => neighbors
     .filter(({ configured }) => !verdict || (configured && verdictOf(configured) === verdict))
     .filter((one) => one.name.toLowerCase().includes(text.toLowerCase()))
     .sort(byUrgency);
-  const callers = select(merge(topology.Downstreams, edges.filter((edge) => edge.Destination === name), 'Source'));
-  const upstreams = select(merge(topology.Upstreams, edges.filter((edge) => edge.Source === name), 'Destination'));
+  const callers = select(merge(topology.Downstreams, edges.filter((edge) => edge.Destination === name), 'Source', calls));
+  const upstreams = select(merge(topology.Upstreams, edges.filter((edge) => edge.Source === name), 'Destination', calls));
   const all = [...topology.Downstreams ?? [], ...topology.Upstreams ?? []];
   const middle = Math.min(Math.max(callers.length, upstreams.length, 1), centeredRowsMax) * rowHeight / 2;
   const side = { datacenter, name, middle, empty: text || verdict ? 'No match.' : 'None.' };
@@ -83,7 +87,7 @@ function Picture({ datacenter, name, topology, edges }: Props & { topology: Serv
         <Search label="Search callers and upstreams" value={text} onChange={setText} />
         <VerdictFilter chosen={verdict} all={all.map(verdictOf)} onChange={setVerdict} />
       </div>
-      <p class="count">The connections that proxies and intentions configure in {datacenter}, with the calls of the last minute.</p>
+      <p class="count">The connections that proxies and intentions configure in {datacenter}, with the calls of about the last minute.</p>
       <div class="topology" style={{ '--middle': `${middle}px` }}>
         <Side {...side} neighbors={callers} isCallers />
         <p class="subject">
@@ -98,10 +102,13 @@ function Picture({ datacenter, name, topology, edges }: Props & { topology: Serv
   );
 }
 
-function merge(configured: Configured[] | null, edges: Edge[], end: 'Source' | 'Destination'): Neighbor[] {
+function merge(configured: Configured[] | null, edges: Edge[], end: 'Source' | 'Destination', calls: Map<string, ServiceTraffic>): Neighbor[] {
   const known = new Map(configured?.map((one) => [one.Name, one]));
   const measured = new Map(edges.map((edge) => [edge[end], edge.Stats]));
-  return [...new Set([...known.keys(), ...measured.keys()])].map((name) => ({ name, configured: known.get(name), stats: measured.get(name) }));
+  return [...new Set([...known.keys(), ...measured.keys()])].map((name) => {
+    const one = known.get(name);
+    return { name, configured: one, stats: measured.get(name), health: one && healthWithCalls(healthOfSummary(one), calls.get(name)) };
+  });
 }
 
 interface SideProps extends Props {
@@ -115,19 +122,20 @@ interface SideProps extends Props {
 function Side({ datacenter, name, neighbors, isCallers, middle, empty }: SideProps) {
   const [limit, setLimit] = useState(firstRows);
   const shown = neighbors.slice(0, limit);
+  const named = neighbors.filter((one) => one.name !== otherServices).length;
   const title = isCallers ? 'Callers' : 'Upstreams';
   const top = Math.max(0, middle - Math.max(shown.length, 1) * rowHeight / 2);
   const height = top + shown.length * rowHeight;
   return (
     <section class={title.toLowerCase()} aria-label={title} style={{ '--top': `${top}px` }}>
-      <h2>{title} <span class="muted">{numberText(neighbors.length)}</span></h2>
+      <h2>{title} <span class="muted">{named < neighbors.length && 'more than '}{numberText(named)}</span></h2>
       <div class="neighbors">
         {shown.length === 0 ? <p class="empty">{empty}</p> : (
           <ul>
             {shown.map((one) => (
               <li key={one.name}>
-                {one.configured
-                  ? <Card datacenter={datacenter} name={name} neighbor={one.configured} isCaller={isCallers} />
+                {one.configured && one.health
+                  ? <Card datacenter={datacenter} name={name} neighbor={one.configured} health={one.health} isCaller={isCallers} />
                   : <MeasuredCard datacenter={datacenter} name={one.name} />}
                 <span class={`wire ${wireOf(one)}`}>{one.stats && <TrafficLine stats={one.stats} />}</span>
               </li>
@@ -155,10 +163,9 @@ function Side({ datacenter, name, neighbors, isCallers, middle, empty }: SidePro
   );
 }
 
-function Card({ datacenter, name, neighbor, isCaller }: Props & { neighbor: Configured; isCaller: boolean }) {
+function Card({ datacenter, name, neighbor, health, isCaller }: Props & { neighbor: Configured; health: Health; isCaller: boolean }) {
   const [source, destination] = isCaller ? [neighbor.Name, name] : [name, neighbor.Name];
   const verdict = verdictOf(neighbor);
-  const health = healthOfSummary(neighbor);
   const { HasExact } = neighbor.Intention;
   const label = `${verdictWords[verdict]}: ${HasExact ? 'open the' : 'create an'} intention from ${source} to ${destination}`;
   const intention = HasExact
@@ -210,6 +217,6 @@ function verdictOf({ Intention }: Configured): Verdict {
 function byUrgency(a: Neighbor, b: Neighbor): number {
   const errors = ({ stats }: Neighbor) => stats ? urgency[statusOfErrors(stats)] : urgency.none + 1;
   const access = ({ configured }: Neighbor) => order[configured ? verdictOf(configured) : 'allow'];
-  const health = ({ configured }: Neighbor) => configured ? healthOfSummary(configured).rank : 0;
+  const health = (one: Neighbor) => one.health?.rank ?? 0;
   return errors(a) - errors(b) || access(a) - access(b) || health(a) - health(b) || compareText(a.name, b.name);
 }
