@@ -2,9 +2,12 @@ groups:
   - name: k8sconsul
     rules:
       - alert: ConsulWithoutLeader
+        # Before release 2.2, a former leader exports autopilot's gauges until they expire. So the rules use only the leader's.
         expr: |-
           count by (namespace, job) ({__name__=~"consul(_.+)?_raft_last_index"})
-            unless count by (namespace, job) ({__name__=~"consul(_.+)?_autopilot_healthy"})
+            unless count by (namespace, job) (
+              {__name__=~"consul(_.+)?_autopilot_healthy"}
+                unless on (namespace, job, instance) {__name__=~"consul(_.+)?_server_isLeader"} == 0)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -52,7 +55,10 @@ groups:
           summary: 'Consul has a lasting notice: {{ $labels.kind }} ({{ $labels.part }}).'
           description: Run "consul status" for the cause and the next step.
       - alert: ConsulServerUnhealthy
-        expr: min by (namespace, job) ({__name__=~"consul(_.+)?_autopilot_healthy"}) == 0
+        expr: |-
+          min by (namespace, job) (
+            {__name__=~"consul(_.+)?_autopilot_healthy"}
+              unless on (namespace, job, instance) {__name__=~"consul(_.+)?_server_isLeader"} == 0) == 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -60,7 +66,9 @@ groups:
           description: Run "consul status" to see which one.
       - alert: ConsulMayLoseNoServer
         expr: |-
-          max by (namespace, job) ({__name__=~"consul(_.+)?_autopilot_failure_tolerance"}) == 0
+          max by (namespace, job) (
+            {__name__=~"consul(_.+)?_autopilot_failure_tolerance"}
+              unless on (namespace, job, instance) {__name__=~"consul(_.+)?_server_isLeader"} == 0) == 0
             and count by (namespace, job) ({__name__=~"consul(_.+)?_raft_last_index"}) > 1
         for: 10m
         labels: {severity: warning}
@@ -171,9 +179,10 @@ groups:
           description: It keeps serving with its last intentions, instances and certificate.
       - alert: ConsulMeshCallsFail
         # The caller's proxy sees the errors of the application and those of the mesh. The gRPC codes are the server's faults.
+        # Status 499 means that the caller gave up, which is all that is seen of an application that hangs.
         expr: |-
           sum by (namespace, source, destination) (
-            rate(consul_proxy_requests_total{direction="outbound", code=~"5.."}[5m])
+            rate(consul_proxy_requests_total{direction="outbound", code=~"5..|499"}[5m])
               or rate(consul_proxy_requests_total{direction="outbound", grpc_status=~"2|4|13|14|15"}[5m]))
             / sum by (namespace, source, destination) (rate(consul_proxy_requests_total{direction="outbound"}[5m])) > 0.05
         for: 10m

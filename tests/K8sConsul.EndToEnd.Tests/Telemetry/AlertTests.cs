@@ -71,6 +71,32 @@ public sealed partial class AlertTests
     ]);
 
     [Fact]
+    public Task The_gauges_of_a_former_leader_do_not_count()
+    {
+        (string, string)[] former = [.. Server("a", isLeader: 0, healthy: 0)];
+        return RunAsync(
+        [
+            Case(former, IsFiring("ConsulWithoutLeader", minute: 1, expected: 1)),
+            Case([.. former, .. Server("b", isLeader: 1, healthy: 1)], IsFiring(".+", minute: 45, expected: 0)),
+            Case([.. former, .. Server("b", isLeader: 1, healthy: 0)], IsFiring(".+", minute: 45, expected: 2)),
+        ]);
+
+        static IEnumerable<(string, string)> Server(string name, int isLeader, int healthy) =>
+            from gauge in new (string Name, int Value)[]
+            {
+                ("raft_last_index", 7),
+                ("server_isLeader", isLeader),
+                ("autopilot_healthy", healthy),
+                ("autopilot_failure_tolerance", healthy),
+            }
+            select ($$"""consul_{{name}}_{{gauge.Name}}{instance="{{name}}"}""", $"{gauge.Value}{Constant}");
+    }
+
+    [Fact]
+    public Task Calls_that_their_callers_give_up_raise_the_alert_for_failing_calls() =>
+        RunAsync([Case([Requests("499", Rising)], IsFiring("ConsulMeshCallsFail", minute: 11, expected: 1))]);
+
+    [Fact]
     public Task The_absence_of_servers_alerts_until_one_returns_or_the_datacenter_is_removed()
     {
         const string Alert = "ConsulServersAbsent";
