@@ -24,14 +24,21 @@ public static class TlsDialer
         SslClientAuthenticationOptions watched = Copy(options);
         watched.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
         {
-            bool accepted = options.RemoteCertificateValidationCallback?.Invoke(sender, certificate, chain, errors)
-                ?? errors == SslPolicyErrors.None;
-            if (!accepted)
+            bool accepted = false;
+            try
             {
-                refusal = Describe(options.TargetHost ?? "", certificate as X509Certificate2, chain, errors);
+                accepted = options.RemoteCertificateValidationCallback?.Invoke(sender, certificate, chain, errors)
+                    ?? errors == SslPolicyErrors.None;
+                return accepted;
             }
-
-            return accepted;
+            finally
+            {
+                // A callback can also refuse by throwing.
+                if (!accepted)
+                {
+                    refusal = Describe(options.TargetHost ?? "", certificate as X509Certificate2, chain, errors);
+                }
+            }
         };
         try
         {

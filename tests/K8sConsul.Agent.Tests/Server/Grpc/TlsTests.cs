@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace K8sConsul.Grpc.Tests;
@@ -46,6 +47,18 @@ public sealed class TlsTests : IDisposable
             "x509: cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs\"",
             await SomeCall.FailureAsync(server.Port, With(() => new SslClientAuthenticationOptions())),
             StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_reason_of_a_callback_that_throws_is_not_taken_for_an_error_of_the_transport()
+    {
+        using RawServer server = await RawServer.StartAsync(RawServer.AnswerWellAsync, () => ServerOptions(accepted: null));
+        SslClientAuthenticationOptions options = new TrustedAuthorities([_server]).ClientOptions();
+        options.TargetHost = "mainframe.test";
+
+        string failure = await SomeCall.FailureAsync(server.Port, With(() => options));
+
+        Assert.EndsWith("x509: certificate is valid for server.dc1.consul, not mainframe.test\"", failure, StringComparison.Ordinal);
     }
 
     [Fact]
