@@ -87,10 +87,11 @@ public sealed partial class GossipPool
     /// <returns>The bytes to answer with, or null to hang up.</returns>
     private async Task<byte[]?> ReadRequestAsync(Socket socket, StreamId stream, MemberAddress from, Task<byte[]?> answer)
     {
+        byte[]? frame = null;
         byte[] message;
         try
         {
-            byte[]? frame = await ReadFrameAsync(socket, from, _options.Gossip.StreamTimeout, _stop.Token);
+            frame = await ReadFrameAsync(socket, from, _options.Gossip.StreamTimeout, _stop.Token);
             if (frame is null)
             {
                 return null;
@@ -101,7 +102,13 @@ public sealed partial class GossipPool
         catch (GossipFormatException e)
         {
             LogStreamRefused(e.Message, from);
-            _options.PeerRefused?.Invoke(from, e.Message);
+
+            // What is not even a frame comes from no agent, but from a scanner or a misdirected client.
+            if (frame is not null)
+            {
+                _options.PeerRefused?.Invoke(from, e.Message);
+            }
+
             return _streamCodec.SealError(e.Message);
         }
 

@@ -388,6 +388,21 @@ public sealed class GossipPoolTests
     }
 
     [Fact]
+    public async Task A_request_of_another_protocol_is_not_reported_as_a_refused_peer()
+    {
+        int refusals = 0;
+        await using TestPool a = await TestPool.StartAsync(
+            "a", options => options with { PeerRefused = (_, _) => Interlocked.Increment(ref refusals) });
+        using var tcp = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await tcp.ConnectAsync(a.Pool.LocalMember.Address.ToEndPoint(), Cancellation);
+
+        await tcp.SendAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray(), SocketFlags.None);
+
+        Assert.NotEqual(0, await tcp.ReceiveAsync(new byte[256], SocketFlags.None).InTimeAsync());
+        Assert.Equal(0, Volatile.Read(ref refusals));
+    }
+
+    [Fact]
     public async Task A_new_pool_has_one_member_and_its_clocks_start_at_one()
     {
         await using TestPool a = await TestPool.StartAsync("a");
