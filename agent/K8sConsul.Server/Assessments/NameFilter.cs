@@ -1,4 +1,5 @@
 using K8sConsul.Acl;
+using K8sConsul.Mesh;
 using K8sConsul.Outcomes;
 
 namespace K8sConsul.Server.Assessments;
@@ -38,7 +39,7 @@ internal sealed class NameFilter(Authorizer reader)
 
         // An agent's errors can also name keys and queries, so they need the right to read its log. The text about a clock has no names.
         bool showsText = seen.Name == FindingNames.Clock
-            || (ReportRules.IsAgent(found.Part) ? reader.May(AclAccess.Read, AclResource.Agent, found.Node) : _showsText);
+            || (ReportRules.IsAgent(found.Part) ? reader.May(AclAccess.Read, AclResource.Agent, found.Node) : ShowsTextOf(found.Part));
         bool showsSubject = seen.SubjectService.Length > 0 ? showsService && ShowsService(seen.SubjectService) : showsText;
         FindingCase shown = found with
         {
@@ -50,4 +51,7 @@ internal sealed class NameFilter(Authorizer reader)
         };
         return shown with { Hidden = shown != found };
     }
+
+    /// <summary>The errors of an API gateway also name its routes.</summary>
+    private bool ShowsTextOf(string proxyKind) => _showsText && (_showsGatewayEntries || proxyKind != ServiceKinds.ApiGateway);
 }

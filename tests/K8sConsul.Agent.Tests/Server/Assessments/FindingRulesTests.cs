@@ -254,6 +254,16 @@ public sealed class FindingRulesTests
     }
 
     [Fact]
+    public void The_errors_of_an_API_gateway_also_need_the_right_to_read_its_routes()
+    {
+        var gateway = new PartReport("api-gateway") { Service = "edge", Jobs = [Failing(JobKinds.Listener)] };
+        AclRule[] names = [AclRule.All(AclResource.Node, AclAccess.Read), AclRule.All(AclResource.Service, AclAccess.Read)];
+
+        Assert.Equal("broken", Seen(gateway, [.. names, AclRule.One(AclResource.Mesh, "", AclAccess.Read)]).Error);
+        Assert.Empty(Seen(gateway, names).Error);
+    }
+
+    [Fact]
     public void Merging_adds_what_only_the_agent_knows_and_counts_nothing_twice()
     {
         Assessment leaders = Assess(AgentWith(Failing(JobKinds.Dns)));
