@@ -179,12 +179,15 @@ groups:
           description: It keeps serving with its last intentions, instances and certificate.
       - alert: ConsulMeshCallsFail
         # The caller's proxy sees the errors of the application and those of the mesh. The gRPC codes are the server's faults.
-        # Status 499 means that the caller gave up, which is all that is seen of an application that hangs.
+        # Status 499 means that the caller gave up, which is all that is seen of an application that hangs. Hedged requests and
+        # long polls also end that way, so it counts only if it is more than half of the requests.
         expr: |-
           sum by (namespace, source, destination) (
-            rate(consul_proxy_requests_total{direction="outbound", code=~"5..|499"}[5m])
+            rate(consul_proxy_requests_total{direction="outbound", code=~"5.."}[5m])
               or rate(consul_proxy_requests_total{direction="outbound", grpc_status=~"2|4|13|14|15"}[5m]))
             / sum by (namespace, source, destination) (rate(consul_proxy_requests_total{direction="outbound"}[5m])) > 0.05
+          or sum by (namespace, source, destination) (rate(consul_proxy_requests_total{direction="outbound", code="499"}[5m]))
+            / sum by (namespace, source, destination) (rate(consul_proxy_requests_total{direction="outbound"}[5m])) > 0.5
         for: 10m
         labels: {severity: warning}
         annotations:
