@@ -45,11 +45,14 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
             {
                 CancellationToken replaced = _replaced.Token;
                 jobs.Retain(JobKinds.Watch, []);
+                jobs.Retain(JobKinds.WatchProgram, []);
                 foreach ((int index, WatchDefinition watch) in WatchDefinition.ReadAll(config()).Index())
                 {
                     var trouble = new WatchTrouble(time);
-                    jobs.Probe(JobKinds.Watch, () => trouble.Error, $"watch {index + 1} ({watch.Query.Type})");
-                    _running.Add(Task.Run(() => FollowAsync(watch, trouble, replaced), CancellationToken.None));
+                    string subject = $"watch {index + 1} ({watch.Query.Type})";
+                    jobs.Probe(JobKinds.Watch, () => trouble.Error, subject);
+                    IWatchHandler handler = HandlerOf(watch, subject);
+                    _running.Add(Task.Run(() => FollowAsync(watch, handler, trouble, replaced), CancellationToken.None));
                 }
             }
         }
@@ -69,7 +72,7 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
         _stopping.Dispose();
     }
 
-    private async Task FollowAsync(WatchDefinition definition, WatchTrouble trouble, CancellationToken replaced)
+    private async Task FollowAsync(WatchDefinition definition, IWatchHandler handler, WatchTrouble trouble, CancellationToken replaced)
     {
         ConsulClientOptions options = OwnApi.Options(config()) with { Token = definition.Token, Datacenter = definition.Datacenter };
         using ConsulClient? client = ConsulClient.TryCreate(options, out string error);
@@ -80,7 +83,6 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
             return;
         }
 
-        IWatchHandler handler = HandlerOf(definition);
         var watch = new Watch(definition.Query, new PatientClient(client, time), time);
         try
         {
@@ -108,20 +110,22 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
         }
     }
 
-    private IWatchHandler HandlerOf(WatchDefinition definition)
+    private IWatchHandler HandlerOf(WatchDefinition definition, string subject)
     {
         if (definition.Http is { } http)
         {
             return new HttpWatchHandler(http, time, _logger);
         }
 
+        Job start = jobs.Job(JobKinds.WatchProgram, subject);
         if (definition.Script.Length == 0)
         {
-            return new ScriptWatchHandler(definition.Arguments, _logger);
+            return new ScriptWatchHandler(definition.Arguments, start, _logger);
         }
 
         LogOldKey();
-        return new ScriptWatchHandler(SpawnRequest.ShellArguments(Environment.GetEnvironmentVariable("SHELL"), definition.Script), _logger);
+        string? shell = Environment.GetEnvironmentVariable("SHELL");
+        return new ScriptWatchHandler(SpawnRequest.ShellArguments(shell, definition.Script), start, _logger);
     }
 
     [LoggerMessage(6405, LogLevel.Error, "Failed to run watch: error=\"{Error}\"")]

@@ -1,12 +1,14 @@
 using System.Globalization;
 using K8sConsul.Agent.Checks;
+using K8sConsul.Outcomes;
 using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Watches;
 
 /// <summary>Runs a program that reads the answer; its index is in the variable CONSUL_INDEX. The end of the output goes to the log.</summary>
-internal sealed partial class ScriptWatchHandler(IReadOnlyList<string> arguments, ILogger logger) : IWatchHandler
+/// <param name="start">Fails if the program cannot be started. How the program ends is its own affair.</param>
+internal sealed partial class ScriptWatchHandler(IReadOnlyList<string> arguments, Job start, ILogger logger) : IWatchHandler
 {
     private const int OutputBytesMax = 4 * 1024;
 
@@ -29,9 +31,11 @@ internal sealed partial class ScriptWatchHandler(IReadOnlyList<string> arguments
         catch (SpawnException failure)
         {
             LogFailed(_shown, failure.Message);
+            start.Failed(failure.Message);
             return;
         }
 
+        start.Succeeded();
         input.CloseReadingEnd();
         output.CloseWritingEnd();
 

@@ -27,6 +27,22 @@ public sealed class ConfiguredWatchesTests
     }
 
     [Fact]
+    public async Task A_program_that_cannot_be_started_is_a_finding()
+    {
+        await using OurAgent agent = await OurAgent.StartAsync("""watches { type = "key" key = "a" args = ["/no/program", "SECRET"] }""");
+        string findings = string.Empty;
+
+        await agent.UntilAsync("the failure is reported", async () =>
+        {
+            findings = await agent.Http.GetStringAsync(new Uri("/v1/agent/findings", UriKind.Relative));
+            return findings.Contains("watch-program", StringComparison.Ordinal);
+        });
+
+        Assert.Contains("watch 1 (key)", findings, StringComparison.Ordinal);
+        Assert.DoesNotContain("SECRET", findings, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_program_reads_the_answer_and_knows_its_index()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");

@@ -173,6 +173,13 @@ public static class JobKinds
         "Check the watch's parameters and its token.")
     { IsLasting = true, NeedsLeader = true };
 
+    public static readonly JobKind WatchProgram = new(
+        "watch-program",
+        "agents",
+        "The program of a watch cannot be started, so it has missed a change.",
+        "Check the program's path and permissions. Then run \"consul reload\", which runs it again.")
+    { IsLasting = true };
+
     public static readonly JobKind WatchHandler = new(
         "watch-handler",
         "agents",
@@ -286,7 +293,7 @@ public static class JobKinds
         "delivery",
         "mesh",
         "No call reaches an application, although none of its health checks fails.",
-        "Check that it listens where its proxy connects (local_service_address and local_service_port), and read that proxy's log.")
+        "Read the log of its sidecar or terminating gateway. A sidecar connects to local_service_address and local_service_port.")
     { OutageSeconds = 15, PastSummary = "Calls did not reach an application, although none of its health checks failed." };
 
     public static readonly JobKind Upstream = new(
@@ -326,8 +333,8 @@ public static class JobKinds
     [
         TlsFiles, CertificateExpiry, AgentCertificate, DataDirectory, Disk, Snapshot, Commit, Accept, ApiPort, GrpcPort, Rejoin,
         Configuration, Rpc, CaUpkeep, CaSigning, Leaf, LeaderDuty, RateLimit, Token, Sync, Views, Report, Http, AgentTask, Watch,
-        WatchHandler, Check, Login, Datacenter, DnsPort, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate,
-        ProxyReady, JwtKeys, Inbound, Delivery, Upstream, Handshake, AccessLog,
+        WatchProgram, WatchHandler, Check, Login, Datacenter, DnsPort, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig,
+        ProxyCertificate, ProxyReady, JwtKeys, Inbound, Delivery, Upstream, Handshake, AccessLog,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =
