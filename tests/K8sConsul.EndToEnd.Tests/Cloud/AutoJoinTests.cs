@@ -65,7 +65,7 @@ public sealed class AutoJoinTests
 
         ShellResult join = await aws.RunAsync($"consul join exec={aws.Folder}/command", Agent);
 
-        Assert.Contains("Failed to resolve exec=", join.Error);
+        Assert.Contains("Only an address can be joined", join.Error);
         Assert.False(File.Exists(Path.Combine(aws.Folder, "command.ran")));
     }
 
