@@ -11,13 +11,19 @@ namespace K8sConsul.Agent.Cluster;
 /// <summary>The <see cref="ClusterChoice"/> of a client agent, for any thread. It logs each change, and keeps it over a restart.</summary>
 internal sealed partial class ClientCluster
 {
+    /// <summary>A restarted agent hears of the servers one by one, and the first may be another cluster's.</summary>
+    private static readonly TimeSpan _rejoinTime = TimeSpan.FromSeconds(10);
+
     private readonly Lock _lock = new();
     private readonly ChangeSignal _changed = new();
     private readonly string _dataDirectory;
     private readonly ClusterIdFile? _file;
-    private readonly ClusterChoice _choice;
     private readonly ClusterId? _remembered;
+    private readonly TimeProvider _time;
+    private readonly long _started;
     private readonly ILogger _logger;
+
+    private ClusterChoice _choice;
 
     /// <summary>The version of the member list that <see cref="_chosen"/> was chosen from.</summary>
     private ulong _version;
@@ -28,8 +34,10 @@ internal sealed partial class ClientCluster
     private volatile string? _whyNoServers;
 
     /// <param name="dataDirectory">Empty if the agent has none.</param>
-    public ClientCluster(string dataDirectory, ILogger logger)
+    public ClientCluster(string dataDirectory, TimeProvider time, ILogger logger)
     {
+        _time = time;
+        _started = time.GetTimestamp();
         _logger = logger;
         _dataDirectory = dataDirectory;
         _file = dataDirectory.Length == 0 ? null : new ClusterIdFile(PhysicalFileSystem.Instance, dataDirectory);
@@ -54,6 +62,11 @@ internal sealed partial class ClientCluster
             ClusterId? before = _choice.Cluster;
             IReadOnlyList<ClusterId> othersBefore = _choice.Others;
             _version = version;
+            if (HasMovedTooEarly(known))
+            {
+                _choice = new ClusterChoice(_remembered);
+            }
+
             _chosen = _choice.Choose(known);
             _awaitsLeader = _choice.AwaitsLeader;
             _whyNoServers = _chosen.Count == 0 && known.FirstOrDefault(static server => server.Status == MemberStatus.Alive) is { } other
@@ -133,6 +146,12 @@ internal sealed partial class ClientCluster
 
         return false;
     }
+
+    private bool HasMovedTooEarly(IReadOnlyList<ServerParts> known) =>
+        _remembered is not null
+        && _choice.Cluster != _remembered
+        && _time.GetElapsedTime(_started) < _rejoinTime
+        && known.Any(server => server.Status == MemberStatus.Alive && ClusterId.Parse(server.Cluster) == _remembered);
 
     /// <summary>Without the file the agent only chooses as a new one does, so a failure does not stop it.</summary>
     private ClusterId? Load()

@@ -44,7 +44,7 @@ internal sealed class AgentParts
         RuntimeConfig config = agent.Config;
         Func<RuntimeConfig> currentConfig = () => agent.Config; // For the parts that follow a reload.
         MetricsRegistry metrics = agent.Telemetry.Registry;
-        ClientCluster? chosen = server is null ? new ClientCluster(config.Identity.DataDirectory, agent.Logger) : null;
+        ClientCluster? chosen = server is null ? new ClientCluster(config.Identity.DataDirectory, agent.Time, agent.Logger) : null;
         IClusterApi cluster = server is null
             ? new RpcClusterApi(
                 agent.Source, currentConfig, agent.Tls, gossip.Lan, chosen!, ServerSettings.Routes(agent), agent.Memory, metrics, agent.Time)
