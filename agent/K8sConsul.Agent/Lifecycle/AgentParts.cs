@@ -111,7 +111,6 @@ internal sealed class AgentParts
             : new GrpcPorts(agent, new ApiRouter(new GrpcPortRoutes(cluster, feeds.HasProxyForAsync).Select(ofMesh)), cluster, authorizers);
         _watches = new ConfiguredWatches(currentConfig, agent.Jobs, agent.Time, agent.Logger);
         SilentServerWatch? silent = client is null ? null : new SilentServerWatch(client, gossip.Lan, agent.Logger);
-        TokenWatch? tokens = config.Acl.Enabled ? new TokenWatch(agent.Tokens, authorizers, agent.Jobs, agent.Time) : null;
         FloodJoin? flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;
         if (server is not null)
         {
@@ -145,7 +144,7 @@ internal sealed class AgentParts
                     : new LoopPart("certificate", new CertificateRenewal(agent, client.Servers, _local.Sync.ServerJoined).RunAsync),
                 new LoopPart("coordinates", new CoordinateSender(agent, gossip.Lan, cluster).RunAsync),
                 new LoopPart("reports", reporter.RunAsync),
-                tokens is null ? null : new LoopPart("tokens", tokens.RunAsync),
+                SelfChecks.Tokens(agent, authorizers),
                 SelfChecks.Restart(agent),
                 SelfChecks.Ports(agent),
                 SelfChecks.DataDirectory(agent),

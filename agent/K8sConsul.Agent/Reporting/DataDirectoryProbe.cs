@@ -6,20 +6,16 @@ namespace K8sConsul.Agent.Reporting;
 /// Writes a small file to the data directory and deletes it. That finds a disk that is full or read-only before a registration fails,
 /// and shows at once when it works again.
 /// </summary>
-internal sealed class DataDirectoryProbe(string directory, Job job, TimeProvider time)
+internal sealed class DataDirectoryProbe(string directory, Job job)
 {
     private const string FileName = ".write-probe";
 
-    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(10);
-
-    public async Task RunAsync(CancellationToken cancellationToken)
+    public Task CheckAsync(CancellationToken cancellationToken)
     {
-        while (true)
-        {
-            await Task.Delay(_interval, time, cancellationToken).ConfigureAwait(false);
-            job.Started();
-            job.Record(FindError());
-        }
+        cancellationToken.ThrowIfCancellationRequested();
+        job.Started();
+        job.Record(FindError());
+        return Task.CompletedTask;
     }
 
     internal string? FindError()

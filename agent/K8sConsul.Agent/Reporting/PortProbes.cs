@@ -17,18 +17,7 @@ internal sealed class PortProbes(IReadOnlyList<IPEndPoint> dns, IReadOnlyList<IP
 
     internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(10);
-
-    public async Task RunAsync(CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            await Task.Delay(_interval, time, cancellationToken).ConfigureAwait(false);
-            await CheckAsync(cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    internal Task CheckAsync(CancellationToken cancellationToken)
+    public Task CheckAsync(CancellationToken cancellationToken)
     {
         Task[] checks =
         [

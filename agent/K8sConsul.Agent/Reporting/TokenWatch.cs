@@ -8,19 +8,13 @@ namespace K8sConsul.Agent.Reporting;
 /// Checks that the tokens which the agent uses for others still exist. Nothing else would notice: DNS responds with NXDOMAIN, and a
 /// request without a token gets a denial that looks like the caller's fault. The agent token is checked by each report.
 /// </summary>
-internal sealed class TokenWatch(AgentTokens tokens, ITokenResolver resolver, JobBoard jobs, TimeProvider time)
+internal sealed class TokenWatch(AgentTokens tokens, ITokenResolver resolver, JobBoard jobs)
 {
-    /// <summary>Most rounds are served from the cache of tokens.</summary>
-    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(10);
-
-    public async Task RunAsync(CancellationToken cancellationToken)
+    /// <summary>Most checks are served from the cache of tokens.</summary>
+    public async Task CheckAsync(CancellationToken cancellationToken)
     {
-        while (true)
-        {
-            await Task.Delay(_interval, time, cancellationToken).ConfigureAwait(false);
-            await CheckAsync("default", tokens.Default, cancellationToken).ConfigureAwait(false);
-            await CheckAsync("dns", tokens.Dns == tokens.Default ? string.Empty : tokens.Dns, cancellationToken).ConfigureAwait(false);
-        }
+        await CheckAsync("default", tokens.Default, cancellationToken).ConfigureAwait(false);
+        await CheckAsync("dns", tokens.Dns == tokens.Default ? string.Empty : tokens.Dns, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task CheckAsync(string name, string secret, CancellationToken cancellationToken)

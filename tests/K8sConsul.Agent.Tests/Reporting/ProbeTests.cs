@@ -51,7 +51,7 @@ public sealed class ProbeTests
     public void The_data_directory_is_tried_with_a_file_that_does_not_stay()
     {
         DirectoryInfo directory = Directory.CreateTempSubdirectory();
-        var probe = new DataDirectoryProbe(directory.FullName, _board.Job(JobKinds.DataDirectory), _time);
+        var probe = new DataDirectoryProbe(directory.FullName, _board.Job(JobKinds.DataDirectory));
 
         Assert.Null(probe.FindError());
         Assert.Empty(directory.GetFileSystemInfos());

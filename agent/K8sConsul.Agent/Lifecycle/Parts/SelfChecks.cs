@@ -5,6 +5,7 @@ using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Reporting;
 using K8sConsul.Agent.Telemetry;
+using K8sConsul.Api.Tokens;
 using K8sConsul.Metrics;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Settings;
@@ -14,6 +15,12 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// <summary>Puts together what an agent finds out about itself without being asked.</summary>
 internal static class SelfChecks
 {
+    private static readonly TimeSpan _probeInterval = TimeSpan.FromSeconds(10);
+
+    /// <returns>Null without ACLs.</returns>
+    public static LoopPart? Tokens(AgentContext agent, ITokenResolver resolver) =>
+        agent.Config.Acl.Enabled ? Probe("tokens", new TokenWatch(agent.Tokens, resolver, agent.Jobs).CheckAsync, agent.Time) : null;
+
     public static LoopPart Restart(AgentContext agent)
     {
         var check = new RestartCheck(() => agent.Config, agent.Sources, agent.Tls, agent.Time);
@@ -25,7 +32,7 @@ internal static class SelfChecks
     {
         AddressConfig addresses = agent.Config.Addresses;
         IPEndPoint[] api = [.. addresses.Http.Select(static listener => listener.Address).OfType<IPEndPoint>()];
-        return new LoopPart("port probes", new PortProbes(addresses.Dns, api, agent.Jobs, agent.Time).RunAsync);
+        return Probe("port probes", new PortProbes(addresses.Dns, api, agent.Jobs, agent.Time).CheckAsync, agent.Time);
     }
 
     /// <returns>Null without a data directory, and on servers, whose Raft log tells of their disk.</returns>
@@ -36,8 +43,8 @@ internal static class SelfChecks
             return null;
         }
 
-        var probe = new DataDirectoryProbe(directory, agent.Jobs.Job(JobKinds.DataDirectory), agent.Time);
-        return new LoopPart("data directory probe", probe.RunAsync);
+        var probe = new DataDirectoryProbe(directory, agent.Jobs.Job(JobKinds.DataDirectory));
+        return Probe("data directory probe", probe.CheckAsync, agent.Time);
     }
 
     /// <returns>Null if nobody collects the metrics, because the checks then are not worth their cost.</returns>
@@ -54,6 +61,16 @@ internal static class SelfChecks
         var monitor = new StatusMonitor(observer.ObserveAsync, new StatusMetrics(registry), agent.Time, agent.Logger);
         return new LoopPart("status metrics", monitor.RunAsync);
     }
+
+    /// <summary>Each probe has its own loop, so one that hangs delays no other.</summary>
+    private static LoopPart Probe(string name, Func<CancellationToken, Task> check, TimeProvider time) => new(name, async stop =>
+    {
+        while (true)
+        {
+            await Task.Delay(_probeInterval, time, stop).ConfigureAwait(false);
+            await check(stop).ConfigureAwait(false);
+        }
+    });
 
     private static float? SecondsLeft(AgentContext agent) => agent.Tls.Validity()
         .Where(static certificate => certificate.Kind != CertificateValidity.AgentCa)
