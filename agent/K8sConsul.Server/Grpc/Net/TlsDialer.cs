@@ -1,6 +1,4 @@
 using System.ComponentModel;
-using System.Globalization;
-using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
@@ -67,43 +65,11 @@ public static class TlsDialer
 
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
         {
-            return NameMismatch(host, certificate);
+            return TrustedAuthorities.ExplainWrongName(certificate, host);
         }
 
         // The caller may also refuse a trusted chain, such as a service's where it expects an agent's.
         return (chain is null ? null : TrustedAuthorities.Explain(chain)) ?? "x509: certificate signed by unknown authority";
-    }
-
-    private static string NameMismatch(string host, X509Certificate2 certificate)
-    {
-        List<string> names = [];
-        List<string> addresses = [];
-        foreach (X509Extension extension in certificate.Extensions)
-        {
-            if (extension is X509SubjectAlternativeNameExtension san)
-            {
-                names.AddRange(san.EnumerateDnsNames());
-                addresses.AddRange(san.EnumerateIPAddresses().Select(static a => a.ToString()));
-            }
-        }
-
-        bool isAddress = IPAddress.TryParse(host, out _);
-        if (isAddress && addresses.Count == 0)
-        {
-            return $"x509: cannot validate certificate for {host} because it doesn't contain any IP SANs";
-        }
-
-        if (!isAddress && names.Count == 0)
-        {
-            string commonName = certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
-            return commonName.Length > 0
-                ? $"x509: certificate is valid for {commonName}, not {host}"
-                : $"x509: certificate is not valid for any names, but wanted to match {host}";
-        }
-
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"x509: certificate is valid for {string.Join(", ", isAddress ? addresses : names)}, not {host}");
     }
 
     private static string TransportText(Exception error)

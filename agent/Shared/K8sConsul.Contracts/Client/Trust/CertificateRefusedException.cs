@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 
@@ -15,25 +14,6 @@ internal sealed class CertificateRefusedException(string name, X509Certificate2?
             return "tls: server sent no certificate";
         }
 
-        if (chain is not null && TrustedAuthorities.Explain(chain) is { } untrusted)
-        {
-            return untrusted;
-        }
-
-        bool isIp = IPAddress.TryParse(name, out _);
-        List<string> valid = [];
-        foreach (X509Extension extension in certificate.Extensions)
-        {
-            if (extension is X509SubjectAlternativeNameExtension names)
-            {
-                valid.AddRange(isIp ? names.EnumerateIPAddresses().Select(address => address.ToString()) : names.EnumerateDnsNames());
-            }
-        }
-
-        return valid.Count == 0
-            ? isIp
-                ? $"x509: cannot validate certificate for {name} because it doesn't contain any IP SANs"
-                : $"x509: certificate is not valid for any names, but wanted to match {name}"
-            : $"x509: certificate is valid for {string.Join(", ", valid)}, not {name}";
+        return (chain is null ? null : TrustedAuthorities.Explain(chain)) ?? TrustedAuthorities.ExplainWrongName(certificate, name);
     }
 }

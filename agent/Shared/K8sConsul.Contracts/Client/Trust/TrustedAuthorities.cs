@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -41,6 +42,30 @@ public sealed class TrustedAuthorities(X509Certificate2Collection certificates)
     /// <returns>Null if it is trusted.</returns>
     public static string? Explain(X509Chain chain) =>
         chain is { ChainStatus.Length: 0, ChainElements.Count: > 0 } ? null : ErrorOf(chain, chain.ChainPolicy.CustomTrustStore);
+
+    /// <summary>Why a certificate is not valid for a host name or an IP address, in Go's words.</summary>
+    public static string ExplainWrongName(X509Certificate2 certificate, string host)
+    {
+        IEnumerable<X509SubjectAlternativeNameExtension> extensions = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>();
+        if (IPAddress.TryParse(host, out _))
+        {
+            string addresses = string.Join(", ", extensions.SelectMany(static extension => extension.EnumerateIPAddresses()));
+            return addresses.Length > 0
+                ? $"x509: certificate is valid for {addresses}, not {host}"
+                : $"x509: cannot validate certificate for {host} because it doesn't contain any IP SANs";
+        }
+
+        string names = string.Join(", ", extensions.SelectMany(static extension => extension.EnumerateDnsNames()));
+        if (names.Length == 0)
+        {
+            // .NET compares the common name of a certificate that has no others.
+            names = certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false);
+        }
+
+        return names.Length > 0
+            ? $"x509: certificate is valid for {names}, not {host}"
+            : $"x509: certificate is not valid for any names, but wanted to match {host}";
+    }
 
     /// <summary>Options of a client that verifies servers against these CAs. The error of a failed handshake says why.</summary>
     public SslClientAuthenticationOptions ClientOptions() => new()
