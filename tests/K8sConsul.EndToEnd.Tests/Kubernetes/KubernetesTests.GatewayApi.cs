@@ -83,13 +83,9 @@ public sealed partial class KubernetesTests
             {
                 variable = step.Command + "; ";
             }
-            else if (step.Command.StartsWith("curl ", StringComparison.Ordinal))
-            {
-                await _cluster.PrintsAsync(variable + step.Command, $"^{step.Output}\n$");
-            }
             else
             {
-                Assert.Equal(step.Output, (await _cluster.RunAsync(step.Command)).Trim());
+                Assert.Equal(step.Output, (await _cluster.RunAsync(variable + step.Command)).Trim());
             }
         }
     }

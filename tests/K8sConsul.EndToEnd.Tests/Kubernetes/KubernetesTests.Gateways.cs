@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using K8sConsul.EndToEnd.Tests.Image;
 
 namespace K8sConsul.EndToEnd.Tests.Kubernetes;
@@ -33,7 +32,7 @@ public sealed partial class KubernetesTests
                 GuidePod("east", "web", $"{Injected}, {Upstreams}")));
             foreach (ConsoleStep step in ConsoleStep.Parse(string.Concat(Readme.BlocksOf(MeshGatewaysGuide, "console"))))
             {
-                await _cluster.PrintsAsync(step.Command, $"^{Regex.Escape(step.Output)}\n$");
+                Assert.Equal(step.Output, (await _cluster.RunAsync(step.Command)).Trim());
             }
 
             foreach ((string inNamespace, string gateway) in
