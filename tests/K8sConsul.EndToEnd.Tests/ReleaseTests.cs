@@ -78,6 +78,16 @@ public sealed class ReleaseTests
             page => Assert.DoesNotContain("](", File.ReadAllText(page)));
     }
 
+    [Fact]
+    public async Task The_source_archive_has_the_manual_and_the_files_that_its_commands_use()
+    {
+        using var shell = new Shell(AgentProcess.Program, new() { ["RELEASE"] = Folder });
+        string files = await RunAsync(shell, """tar -tzf "$RELEASE"/k8s-consul_*_source.tar.gz""");
+
+        string[] expected = ["docs/README.md", "crds/examples/production.yaml", "charts/k8s-consul/Chart.yaml"];
+        Assert.Superset(expected.Select(file => $"k8s-consul-{Version}/{file}").ToHashSet(), files.Split('\n').ToHashSet());
+    }
+
     [Theory]
     [InlineData("K8sConsul.Aspire.Hosting")]
     [InlineData("K8sConsul.AspNetCore")]
