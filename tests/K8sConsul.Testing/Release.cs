@@ -14,6 +14,9 @@ public sealed record Release(string Commit)
     /// <summary>The last release without the service mesh and without views. Only <c>.ci/full</c> builds it.</summary>
     public static Release BeforeMesh { get; } = FromVariable("RELEASE_BEFORE_MESH");
 
+    /// <summary>It has keys, sessions and the catalog, but no ACLs or prepared queries. Only <c>.ci/full</c> builds it.</summary>
+    public static Release First { get; } = FromVariable("FIRST_RELEASE");
+
     /// <summary>The path of its <c>consul</c>.</summary>
     public string Program => Testbed.Program("consul-" + Commit);
 

@@ -11,43 +11,59 @@ public sealed class StoredDataTests
     /// <summary>The response of the earlier release, by path.</summary>
     private readonly Dictionary<string, JsonNode?> _responses = [];
 
+    /// <summary>What a release can store. Each value includes those before it.</summary>
+    private enum Records
+    {
+        Catalog,
+        AclsAndQueries,
+        Mesh,
+        Format8,
+    }
+
     [Fact]
-    public Task The_data_directory_and_snapshot_of_the_previous_release_open() =>
-        AssertDataOpensAsync(Release.Previous, hasMesh: true, hasFormat8: true);
+    public Task The_data_directory_and_snapshot_of_the_previous_release_open() => AssertDataOpensAsync(Release.Previous, Records.Format8);
 
     [Fact]
     [Tier(Tier.Full)]
     public Task The_data_directory_and_snapshot_of_the_release_before_gateways_open() =>
-        AssertDataOpensAsync(Release.BeforeGateways, hasMesh: true, hasFormat8: false);
+        AssertDataOpensAsync(Release.BeforeGateways, Records.Mesh);
 
     [Fact]
     [Tier(Tier.Full)]
     public Task The_data_directory_and_snapshot_of_the_release_before_the_mesh_open() =>
-        AssertDataOpensAsync(Release.BeforeMesh, hasMesh: false, hasFormat8: false);
+        AssertDataOpensAsync(Release.BeforeMesh, Records.AclsAndQueries);
 
-    private async Task AssertDataOpensAsync(Release release, bool hasMesh, bool hasFormat8)
+    [Fact]
+    [Tier(Tier.Full)]
+    public Task The_data_directory_and_snapshot_of_the_first_release_open() => AssertDataOpensAsync(Release.First, Records.Catalog);
+
+    private static Task<Cluster> StartServerAsync(string program, Records records) => records >= Records.AclsAndQueries
+        ? Cluster.StartWithAclsAsync(program, servers: 1, clients: 0)
+        : Cluster.StartWithAsync(program, servers: 1, clients: 0);
+
+    private async Task AssertDataOpensAsync(Release release, Records records)
     {
-        await using Cluster upgraded = await Cluster.StartWithAclsAsync(release.Program, servers: 1, clients: 0);
+        await using Cluster upgraded = await StartServerAsync(release.Program, records);
         AgentProcess server = upgraded.Servers[0];
 
         // A restore leaves a snapshot in the data directory. The records that follow it are only in the log.
-        await WriteRecordsAsync(server, "snapshotted", hasMesh, hasFormat8);
+        await WriteRecordsAsync(server, "snapshotted", records);
         await RestoreAsync(server, await server.Http.GetByteArrayAsync("/v1/snapshot"));
-        await WriteRecordsAsync(server, "logged", hasMesh, hasFormat8);
+        await WriteRecordsAsync(server, "logged", records);
         byte[] snapshot = await server.Http.GetByteArrayAsync("/v1/snapshot");
-        Assert.Equal(hasFormat8, await IsMarkedWithFormat8Async(snapshot));
+        Assert.Equal(records >= Records.Format8, await IsMarkedWithFormat8Async(snapshot));
 
         await server.KillAsync();
         server.Executable = AgentProcess.Program;
         await server.StartWithLeaderAsync();
         await AssertSameResponsesAsync(server);
 
-        await using Cluster restored = await Cluster.StartWithAclsAsync(AgentProcess.Program, servers: 1, clients: 0);
+        await using Cluster restored = await StartServerAsync(AgentProcess.Program, records);
         await RestoreAsync(restored.Servers[0], snapshot);
         await AssertSameResponsesAsync(restored.Servers[0]);
     }
 
-    private async Task WriteRecordsAsync(AgentProcess server, string name, bool hasMesh, bool hasFormat8)
+    private async Task WriteRecordsAsync(AgentProcess server, string name, Records records)
     {
         await server.PutAsync("catalog/register", $$"""
             {"Node": "{{name}}", "Address": "192.0.2.1", "NodeMeta": {"rack": "a"},
@@ -56,18 +72,19 @@ public sealed class StoredDataTests
             """);
         string session = await CreateAsync("session/create", "ID", $$"""{"Node": "{{name}}", "Checks": ["up"]}""");
         await server.PutAsync($"kv/{name}?flags=7&acquire={session}", "value");
-        string policy = await CreateAsync("acl/policy", "ID", $$"""{"Name": "{{name}}", "Rules": "key \"k\" { policy = \"read\" }"}""");
-        string role = await CreateAsync("acl/role", "ID", $$"""{"Name": "{{name}}", "Policies": [{"ID": "{{policy}}"}]}""");
-        string token = await CreateAsync("acl/token", "AccessorID", $$"""{"Roles": [{"ID": "{{role}}"}]}""");
-        using var query = new StringContent($$"""{"Name": "{{name}}", "Service": {"Service": "{{name}}", "Tags": ["v1"]} }""");
-        string queryId = await ReadFieldAsync(await server.Http.PostAsync("/v1/query", query), "ID");
-        List<string> paths =
-        [
-            "health/service/" + name, "session/info/" + session, "kv/" + name, "acl/policy/" + policy, "acl/role/" + role,
-            "acl/token/" + token, "query/" + queryId,
-        ];
+        List<string> paths = ["health/service/" + name, "session/info/" + session, "kv/" + name];
 
-        if (hasMesh)
+        if (records >= Records.AclsAndQueries)
+        {
+            string policy = await CreateAsync("acl/policy", "ID", $$"""{"Name": "{{name}}", "Rules": "key \"k\" { policy = \"read\" }"}""");
+            string role = await CreateAsync("acl/role", "ID", $$"""{"Name": "{{name}}", "Policies": [{"ID": "{{policy}}"}]}""");
+            string token = await CreateAsync("acl/token", "AccessorID", $$"""{"Roles": [{"ID": "{{role}}"}]}""");
+            using var query = new StringContent($$"""{"Name": "{{name}}", "Service": {"Service": "{{name}}", "Tags": ["v1"]} }""");
+            string queryId = await ReadFieldAsync(await server.Http.PostAsync("/v1/query", query), "ID");
+            paths.AddRange(["acl/policy/" + policy, "acl/role/" + role, "acl/token/" + token, "query/" + queryId]);
+        }
+
+        if (records >= Records.Mesh)
         {
             await server.PutAsync("config", $$"""{"Kind": "service-defaults", "Name": "{{name}}", "Protocol": "http"}""");
             await server.PutAsync("config", $$"""
@@ -85,7 +102,7 @@ public sealed class StoredDataTests
             paths.Add("connect/ca/roots");
         }
 
-        if (hasFormat8)
+        if (records >= Records.Format8)
         {
             paths.AddRange(await WriteFormat8RecordsAsync(server, name));
         }
