@@ -36,10 +36,13 @@ internal sealed class ClientFlags
             flags, "http-addr",
             "The `address` of the agent's HTTP API: HOST:PORT, a URL, or unix://PATH. CONSUL_HTTP_SSL=true selects HTTPS. "
             + "Default: CONSUL_HTTP_ADDR, or else http://127.0.0.1:8500.");
-        _token = Text(flags, "token", "The ACL token to send. Default: CONSUL_HTTP_TOKEN, or else the agent's default token.");
+        _token = Text(
+            flags, "token",
+            "The ACL token to send. Default: that of a token file, or else CONSUL_HTTP_TOKEN, or else the agent's default token.");
         _tokenFile = Text(
             flags, "token-file",
-            "A file that contains the ACL token. It overrides -token and CONSUL_HTTP_TOKEN. CONSUL_HTTP_TOKEN_FILE sets it too.");
+            "A file that contains the ACL token. It overrides -token and CONSUL_HTTP_TOKEN. Without -token, the default is "
+            + "CONSUL_HTTP_TOKEN_FILE.");
         _caFile = Text(flags, "ca-file", "A PEM file with the CA certificates to trust for HTTPS. CONSUL_CACERT sets it too.");
         _caPath = Text(
             flags, "ca-path", "A directory of PEM files with the CA certificates to trust for HTTPS. CONSUL_CAPATH sets it too.");
@@ -86,7 +89,7 @@ internal sealed class ClientFlags
             UseTls = environment.UseTls,
             SkipTlsVerification = environment.SkipTlsVerification,
             Token = _token.Value ?? environment.Token,
-            TokenFile = _tokenFile.Value ?? environment.TokenFile,
+            TokenFile = _tokenFile.Value ?? (string.IsNullOrEmpty(_token.Value) ? environment.TokenFile : string.Empty),
             BasicAuth = environment.BasicAuth,
             CaFile = Or(_caFile.Value, environment.CaFile),
             CaPath = Or(_caPath.Value, environment.CaPath),

@@ -66,12 +66,14 @@ internal sealed class ConfigBuilder(SettingMap settings, Func<string, string?> e
         string password = settings.Text("consul.auth.password");
         bool hasAuth = settings.Flag("consul.auth.enabled", otherwise: user.Length > 0 || password.Length > 0);
         string address = Or(settings.Text("consul.address"), "CONSUL_HTTP_ADDR");
+        string token = settings.Text("consul.token");
+        string tokenFile = settings.Text("consul.token_file");
         return new ConsulConfig
         {
             Address = address,
             Namespace = Or(settings.Text("consul.namespace"), "CONSUL_NAMESPACE"),
-            Token = new Secret(Or(settings.Text("consul.token"), "CONSUL_TOKEN", "CONSUL_HTTP_TOKEN")),
-            TokenFile = Or(settings.Text("consul.token_file"), "CONSUL_TOKEN_FILE", "CONSUL_HTTP_TOKEN_FILE"),
+            Token = new Secret(Or(token, "CONSUL_TOKEN", "CONSUL_HTTP_TOKEN")),
+            TokenFile = token.Length > 0 ? tokenFile : Or(tokenFile, "CONSUL_TOKEN_FILE", "CONSUL_HTTP_TOKEN_FILE"),
             Auth = new Secret(!hasAuth ? Or(string.Empty, "CONSUL_HTTP_AUTH") : password.Length > 0 ? $"{user}:{password}" : user),
             AgentCache = settings.Flag("consul.agent_cache"),
             Retry = RetryConfig.Read(settings, "consul.retry."),

@@ -72,6 +72,13 @@ internal static class ChildEnvironment
         Add("CONSUL_HTTP_AUTH", consul.Auth.Value);
         Add("CONSUL_HTTP_TOKEN", consul.Token.Value);
         Add("CONSUL_HTTP_TOKEN_FILE", consul.TokenFile);
+        if (consul.Token.Value.Length > 0 && consul.TokenFile.Length == 0)
+        {
+            // A token file that the child inherits would override the token. Empty counts as not set.
+            variables.Add(KeyValuePair.Create("CONSUL_HTTP_TOKEN_FILE", string.Empty));
+            variables.Add(KeyValuePair.Create("CONSUL_TOKEN_FILE", string.Empty));
+        }
+
         Add("CONSUL_HTTP_SSL", consul.Ssl.Enabled ? "true" : "false");
         Add("CONSUL_HTTP_SSL_VERIFY", consul.Ssl.Verify ? "true" : "false");
         return variables;

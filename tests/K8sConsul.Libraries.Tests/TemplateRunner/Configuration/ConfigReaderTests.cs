@@ -258,6 +258,14 @@ public sealed class ConfigReaderTests
         Assert.Equal(expected, "Consul=" + Show(Run([], (variable, "v")).Config!, "Consul"));
     }
 
+    [Theory]
+    [InlineData("CONSUL_TOKEN_FILE")]
+    [InlineData("CONSUL_HTTP_TOKEN_FILE")]
+    public void A_token_file_in_the_environment_does_not_replace_a_configured_token(string variable)
+    {
+        Assert.Equal("  own ", Show(Run(["-consul-token", "own"], (variable, "v")).Config!, "Consul"));
+    }
+
     /// <summary>consul-template leaves to Consul's own client what it does not say, and that reads these.</summary>
     [Theory]
     [InlineData("", "", "Ssl=False True      ")]

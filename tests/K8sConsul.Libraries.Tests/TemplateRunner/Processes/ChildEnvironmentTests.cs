@@ -33,6 +33,18 @@ public sealed class ChildEnvironmentTests
         Assert.Equal("CONSUL_HTTP_SSL=false CONSUL_HTTP_SSL_VERIFY=true", string.Join(' ', ChildEnvironment.OfConsul(new ConsulConfig()).Select(v => $"{v.Key}={v.Value}")));
     }
 
+    [Fact]
+    public void A_child_that_gets_a_token_inherits_no_token_file()
+    {
+        KeyValuePair<string, string>[] own = [new("CONSUL_HTTP_TOKEN_FILE", "/admin"), new("CONSUL_TOKEN_FILE", "/admin")];
+        var config = new ConsulConfig { Token = new Secret("weak") };
+
+        IReadOnlyList<string> variables = ChildEnvironment.Build(new EnvConfig(), own, ChildEnvironment.OfConsul(config));
+
+        Assert.Contains("CONSUL_HTTP_TOKEN=weak", variables);
+        Assert.DoesNotContain(variables, variable => variable.EndsWith("/admin", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("ls", "ls", false)]
     [InlineData(" ls ", "ls", false)]
