@@ -18,8 +18,15 @@ internal static class ServerHealth
         string names = string.Join(", ", UnhealthyPeers(state).Order(StringComparer.Ordinal));
         return new Problem(
             "ServersUnhealthy",
-            $"the leader cannot reach {names}, or finds the log there far behind; {consensus.FailureTolerance} more servers may fail");
+            $"the leader cannot reach {names}, or finds the log there far behind; {Tolerance(consensus)}");
     }
+
+    public static string Tolerance(Consensus consensus) => consensus.FailureTolerance switch
+    {
+        0 => "no more servers may fail",
+        1 => "1 more server may fail",
+        int servers => $"{servers} more servers may fail",
+    };
 
     /// <summary>
     /// An operation has no step left when its last server has started, but that server still has to become ready and healthy.

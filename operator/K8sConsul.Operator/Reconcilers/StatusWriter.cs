@@ -150,7 +150,7 @@ internal static class StatusWriter
         bool isPaused = cluster.Spec.Paused;
         var conditions = new Conditions(cluster.Status?.Conditions, cluster.Metadata.Generation, context.State.Now);
         conditions.Set("Ready", summary.IsReady, summary.Reason, summary.Message);
-        string quorum = hasLeader ? $"{consensus!.FailureTolerance} servers may fail" : summary.Message;
+        string quorum = hasLeader ? ServerHealth.Tolerance(consensus!) : summary.Message;
         conditions.Set("QuorumHealthy", hasLeader, hasLeader ? "HasLeader" : "NoLeader", quorum);
         conditions.Set("AgentsReady", agents.IsReady, agents.Reason, agents.Message);
         bool isProgressing = summary.Operation.Length > 0;
