@@ -48,6 +48,9 @@ public sealed partial class ChartTests
         Assert.Equal(expected, chart.OfKind("ConfigMap").Any());
         Assert.Equal(expected, chart.Operator.Has("spec.template.spec.initContainers"));
         Assert.Contains(expected ? "wait consulcluster/consul-consul" : "waits for a ConsulCluster", chart.Notes, StringComparison.Ordinal);
+
+        // Applying an example would reset the settings of a cluster that has the same name.
+        Assert.DoesNotContain(" apply ", chart.Notes, StringComparison.Ordinal);
     }
 
     [Theory]
