@@ -42,15 +42,13 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync("kubectl wait consulcluster/consul --for=condition=MeshReady --timeout=120s");
     }
 
-    /// <summary>Applies all but the Gateway and the restore, so that the later steps wait for their pods at the same time.</summary>
+    /// <summary>Applies all but what the guides apply and the restore, so that the later steps wait for their pods together.</summary>
     private Task ApplyAllFamiliesAsync()
     {
         const string Injected = "consul.hashicorp.com/connect-inject: 'true'";
         const string Upstreams = "consul.hashicorp.com/connect-service-upstreams: 'api:9001, billing:9002'";
         return _cluster.ApplyAsync(string.Join(
             "\n---\n",
-            MeshBackend,
-            MeshManifests.Api("v1", replicas: 1),
             GuidePod("default", "billing", "SERVICE_NAME: billing"),
             GuidePod("default", "caller", $"{Injected}, {Upstreams}, {MeshManifests.Transparent}"),
             ResourceManifests.GatewayEntries,
@@ -71,7 +69,7 @@ public sealed partial class KubernetesTests
             "^Accepted=True\nResolvedRefs=True\n$");
     }
 
-    /// <summary>The intentions of the gateway's guide allow only the gateway to call <c>api</c>.</summary>
+    /// <summary>The intentions of the guides allow only <c>web</c> and the gateway to call <c>api</c>.</summary>
     private async Task AssertIntentionAllowsCallerAsync()
     {
         const string Allow = """[{"op": "add", "path": "/spec/sources/-", "value": {"name": "caller", "action": "allow"}}]""";

@@ -6,18 +6,10 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 /// <summary>The Gateway API, with one ordinary backend and one in a mesh with ACLs and TLS.</summary>
 public sealed partial class KubernetesTests
 {
+    private const string MeshGuide = "docs/guides/mesh-kubernetes.md";
     private const string GatewayGuide = "docs/guides/api-gateway.md";
     private const string GatewayAddress = "$(kubectl get gateway edge -o jsonpath={.status.addresses[0].value})";
     private const string GatewayApiOptions = "--set gatewayApi.enabled=true,gatewayApi.serviceType=ClusterIP,operator.replicas=1";
-
-    private const string MeshBackend = """
-        apiVersion: v1
-        kind: List
-        items:
-          - {apiVersion: v1, kind: ServiceAccount, metadata: {name: api}}
-          - {apiVersion: v1, kind: Service, metadata: {name: api}, spec: {selector: {app: api}, ports: [{port: 80, targetPort: 8080}]}}
-          - {apiVersion: consul.hashicorp.com/v1alpha1, kind: ServiceDefaults, metadata: {name: api}, spec: {protocol: http}}
-        """;
 
     [Fact]
     [Tier(Tier.Full)]
@@ -27,7 +19,6 @@ public sealed partial class KubernetesTests
         await InstallAsync(servers: 1, "mesh: {enabled: true}\n  acl: {enabled: true}\n  tls: {mode: auto}", GatewayApiOptions);
         await InstallGatewayApiCrdsAsync();
         await _cluster.RunAsync("kubectl wait consulcluster/consul --for=condition=MeshReady --timeout=60s");
-        await _cluster.ApplyAsync(MeshBackend + "\n---\n" + MeshManifests.Api("v1", replicas: 2));
         await TimeAsync("the guide", FollowGatewayGuideAsync);
         await SetGatewayIntentionAsync("deny", status: 403);
         await SetGatewayIntentionAsync("allow", status: 200);
@@ -37,7 +28,7 @@ public sealed partial class KubernetesTests
         string pods = await _cluster.RunAsync(Pods);
         await WithoutGatewayFailureAsync("new route and listener", ChangeGatewayRoutesAsync);
         await WithoutGatewayFailureAsync("renewed certificate", RenewGatewayCertificateAsync);
-        await WithoutGatewayFailureAsync("rollout of the ordinary backend", () => RollAsync("web"));
+        await WithoutGatewayFailureAsync("rollout of the ordinary backend", () => RollAsync("hello"));
         await WithoutGatewayFailureAsync("rollout of the mesh backend", () => RollAsync("api-v1"));
         Assert.Equal(pods, await _cluster.RunAsync(Pods));
 
@@ -68,16 +59,18 @@ public sealed partial class KubernetesTests
         await _cluster.PrintsAsync("kubectl get deployments,services,secrets -l k8sconsul.io/api-gateway -o name | wc -l", "^0\n$");
     }
 
-    /// <summary>Each command has a shell of its own, so the variable is set again for each.</summary>
+    /// <summary>Types the mesh's example, and then the gateway's guide. Each command has its own shell, and gets the variable.</summary>
     private async Task FollowGatewayGuideAsync()
     {
+        await _cluster.RunAsync($"ln -sfn '{Checkout.File("crds")}' crds");
         foreach (string file in Readme.BlocksOf(GatewayGuide, "yaml").Where(block => block.StartsWith("# ", StringComparison.Ordinal)))
         {
             await _cluster.RunAsync($"cat >{file.Split('\n')[0][2..]} <<'END'\n{file}END");
         }
 
+        string[] blocks = [Readme.BlocksOf(MeshGuide, "console").First(), .. Readme.BlocksOf(GatewayGuide, "console")];
         string variable = "";
-        foreach (ConsoleStep step in ConsoleStep.Parse(string.Concat(Readme.BlocksOf(GatewayGuide, "console"))))
+        foreach (ConsoleStep step in ConsoleStep.Parse(string.Concat(blocks)))
         {
             if (step.Command.StartsWith("GATEWAY=", StringComparison.Ordinal))
             {
@@ -88,12 +81,15 @@ public sealed partial class KubernetesTests
                 Assert.Equal(step.Output, (await _cluster.RunAsync(variable + step.Command)).Trim());
             }
         }
+
+        // The gateway's intention must not have replaced that of the example.
+        Assert.Equal("v1\n", await _cluster.RunAsync("kubectl exec deployment/web -c web -- wget -qO- 127.0.0.1:9001"));
     }
 
     /// <summary>Waits until 20 new connections in a row get the status, so that all pods have the change.</summary>
     private async Task SetGatewayIntentionAsync(string action, int status)
     {
-        string patch = $$"""[{"op": "replace", "path": "/spec/sources/0/action", "value": "{{action}}"}]""";
+        string patch = $$"""[{"op": "replace", "path": "/spec/sources/1/action", "value": "{{action}}"}]""";
         await _cluster.RunAsync($"kubectl patch serviceintentions/api --type=json -p '{patch}'");
         string request = "curl -s -m 10 -o /dev/null -w '%{http_code}\\n' http://$address/api";
         await _cluster.PrintsAsync($"address={GatewayAddress}; for _ in $(seq 20); do {request}; done | sort -u", $"^{status}\n$");
@@ -106,7 +102,7 @@ public sealed partial class KubernetesTests
             {"spec": {"replicas": 2, "template": {"spec": {"terminationGracePeriodSeconds": 5, "containers":
               [{"name": "busybox", "readinessProbe": {"tcpSocket": {"port": 8080}, "periodSeconds": 1}}]}}}}
             """;
-        await _cluster.RunAsync($"kubectl patch deployment web -p '{Probed}' && kubectl rollout status deployment/web --timeout=180s");
+        await _cluster.RunAsync($"kubectl patch deployment hello -p '{Probed}' && kubectl rollout status deployment/hello --timeout=180s");
         await _cluster.RunAsync("kubectl rollout status deployment/api-v1 --timeout=180s");
         await _cluster.RunAsync("kubectl rollout status deployment/edge-gateway --timeout=180s");
         string address = (await _cluster.RunAsync($"echo {GatewayAddress}")).Trim();
@@ -114,7 +110,7 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync(
             $"kubectl run requests --image={Containers.ImageUnderTest()} --image-pull-policy=Never --restart=Never --command -- "
             + $"sh -c 'for _ in `seq 9000`; do {round}; sleep 0.1; done'");
-        await _cluster.PrintsAsync("kubectl logs requests", "^web\n");
+        await _cluster.PrintsAsync("kubectl logs requests", "^hello\n");
     }
 
     private async Task ChangeGatewayRoutesAsync()
@@ -125,7 +121,7 @@ public sealed partial class KubernetesTests
               {"matches": [{"path": {"value": "/old"}}], "filters": [{"type": "RequestRedirect", "requestRedirect": {"hostname": "b"}}]}}]
             """;
         await _cluster.RunAsync($"kubectl patch gateway edge --type=json -p '{Listener}'");
-        await _cluster.RunAsync($"kubectl patch httproute web --type=json -p '{Rule}'");
+        await _cluster.RunAsync($"kubectl patch httproute hello --type=json -p '{Rule}'");
         await _cluster.PrintsAsync($"curl -s -m 10 -w '%{{redirect_url}}' http://{GatewayAddress}:81/old", "http://b:81/old$");
     }
 
@@ -169,7 +165,7 @@ public sealed partial class KubernetesTests
         await _cluster.PrintsAsync($"[ $({Count}) -ge {before + 100} ] && echo enough", "enough");
 
         string[] responses = (await _cluster.RunAsync("kubectl logs --timestamps requests")).TrimEnd().Split('\n');
-        string[] failed = [.. responses.Where(response => !response.EndsWith("Z web") && !response.EndsWith("Z v1"))];
+        string[] failed = [.. responses.Where(response => !response.EndsWith("Z hello") && !response.EndsWith("Z v1"))];
         Assert.True(failed is [], $"{what}: {failed.Length} of {responses.Length} requests failed:\n{string.Join('\n', failed)}");
         Tell($"{responses.Length} requests so far, none failed");
     }

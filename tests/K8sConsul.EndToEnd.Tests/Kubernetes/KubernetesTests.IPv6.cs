@@ -3,6 +3,15 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 /// <summary>Clusters with dual stack, in which IPv4 is the primary family, and with IPv6 only.</summary>
 public sealed partial class KubernetesTests
 {
+    private const string MeshBackend = """
+        apiVersion: v1
+        kind: List
+        items:
+          - {apiVersion: v1, kind: ServiceAccount, metadata: {name: api}}
+          - {apiVersion: v1, kind: Service, metadata: {name: api}, spec: {selector: {app: api}, ports: [{port: 80, targetPort: 8080}]}}
+          - {apiVersion: consul.hashicorp.com/v1alpha1, kind: ServiceDefaults, metadata: {name: api}, spec: {protocol: http}}
+        """;
+
     /// <summary>The Service has only an IPv6 address, which in a dual-stack cluster is not the family of the pods' registrations.</summary>
     private const string IPv6Services = """
         apiVersion: v1

@@ -26,7 +26,6 @@ public sealed partial class KubernetesTests
         await InstallAsync(servers: 1, SecuredMesh, GatewayApiOptions);
         await InstallGatewayApiCrdsAsync();
         await _cluster.RunAsync("kubectl wait consulcluster/consul --for=condition=MeshReady --timeout=60s");
-        await _cluster.ApplyAsync(MeshBackend + "\n---\n" + MeshManifests.Api("v1", replicas: 2));
         await FollowGatewayGuideAsync();
         await StartGatewayRequestsAsync();
         const string Pods = "kubectl get pods -l k8sconsul.io/api-gateway -o name";

@@ -18,7 +18,6 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync($"helm install k8s-consul '{release.Chart}' {GatewayApiOptions},operator.image={release.Image}");
         await CreateAsync(servers: 3, SecuredMesh);
         await _cluster.RunAsync("kubectl wait consulcluster/consul --for=condition=MeshReady --timeout=60s");
-        await _cluster.ApplyAsync(MeshBackend + "\n---\n" + MeshManifests.Api("v1", replicas: 2));
         await FollowGatewayGuideAsync();
         await StartGatewayRequestsAsync();
         await StartMeshCallerAsync();
@@ -46,7 +45,8 @@ public sealed partial class KubernetesTests
     private async Task StartMeshCallerAsync()
     {
         const string Allow = """[{"op": "add", "path": "/spec/sources/-", "value": {"name": "caller", "action": "allow"}}]""";
-        await _cluster.RunAsync($"kubectl create serviceaccount caller && kubectl patch serviceintentions/api --type=json -p '{Allow}'");
+        await _cluster.ApplyAsync("apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: caller}");
+        await _cluster.RunAsync($"kubectl patch serviceintentions/api --type=json -p '{Allow}'");
         await _cluster.PrintsAsync($"{ConsulAsAdmin} config read -kind service-intentions -name api", "caller");
         await _cluster.ApplyAsync(MeshManifests.Caller);
         await _cluster.PrintsAsync("kubectl logs caller -c requests", "^v1\n");
