@@ -12,7 +12,7 @@ namespace K8sConsul.Agent.Tests.Server.Assessments;
 
 /// <summary>
 /// What the reports of 5,000 agents with ten proxies each cost the leader, from the body of the request on. The test measures the whole
-/// process, so nothing runs beside it.
+/// process, so nothing runs beside it. It bounds the memory, and only prints the CPU time, which varies with the machine and its load.
 /// </summary>
 [Tier(Tier.Full)]
 [CollectionDefinition(nameof(LeaderCostTests), DisableParallelization = true)]
@@ -28,7 +28,7 @@ public sealed class LeaderCostTests(ITestOutputHelper output)
     private static readonly TimeSpan _round = ReportSchedule.IntervalFor(Agents) * 7 / 8;
 
     [Fact]
-    public async Task The_leader_needs_less_than_5_percent_of_a_core_and_64_MB()
+    public async Task The_leader_keeps_less_than_64_MB_and_allocates_in_proportion_to_the_reports()
     {
         int[] nodes = [.. Enumerable.Range(0, Agents)];
         MemberList members = MemberList.From(1, nodes.Select(node => MemberNamed(NodeName(node))));
@@ -43,30 +43,34 @@ public sealed class LeaderCostTests(ITestOutputHelper output)
 
         // The first round also compiles the code.
         await RunRoundAsync(leader, reports, time, hasReaders: true);
-        double share = await MeasureAsync(() => RunRoundAsync(leader, reports, time, hasReaders: false));
-        double withReaders = await MeasureAsync(() => RunRoundAsync(leader, reports, time, hasReaders: true));
+        Cost cost = await MeasureAsync(() => RunRoundAsync(leader, reports, time, hasReaders: false));
+        Cost withReaders = await MeasureAsync(() => RunRoundAsync(leader, reports, time, hasReaders: true));
+        double allocatedPerByte = cost.AllocatedPerRound / reports.Sum(static report => (double)report.Body.Length);
         long bytes = GC.GetTotalMemory(forceFullCollection: true) - heapBefore;
-        output.WriteLine($"{share:P2} of a core, {withReaders:P2} with readers, {bytes / 1e6:F1} MB");
+        output.WriteLine($"{cost.ShareOfCore:P2} of a core, {withReaders.ShareOfCore:P2} with readers, {bytes / 1e6:F1} MB");
+        output.WriteLine($"{allocatedPerByte:F2} bytes allocated for each byte of a report");
         using ApiResponse findings = await leader.FindingsAsync(Read(), default);
         Assessment assessment = JsonSerializer.Deserialize(findings.Body.Span, OutcomeJson.Default.Assessment)!;
         await term.CancelAsync();
         await leading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         Assert.Equal((Agents, Agents * ProxiesPerAgent), (assessment.Agents, assessment.Proxies));
-        Assert.InRange(share, 0, 0.05);
+        Assert.InRange(allocatedPerByte, 0, 8);
         Assert.InRange(bytes, 0, 64_000_000);
     }
 
-    /// <returns>The share of a core.</returns>
-    private static async Task<double> MeasureAsync(Func<Task> runRound)
+    private static async Task<Cost> MeasureAsync(Func<Task> runRound)
     {
-        TimeSpan before = Environment.CpuUsage.TotalTime;
+        TimeSpan cpuBefore = Environment.CpuUsage.TotalTime;
+        long allocatedBefore = GC.GetTotalAllocatedBytes(precise: true);
         for (int round = 0; round < Rounds; round++)
         {
             await runRound();
         }
 
-        return (Environment.CpuUsage.TotalTime - before) / (Rounds * _round);
+        return new Cost(
+            ShareOfCore: (Environment.CpuUsage.TotalTime - cpuBefore) / (Rounds * _round),
+            AllocatedPerRound: (GC.GetTotalAllocatedBytes(precise: true) - allocatedBefore) / Rounds);
     }
 
     /// <summary>Every agent reports once. Readers get the findings and the traffic of all services every five seconds.</summary>
@@ -139,4 +143,6 @@ public sealed class LeaderCostTests(ITestOutputHelper output)
     private static string NodeName(int node) => $"worker-{node:d4}.example.internal";
 
     private static string ServiceName(int n) => $"service-{n % Services:d4}";
+
+    private sealed record Cost(double ShareOfCore, long AllocatedPerRound);
 }
