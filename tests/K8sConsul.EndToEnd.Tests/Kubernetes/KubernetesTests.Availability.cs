@@ -70,17 +70,24 @@ public sealed partial class KubernetesTests
             WebAddresses + " @$(kubectl get service consul-dns -o jsonpath={.spec.clusterIP})", @"^(10\.245\..*\n){2}$");
     }
 
+    /// <summary>This needs three servers: while an only server restarts, agents cannot resolve names that they have no view of.</summary>
     [Fact]
     [Tier(Tier.Full)]
     public async Task Gossip_encryption_is_turned_on_without_a_failed_request()
     {
-        await StartAsync(servers: 1, "dns: {forwarding: manage}\n  gossip: {encryption: false}");
+        await StartAsync(servers: 3, "dns: {forwarding: manage}\n  gossip: {encryption: false}");
         await DeployWebAsync();
         var requests = new RequestsByName(_cluster);
         await requests.StartAsync();
-        await TimeAsync("gossip encryption", () => ReplaceServersAsync(
-            """kubectl patch consulcluster/consul --type=merge -p '{"spec": {"gossip": {"encryption": true}}}'"""));
-        await _cluster.PrintsAsync("kubectl exec consul-server-0 -- consul keyring -list", @"\[4/4\]");
+        await TimeAsync("gossip encryption", async () =>
+        {
+            const string Stage = "kubectl get consulcluster/consul -o jsonpath={.status.gossipStage}";
+            await _cluster.RunAsync("""kubectl patch consulcluster/consul --type=merge -p '{"spec": {"gossip": {"encryption": true}}}'""");
+            await _cluster.PrintsAsync(Stage, "^(Send|On)$");
+            await _cluster.PrintsAsync(Stage, "^On$");
+            await _cluster.RunAsync(Ready);
+        });
+        await _cluster.PrintsAsync("kubectl exec consul-server-0 -- consul keyring -list", @"\[6/6\]");
         Tell($"{await requests.AssertNoneFailedAsync()} requests, none failed");
     }
 
