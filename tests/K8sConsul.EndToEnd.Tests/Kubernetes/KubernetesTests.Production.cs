@@ -7,8 +7,9 @@ public sealed partial class KubernetesTests
     [Tier(Tier.Full)]
     public async Task The_production_example_starts_without_a_Warning_and_only_servers_that_hang_are_restarted()
     {
-        // The scheduler reports a pod whose claim has no volume yet, which is not ours to prevent.
-        const string Warnings = "kubectl get events --field-selector type=Warning,reason!=FailedScheduling "
+        // Two Warnings are not ours to prevent. The scheduler reports a pod whose claim has no volume yet, and a busy API server
+        // sometimes reports that the address which it has just given to a Service is not allocated.
+        const string Warnings = "kubectl get events --field-selector type=Warning,reason!=FailedScheduling,reason!=ClusterIPNotAllocated "
             + "-o custom-columns=:.involvedObject.name,:.reason,:.message --no-headers";
         const string Restarted = "kubectl get pods -l k8sconsul.io/cluster=consul -o json "
             + "| jq -r '.items[] | select(any(.status.containerStatuses[]; .restartCount > 0)).metadata.name'";
