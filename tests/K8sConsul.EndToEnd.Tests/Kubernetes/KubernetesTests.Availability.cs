@@ -79,14 +79,13 @@ public sealed partial class KubernetesTests
         await DeployWebAsync();
         var requests = new RequestsByName(_cluster);
         await requests.StartAsync();
-        await TimeAsync("gossip encryption", async () =>
+        await TimeAsync("gossip encryption", () => ReplaceServersAsync(async () =>
         {
             const string Stage = "kubectl get consulcluster/consul -o jsonpath={.status.gossipStage}";
             await _cluster.RunAsync("""kubectl patch consulcluster/consul --type=merge -p '{"spec": {"gossip": {"encryption": true}}}'""");
             await _cluster.PrintsAsync(Stage, "^(Send|On)$");
             await _cluster.PrintsAsync(Stage, "^On$");
-            await _cluster.RunAsync(Ready);
-        });
+        }));
         await _cluster.PrintsAsync("kubectl exec consul-server-0 -- consul keyring -list", @"\[6/6\]");
         Tell($"{await requests.AssertNoneFailedAsync()} requests, none failed");
     }

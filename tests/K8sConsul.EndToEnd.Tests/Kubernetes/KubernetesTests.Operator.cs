@@ -236,10 +236,12 @@ public sealed partial class KubernetesTests
     }
 
     /// <summary>Gives a command that leads to new pods, and waits until all servers have one.</summary>
-    private async Task ReplaceServersAsync(string command)
+    private Task ReplaceServersAsync(string command) => ReplaceServersAsync(() => _cluster.RunAsync(command));
+
+    private async Task ReplaceServersAsync(Func<Task> change)
     {
         string before = await _cluster.RunAsync("kubectl get pods -l app.kubernetes.io/component=server -o jsonpath={.items[*].metadata.uid}");
-        await _cluster.RunAsync(command);
+        await change();
         await _cluster.PrintsAsync($"kubectl get pods -o jsonpath={{.items[*].metadata.uid}} | grep -cE '{before.Replace(' ', '|')}' || true", "^0\n$");
         await _cluster.RunAsync(Ready);
     }
