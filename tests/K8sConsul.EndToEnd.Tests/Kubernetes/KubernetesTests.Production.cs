@@ -7,17 +7,13 @@ public sealed partial class KubernetesTests
     [Tier(Tier.Full)]
     public async Task The_production_example_starts_without_a_Warning_and_only_servers_that_hang_are_restarted()
     {
-        // Two Warnings are not ours to prevent. The scheduler reports a pod whose claim has no volume yet, and a busy API server
-        // sometimes reports that the address which it has just given to a Service is not allocated.
-        const string Warnings = "kubectl get events --field-selector type=Warning,reason!=FailedScheduling,reason!=ClusterIPNotAllocated "
-            + "-o custom-columns=:.involvedObject.name,:.reason,:.message --no-headers";
         const string Restarted = "kubectl get pods -l k8sconsul.io/cluster=consul -o json "
             + "| jq -r '.items[] | select(any(.status.containerStatuses[]; .restartCount > 0)).metadata.name'";
         _cluster = await kubernetes.EmptyAsync();
         try
         {
             await StartProductionExampleAsync();
-            Assert.Equal("", (await _cluster.RunAsync(Warnings)).Trim());
+            await AssertNoWarningAsync();
             await _cluster.RunAsync("kubectl wait consulcluster/consul --for=condition=MeshReady --timeout=60s");
             await AssertMetricsNeedTheirTokenAsync();
 
@@ -57,6 +53,24 @@ public sealed partial class KubernetesTests
 
         await _cluster.ApplyAsync(example);
         await TimeAsync("the production example is Ready", () => _cluster.RunAsync(Ready));
+    }
+
+    /// <summary>
+    /// Two Warnings are not ours to prevent. The scheduler reports a pod whose claim has no volume yet, and a busy API server sometimes
+    /// reports that the address which it has just given to a Service is not allocated. A kubelet sends its events with a delay, so
+    /// those about the deleted pods of the test before can arrive after the cluster was emptied.
+    /// </summary>
+    private async Task AssertNoWarningAsync()
+    {
+        string warnings = await _cluster.RunAsync("""
+            set -e
+            pods=$(kubectl get pods -o jsonpath='{.items[*].metadata.uid}')
+            kubectl get events --field-selector type=Warning,reason!=FailedScheduling,reason!=ClusterIPNotAllocated -o json >events.json
+            jq -r --arg pods "$pods" '.items[]
+              | select(.involvedObject | .kind != "Pod" or (.uid | inside($pods)))
+              | "\(.involvedObject.name) \(.reason): \(.message)"' events.json
+            """);
+        Assert.True(warnings.Length == 0, warnings);
     }
 
     private async Task AssertMetricsNeedTheirTokenAsync()
