@@ -235,9 +235,9 @@ public sealed partial class KubernetesTests
         await _cluster.PrintsAsync("kubectl get pods -l app.kubernetes.io/component=server -o jsonpath='{.items[*].spec.containers[0].image}'", $"^({next} ?){{3}}$");
     }
 
-    /// <summary>Gives a command that leads to new pods, and waits until all servers have one.</summary>
     private Task ReplaceServersAsync(string command) => ReplaceServersAsync(() => _cluster.RunAsync(command));
 
+    /// <summary>Makes a change that leads to new pods, and waits until all servers have one.</summary>
     private async Task ReplaceServersAsync(Func<Task> change)
     {
         string before = await _cluster.RunAsync("kubectl get pods -l app.kubernetes.io/component=server -o jsonpath={.items[*].metadata.uid}");

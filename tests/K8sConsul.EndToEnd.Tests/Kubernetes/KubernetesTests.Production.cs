@@ -58,15 +58,17 @@ public sealed partial class KubernetesTests
     /// <summary>
     /// Two Warnings are not ours to prevent. The scheduler reports a pod whose claim has no volume yet, and a busy API server sometimes
     /// reports that the address which it has just given to a Service is not allocated. A kubelet sends its events with a delay, so
-    /// those about the deleted pods of the test before can arrive after the cluster was emptied.
+    /// those about the deleted pods of the test before can arrive after the cluster was emptied. The pods of this test are those that
+    /// exist, and those that have been scheduled since then.
     /// </summary>
     private async Task AssertNoWarningAsync()
     {
         string warnings = await _cluster.RunAsync("""
             set -e
             pods=$(kubectl get pods -o jsonpath='{.items[*].metadata.uid}')
+            scheduled=$(kubectl get events --field-selector reason=Scheduled -o jsonpath='{.items[*].involvedObject.uid}')
             kubectl get events --field-selector type=Warning,reason!=FailedScheduling,reason!=ClusterIPNotAllocated -o json >events.json
-            jq -r --arg pods "$pods" '.items[]
+            jq -r --arg pods "$pods $scheduled" '.items[]
               | select(.involvedObject | .kind != "Pod" or (.uid | inside($pods)))
               | "\(.involvedObject.name) \(.reason): \(.message)"' events.json
             """);
