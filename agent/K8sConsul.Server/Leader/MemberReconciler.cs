@@ -61,6 +61,7 @@ public sealed partial class MemberReconciler(
     /// <summary>Every member, then every node that gossip no longer knows. Run at election and once a minute.</summary>
     public async Task ReconcileAllAsync(CancellationToken cancellationToken)
     {
+        _restoresAtFirstRound ??= store.Current.Restores;
         MemberList list = members();
         _restarts.Prune(list);
         _firstGraceEnd = null;
@@ -281,23 +282,6 @@ public sealed partial class MemberReconciler(
         await ApplyAsync(member, new DeregisterCommand(member.Name, string.Empty, string.Empty)).ConfigureAwait(false);
     }
 
-    /// <summary>Nodes that once came from gossip and are not in it any more. Nodes registered from outside have no serfHealth.</summary>
-    private async Task ReapUnknownAsync(MemberList list, CancellationToken cancellationToken)
-    {
-        var known = list.All.Select(m => m.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        foreach (NodeRecord node in store.Current.NodeList().Nodes)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            if (!known.Contains(node.Node)
-                && !string.Equals(node.Node, self.NodeName, StringComparison.OrdinalIgnoreCase)
-                && store.Current.Check(node.Node, CheckRecord.SerfHealthId) is not null)
-            {
-                LogReaped(node.Node);
-                await log.ApplyAsync(new DeregisterCommand(node.Node, string.Empty, string.Empty)).ConfigureAwait(false);
-            }
-        }
-    }
-
     private async Task<bool> MayJoinAsync(ServerParts server, CancellationToken cancellationToken)
     {
         if (FindObstacleAsync is null || await FindObstacleAsync(server, cancellationToken).ConfigureAwait(false) is not { } obstacle)
@@ -473,9 +457,6 @@ public sealed partial class MemberReconciler(
 
     [LoggerMessage(1213, LogLevel.Information, "deregistering member: member={Member} reason=left")]
     private partial void LogLeft(string member);
-
-    [LoggerMessage(1214, LogLevel.Information, "deregistering member: member={Member} reason=reaped")]
-    private partial void LogReaped(string member);
 
     [LoggerMessage(1215, LogLevel.Information, "adding server as non-voter: server={Server} address={Address}")]
     private partial void LogAddingServer(string server, string address);

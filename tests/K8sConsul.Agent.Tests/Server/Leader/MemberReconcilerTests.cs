@@ -110,17 +110,6 @@ public sealed class MemberReconcilerTests
     }
 
     [Fact]
-    public async Task A_node_that_gossip_has_forgotten_is_deregistered_and_one_from_outside_is_not()
-    {
-        await ReconcileAsync(_self, Members.Client("Gone", "10.0.1.1"), Members.Client("kept", "10.0.1.2"));
-        _log.Apply(new RegisterCommand { Node = new NodeRecord { Node = "outside", Address = "192.0.2.1" } });
-        await ReconcileAsync(_self, Members.Client("KEPT", "10.0.1.2", id: "id-kept2"));
-        Assert.Null(State.Node("Gone"));
-        Assert.NotNull(State.Node("kept"));
-        Assert.NotNull(State.Node("outside"));
-    }
-
-    [Fact]
     public async Task A_member_that_was_reaped_is_deregistered_at_once()
     {
         await ReconcileAsync(_self, Members.Client("c1", "10.0.1.1"));
