@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Cluster;
 using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Caching;
@@ -31,7 +32,7 @@ internal sealed class LeaderContact(IClusterApi cluster, TimeProvider time)
             while (true)
             {
                 await Task.Delay(Interval, time, cancellationToken).ConfigureAwait(false);
-                if (findSource() is not { } source || await KnowsLeaderAsync(source, cancellationToken).ConfigureAwait(false))
+                if (findSource() is not { } source || await cluster.KnowsLeaderAsync(source, cancellationToken).ConfigureAwait(false))
                 {
                     Confirm();
                 }
@@ -44,13 +45,4 @@ internal sealed class LeaderContact(IClusterApi cluster, TimeProvider time)
     }
 
     private void Confirm() => Volatile.Write(ref _confirmedAt, time.GetTimestamp());
-
-    private async Task<bool> KnowsLeaderAsync(ApiSource source, CancellationToken cancellationToken)
-    {
-        var request = new ApiRequest { Method = "GET", Path = "/v1/status/leader", Query = ApiQuery.Parse("stale")!, Source = source };
-        using ApiResponse response = await cluster.InvokeAsync(request, cancellationToken).ConfigureAwait(false);
-
-        // The body is an address in quotes, which is empty without a leader.
-        return response.Status == 200 && response.Body.Span.Contains((byte)':');
-    }
 }

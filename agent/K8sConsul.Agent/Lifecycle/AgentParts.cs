@@ -72,7 +72,7 @@ internal sealed class AgentParts
         var certificates = new MeshCertificates(cluster, agent.Source, currentConfig, metrics, agent.Jobs, agent.Time, agent.Logger);
         _dns = dns is null ? null : new DnsPort(agent, server, views?.Store, _cache, dns);
         Departure = new Departure(agent, gossip, server, _local.Sync);
-        RegistratorLink? registrator = agent.Restart.HasRegistrator ? new RegistratorLink(agent, gossip.Lan, _local.Sync) : null;
+        RegistratorLink? registrator = agent.Restart.HasRegistrator ? new RegistratorLink(agent, gossip.Lan, cluster, _local.Sync) : null;
         Task started = server is null ? _local.Sync.FirstFullSync : Task.CompletedTask;
         var control = new AgentControl(agent, gossip, server, client, _local.Registry.State, Departure, requests);
         ApiRoute[] ofPools = [.. new KeyringEndpoints(control, cluster).Routes(), .. new EventEndpoints(control, cluster, events, agent.Time).Routes()];

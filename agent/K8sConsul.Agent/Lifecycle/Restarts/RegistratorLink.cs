@@ -1,4 +1,5 @@
 using K8sConsul.Acl;
+using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Api;
@@ -11,7 +12,7 @@ namespace K8sConsul.Agent.Lifecycle.Restarts;
 /// <c>/v1/internal/registrator</c>, for the registrator beside this agent. It reports that the node's services are registered, and learns
 /// for which restarting nodes it stands in.
 /// </summary>
-internal sealed partial class RegistratorLink(AgentContext agent, GossipPool lan, AntiEntropy sync)
+internal sealed partial class RegistratorLink(AgentContext agent, GossipPool lan, IClusterApi cluster, AntiEntropy sync)
 {
     private readonly ILogger _logger = agent.Logger;
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -29,19 +30,22 @@ internal sealed partial class RegistratorLink(AgentContext agent, GossipPool lan
     }
 
     /// <summary>Holds anti-entropy, which would delete from the catalog what the registrator has not registered again yet.</summary>
+    /// <remarks>Time without a leader does not count, because with ACLs the registrator cannot register anything then.</remarks>
     public async Task HoldSyncAsync(CancellationToken cancellationToken)
     {
         sync.Hold();
-        try
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task limit = cluster.DelayWithLeaderAsync(agent.Source, agent.Restart.RegistratorWait, agent.Time, stop.Token);
+        await Task.WhenAny(_registered.Task, limit).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (limit.IsCompleted)
         {
-            await _registered.Task.WaitAsync(agent.Restart.RegistratorWait, agent.Time, cancellationToken).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            LogTimedOut();
+            LogTimedOut(limit.Exception?.InnerException);
         }
 
         sync.Release();
+        await stop.CancelAsync().ConfigureAwait(false);
+        await limit.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private ValueTask<ApiResponse> SyncedAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -80,5 +84,5 @@ internal sealed partial class RegistratorLink(AgentContext agent, GossipPool lan
     }
 
     [LoggerMessage(3071, LogLevel.Warning, "the registrator has not reported its first pass in time, syncing without it")]
-    private partial void LogTimedOut();
+    private partial void LogTimedOut(Exception? error);
 }
