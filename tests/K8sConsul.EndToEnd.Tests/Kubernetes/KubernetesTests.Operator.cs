@@ -242,7 +242,7 @@ public sealed partial class KubernetesTests
     {
         string before = await _cluster.RunAsync("kubectl get pods -l app.kubernetes.io/component=server -o jsonpath={.items[*].metadata.uid}");
         await change();
-        await _cluster.PrintsAsync($"kubectl get pods -o jsonpath={{.items[*].metadata.uid}} | grep -cE '{before.Replace(' ', '|')}' || true", "^0\n$");
+        await _cluster.PrintsAsync("kubectl get pods -o jsonpath={.items[*].metadata.uid}", $"^(?!.*({before.Replace(' ', '|')}))");
         await _cluster.RunAsync(Ready);
     }
 
