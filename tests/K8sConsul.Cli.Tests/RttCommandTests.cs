@@ -48,7 +48,7 @@ public sealed class RttCommandTests
 
     [Theory]
     [MemberData(nameof(Estimates))]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task The_real_program_says_the_same(string arguments, string output, string error)
     {
         await using HttpPeer agent = StartAgent(Nodes);

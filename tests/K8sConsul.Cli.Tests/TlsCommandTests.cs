@@ -17,7 +17,7 @@ public sealed class TlsCommandTests : IDisposable
 
     /// <summary>The same flags to both programs: the certificates differ only in their keys, numbers and dates.</summary>
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     [InlineData("tls ca create -domain={dir}/x", "x-agent-ca.pem")]
     [InlineData("tls ca create -domain={dir}/x -name-constraint -additional-name-constraint=foo.bar -days=9", "x-agent-ca.pem")]
     [InlineData("tls cert create -server -node=n1 -additional-dnsname=foo.bar -additional-ipaddress=10.0.0.1 -additional-ipaddress=::1", "dc1-server-consul-0.pem")]

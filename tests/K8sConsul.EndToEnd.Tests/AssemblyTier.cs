@@ -1,1 +1,1 @@
-[assembly: Tier(Tier.Ci)]
+[assembly: CiTier]

@@ -7,6 +7,7 @@ namespace K8sConsul.EndToEnd.Tests;
 /// The promise: what was acknowledged is never lost, whatever is killed. Goal: kill the leader under load, restart it, then
 /// kill all five at once; method: real processes, SIGKILL, and a reading of every server's own copy afterwards.
 /// </summary>
+[RunsAgainIn(Part.Faults)]
 public sealed class FailoverTests(ITestOutputHelper output)
 {
     private const int Connections = 64;

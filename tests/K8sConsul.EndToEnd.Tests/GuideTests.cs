@@ -27,7 +27,7 @@ public sealed class GuideTests
     public Task The_commands_print_what_the_page_shows(string page) => TypeAsync(page);
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     [MemberData(nameof(SlowPages))]
     public Task The_guides_with_many_processes_work(string page) => TypeAsync(page);
 

@@ -143,7 +143,7 @@ public sealed class ReadmeTests
 
     /// <summary>One quick row of it: the table has the columns of the one in tests/results/benchmarks.md.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task The_benchmark_writes_a_table_like_the_one_shown()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");
@@ -169,7 +169,7 @@ public sealed class ReadmeTests
 
     /// <summary>Few seeds: SimulationTests runs more, and this is about the command.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task The_simulator_says_what_it_met_and_that_nothing_was_broken()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");

@@ -4,7 +4,7 @@ using System.Xml.Linq;
 namespace K8sConsul.EndToEnd.Tests;
 
 /// <summary>Installs the files of <c>.ci/release</c> outside the checkout, as docs/start/install.md says, and runs them.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 public sealed class ReleaseTests
 {
     internal static string Version { get; } = typeof(ReleaseTests).Assembly.GetName().Version!.ToString(3);

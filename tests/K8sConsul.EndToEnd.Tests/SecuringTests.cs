@@ -25,11 +25,11 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
         UpgradeAndSecureAsync(Release.Previous);
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public Task An_open_cluster_of_the_release_before_gateways_is_upgraded_and_secured() => UpgradeAndSecureAsync(Release.BeforeGateways);
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public Task An_open_cluster_of_the_release_before_the_mesh_is_upgraded_and_secured() => UpgradeAndSecureAsync(Release.BeforeMesh);
 
     private async Task UpgradeAndSecureAsync(Release release)

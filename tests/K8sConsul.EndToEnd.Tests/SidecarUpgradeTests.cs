@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace K8sConsul.EndToEnd.Tests;
 
-[Tier(Tier.Full)]
+[FullTier(Part.Upgrades)]
 public sealed class SidecarUpgradeTests
 {
     private const string ProxyConfig = "/v1/agent/connect/proxy-config/web-sidecar-proxy";

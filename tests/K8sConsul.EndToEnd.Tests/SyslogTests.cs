@@ -14,7 +14,7 @@ public sealed class SyslogTests : IDisposable
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task An_agent_logs_to_it_as_the_real_one_does()
     {
         using var syslog = new PrivateSyslog(Path.Combine(_folder, "run"));

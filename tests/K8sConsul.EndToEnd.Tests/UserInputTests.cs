@@ -74,7 +74,7 @@ public sealed class UserInputTests : IDisposable
 
     /// <summary>7866. The agent adopts the tags with its next full sync, up to two minutes later.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task Overridden_tags_survive_a_reload()
     {
         string file = await WriteAsync("app.json", """{"service": {"name": "app", "tags": ["standby"], "enable_tag_override": true}}""");

@@ -31,7 +31,7 @@ public sealed class CapacityTests
         Assert.Equal(reason, ReasonOf(new ServerCapacity { DiskBytes = total, DiskFreeBytes = free, IsDiskFull = isFull }));
 
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task The_report_of_a_real_server_is_read()
     {
         using var shell = new Shell(AgentProcess.Program);

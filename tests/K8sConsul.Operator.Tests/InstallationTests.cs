@@ -10,7 +10,7 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.Tests;
 
 /// <summary>Which objects an installation of the operator works on.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class InstallationTests : NamespaceTest
 {
     /// <summary>The schema allows it, but it is nested too deeply to be decoded.</summary>

@@ -10,7 +10,7 @@ public sealed class PlanPropertyTests
     private const int QuietSeconds = 1500;
 
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public void Quorum_is_kept_and_the_wish_is_reached()
     {
         for (int seed = 0; seed < Seeds; seed++)

@@ -27,7 +27,7 @@ public sealed class ProbeTests
 
     /// <summary>The previous release counts because <c>spec.image</c> may stay there while the operator is upgraded.</summary>
     [Theory]
-    [Tier(Tier.Ci)]
+    [CiTier]
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(true, true)]
@@ -36,7 +36,7 @@ public sealed class ProbeTests
         AssertLiveWithoutLeaderAsync(isServer, isPreviousRelease ? Release.Previous.Program : AgentProcess.Program);
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     [InlineData(true)]
     [InlineData(false)]
     public Task Liveness_of_the_release_before_gateways_needs_no_leader_and_no_token(bool isServer) =>
@@ -60,7 +60,7 @@ public sealed class ProbeTests
     }
 
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task Liveness_fails_without_a_response_but_not_for_a_blocked_endpoint()
     {
         using var shell = new Shell(AgentProcess.Program);
@@ -76,7 +76,7 @@ public sealed class ProbeTests
     }
 
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task The_startup_probe_waits_for_a_server_that_does_not_listen_yet()
     {
         using var shell = new Shell(AgentProcess.Program);

@@ -8,7 +8,7 @@ using K8sConsul.Proxy.Tests.Support;
 namespace K8sConsul.Proxy.Tests;
 
 /// <summary>Requests that meet a proxy or an application while it stops.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class DrainTests : MeshTest
 {
     [Theory]

@@ -7,7 +7,7 @@ using K8sConsul.Proxy.Transport;
 namespace K8sConsul.Proxy.Tests;
 
 /// <summary>What an HTTP/1.1 client and server see of each other through two proxies.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class Http1ForwardingTests : MeshTest, IDisposable
 {
     private const string Get = "GET / HTTP/1.1\r\nHost: db\r\n\r\n";

@@ -8,7 +8,7 @@ using K8sConsul.Proxy.Transport;
 namespace K8sConsul.Proxy.Tests;
 
 /// <summary>A connection that many callers share, to a peer that reads late or never.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class Http2ClientConnectionTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new(DateTimeOffset.UtcNow);

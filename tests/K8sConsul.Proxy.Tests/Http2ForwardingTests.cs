@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Proxy.Tests;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class Http2ForwardingTests : MeshTest
 {
     private static readonly byte[] _get = [0x82, 0x86, 0x84, 1, 2, .. "db"u8];

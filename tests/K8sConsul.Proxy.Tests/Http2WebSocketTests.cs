@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace K8sConsul.Proxy.Tests;
 
 /// <summary>WebSockets through two proxies to a service whose protocol is HTTP/2.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class Http2WebSocketTests : MeshTest
 {
     private const string Upgrade =

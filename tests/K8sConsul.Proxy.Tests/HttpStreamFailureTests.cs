@@ -12,7 +12,7 @@ using K8sConsul.Proxy.Transport;
 namespace K8sConsul.Proxy.Tests;
 
 /// <summary>Failures that real sockets do not produce on request.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class HttpStreamFailureTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new(DateTimeOffset.UtcNow);

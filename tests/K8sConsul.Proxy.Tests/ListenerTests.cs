@@ -3,7 +3,7 @@ using K8sConsul.Proxy.Tests.Support;
 
 namespace K8sConsul.Proxy.Tests;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class ListenerTests : MeshTest
 {
     private readonly int _port = Ports.Take();

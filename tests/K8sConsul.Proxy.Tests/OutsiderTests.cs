@@ -6,7 +6,7 @@ using K8sConsul.Proxy.Tests.Support;
 namespace K8sConsul.Proxy.Tests;
 
 /// <summary>What the clients of an ingress gateway can hold, and what they learn.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class OutsiderTests : MeshTest, IDisposable
 {
     private const int Bound = 2;

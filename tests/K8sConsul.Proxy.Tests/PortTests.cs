@@ -7,7 +7,7 @@ using K8sConsul.Proxy.Tests.Support;
 namespace K8sConsul.Proxy.Tests;
 
 /// <summary>The connections to an application, which may have left a body unread.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class PortTests : MeshTest, IDisposable
 {
     private const string Get = "GET / HTTP/1.1\r\nHost: db\r\n\r\n";

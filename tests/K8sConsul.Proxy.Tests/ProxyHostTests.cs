@@ -15,7 +15,7 @@ using Microsoft.AspNetCore.Http;
 namespace K8sConsul.Proxy.Tests;
 
 /// <summary>One process with the sidecars of web and db, against a scripted agent that never blocks.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class ProxyHostTests : MeshTest
 {
     private readonly int _admin = Ports.Take();

@@ -3,7 +3,7 @@ using K8sConsul.Proxy.Tests.Support;
 namespace K8sConsul.Proxy.Tests;
 
 /// <summary>The <c>RateLimits</c> of service-defaults, at the sidecar of <c>db</c>.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class RateLimitTests : MeshTest
 {
     [Fact]

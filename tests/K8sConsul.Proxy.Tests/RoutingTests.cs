@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Proxy.Tests;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class RoutingTests : MeshTest
 {
     [Fact]

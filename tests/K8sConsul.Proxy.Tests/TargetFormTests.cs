@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace K8sConsul.Proxy.Tests;
 
 /// <summary>The request targets other than a path in ASCII, through two proxies. A character of these texts is one byte.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class TargetFormTests : MeshTest
 {
     private const string Cafe = "/caf\u00c3\u00a9";

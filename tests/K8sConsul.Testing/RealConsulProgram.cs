@@ -12,7 +12,7 @@ public static class RealConsulProgram
     {
         Assert.True(
             TestContext.Current.Test is not { } test || test.Traits.GetValueOrDefault(nameof(Tier), []).Contains(nameof(Tier.Full)),
-            "Only .ci/full installs HashiCorp's Consul: this test needs [Tier(Tier.Full)].");
+            "Only .ci/full installs HashiCorp's Consul: this test needs a [FullTier] attribute.");
         return Testbed.Program("consul-real");
     }
 

@@ -17,7 +17,7 @@ public static class Testbed
     {
         Assert.True(
             TestContext.Current.Test?.Traits.ContainsKey(nameof(Tier)) ?? true,
-            $"The README's test command needs only the SDK: a test that runs {name} needs a [Tier] attribute.");
+            $"The README's test command needs only the SDK: a test that runs {name} needs [CiTier] or [FullTier].");
         return Find(name) ?? Absent($"{name} is absent: it is neither in {Folder}/bin nor on the PATH");
     }
 

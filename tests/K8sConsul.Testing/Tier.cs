@@ -2,7 +2,10 @@ using Xunit.v3;
 
 namespace K8sConsul.Testing;
 
-/// <summary>The tiers above the README's test command, which runs the tests that name no tier.</summary>
+/// <summary>
+/// The tiers above the README's test command, which runs the tests that name no tier. If assembly, class and method name different tiers,
+/// the highest applies.
+/// </summary>
 public enum Tier
 {
     /// <summary>Run by <c>.ci/run</c>: real processes, a browser, one Kubernetes cluster.</summary>
@@ -12,9 +15,37 @@ public enum Tier
     Full,
 }
 
-/// <summary>Puts tests into a tier. If assembly, class and method name different tiers, the highest applies.</summary>
-[AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class | AttributeTargets.Method)]
-public sealed class TierAttribute(Tier tier) : Attribute, ITraitAttribute
+/// <summary>The parts of <c>.ci/full</c>. The script has what each part builds first, and tests/README.md what belongs in it.</summary>
+public enum Part
 {
-    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new(nameof(Tier), tier.ToString())];
+    Packages,
+    Upgrades,
+    Mesh,
+    Platform,
+    Kubernetes,
+    Controllers,
+    Faults,
+    Integrations,
+}
+
+/// <summary>Puts tests into <see cref="Tier.Ci"/>.</summary>
+[AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class | AttributeTargets.Method)]
+public sealed class CiTierAttribute : Attribute, ITraitAttribute
+{
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new(nameof(Tier), nameof(Tier.Ci))];
+}
+
+/// <summary>Puts tests into <see cref="Tier.Full"/>, and into the part that runs them.</summary>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
+public sealed class FullTierAttribute(Part part) : Attribute, ITraitAttribute
+{
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() =>
+        [new(nameof(Tier), nameof(Tier.Full)), new(nameof(Part), part.ToString())];
+}
+
+/// <summary>Runs tests of a lower tier again in a part of <c>.ci/full</c>, which has the real image and runs more rounds.</summary>
+[AttributeUsage(AttributeTargets.Class)]
+public sealed class RunsAgainInAttribute(Part part) : Attribute, ITraitAttribute
+{
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new(nameof(Part), part.ToString())];
 }

@@ -1,7 +1,7 @@
 namespace K8sConsul.Tidy.Tests;
 
 /// <summary><c>.ci/affected</c> chooses the test projects that <c>.ci/quick</c> runs.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class AffectedProjectsTests
 {
     private const string All = "Agent Cli EndToEnd Libraries Operator Proxy Tidy";

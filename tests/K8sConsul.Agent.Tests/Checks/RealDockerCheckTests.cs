@@ -7,7 +7,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Agent.Tests.Checks;
 
 /// <summary>Programs in a container of a real engine, run by a real Consul 1.8.7 and by us, must read the same.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class RealDockerCheckTests
 {
     private static readonly Dictionary<string, string[]> Programs = new(StringComparer.Ordinal)

@@ -9,7 +9,7 @@ using K8sConsul.Go;
 namespace K8sConsul.Agent.Tests.Checks;
 
 /// <summary>The same checks run by a real Consul 1.8.7 and by us, against the same targets, must read the same.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed partial class RealPeerCheckTests
 {
     [Fact]

@@ -41,7 +41,7 @@ public sealed partial class ValidateTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public void The_recorded_verdicts_are_the_real_program_s()
     {
         RealConsulProgram.Locate();

@@ -82,7 +82,7 @@ public sealed class DnsConformanceTests
     };
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     [MemberData(nameof(Settings))]
     public async Task Replies_are_those_of_a_real_agent(string name, string settings)
     {
@@ -123,7 +123,7 @@ public sealed class DnsConformanceTests
 
     /// <summary>Odd and broken messages: the first octets of the reply, the errors, and what is not answered at all.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task Broken_queries_are_treated_as_by_a_real_agent()
     {
         await using RealConsulAgent real = await RealConsulAgent.StartAsync();

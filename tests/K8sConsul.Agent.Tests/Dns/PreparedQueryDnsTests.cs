@@ -31,7 +31,7 @@ public sealed class PreparedQueryDnsTests
     ];
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task Replies_are_those_of_a_real_agent()
     {
         await using RealConsulAgent real = await RealConsulAgent.StartAsync(""" "dns_config":{"service_ttl":{"six":"3s"}} """);

@@ -194,7 +194,7 @@ public sealed class RecursorTests
 
     /// <summary>Names that lead outside, reverse names, foreign names: the same upstream behind a real agent and behind us.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task Replies_with_a_recursor_are_those_of_a_real_agent()
     {
         await using var upstream = new FakeUpstream((_, query) => FakeUpstream.NameOf(query) switch
@@ -245,7 +245,7 @@ public sealed class RecursorTests
 
     /// <summary>A real resolver as recursor: unbound, with names of its own.</summary>
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task Unbound_answers_through_us()
     {
         string program = Testbed.Program("unbound");

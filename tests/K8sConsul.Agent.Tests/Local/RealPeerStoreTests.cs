@@ -10,7 +10,7 @@ using static K8sConsul.Agent.Tests.Local.Define;
 namespace K8sConsul.Agent.Tests.Local;
 
 /// <summary>A data directory changes hands between a real Consul 1.8.7 and us, in both directions.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class RealPeerStoreTests : IDisposable
 {
     private readonly string _data = Directory.CreateTempSubdirectory("shared-data-").FullName;

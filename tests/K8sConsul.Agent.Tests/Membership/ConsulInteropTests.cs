@@ -5,7 +5,7 @@ using K8sConsul.Gossip;
 namespace K8sConsul.Agent.Tests.Membership;
 
 /// <summary>A real Consul server with us as a client agent, as far as gossip goes.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class ConsulInteropTests
 {
     private const int Alive = 1;

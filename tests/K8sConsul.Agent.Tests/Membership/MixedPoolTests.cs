@@ -5,7 +5,7 @@ using K8sConsul.Gossip;
 namespace K8sConsul.Agent.Tests.Membership;
 
 /// <summary>One pool of a real Consul server, a real serf agent and us: whoever of the three says something is heard by the others.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class MixedPoolTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

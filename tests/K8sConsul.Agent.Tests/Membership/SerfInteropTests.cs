@@ -4,7 +4,7 @@ using K8sConsul.Gossip;
 namespace K8sConsul.Agent.Tests.Membership;
 
 /// <summary>Our pool and real serf agents in one pool, each seeing the other rightly.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class SerfInteropTests
 {
     private const string Key = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";

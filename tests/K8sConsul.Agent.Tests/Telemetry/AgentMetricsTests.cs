@@ -51,7 +51,7 @@ public sealed class AgentMetricsTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task Names_and_kinds_are_those_of_the_real_program_under_the_same_work()
     {
         await using RealConsulAgent real = await RealConsulAgent.StartAsync(

@@ -360,7 +360,7 @@ public sealed class AgentCommandTests : IDisposable
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public void Help_lists_the_flags_of_the_real_program()
     {
         RealConsulProgram.Locate();
@@ -383,7 +383,7 @@ public sealed class AgentCommandTests : IDisposable
     }
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     [InlineData("validate")]
     [InlineData("validate", "-config-format=zz", "a.hcl")]
     [InlineData("validate", "/nope")]

@@ -6,7 +6,7 @@ namespace K8sConsul.Clients.Tests;
 /// <summary>
 /// Builds an AppHost with the lines of docs/start/dotnet.md outside the checkout, so that the solution does not need Aspire's orchestrator.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 [Collection(nameof(PackedClients))]
 public sealed class AspireTests(PackedClients packages)
 {

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Configuration;
 namespace K8sConsul.Clients.Tests;
 
 /// <summary>Configuration with a token whose policy changes. A list leaves out hidden keys just as it leaves out deleted ones.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public class ConfigurationPermissionTests : AgentScenario
 {
     private const string Management = "5f0c1b0e-7a55-4a0b-9d55-0d1c6f1f3a01";
@@ -61,7 +61,7 @@ public class ConfigurationPermissionTests : AgentScenario
     }
 }
 
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 public sealed class ConfigurationPermissionWithRealConsulTests : ConfigurationPermissionTests
 {
     protected override string Program => Testbed.Program("consul-real");

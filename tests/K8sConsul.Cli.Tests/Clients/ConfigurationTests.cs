@@ -5,7 +5,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace K8sConsul.Clients.Tests;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public class ConfigurationTests : AgentScenario
 {
     private readonly ConcurrentQueue<string> _errors = new();
@@ -114,7 +114,7 @@ public class ConfigurationTests : AgentScenario
     }
 }
 
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 public sealed class ConfigurationWithRealConsulTests : ConfigurationTests
 {
     protected override string Program => Testbed.Program("consul-real");

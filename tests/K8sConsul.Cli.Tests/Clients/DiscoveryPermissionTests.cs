@@ -7,7 +7,7 @@ using K8sConsul.Extensions.Discovery;
 namespace K8sConsul.Clients.Tests;
 
 /// <summary>Discovery with a token whose policy changes. A list leaves out hidden instances just as it leaves out removed ones.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public class DiscoveryPermissionTests : AgentScenario
 {
     private const string Management = "5f0c1b0e-7a55-4a0b-9d55-0d1c6f1f3a02";
@@ -67,7 +67,7 @@ public class DiscoveryPermissionTests : AgentScenario
         PutAsync("catalog/register", new { Node = "host", Address = "127.0.0.1", Service = new { Service = "Api", Port = port } });
 }
 
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 public sealed class DiscoveryPermissionWithRealConsulTests : DiscoveryPermissionTests
 {
     protected override string Program => Testbed.Program("consul-real");

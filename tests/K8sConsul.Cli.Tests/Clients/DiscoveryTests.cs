@@ -16,7 +16,7 @@ using HealthStatus = Microsoft.Extensions.Diagnostics.HealthChecks.HealthStatus;
 namespace K8sConsul.Clients.Tests;
 
 /// <summary>Applications that register themselves, and others that call them by name.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public class DiscoveryTests : AgentScenario
 {
     [Fact]
@@ -226,7 +226,7 @@ public class DiscoveryTests : AgentScenario
     });
 }
 
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 public sealed class DiscoveryWithRealConsulTests : DiscoveryTests
 {
     protected override string Program => Testbed.Program("consul-real");

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Clients.Tests;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public class LeaderElectionTests : AgentScenario
 {
     private const string Key = "app/leader";
@@ -158,7 +158,7 @@ public class LeaderElectionTests : AgentScenario
     }
 }
 
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 public sealed class LeaderElectionWithRealConsulTests : LeaderElectionTests
 {
     protected override string Program => Testbed.Program("consul-real");

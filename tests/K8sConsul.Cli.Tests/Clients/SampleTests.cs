@@ -8,7 +8,7 @@ namespace K8sConsul.Clients.Tests;
 /// <summary>
 /// Builds the application of docs/start/dotnet.md outside the checkout, from the packed packages, and runs it with both agents.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 [Collection(nameof(PackedClients))]
 public sealed class SampleTests(PackedClients packages)
 {

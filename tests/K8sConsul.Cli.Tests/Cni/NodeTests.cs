@@ -1,7 +1,7 @@
 namespace K8sConsul.Cli.Tests.Cni;
 
 /// <summary>The plugin's whole life on a node, behind the reference plugins, with an agent and proxies.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class NodeTests
 {
     [Theory]

@@ -4,7 +4,7 @@ using K8sConsul.Cli.Commands.Cni;
 namespace K8sConsul.Cli.Tests.Cni;
 
 /// <summary><c>cat</c> stands for the native program: it needs the C library, and it prints the previous result.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 [SupportedOSPlatform("linux")]
 public sealed class PluginFilesTests : IDisposable
 {

@@ -4,7 +4,7 @@ using K8sConsul.Cli.Commands.Cni;
 namespace K8sConsul.Cli.Tests.Cni;
 
 /// <summary>An entry that the runtime cannot call fails every pod of the node. <c>cat</c> stands for the native program.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 [SupportedOSPlatform("linux")]
 public sealed class PluginUpkeepTests : IAsyncLifetime
 {

@@ -10,7 +10,7 @@ public sealed class RecordTests
     public static TheoryData<string> Names() => ConformanceTests.Names();
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     [MemberData(nameof(Names))]
     public async Task The_record_is_what_the_real_program_answers(string name)
     {

@@ -9,7 +9,7 @@ using K8sConsul.Posix;
 namespace K8sConsul.Cli.Tests.Development;
 
 /// <summary><c>consul dev</c> as a process, with the agents that it starts.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed partial class DevCommandTests
 {
     private const int Interrupt = 2;
@@ -44,7 +44,7 @@ public sealed partial class DevCommandTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task A_datacenter_whose_ACLs_deny_by_default_is_reported_as_up()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "signals are POSIX's");

@@ -53,7 +53,7 @@ public sealed class LineWrapTests
 
     /// <summary>Every flag of every command of the real program is broken at the same words.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public void The_real_help_texts_break_at_the_same_words()
     {
         RealConsulProgram.Locate();

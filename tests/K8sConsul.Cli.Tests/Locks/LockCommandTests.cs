@@ -10,7 +10,7 @@ namespace K8sConsul.Cli.Tests.Locks;
 /// <c>consul lock</c> as a process on an agent of ours, alone and beside HashiCorp's. What it prints in the usual cases stands in the chapter
 /// <c>lock</c> of the walk-through.
 /// </summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed partial class LockCommandTests : IAsyncLifetime
 {
     private const string Ours = "ours";
@@ -38,7 +38,7 @@ public sealed partial class LockCommandTests : IAsyncLifetime
     }
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     [InlineData(Ours, Real)]
     [InlineData(Real, Ours)]
     public async Task Both_programs_exclude_each_other_from_a_lock(string holder, string contender)
@@ -59,7 +59,7 @@ public sealed partial class LockCommandTests : IAsyncLifetime
     }
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     [InlineData(Ours, Real)]
     [InlineData(Real, Ours)]
     public async Task Both_programs_share_the_seats_of_a_semaphore(string holder, string contender)

@@ -10,7 +10,7 @@ using K8sConsul.Cli.Tests.Transcripts;
 namespace K8sConsul.Cli.Tests.MeshCommands;
 
 /// <summary>The commands of the service mesh. Each test uses service names of its own.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClassFixture<CurrentCommandTests.Server>
 {
     private AgentProcess _agent = server.Agent;
@@ -65,7 +65,7 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task The_commands_work_against_Consul_1_8()
     {
         await using var real = new AgentProcess("real", server.PathOf("real"), "-dev", "-grpc-port=-1")

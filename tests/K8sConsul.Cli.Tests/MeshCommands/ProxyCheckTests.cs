@@ -6,7 +6,7 @@ using K8sConsul.Cli.Tests.Transcripts;
 namespace K8sConsul.Cli.Tests.MeshCommands;
 
 /// <summary>A sidecar's process and its agent's, with ACLs.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class ProxyCheckTests(SecuredAgent agent) : IClassFixture<SecuredAgent>
 {
     /// <summary>With an interval of a day, the check runs only because the proxy reports.</summary>

@@ -21,7 +21,7 @@ public sealed class ExecCommandTests
     ];
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task Both_programs_run_the_same_jobs_on_agents_of_both_kinds()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "the jobs are for a Unix shell");

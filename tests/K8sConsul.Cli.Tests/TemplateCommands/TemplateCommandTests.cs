@@ -5,7 +5,7 @@ using K8sConsul.Cli.Tests.Transcripts;
 namespace K8sConsul.Cli.Tests.TemplateCommands;
 
 /// <summary>The command as a process: signals, its log, and what it leaves behind. It tells by its log how far it is.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class TemplateCommandTests : IAsyncLifetime
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);

@@ -1,7 +1,7 @@
 namespace K8sConsul.Cli.Tests.Transcripts;
 
 /// <summary>Each program on agents of the other. What the real one printed on an agent of its own is among the transcripts.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class LiveTests
 {
     [Fact]

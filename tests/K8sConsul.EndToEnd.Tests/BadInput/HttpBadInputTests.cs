@@ -23,7 +23,7 @@ public sealed partial class HttpBadInputTests(AgentPair pair, ITestOutputHelper 
     public static IEnumerable<TheoryDataRow<string>> Names => Cases.Keys.Select(name => new TheoryDataRow<string>(name));
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     [MemberData(nameof(Names))]
     public async Task The_answer_is_that_of_the_real_program(string name)
     {
@@ -48,7 +48,7 @@ public sealed partial class HttpBadInputTests(AgentPair pair, ITestOutputHelper 
 
     /// <summary>The real one forgets the check that is there when its replacement is refused; ours goes on with it.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     public async Task A_refused_registration_leaves_the_check_that_it_would_replace()
     {
         RealConsulProgram.Locate();
@@ -66,7 +66,7 @@ public sealed partial class HttpBadInputTests(AgentPair pair, ITestOutputHelper 
 
     /// <summary>What a check reports may be of any length. It is cut once, in bytes, to what both agent and check allow.</summary>
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     [InlineData("x", 5_000_000)]
     [InlineData("aé", 3_000)]
     public async Task A_long_output_is_taken_and_cut_as_by_the_real_program(string text, int times)

@@ -10,7 +10,7 @@ public sealed class MismatchedPeerTests : IAsyncDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-e2e-").FullName;
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     [InlineData("a wrong key", Key, new[] { "-encrypt=" + OtherKey }, "No installed keys could decrypt the message")]
     [InlineData("no key", Key, new string[0], "Remote state is encrypted and encryption is not configured")]
     [InlineData("a key where there is none", null, new[] { "-encrypt=" + Key }, "EOF|Remote state is not encrypted|Encryption is configured but remote state is not encrypted")]

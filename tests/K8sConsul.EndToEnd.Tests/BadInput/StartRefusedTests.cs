@@ -15,7 +15,7 @@ public sealed partial class StartRefusedTests(AgentPair pair, ITestOutputHelper 
     public static IEnumerable<TheoryDataRow<string>> Names => Cases.Keys.Select(name => new TheoryDataRow<string>(name));
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     [MemberData(nameof(Names))]
     public async Task The_reason_is_told_in_the_words_of_the_real_program(string name)
     {

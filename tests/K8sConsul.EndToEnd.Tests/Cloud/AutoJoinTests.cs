@@ -1,7 +1,7 @@
 namespace K8sConsul.EndToEnd.Tests.Cloud;
 
 /// <summary>Agents with the configurations of the manual, against moto. botocore checks the signature of every request.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class AutoJoinTests
 {
     private const string Page = "docs/operate/auto-join.md";

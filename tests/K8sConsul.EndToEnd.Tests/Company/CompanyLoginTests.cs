@@ -6,7 +6,7 @@ using K8sConsul.Ui.Tests;
 namespace K8sConsul.EndToEnd.Tests.Company;
 
 /// <summary>Logins to the web UI. Both the browser and the server reach the identity provider through the company's proxy.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class CompanyLoginTests(Browser browser)
 {
     private const string ManagementToken = "0b6f3c1e-52d7-4a98-b1c4-7e2d9a6f8c35";

@@ -5,7 +5,7 @@ using K8sConsul.EndToEnd.Tests.MeshCa;
 namespace K8sConsul.EndToEnd.Tests.Company;
 
 /// <summary>A mesh whose CA is in the company's Vault, below the offline root.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class CompanyMeshTests : IAsyncLifetime
 {
     /// <summary>The leader looks for a new root in Vault once a minute.</summary>

@@ -3,7 +3,7 @@ using K8sConsul.EndToEnd.Tests.Templates;
 namespace K8sConsul.EndToEnd.Tests.Company;
 
 /// <summary><c>consul template</c> gets only the usual variables: <c>HTTPS_PROXY</c>, Vault's address and token, and the root.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class CompanyTemplateTests
 {
     private const string Rules = $$"""

@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace K8sConsul.EndToEnd.Tests.Datacenters;
 
 /// <summary>Two datacenters of three servers and a client each, 40 ms apart there and back: they work together, alone, and together again.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Faults)]
 public sealed class DatacentersTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Servers = 3;

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 namespace K8sConsul.EndToEnd.Tests.Image;
 
 /// <summary>The datacenter of containers that tutorials build: one server expects three, the others only join, a client joins, the leader's container stops.</summary>
+[RunsAgainIn(Part.Packages)]
 public sealed class DatacenterTests
 {
     private static readonly string[] _servers = ["node1", "node2", "node3"];

@@ -1,6 +1,7 @@
 namespace K8sConsul.EndToEnd.Tests.Image;
 
 /// <summary>The image starts as HashiCorp's does, so that a Compose file or a chart written for that works with ours.</summary>
+[RunsAgainIn(Part.Packages)]
 public sealed class ImageTests
 {
     /// <summary>Processes that ended and that nobody asked about.</summary>

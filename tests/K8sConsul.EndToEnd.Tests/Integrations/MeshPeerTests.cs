@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 namespace K8sConsul.EndToEnd.Tests.Integrations;
 
 /// <summary>Other programs in our mesh, through a client agent with ACLs and mutual TLS. Each has only its service identity.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class MeshPeerTests(SecuredDatacenter consul) : IClassFixture<SecuredDatacenter>
 {
     [Theory]

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace K8sConsul.EndToEnd.Tests.Integrations;
 
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class NomadTests(SecuredDatacenter consul) : IClassFixture<SecuredDatacenter>
 {
     /// <summary>Nomad deregisters services with its own token. Only the token of a task may read keys.</summary>

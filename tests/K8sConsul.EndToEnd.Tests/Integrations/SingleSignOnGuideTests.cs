@@ -3,7 +3,7 @@ using System.Net;
 namespace K8sConsul.EndToEnd.Tests.Integrations;
 
 /// <summary>Follows the guide with Vault as the provider. The test is the browser.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class SingleSignOnGuideTests
 {
     private const string Page = "docs/guides/single-sign-on.md";

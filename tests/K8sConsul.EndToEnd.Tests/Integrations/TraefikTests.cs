@@ -2,7 +2,7 @@ using System.Net;
 
 namespace K8sConsul.EndToEnd.Tests.Integrations;
 
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class TraefikTests(SecuredDatacenter consul) : IClassFixture<SecuredDatacenter>
 {
     private const string Rules = """

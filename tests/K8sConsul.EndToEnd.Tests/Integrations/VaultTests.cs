@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace K8sConsul.EndToEnd.Tests.Integrations;
 
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class VaultTests(SecuredDatacenter consul) : IClassFixture<SecuredDatacenter>, IDisposable
 {
     private const string StorageRules = """

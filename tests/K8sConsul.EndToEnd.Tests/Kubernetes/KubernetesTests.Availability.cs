@@ -10,7 +10,7 @@ public sealed partial class KubernetesTests
     public static TheoryData<string> EarlierReleases => [Release.Previous.Commit, Release.BeforeGateways.Commit, Release.BeforeMesh.Commit];
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task No_request_by_name_fails_during_rollouts_and_a_drain()
     {
         await StartAsync(servers: 3, "dns: {forwarding: manage}\n  acl: {enabled: true}");
@@ -35,7 +35,7 @@ public sealed partial class KubernetesTests
 
     [Theory]
     [MemberData(nameof(EarlierReleases))]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public async Task An_upgrade_from_an_earlier_release_keeps_data_and_quorum(string commit)
     {
         var release = new Release(commit);
@@ -58,7 +58,7 @@ public sealed partial class KubernetesTests
 
     [Theory]
     [MemberData(nameof(EarlierReleases))]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public async Task A_cluster_that_pins_an_earlier_image_runs_under_this_operator(string commit)
     {
         var release = new Release(commit);
@@ -72,7 +72,7 @@ public sealed partial class KubernetesTests
 
     /// <summary>This needs three servers: while an only server restarts, agents cannot resolve names that they have no view of.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task Gossip_encryption_is_turned_on_without_a_failed_request()
     {
         await StartAsync(servers: 3, "dns: {forwarding: manage}\n  gossip: {encryption: false}");
@@ -91,7 +91,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task The_lost_node_of_the_leader_leaves_DNS_and_the_catalog_and_its_server_is_replaced_on_request()
     {
         await StartAsync(servers: 3);

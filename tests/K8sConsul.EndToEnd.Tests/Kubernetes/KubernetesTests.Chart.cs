@@ -9,7 +9,7 @@ public sealed partial class KubernetesTests
     private static string ChartFolder => $"'{Checkout.File("charts/k8s-consul")}'";
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_an_upgrade_without_the_values_takes_nothing_away()
     {
         _cluster = await kubernetes.EmptyAsync();
@@ -31,7 +31,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_Helm_waits_for_its_cluster_and_brings_it_back()
     {
         _cluster = await kubernetes.EmptyAsync();
@@ -46,7 +46,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_a_sync_brings_a_deleted_cluster_back()
     {
         _cluster = await kubernetes.EmptyAsync();

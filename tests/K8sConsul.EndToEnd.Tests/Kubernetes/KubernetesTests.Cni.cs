@@ -25,7 +25,7 @@ public sealed partial class KubernetesTests
 
     /// <summary>Pods of DaemonSets start together with the installer on a node that is new or has restarted.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_a_restricted_pod_is_held_to_its_intentions_on_every_node()
     {
         const string Calls = "while sleep 1; do curl -fs -m 5 http://api || echo refused; done";
@@ -74,7 +74,7 @@ public sealed partial class KubernetesTests
 
     /// <summary>The wrong folder has the usual plugins, as <c>/opt/cni/bin</c> often has where the runtime uses another.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_a_wrong_folder_of_CNI_plugins_stops_no_pod()
     {
         const string Log = "kubectl logs -l app.kubernetes.io/component=cni -c cni --tail=-1";

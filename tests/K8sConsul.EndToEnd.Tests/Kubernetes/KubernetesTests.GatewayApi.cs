@@ -12,7 +12,7 @@ public sealed partial class KubernetesTests
     private const string GatewayApiOptions = "--set gatewayApi.enabled=true,gatewayApi.serviceType=ClusterIP,operator.replicas=1";
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task An_API_gateway_works_as_its_guide_says_and_loses_no_request()
     {
         _cluster = await kubernetes.EmptyAsync();

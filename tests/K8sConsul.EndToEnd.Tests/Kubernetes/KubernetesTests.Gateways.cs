@@ -9,7 +9,7 @@ public sealed partial class KubernetesTests
 
     /// <summary>All pods can reach each other here, so only the gateways' counters prove which way the calls took.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task The_gateways_of_the_guide_carry_calls_out_of_the_mesh_into_it_and_to_a_peer()
     {
         const string Injected = "consul.hashicorp.com/connect-inject: 'true'";

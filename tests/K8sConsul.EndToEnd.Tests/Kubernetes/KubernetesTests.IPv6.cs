@@ -43,7 +43,7 @@ public sealed partial class KubernetesTests
     [Theory]
     [InlineData("dual", @"10\.245\.")]
     [InlineData("ipv6", "fd45:")]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_the_README_the_mesh_and_a_Gateway_work_with_IPv6(string family, string podPrefix)
     {
         _cluster = await kubernetes.EmptyAsync(family);

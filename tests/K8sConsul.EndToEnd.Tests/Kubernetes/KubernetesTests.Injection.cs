@@ -16,7 +16,7 @@ public sealed partial class KubernetesTests
     };
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task Probes_hooks_and_quotas_work_the_same_with_and_without_the_sidecar()
     {
         await StartAsync(
@@ -53,7 +53,7 @@ public sealed partial class KubernetesTests
 
     [Theory]
     [MemberData(nameof(MeshUpgrades))]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public async Task An_upgrade_fails_no_request_of_the_mesh_and_old_and_new_sidecars_call_each_other(string commit, bool pinsImage)
     {
         var release = new Release(commit);

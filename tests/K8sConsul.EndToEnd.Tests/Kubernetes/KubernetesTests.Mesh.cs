@@ -8,7 +8,7 @@ public sealed partial class KubernetesTests
     private const string ConsulAsAdmin = "kubectl exec -i consul-server-0 -- consul";
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task The_mesh_enforces_intentions_and_loses_no_request()
     {
         await StartAsync(servers: 1, "mesh: {enabled: true}\n  acl: {enabled: true}\n  tls: {mode: auto, httpsOnly: true}");

@@ -6,7 +6,7 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 public sealed partial class KubernetesTests
 {
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_a_restored_token_works_and_its_revoked_value_does_not()
     {
         const string Synced = "kubectl wait consultoken/web --for=condition=Synced --timeout=60s";
@@ -28,7 +28,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_a_quota_restarts_no_pod_and_admits_new_ones()
     {
         const string Uids = "kubectl get pods -l k8sconsul.io/cluster=consul -o jsonpath={.items[*].metadata.uid}";
@@ -60,7 +60,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_the_idle_operator_of_a_mesh_sends_under_60_requests_a_minute()
     {
         // The API server has a counter for each flow schema, and none for each client. Leases and Secrets are left out.

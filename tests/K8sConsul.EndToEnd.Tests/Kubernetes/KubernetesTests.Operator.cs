@@ -32,7 +32,7 @@ public sealed partial class KubernetesTests
     private string _consul = string.Empty;
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task A_cluster_is_scaled_and_updated_under_writes()
     {
         await StartAsync(servers: 1);
@@ -50,7 +50,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task A_cluster_recovers_when_a_part_fails()
     {
         _cluster = await kubernetes.EmptyAsync();
@@ -76,7 +76,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task Data_comes_back_from_a_snapshot_and_a_lost_quorum_on_request()
     {
         await StartAsync(servers: 3);
@@ -88,7 +88,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task A_cluster_made_with_access_control_asks_for_tokens_and_keeps_it()
     {
         await StartAsync(servers: 1, spec: "acl: {enabled: true}");
@@ -110,7 +110,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task A_running_cluster_turns_access_control_on_under_reads_and_writes()
     {
         await StartAsync(servers: 3);
@@ -134,7 +134,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task A_running_cluster_turns_TLS_on_under_reads_and_writes()
     {
         await StartAsync(servers: 3);
@@ -159,7 +159,7 @@ public sealed partial class KubernetesTests
 
     /// <summary>The chart's values for TLS, with which the API is there by HTTPS alone. Registrator, probes, snapshots and <c>helm test</c> go on.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task A_release_with_TLS_is_reached_by_HTTPS_alone()
     {
         _cluster = await kubernetes.EmptyAsync();

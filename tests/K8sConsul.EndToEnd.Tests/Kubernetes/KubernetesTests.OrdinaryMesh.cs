@@ -19,7 +19,7 @@ public sealed partial class KubernetesTests
         """;
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_a_second_cluster_and_a_deleted_one_take_no_route_down()
     {
         _cluster = await kubernetes.EmptyAsync();
@@ -54,7 +54,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_the_only_pod_of_a_Service_is_deleted_and_no_call_fails()
     {
         const string Responses = $"{InShop} logs caller -c main";
@@ -68,7 +68,7 @@ public sealed partial class KubernetesTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_metrics_debugging_and_certificates_work_with_sidecars()
     {
         await DeployOrdinaryWorkloadsAsync();

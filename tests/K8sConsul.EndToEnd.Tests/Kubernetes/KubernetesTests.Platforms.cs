@@ -4,7 +4,7 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 public sealed partial class KubernetesTests
 {
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task A_namespaced_release_runs_with_any_UID_and_a_host_path_and_its_namespace_can_be_deleted()
     {
         _cluster = await kubernetes.EmptyAsync();

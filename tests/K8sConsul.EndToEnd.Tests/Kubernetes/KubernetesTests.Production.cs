@@ -4,7 +4,7 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 public sealed partial class KubernetesTests
 {
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task The_production_example_starts_without_a_Warning_and_only_servers_that_hang_are_restarted()
     {
         const string Restarted = "kubectl get pods -l k8sconsul.io/cluster=consul -o json "

@@ -3,7 +3,7 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 public sealed partial class KubernetesTests
 {
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Packages)]
     public async Task The_packed_chart_runs_the_image_of_its_release()
     {
         string folder = ReleaseTests.Folder;

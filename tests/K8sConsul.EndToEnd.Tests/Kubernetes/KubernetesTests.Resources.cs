@@ -6,7 +6,7 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 public sealed partial class KubernetesTests
 {
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task After_one_apply_a_pod_reads_its_own_keys_and_not_those_of_its_neighbour()
     {
         const string Read = "kubectl -n shop exec web -- consul kv get";

@@ -19,7 +19,7 @@ public sealed partial class KubernetesTests
         """;
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task Calls_to_Services_get_the_same_responses_with_and_without_the_mesh()
     {
         await StartAsync(servers: 1, "mesh: {enabled: true}\n  acl: {enabled: true}\n  tls: {mode: auto, httpsOnly: true}");

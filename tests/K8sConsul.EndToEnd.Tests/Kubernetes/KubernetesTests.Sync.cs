@@ -4,7 +4,7 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 public sealed partial class KubernetesTests
 {
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Kubernetes)]
     public async Task Services_are_synced_in_both_directions_with_ACLs_and_TLS()
     {
         _cluster = await kubernetes.EmptyAsync();

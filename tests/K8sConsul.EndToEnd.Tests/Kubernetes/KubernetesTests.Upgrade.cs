@@ -6,7 +6,7 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 public sealed partial class KubernetesTests
 {
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public async Task An_upgrade_under_traffic_through_a_Gateway_and_the_mesh_fails_no_request_and_loses_no_write()
     {
         const string Images = "-o jsonpath='{.items[*].spec.containers[0].image}'";

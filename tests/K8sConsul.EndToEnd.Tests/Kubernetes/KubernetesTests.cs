@@ -34,7 +34,7 @@ public sealed partial class KubernetesTests(SharedKubernetes kubernetes, ITestOu
 
     /// <summary>The chart of before the operator made the servers itself. Its values and its data are kept, and the servers are replaced one after the other.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public async Task A_release_of_before_the_operator_is_upgraded_and_keeps_its_data()
     {
         KubernetesCluster cluster = await kubernetes.EmptyAsync();

@@ -61,7 +61,7 @@ public sealed class MeshCaTests : IAsyncDisposable
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task Two_datacenters_with_auto_encrypt_are_upgraded_and_keep_an_old_client()
     {
         string old = Release.BeforeMesh.Program;
@@ -112,7 +112,7 @@ public sealed class MeshCaTests : IAsyncDisposable
     }
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_snapshot_carries_the_CA_from_Consul_and_back(bool rotates)

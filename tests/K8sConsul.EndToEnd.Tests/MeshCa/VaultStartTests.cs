@@ -7,7 +7,7 @@ using static K8sConsul.EndToEnd.Tests.Migration.MigrationSite;
 namespace K8sConsul.EndToEnd.Tests.MeshCa;
 
 /// <summary>Datacenters whose first CA is in Vault: a new one, and one that comes from Consul 1.8.7.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Mesh)]
 public sealed class VaultStartTests
 {
     [Fact]

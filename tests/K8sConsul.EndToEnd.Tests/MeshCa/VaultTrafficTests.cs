@@ -10,7 +10,7 @@ namespace K8sConsul.EndToEnd.Tests.MeshCa;
 /// Takes three servers through the life of a CA in Vault, while sidecars call each other. The client agent and one pair of sidecars are of
 /// release 2.0, which has no CA in Vault. Running proxies keep their connections, so after each change a new one must connect too.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Mesh)]
 public sealed class VaultTrafficTests : IAsyncLifetime
 {
     private const string Rules = """path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }""";

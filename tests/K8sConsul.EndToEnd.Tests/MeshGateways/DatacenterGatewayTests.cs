@@ -7,7 +7,7 @@ namespace K8sConsul.EndToEnd.Tests.MeshGateways;
 /// <c>web</c> in dc1 calls <c>api</c> (HTTP) and <c>db</c> (TCP) in dc2, which it reaches only through gateways. The sidecars of
 /// <c>db</c> and of one instance of <c>api</c> are those of release 2.0.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Mesh)]
 public sealed class DatacenterGatewayTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Api = 9001;

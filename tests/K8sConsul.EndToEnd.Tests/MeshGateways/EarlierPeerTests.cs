@@ -1,7 +1,7 @@
 namespace K8sConsul.EndToEnd.Tests.MeshGateways;
 
 /// <summary>A cluster with a mesh and a mesh gateway, whose peer runs an earlier release.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Upgrades)]
 public sealed class EarlierPeerTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-peers-").FullName;

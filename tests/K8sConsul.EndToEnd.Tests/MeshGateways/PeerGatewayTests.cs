@@ -7,7 +7,7 @@ namespace K8sConsul.EndToEnd.Tests.MeshGateways;
 /// <summary>
 /// <c>web</c> in the cluster west calls <c>api</c> (HTTP) and <c>db</c> (TCP) in its peer east, which it reaches only through gateways.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Mesh)]
 public sealed class PeerGatewayTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Api = 9001;

@@ -4,7 +4,7 @@ namespace K8sConsul.EndToEnd.Tests.MeshProxy;
 /// Seeded requests go to nginx, to Node's HTTP and gRPC servers and to Python's gRPC server, directly and through two proxies. The scripts
 /// in the folder Differential compare what both ends saw.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Mesh)]
 public sealed class DifferentialTests
 {
     [Fact]

@@ -7,7 +7,7 @@ public sealed class EarlierGatewayTests
 {
     /// <summary>The service has no instance, so a route that is served responds with 503.</summary>
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task It_denies_a_route_with_allowed_addresses_and_serves_one_with_limits()
     {
         using var shell = new Shell(AgentProcess.Program);

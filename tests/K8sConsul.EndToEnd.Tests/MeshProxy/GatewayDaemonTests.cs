@@ -36,7 +36,7 @@ public sealed class GatewayDaemonTests : IAsyncLifetime
     }
 
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task A_gateway_is_replaced_under_load_without_a_failed_request()
     {
         string flag = $"-handover-socket={_shell.Directory}/handover";
@@ -65,7 +65,7 @@ public sealed class GatewayDaemonTests : IAsyncLifetime
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task A_gateway_survives_signals_registers_its_port_and_leaves_the_registration_of_another()
     {
         await using BackgroundProcess first = Start();
@@ -90,7 +90,7 @@ public sealed class GatewayDaemonTests : IAsyncLifetime
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task A_gateway_that_stops_before_it_is_ready_deregisters_unless_another_serves()
     {
         using (var occupant = new TcpListener(IPAddress.Loopback, _port))

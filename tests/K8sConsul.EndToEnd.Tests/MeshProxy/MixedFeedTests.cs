@@ -6,7 +6,7 @@ public sealed class MixedFeedTests
     private const string Path = "/v1/status/leader";
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     [InlineData("old", "old", "new")]
     [InlineData("old", "new", "old")]
     [InlineData("old", "new", "new")]

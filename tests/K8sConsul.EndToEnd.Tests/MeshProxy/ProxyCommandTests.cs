@@ -7,7 +7,7 @@ public sealed class ProxyCommandTests
 {
     /// <summary>The agent's own HTTP API serves as the application.</summary>
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task Proxies_from_flags_register_serve_a_service_and_a_prepared_query_and_deregister()
     {
         using var shell = new Shell(AgentProcess.Program);
@@ -39,7 +39,7 @@ public sealed class ProxyCommandTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task A_gateway_registers_itself_again_when_the_agent_has_lost_it_and_deregisters()
     {
         using var shell = new Shell(AgentProcess.Program);
@@ -67,7 +67,7 @@ public sealed class ProxyCommandTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task An_API_gateway_says_in_its_check_what_is_wrong()
     {
         using var shell = new Shell(AgentProcess.Program);
@@ -124,7 +124,7 @@ public sealed class ProxyCommandTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Mesh)]
     public async Task Redirected_traffic_passes_the_proxy_over_IPv4_and_IPv6()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess && File.Exists("/proc/net/if_inet6"), "needs root and IPv6");

@@ -8,7 +8,7 @@ using static K8sConsul.EndToEnd.Tests.Migration.MigrationSite;
 namespace K8sConsul.EndToEnd.Tests.Migration;
 
 /// <summary>Migrates a datacenter of Consul 1.8.7 whose <c>RootCert</c> is an intermediate of a company's offline root.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class IntermediateRootTests
 {
     private const string CreateCas = """

@@ -6,7 +6,7 @@ using static K8sConsul.EndToEnd.Tests.Migration.MigrationSite;
 namespace K8sConsul.EndToEnd.Tests.Migration;
 
 /// <summary>Moves a datacenter of Consul 1.8.7 with the commands of docs/operate/migration.md, and back.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const string Token = "secret-of-the-source";

@@ -5,7 +5,7 @@ using static K8sConsul.EndToEnd.Tests.Migration.MigrationSite;
 namespace K8sConsul.EndToEnd.Tests.Migration;
 
 /// <summary>Agents of the two products meet.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class MixedAgentTests : IAsyncDisposable
 {
     private const string Theirs = "runs HashiCorp's Consul";

@@ -4,7 +4,7 @@ using static K8sConsul.EndToEnd.Tests.Migration.MigrationSite;
 namespace K8sConsul.EndToEnd.Tests.Migration;
 
 /// <summary>Restores a snapshot of Consul 1.8.7 through the API, without <c>consul migrate</c>.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class RestoreConversionTests
 {
     [Fact]

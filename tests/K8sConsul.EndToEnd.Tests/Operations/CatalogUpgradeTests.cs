@@ -1,7 +1,7 @@
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
 /// <summary>Agents of two releases keep syncing during an upgrade, and newer fields reach the catalog only after it.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Upgrades)]
 public sealed class CatalogUpgradeTests
 {
     private const string NamedPorts = """ "Ports":[{"Name":"http","Port":80,"Default":true}]""";

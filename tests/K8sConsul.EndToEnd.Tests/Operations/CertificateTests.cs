@@ -6,7 +6,7 @@ namespace K8sConsul.EndToEnd.Tests.Operations;
 public sealed class CertificateTests
 {
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Agent_and_command_line_take_the_certificates_of_the_other_program(bool isRealAgent)

@@ -35,12 +35,12 @@ public sealed class ClientViewTests
         FollowEmptyServerAsync(Release.Previous.Program, isStreamed: true);
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     public Task A_client_streams_from_a_server_of_the_release_before_gateways() =>
         FollowEmptyServerAsync(Release.BeforeGateways.Program, isStreamed: true);
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     public Task A_client_forwards_reads_to_a_server_without_views() =>
         FollowEmptyServerAsync(Release.BeforeMesh.Program, isStreamed: false);
 

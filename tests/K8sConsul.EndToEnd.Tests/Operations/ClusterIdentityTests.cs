@@ -81,7 +81,7 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     public async Task Servers_that_leave_and_return_are_upgraded_and_rolled_back_and_the_cluster_keeps_its_ID()
     {
         await using Cluster cluster = await Cluster.StartWithAsync(Release.Previous.Program, servers: 3, clients: 0, "-rejoin");
@@ -154,7 +154,7 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     public async Task A_survivor_with_a_longer_log_refuses_a_cluster_that_went_on_without_it()
     {
         await using Cluster cluster = await Cluster.StartAsync(servers: 3, clients: 0, "-hcl=autopilot { cleanup_dead_servers = false }");

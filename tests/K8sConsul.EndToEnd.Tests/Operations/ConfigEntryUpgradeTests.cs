@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
 /// <summary>Config entries between this release, the one before the mesh and HashiCorp's Consul.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Upgrades)]
 public sealed class ConfigEntryUpgradeTests
 {
     private const string ExportsPath = "/v1/config/exported-services/default";

@@ -10,7 +10,7 @@ using System.Text.Json;
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
 /// <summary>Agents in cgroups with real memory limits. The figures in docs/operate/sizing.md are the output of these tests.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Faults)]
 [Collection(nameof(AloneCollection))]
 public sealed class MemoryLimitTests : IAsyncDisposable
 {

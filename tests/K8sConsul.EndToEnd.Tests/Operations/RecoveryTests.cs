@@ -49,7 +49,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task A_dead_server_of_three_keeps_its_vote_until_a_replacement_has_one()
     {
         await using Cluster cluster = await Cluster.StartAsync(servers: 3, clients: 0);

@@ -4,7 +4,7 @@ public sealed class RejoinTests
 {
     /// <summary>The second server joins nobody, and gossip has never known its address, so only <c>retry_join</c> leads to it.</summary>
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task A_client_that_has_lost_its_servers_joins_again_and_retry_max_does_not_end_it()
     {
         await using Cluster cluster = await Cluster.StartAsync(servers: 1, clients: 0);

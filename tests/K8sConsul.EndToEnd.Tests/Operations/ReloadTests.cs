@@ -13,7 +13,7 @@ public sealed class ReloadTests : IAsyncDisposable
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true, Traits = [nameof(Tier), nameof(Tier.Full)])]
+    [InlineData(true, Traits = [nameof(Tier), nameof(Tier.Full), nameof(Part), nameof(Part.Faults)])]
     public async Task Files_are_taken_over_and_mistakes_leave_all_as_it_was(bool isReal)
     {
         string program = isReal ? RealConsulProgram.Locate() : AgentProcess.Program;

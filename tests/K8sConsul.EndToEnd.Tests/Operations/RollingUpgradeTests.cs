@@ -20,7 +20,7 @@ public sealed class RollingUpgradeTests
         UpgradeAndRollBackAsync(Release.Previous);
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public Task Writes_and_intentions_work_through_an_upgrade_from_the_release_before_gateways_and_a_rollback() =>
         UpgradeAndRollBackAsync(Release.BeforeGateways);
 

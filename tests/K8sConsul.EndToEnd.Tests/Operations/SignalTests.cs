@@ -6,7 +6,7 @@ public sealed class SignalTests : IAsyncDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-e2e-").FullName;
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     [InlineData("INT", false, "", "left")]
     [InlineData("TERM", false, "", "left")]
     [InlineData("INT", false, "skip_leave_on_interrupt = true", "failed")]

@@ -24,7 +24,7 @@ public sealed class StalledServerTests
 
     /// <summary>The first server leads, and the client stays with it, because the others join later.</summary>
     [Fact]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task Writes_to_a_frozen_leader_fail_once_another_is_elected_and_are_not_sent_again()
     {
         await using Cluster cluster =

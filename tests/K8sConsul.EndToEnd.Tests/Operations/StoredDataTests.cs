@@ -24,17 +24,17 @@ public sealed class StoredDataTests
     public Task The_data_directory_and_snapshot_of_the_previous_release_open() => AssertDataOpensAsync(Release.Previous, Records.Format8);
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public Task The_data_directory_and_snapshot_of_the_release_before_gateways_open() =>
         AssertDataOpensAsync(Release.BeforeGateways, Records.Mesh);
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public Task The_data_directory_and_snapshot_of_the_release_before_the_mesh_open() =>
         AssertDataOpensAsync(Release.BeforeMesh, Records.AclsAndQueries);
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Upgrades)]
     public Task The_data_directory_and_snapshot_of_the_first_release_open() => AssertDataOpensAsync(Release.First, Records.Catalog);
 
     private static Task<Cluster> StartServerAsync(string program, Records records) => records >= Records.AclsAndQueries

@@ -1,7 +1,7 @@
 namespace K8sConsul.EndToEnd.Tests.OtherSystems;
 
 /// <summary>The release's zip under Wine, which cannot create or load the ECDSA key that a sidecar needs.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 public sealed class WineTests(WinePrefix wine) : SessionTests(wine.CreateWorkstation()), IClassFixture<WinePrefix>
 {
     private const string Page = "docs/start/windows.md";

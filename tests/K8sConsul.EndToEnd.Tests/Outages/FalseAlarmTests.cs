@@ -11,7 +11,7 @@ namespace K8sConsul.EndToEnd.Tests.Outages;
 /// restarts under its running proxies. ACLs deny by default. The command runs all the time with a monitoring token, at each of the other
 /// agents in turn. <c>K8SCONSUL_FALSE_ALARM_MINUTES</c> sets another duration.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Faults)]
 [Collection(nameof(AloneCollection))]
 public sealed class FalseAlarmTests : IAsyncDisposable
 {

@@ -8,7 +8,7 @@ namespace K8sConsul.EndToEnd.Tests.Outages;
 /// Goal: in each outage, <c>consul status</c> names the cause, and the manual leads to recovery. Method: stage the outage with real
 /// processes, and run the commands of its section in docs/operate/recovery.md or docs/operate/troubleshooting.md.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Faults)]
 public sealed class OutagePageTests : IAsyncDisposable
 {
     private const string Recovery = "recovery.md";

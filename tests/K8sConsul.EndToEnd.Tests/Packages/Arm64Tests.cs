@@ -1,7 +1,7 @@
 namespace K8sConsul.EndToEnd.Tests.Packages;
 
 /// <summary>Runs the program of <c>.ci/release --cross-arm64</c> under QEMU, which does not reproduce ARM's weak memory ordering.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 public sealed class Arm64Tests
 {
     [Fact]

@@ -1,7 +1,7 @@
 namespace K8sConsul.EndToEnd.Tests.Packages;
 
 /// <summary>Installs the release's deb on clean machines, where the agent runs under the package's systemd unit.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Packages)]
 public sealed class DebianPackageTests
 {
     private const string Page = "docs/operate/production.md";

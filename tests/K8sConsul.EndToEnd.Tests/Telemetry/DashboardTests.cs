@@ -7,7 +7,7 @@ namespace K8sConsul.EndToEnd.Tests.Telemetry;
 /// Goal: on machines, every query of the dashboard, the alerts and the manual finds data. Method: a real Prometheus scrapes a server, a
 /// client agent and sidecars with the manual's settings, while calls succeed, fail and are denied, and a service is down.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed partial class DashboardTests
 {
     private const string Telemetry = """-hcl=telemetry { prometheus_retention_time = "1m" }""";

@@ -117,7 +117,7 @@ public sealed class RunTests : IAsyncDisposable
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task The_functions_of_Connect_have_an_answer_from_the_real_agent()
     {
         await using var real = new AgentProcess("connect", _folder, "-server", "-bootstrap", "-hcl=connect { enabled = true }") { Executable = RealConsulProgram.Locate() };

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace K8sConsul.EndToEnd.Tests.Templates;
 
 /// <summary><c>vault agent</c> contains the real consul-template. Both programs render the same templates.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class VaultAgentComparisonTests(VaultFixture peers) : IClassFixture<VaultFixture>
 {
     private static readonly string[] Templates =

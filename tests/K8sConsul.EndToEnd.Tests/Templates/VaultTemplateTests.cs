@@ -8,7 +8,7 @@ using System.Text.Json.Nodes;
 namespace K8sConsul.EndToEnd.Tests.Templates;
 
 /// <summary><c>consul template</c> with a real Vault, whose leases last seconds.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class VaultTemplateTests(VaultFixture peers) : IClassFixture<VaultFixture>, IDisposable
 {
     private const string AllRules = """path "*" { capabilities = ["create", "read", "update", "list"] }""";

@@ -6,7 +6,7 @@ using Microsoft.Playwright;
 namespace K8sConsul.Ui.Tests;
 
 /// <summary>Has an agent of its own, because an auth method changes the pages that other tests expect.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class SingleSignOnTests(Browser browser, DemoAgent agent) : IClassFixture<DemoAgent>
 {
     [Fact]

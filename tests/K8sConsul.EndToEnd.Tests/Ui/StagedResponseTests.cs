@@ -31,7 +31,7 @@ public sealed class StagedResponseTests(Browser browser, DemoAgent agent)
 
     /// <summary>The page waits ten seconds for a response.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task An_agent_that_stops_responding_is_reported_above_the_last_data()
     {
         await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);

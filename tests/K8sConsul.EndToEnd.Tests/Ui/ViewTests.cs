@@ -39,7 +39,7 @@ public sealed class ViewTests(Browser browser, DemoAgent agent)
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task Every_view_is_accessible_in_both_themes_and_fits_a_narrow_screen()
     {
         await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);

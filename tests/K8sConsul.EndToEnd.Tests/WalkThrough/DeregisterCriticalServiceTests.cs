@@ -12,7 +12,7 @@ public sealed class DeregisterCriticalServiceTests
     private static readonly TimeSpan _most = TimeSpan.FromMinutes(3);
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task A_service_that_stays_critical_is_deregistered_after_its_time()
     {
         await using TutorialDatacenter datacenter = await TutorialDatacenter.StartAsync(AgentProcess.Program);

@@ -46,7 +46,10 @@ public sealed class WalkThroughTests
         return plays;
 
         static TheoryDataRow<string, string, string> Live(string chapter, string program, string agents) =>
-            new(chapter, program, agents) { Traits = { [nameof(Tier)] = [nameof(Tier.Full)] } };
+            new(chapter, program, agents)
+            {
+                Traits = { [nameof(Tier)] = [nameof(Tier.Full)], [nameof(Part)] = [nameof(Part.Integrations)] },
+            };
     }
 
     [Theory]
@@ -71,7 +74,7 @@ public sealed class WalkThroughTests
     /// (and K8SCONSUL_CHAPTER one of them), and review the change.
     /// </summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task Chapters_are_recorded_when_asked_for()
     {
         string? folder = Environment.GetEnvironmentVariable("K8SCONSUL_WALK");

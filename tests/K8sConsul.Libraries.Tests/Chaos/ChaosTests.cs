@@ -7,7 +7,7 @@ namespace K8sConsul.Chaos.Tests;
 /// The promises of the command in tests/README.md, on real servers whose network and processes are broken. Goal: no violation; method: the same options, for three
 /// minutes or as many as K8SCONSUL_CHAOS_MINUTES says, with a <see cref="FreshSeed"/>.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Faults)]
 [CollectionDefinition(nameof(ChaosTests), DisableParallelization = true)]
 [Collection(nameof(ChaosTests))]
 public sealed class ChaosTests(ITestOutputHelper output)

@@ -24,7 +24,7 @@ public sealed class FilterAgainstConsulTests
     /// <summary>Asks a real agent every recorded expression again. With K8SCONSUL_RECORD=1 its answers become the record; new
     /// expressions are added to the file with any answer.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task The_record_is_what_a_real_agent_answers()
     {
         await using RealConsulAgent consul = await RealConsulAgent.StartAsync();

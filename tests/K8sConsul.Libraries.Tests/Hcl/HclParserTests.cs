@@ -229,7 +229,7 @@ public sealed class HclParserTests
 
     /// <summary>Small random texts are accepted or refused as by the real program, with the same words.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public void Random_texts_are_judged_as_by_the_real_program()
     {
         RealConsulProgram.Locate();

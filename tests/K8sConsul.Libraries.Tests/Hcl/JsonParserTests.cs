@@ -59,7 +59,7 @@ public sealed class JsonParserTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public void The_recorded_texts_are_the_real_program_s()
     {
         RealConsulProgram.Locate();

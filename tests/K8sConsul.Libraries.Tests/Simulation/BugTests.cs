@@ -12,7 +12,7 @@ public sealed class BugTests
     private const int SeedsMax = 150;
 
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     [InlineData(Bug.CountOldTermEntries, 200)]
     [InlineData(Bug.VoteTwice, 1)]
     [InlineData(Bug.VoteForShorterLogs, 1)]

@@ -65,7 +65,7 @@ public sealed class SimulationTests
 
     /// <summary>Runs consecutive seeds for a minute, so a faster machine tries more of them.</summary>
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     public void No_promise_is_broken_with_fresh_seeds()
     {
         const int BatchSize = 50;

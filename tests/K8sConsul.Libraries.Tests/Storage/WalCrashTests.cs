@@ -17,7 +17,7 @@ public sealed class WalCrashTests
     [Theory]
     [InlineData(11)]
     [InlineData(12)]
-    [Tier(Tier.Ci)]
+    [CiTier]
     public async Task Every_byte_of_every_write(int seed)
     {
         SimulatedFileSystem recorded = NewDisk();

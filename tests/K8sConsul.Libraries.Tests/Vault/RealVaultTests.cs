@@ -7,7 +7,7 @@ using System.Text.Json.Nodes;
 
 namespace K8sConsul.Vault.Tests;
 
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class RealVaultTests : IDisposable
 {
     private const string Rules = """path "secret/*" { capabilities = ["create", "read", "update", "list"] }""";

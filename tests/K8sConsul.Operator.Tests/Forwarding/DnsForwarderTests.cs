@@ -7,7 +7,7 @@ using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Tests.Forwarding;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class DnsForwarderTests : NamespaceTest
 {
     private ClusterLayout _layout = null!;

@@ -6,7 +6,7 @@ using static K8sConsul.Operator.Tests.Forwarding.ForwardingPlanTests;
 namespace K8sConsul.Operator.Tests.Forwarding;
 
 /// <summary>A real CoreDNS loads the planned files. A second one stands in for the DNS Service.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class RealCoreDnsTests : IDisposable
 {
     private const string Main = ".:PORT {\n bind 127.0.0.1\n whoami\n}\n";

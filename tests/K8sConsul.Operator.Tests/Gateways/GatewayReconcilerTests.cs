@@ -6,7 +6,7 @@ using K8sConsul.Operator.Tests.Reconciliation;
 
 namespace K8sConsul.Operator.Tests.Gateways;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class GatewayReconcilerTests
 {
     private const string AllKinds = """

@@ -16,7 +16,7 @@ using K8sConsul.Operator.Tests.Reconciliation;
 namespace K8sConsul.Operator.Tests.Injection;
 
 /// <summary>Tokens of a real API server log in at a real Consul server.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class MeshLoginTests : NamespaceTest
 {
     private const string Audience = "k8sconsul.io/east/consul";

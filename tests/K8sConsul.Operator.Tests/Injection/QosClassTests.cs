@@ -8,7 +8,7 @@ using K8sConsul.Operator.Tests.Reconciliation;
 namespace K8sConsul.Operator.Tests.Injection;
 
 /// <summary>A real API server validates the amounts of an injected pod, and computes its class.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class QosClassTests : NamespaceTest
 {
     private const string Limits = "resources: {limits: {cpu: 1, memory: 1Gi}}";

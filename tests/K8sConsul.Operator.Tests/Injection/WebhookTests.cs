@@ -14,7 +14,7 @@ using K8sConsul.Operator.Tests.Reconciliation;
 namespace K8sConsul.Operator.Tests.Injection;
 
 /// <summary>A real API server calls the webhook.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class WebhookTests : NamespaceTest
 {
     private const string Asks = MeshAnnotations.Inject + ": 'true'";

@@ -6,7 +6,7 @@ using K8sConsul.Controllers.Api;
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
 /// <summary>Certificates from the operator and from users. <see cref="SimulatedNodes"/> checks that members trust each other.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class CertificateSourceTests
 {
     private const string FromSecrets = "tls: {mode: secret, serverSecretName: servers, agentSecretName: agents}";
@@ -18,7 +18,7 @@ public sealed class CertificateSourceTests
     private readonly IssuedCertificate _ca = CertificateAuthority.Create(1000, [], Start);
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task A_running_cluster_changes_to_the_users_certificates_renews_them_and_changes_back()
     {
         using TestCluster cluster = await TestCluster.RunningAsync("tls: {mode: auto}, servers: {replicas: 1}");
@@ -70,7 +70,7 @@ public sealed class CertificateSourceTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task The_users_CA_issues_certificates_with_the_extra_names()
     {
         using TestCluster cluster = await TestCluster.CreateAsync(
@@ -89,7 +89,7 @@ public sealed class CertificateSourceTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 2)]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task The_generated_CA_is_replaced_on_request_or_when_it_is_lost(bool isLost, int starts)
     {
         using TestCluster cluster = await TestCluster.RunningAsync("tls: {mode: auto}, servers: {replicas: 1}");

@@ -6,7 +6,7 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
 /// <summary>Data is deleted only if it belongs to the cluster, and only once for each consent.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class DataSafetyTests
 {
     [Fact]

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
 /// <summary>A failure or a foreign object affects only what depends on it, and is always reported.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class IsolationTests
 {
     [Fact]

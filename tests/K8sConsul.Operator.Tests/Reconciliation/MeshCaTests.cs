@@ -6,7 +6,7 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
 /// <summary><c>spec.mesh.ca</c> with a real server, which logs in to a real Vault, which asks the real API server.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Controllers)]
 public sealed class MeshCaTests : IDisposable
 {
     /// <summary>Gives the server a service account token at the path of a pod, in a mount namespace of its own.</summary>

@@ -6,7 +6,7 @@ using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class MeshStageTests
 {
     [Fact]

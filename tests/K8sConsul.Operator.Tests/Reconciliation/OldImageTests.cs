@@ -1,6 +1,6 @@
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class OldImageTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using K8sConsul.Operator.Injection;
 
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class QuotaTests
 {
     [Fact]

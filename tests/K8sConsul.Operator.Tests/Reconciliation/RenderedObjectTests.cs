@@ -98,7 +98,7 @@ public sealed class RenderedObjectTests
         cause, Assert.Throws<ReconcileException>(() => AgentPod($"podTemplate: {{{template}}}")).Message, StringComparison.Ordinal);
 
     [Theory]
-    [Tier(Tier.Ci)]
+    [CiTier]
     [InlineData("mkdir raft; echo id >node-id", "192.0.2.1", "\"192.0.2.1:8300\"")]
     [InlineData("mkdir raft; echo id >node-id", "::1", "\"[::1]:8300\"")]
     [InlineData("true", "::1", "recovered-1")]

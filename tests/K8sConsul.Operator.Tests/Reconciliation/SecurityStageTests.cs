@@ -8,7 +8,7 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
 /// <summary>Changes of ACLs, TLS and gossip encryption. <see cref="SimulatedNodes"/> fails a test that partitions the members.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class SecurityStageTests
 {
     [Fact]
@@ -62,7 +62,7 @@ public sealed class SecurityStageTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task The_gossip_key_follows_a_request_another_Secret_and_its_content()
     {
         using TestCluster cluster = await TestCluster.RunningAsync("servers: {replicas: 1}");
@@ -84,7 +84,7 @@ public sealed class SecurityStageTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task A_federated_datacenter_keeps_its_gossip_settings_and_its_own_ACLs()
     {
         using TestCluster cluster = await TestCluster.RunningAsync("acl: {enabled: true}, federation: {expose: PodIP}");
@@ -103,7 +103,7 @@ public sealed class SecurityStageTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task Each_new_management_token_is_created_with_the_one_before()
     {
         using TestCluster cluster = await TestCluster.RunningAsync("acl: {enabled: true}, servers: {replicas: 1}");

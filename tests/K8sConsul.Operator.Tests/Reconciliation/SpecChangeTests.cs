@@ -6,7 +6,7 @@ using K8sConsul.Entities;
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
 /// <summary>Every field of the spec is changed on a running cluster: it takes effect or is refused, and can be undone.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class SpecChangeTests
 {
     private static readonly (string Field, string Value)[] PodChanges =
@@ -60,7 +60,7 @@ public sealed class SpecChangeTests
         FieldsOf(typeof(ConsulClusterSpec)).Except(StagedFields).Except(RollingChanges.Concat(Removals).Select(change => change.Field)));
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task Each_change_takes_effect_and_all_can_be_undone()
     {
         using TestCluster cluster = await TestCluster.RunningAsync("acl: {enabled: true}, tls: {mode: auto}");
@@ -77,7 +77,7 @@ public sealed class SpecChangeTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task A_mistake_is_reported_changes_no_object_and_can_be_undone()
     {
         using TestCluster cluster = await TestCluster.RunningAsync("acl: {enabled: true}, tls: {mode: auto}");
@@ -132,7 +132,7 @@ public sealed class SpecChangeTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task A_rollout_stops_at_a_pause_a_partition_and_the_first_broken_server()
     {
         using TestCluster cluster = await TestCluster.RunningAsync();
@@ -151,7 +151,7 @@ public sealed class SpecChangeTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task HTTP_stays_closed_while_verification_is_turned_on()
     {
         using TestCluster cluster = await TestCluster.RunningAsync("tls: {mode: auto, verify: false, httpsOnly: true}");

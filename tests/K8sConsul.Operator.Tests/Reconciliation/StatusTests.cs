@@ -6,7 +6,7 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
 /// <summary>The status says what the operator can know, when it can know it, and a normal start gives no Warning.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class StatusTests
 {
     [Fact]

@@ -4,13 +4,13 @@ using K8sConsul.Controllers.Api;
 namespace K8sConsul.Operator.Tests.Reconciliation;
 
 /// <summary>A storage setting takes effect or is reported, never blocks other changes, and can be undone.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class StorageTests
 {
     [Theory]
     [InlineData("local")]
     [InlineData(null)]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task A_cluster_that_cannot_start_names_the_cause_and_follows_the_correction(string? storageClass)
     {
         using TestCluster cluster = await TestCluster.CreateAsync("servers: {replicas: 5, storage: {storageClassName: unknown}}");
@@ -46,7 +46,7 @@ public sealed class StorageTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task Volumes_grow_without_a_restart()
     {
         using TestCluster cluster = await TestCluster.CreateAsync("servers: {storage: {storageClassName: growing}}");
@@ -62,7 +62,7 @@ public sealed class StorageTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task Scaling_down_deletes_the_volumes_on_request_and_the_disruption_budget()
     {
         using TestCluster cluster = await TestCluster.RunningAsync();

@@ -4,7 +4,7 @@ using K8sConsul.Entities;
 
 namespace K8sConsul.Operator.Tests.Snapshots;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class BackupControllerTests : SnapshotTest
 {
     private const string EveryMinute = "* * * * *";

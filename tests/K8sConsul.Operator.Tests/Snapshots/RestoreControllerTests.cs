@@ -4,7 +4,7 @@ using K8sConsul.Operator.Snapshots;
 
 namespace K8sConsul.Operator.Tests.Snapshots;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class RestoreControllerTests : SnapshotTest
 {
     [Theory]

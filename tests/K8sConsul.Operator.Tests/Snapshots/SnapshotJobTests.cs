@@ -9,7 +9,7 @@ using static K8sConsul.Operator.Tests.Snapshots.SeaweedServer;
 namespace K8sConsul.Operator.Tests.Snapshots;
 
 /// <summary>Runs the commands of the controllers' Jobs as processes, against real servers with ACLs and real storage.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class SnapshotJobTests : SnapshotTest
 {
     private static readonly string[] Foreign =

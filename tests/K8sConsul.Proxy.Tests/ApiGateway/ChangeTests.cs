@@ -9,7 +9,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 namespace K8sConsul.Proxy.Tests.ApiGateway;
 
 /// <summary>What happens to clients while the gateway changes.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class ChangeTests : GatewayTest
 {
     [Fact]

@@ -5,7 +5,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 namespace K8sConsul.Proxy.Tests.ApiGateway;
 
 /// <summary>What happens to clients while the gateway fills up or stops.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class ClosingTests() : GatewayTest(Bound)
 {
     private const int Bound = 8;

@@ -6,7 +6,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 
 namespace K8sConsul.Proxy.Tests.ApiGateway;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class CorsTests : GatewayTest
 {
     private const string Origin = "Origin: https://app.test\r\n";

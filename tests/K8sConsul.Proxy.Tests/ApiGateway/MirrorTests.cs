@@ -7,7 +7,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 
 namespace K8sConsul.Proxy.Tests.ApiGateway;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class MirrorTests : GatewayTest
 {
     private const string ToMirror = "'Mirrors':[{'Backend':'m','Numerator':1,'Denominator':1}]";

@@ -16,7 +16,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 namespace K8sConsul.Proxy.Tests.ApiGateway;
 
 /// <summary>A whole gateway process, against a scripted API server and a scripted agent.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class PodTests : GatewayTest
 {
     private readonly int _admin = Ports.Take();

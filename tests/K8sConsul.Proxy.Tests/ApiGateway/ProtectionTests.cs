@@ -6,7 +6,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 namespace K8sConsul.Proxy.Tests.ApiGateway;
 
 /// <summary>Allowed addresses, and limits on the rate and the size of requests.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class ProtectionTests : GatewayTest
 {
     [Theory]

@@ -12,7 +12,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 namespace K8sConsul.Proxy.Tests.ApiGateway;
 
 /// <summary>What the clients and the backends of an API gateway see.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class RequestTests : GatewayTest
 {
     [Fact]

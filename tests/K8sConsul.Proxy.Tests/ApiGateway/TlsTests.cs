@@ -11,7 +11,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 
 namespace K8sConsul.Proxy.Tests.ApiGateway;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class TlsTests : GatewayTest
 {
     public TlsTests() => Certificates = Certificates

@@ -6,7 +6,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 
 namespace K8sConsul.Proxy.Tests.Edge;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class BackendTlsTests : EdgeTest, IDisposable
 {
     private const string Served = "200 sni=db.test client=";

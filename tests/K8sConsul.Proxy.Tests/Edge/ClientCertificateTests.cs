@@ -9,7 +9,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 
 namespace K8sConsul.Proxy.Tests.Edge;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class ClientCertificateTests : EdgeTest, IDisposable
 {
     private const string Show = "GET /client-cert/client_cert/client-cert-chain";

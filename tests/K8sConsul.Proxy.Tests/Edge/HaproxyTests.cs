@@ -7,7 +7,7 @@ using K8sConsul.Proxy.Tests.ApiGateway;
 namespace K8sConsul.Proxy.Tests.Edge;
 
 /// <summary>Behind a real load balancer, the application sees the client's address and scheme, whatever the client claims.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class HaproxyTests : EdgeTest, IDisposable
 {
     private const string Forged = "X-Forwarded-For: 6.6.6.6\r\nX-Forwarded-Proto: http\r\nX-Forwarded-Port: 6\r\nX-Real-IP: 6.6.6.6\r\n"

@@ -8,7 +8,7 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 namespace K8sConsul.Proxy.Tests.Edge;
 
 /// <summary>How the server name in a ClientHello routes a connection to an API gateway.</summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class ServerNameTests : EdgeTest
 {
     private const string International = "xn--bcher-kva.test";

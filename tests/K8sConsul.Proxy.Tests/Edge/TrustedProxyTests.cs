@@ -5,7 +5,7 @@ using K8sConsul.Proxy.Tests.ApiGateway;
 
 namespace K8sConsul.Proxy.Tests.Edge;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class TrustedProxyTests : EdgeTest
 {
     private const string Claims = "X-Forwarded-For: 6.6.6.6, 203.0.113.9\r\nX-Forwarded-Proto: https\r\n";

@@ -4,7 +4,7 @@ using K8sConsul.Proxy.Tests.Support;
 
 namespace K8sConsul.Proxy.Tests.Edge;
 
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class VariableTests : EdgeTest
 {
     private const string Addresses =

@@ -14,7 +14,7 @@ namespace K8sConsul.Agent.Tests.Server.Assessments;
 /// What the reports of 5,000 agents with ten proxies each cost the leader, from the body of the request on. The test measures the whole
 /// process, so nothing runs beside it. It bounds the memory, and only prints the CPU time, which varies with the machine and its load.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 [CollectionDefinition(nameof(LeaderCostTests), DisableParallelization = true)]
 [Collection(nameof(LeaderCostTests))]
 public sealed class LeaderCostTests(ITestOutputHelper output)

@@ -13,7 +13,7 @@ using K8sConsul.State.Snapshots;
 namespace K8sConsul.Server.Tests.Certificates;
 
 /// <summary>The provider <c>vault</c>, with a leader in this process and a real Vault.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class VaultCaTests : IAsyncLifetime
 {
     private readonly List<CaDatacenter> _datacenters = [];

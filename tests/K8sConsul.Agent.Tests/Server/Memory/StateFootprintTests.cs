@@ -13,7 +13,7 @@ public sealed class StateFootprintTests
 {
     /// <summary>An estimate that is too low lets a restore stop all servers, and one that is too high refuses restores that would fit.</summary>
     [Theory]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     [InlineData("small keys", 50_000)]
     [InlineData("long keys", 10_000)]
     [InlineData("large values", 300)]

@@ -57,7 +57,7 @@ public sealed class AclResourceTests(SelfServiceInstallation consul)
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task An_operator_that_is_killed_after_each_write_reaches_the_same_state()
     {
         Team team = await consul.TeamAsync("team-killed");
@@ -92,7 +92,7 @@ public sealed class AclResourceTests(SelfServiceInstallation consul)
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task After_a_restore_a_token_keeps_its_value_and_deleted_resources_stay_deleted()
     {
         Team old = await consul.TeamAsync("team-old");

@@ -8,7 +8,7 @@ namespace K8sConsul.Chart.Tests.SelfService;
 
 /// <summary>Measures the operator and one registrator with as many annotated pods as resources. Run it alone for its figures.</summary>
 /// <remarks>All pods are on one node. That is the worst case for a registrator, because a kubelet runs 110 pods by default.</remarks>
-[Tier(Tier.Full)]
+[FullTier(Part.Controllers)]
 public sealed class ResourceScaleTests(ITestOutputHelper output)
 {
     private const int KindsPerApplication = 5;

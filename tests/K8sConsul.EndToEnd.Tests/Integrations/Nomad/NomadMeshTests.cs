@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace K8sConsul.EndToEnd.Tests.Integrations.Nomad;
 
 /// <summary>The real Nomad runs mesh jobs on our image, with ACLs and workload identity.</summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Integrations)]
 public sealed class NomadMeshTests
 {
     /// <summary>The files into which the job's callers write the status of each request.</summary>

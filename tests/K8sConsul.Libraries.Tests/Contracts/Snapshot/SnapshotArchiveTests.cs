@@ -184,7 +184,7 @@ public sealed class SnapshotArchiveTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Integrations)]
     public async Task HashiCorp_s_Consul_accepts_what_the_writer_wrote()
     {
         string program = RealConsulProgram.Locate();

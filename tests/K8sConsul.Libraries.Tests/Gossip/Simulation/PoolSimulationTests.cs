@@ -121,7 +121,7 @@ public sealed class PoolSimulationTests
     [Theory]
     [InlineData(1000, 50)]
     [InlineData(700, 0)]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     public void An_agent_that_dies_with_a_server_is_seldom_seen_failed_after_more_than_ten_seconds(int probeMilliseconds, int lateMax) =>
         Assert.InRange(CountLateDetections(probeMilliseconds, firstSeed: 1, replay: string.Empty), 0, lateMax);
 
@@ -129,7 +129,7 @@ public sealed class PoolSimulationTests
     [Theory]
     [InlineData(1000, 60)]
     [InlineData(700, 10)]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Faults)]
     public void An_agent_that_dies_with_a_server_is_seldom_seen_failed_late_with_fresh_seeds(int probeMilliseconds, int lateMax)
     {
         FreshSeed first = FreshSeed.Take(fallback: 1);

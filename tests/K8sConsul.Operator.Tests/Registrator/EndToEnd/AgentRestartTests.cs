@@ -8,7 +8,7 @@ namespace K8sConsul.Registrator.Tests.EndToEnd;
 /// A server and two nodes' agents and registrators as the operator runs them, with ACLs, and a real API server on which the registrators
 /// have only a Role. The test writes the status of pods in place of a kubelet.
 /// </summary>
-[Tier(Tier.Ci)]
+[CiTier]
 public sealed class AgentRestartTests : IAsyncDisposable
 {
     private const string ManagementToken = "11111111-1111-1111-1111-111111111111";

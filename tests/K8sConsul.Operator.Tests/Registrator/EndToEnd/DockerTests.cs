@@ -7,7 +7,7 @@ namespace K8sConsul.Registrator.Tests.EndToEnd;
 /// Goal: the catalog is what <c>docker ps</c> says, whatever was restarted. Method: a real engine, an agent that keeps its data, and this program; fifty
 /// containers go through all that happens to containers, while each of the three programs is away once.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Controllers)]
 public sealed class DockerTests : IDisposable
 {
     private const int Containers = 50;

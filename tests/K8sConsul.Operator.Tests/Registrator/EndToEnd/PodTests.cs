@@ -7,7 +7,7 @@ namespace K8sConsul.Registrator.Tests.EndToEnd;
 /// Goal: a pod with an annotation is in the catalog when it is ready, and out of it when it is deleted, even if nobody was there to see it. Method: a real
 /// Kubernetes node, an agent, and this program as the user runs it.
 /// </summary>
-[Tier(Tier.Full)]
+[FullTier(Part.Controllers)]
 public sealed class PodTests : IDisposable
 {
     private const string Deployment = """

@@ -59,7 +59,7 @@ public sealed class ServiceReconcilerTests
     }
 
     [Fact]
-    [Tier(Tier.Full)]
+    [FullTier(Part.Controllers)]
     public async Task An_agent_that_knows_no_locality_gets_the_service_without_it()
     {
         string folder = Directory.CreateTempSubdirectory("k8sconsul-registrator-").FullName;
