@@ -26,4 +26,4 @@ run_tests() {
   done
 }
 
-run_project() { record dotnet test "artifacts/bin/$1/debug/$1.dll" --filter "${@:2}"; }
+run_project() { record dotnet test "artifacts/bin/$1/release/$1.dll" --filter "${@:2}"; }
