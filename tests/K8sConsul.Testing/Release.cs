@@ -6,6 +6,9 @@ public sealed record Release(string Commit)
     /// <summary>The latest release. It is the only one that tests of tier Ci may use.</summary>
     public static Release Previous { get; } = FromVariable("PREVIOUS_RELEASE");
 
+    /// <summary>Release 2.1.0. It has no cluster IDs, no guards in gateways and no format version 9. Only <c>.ci/full</c> builds it.</summary>
+    public static Release BeforeClusterIds { get; } = FromVariable("RELEASE_BEFORE_CLUSTER_IDS");
+
     /// <summary>
     /// Release 2.0.0. It has the mesh, but no mesh gateways, no CA in Vault and no format version 8. Only <c>.ci/full</c> builds it.
     /// </summary>

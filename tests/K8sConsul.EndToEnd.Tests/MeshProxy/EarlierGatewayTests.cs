@@ -2,12 +2,12 @@ using System.Net;
 
 namespace K8sConsul.EndToEnd.Tests.MeshProxy;
 
-/// <summary>An API gateway of the previous release, with an agent of this one.</summary>
+/// <summary>An API gateway of release 2.1, with an agent of this one.</summary>
 public sealed class EarlierGatewayTests
 {
     /// <summary>The service has no instance, so a route that is served responds with 503.</summary>
     [Fact]
-    [CiTier]
+    [FullTier(Part.Mesh)]
     public async Task It_denies_a_route_with_allowed_addresses_and_serves_one_with_limits()
     {
         using var shell = new Shell(AgentProcess.Program);
@@ -21,7 +21,7 @@ public sealed class EarlierGatewayTests
         await agent.PutAsync("config", Route(string.Empty, "{}"));
         await agent.PutAsync("config", Route("limited", """{"Limits": {"MaxRequestBytes": 1}, "CORS": {"AllowOrigins": ["*"]}}"""));
         string command = $"connect proxy -http-addr {agent.Address}:{agent.HttpPort} -gateway api -register -service edge";
-        await using var gateway = new BackgroundProcess(Release.Previous.Program, command.Split(' '));
+        await using var gateway = new BackgroundProcess(Release.BeforeClusterIds.Program, command.Split(' '));
         await gateway.WaitUntilAsync(
             "the gateway is healthy", async () => (await agent.Http.GetAsync("/v1/agent/health/service/id/edge")).IsSuccessStatusCode);
 

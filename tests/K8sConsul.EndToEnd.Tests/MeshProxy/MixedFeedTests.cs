@@ -1,6 +1,6 @@
 namespace K8sConsul.EndToEnd.Tests.MeshProxy;
 
-/// <summary>A server, a client agent and its proxies, each of this release or of the previous one.</summary>
+/// <summary>A server, a client agent and its proxies, each of this release or of an earlier one.</summary>
 public sealed class MixedFeedTests
 {
     private const string Path = "/v1/status/leader";
@@ -13,6 +13,12 @@ public sealed class MixedFeedTests
     [InlineData("new", "old", "old")]
     [InlineData("new", "old", "new")]
     [InlineData("new", "new", "old")]
+    [InlineData("2.1", "2.1", "new")]
+    [InlineData("2.1", "new", "2.1")]
+    [InlineData("2.1", "new", "new")]
+    [InlineData("new", "2.1", "2.1")]
+    [InlineData("new", "2.1", "new")]
+    [InlineData("new", "new", "2.1")]
     public async Task A_gateway_and_a_sidecar_follow_routes_and_intentions(string servers, string clients, string proxies)
     {
         using var shell = new Shell(AgentProcess.Program);
@@ -43,5 +49,10 @@ public sealed class MixedFeedTests
         await sidecars.ExpectAsync(port, Path, 403, string.Empty, [server, client]);
     }
 
-    private static string ProgramOf(string release) => release == "old" ? Release.Previous.Program : AgentProcess.Program;
+    private static string ProgramOf(string release) => release switch
+    {
+        "old" => Release.Previous.Program,
+        "2.1" => Release.BeforeClusterIds.Program,
+        _ => AgentProcess.Program,
+    };
 }

@@ -24,15 +24,23 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task After_a_rolling_upgrade_under_writes_a_stray_of_each_release_joins_and_no_write_fails()
+    public Task After_a_rolling_upgrade_under_writes_a_stray_of_each_release_joins_and_no_write_fails() =>
+        UpgradeAndMeetStraysAsync(Release.Previous);
+
+    [Fact]
+    [FullTier(Part.Upgrades)]
+    public Task A_cluster_gets_its_ID_in_a_rolling_upgrade_under_writes_and_refuses_a_stray_without_one() =>
+        UpgradeAndMeetStraysAsync(Release.BeforeClusterIds);
+
+    private async Task UpgradeAndMeetStraysAsync(Release earlier)
     {
         // With the delay, agents hand their work over before they stop, as those of the operator do.
         await using Cluster cluster = await Cluster.StartWithLauncherAsync(
             ["env", "K8SCONSUL_SHUTDOWN_DELAY=3s"],
-            Release.Previous.Program,
+            earlier.Program,
             servers: 3,
             clients: 1,
-            "-hcl=leave_on_terminate = false performance { raft_multiplier = 5 }");
+            "-hcl=leave_on_terminate = false");
         await cluster.WaitForVotersAsync();
         AgentProcess client = cluster.Clients[0];
         await RestartAsync(client, AgentProcess.Program);
@@ -45,15 +53,24 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
 
         string id = await CommonIdAsync(client, cluster.Servers);
         AgentProcess stray = await StartAloneAsync("stray", AgentProcess.Program);
-        AgentProcess oldStray = await StartAloneAsync("old-stray", Release.Previous.Program);
+        AgentProcess oldStray = await StartAloneAsync("old-stray", earlier.Program);
         await RaiseTermAsync(oldStray);
         await JoinAsync(stray, cluster.Servers[0]);
         await LogsAsync(stray, Stranger);
         await JoinAsync(oldStray, cluster.Servers[0]);
-        await LogsAsync(await cluster.LeaderAsync(), "it has data, and is not a member of this cluster");
-        await Eventually.TrueAsync(
-            () => cluster.Servers.Exists(server => server.Log.Contains("refusing the Raft messages", StringComparison.Ordinal)),
-            "a server refuses the leader of the earlier release");
+        if (earlier == Release.BeforeClusterIds)
+        {
+            await LogsAsync(await cluster.LeaderAsync(), "it has data, and is not a member of this cluster");
+            await Eventually.TrueAsync(
+                () => cluster.Servers.Exists(server => server.Log.Contains("refusing the Raft messages", StringComparison.Ordinal)),
+                "a server refuses the leader of the earlier release");
+        }
+        else
+        {
+            await LogsAsync(oldStray, Stranger);
+            await LogsAsync(await cluster.LeaderAsync(), "server=" + oldStray.Name);
+        }
+
         await load.NextAcknowledgementAsync();
         await load.StopAsync();
 
@@ -84,13 +101,13 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
     [FullTier(Part.Faults)]
     public async Task Servers_that_leave_and_return_are_upgraded_and_rolled_back_and_the_cluster_keeps_its_ID()
     {
-        await using Cluster cluster = await Cluster.StartWithAsync(Release.Previous.Program, servers: 3, clients: 0, "-rejoin");
+        await using Cluster cluster = await Cluster.StartWithAsync(Release.BeforeClusterIds.Program, servers: 3, clients: 0, "-rejoin");
         await cluster.WaitForVotersAsync();
         await cluster.Servers[0].PutKeyAsync("kept", "yes");
         await ReplaceAllAsync(AgentProcess.Program);
         string id = await CommonIdAsync(cluster.Servers[0], cluster.Servers);
 
-        await ReplaceAllAsync(Release.Previous.Program);
+        await ReplaceAllAsync(Release.BeforeClusterIds.Program);
         await ReplaceAllAsync(AgentProcess.Program);
 
         Assert.Equal(id, await CommonIdAsync(cluster.Servers[0], cluster.Servers));

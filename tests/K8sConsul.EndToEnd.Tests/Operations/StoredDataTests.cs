@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -18,10 +19,16 @@ public sealed class StoredDataTests
         AclsAndQueries,
         Mesh,
         Format8,
+        Format9,
     }
 
     [Fact]
-    public Task The_data_directory_and_snapshot_of_the_previous_release_open() => AssertDataOpensAsync(Release.Previous, Records.Format8);
+    public Task The_data_directory_and_snapshot_of_the_previous_release_open() => AssertDataOpensAsync(Release.Previous, Records.Format9);
+
+    [Fact]
+    [FullTier(Part.Upgrades)]
+    public Task The_data_directory_and_snapshot_of_the_release_before_cluster_IDs_open() =>
+        AssertDataOpensAsync(Release.BeforeClusterIds, Records.Format8);
 
     [Fact]
     [FullTier(Part.Upgrades)]
@@ -51,12 +58,18 @@ public sealed class StoredDataTests
         await RestoreAsync(server, await server.Http.GetByteArrayAsync("/v1/snapshot"));
         await WriteRecordsAsync(server, "logged", records);
         byte[] snapshot = await server.Http.GetByteArrayAsync("/v1/snapshot");
-        Assert.Equal(records >= Records.Format8, await IsMarkedWithFormat8Async(snapshot));
+        Assert.Equal(records >= Records.Format8, await IsMarkedWithFormatAsync(snapshot, 8));
+        Assert.Equal(records >= Records.Format9, await IsMarkedWithFormatAsync(snapshot, 9));
+        string? clusterId = records >= Records.Format9 ? await StoredClusterIdAsync(server) : null;
 
         await server.KillAsync();
         server.Executable = AgentProcess.Program;
         await server.StartWithLeaderAsync();
         await AssertSameResponsesAsync(server);
+        if (clusterId is not null)
+        {
+            Assert.Equal(clusterId, await ClusterTagAsync(server));
+        }
 
         await using Cluster restored = await StartServerAsync(AgentProcess.Program, records);
         await RestoreAsync(restored.Servers[0], snapshot);
@@ -107,6 +120,15 @@ public sealed class StoredDataTests
             paths.AddRange(await WriteFormat8RecordsAsync(server, name));
         }
 
+        if (records >= Records.Format9)
+        {
+            await server.PutAsync("config", $$"""
+                {"Kind": "service-defaults", "Name": "{{name}}-limited", "Protocol": "http", "RateLimits": {"InstanceLevel": {
+                  "RequestsPerSecond": 500, "Routes": [{"PathPrefix": "/report", "RequestsPerSecond": 1}]} } }
+                """);
+            paths.Add($"config/service-defaults/{name}-limited");
+        }
+
         foreach (string path in paths)
         {
             string response = await server.Http.GetStringAsync("/v1/" + path);
@@ -143,13 +165,25 @@ public sealed class StoredDataTests
     }
 
     /// <summary>The first record that requires the version adds this row to the table of indexes.</summary>
-    private static async Task<bool> IsMarkedWithFormat8Async(byte[] snapshot)
+    private static async Task<bool> IsMarkedWithFormatAsync(byte[] snapshot, int version)
     {
         await using var archive = new GZipStream(new MemoryStream(snapshot), CompressionMode.Decompress);
         using var content = new MemoryStream();
         await archive.CopyToAsync(content);
-        return content.ToArray().AsSpan().IndexOf("format-version.8"u8) >= 0;
+        return content.ToArray().AsSpan().IndexOf(Encoding.ASCII.GetBytes($"format-version.{version}")) >= 0;
     }
+
+    private static async Task<string> StoredClusterIdAsync(AgentProcess server)
+    {
+        await Eventually.TrueAsync(
+            "the server has stored and announced its cluster ID",
+            async () => File.Exists(Path.Combine(server.DataDirectory, "raft", "cluster-id")) && await ClusterTagAsync(server) != "none",
+            () => server.Log);
+        return await ClusterTagAsync(server);
+    }
+
+    private static async Task<string> ClusterTagAsync(AgentProcess server) =>
+        (string)JsonNode.Parse(await server.Http.GetStringAsync("/v1/agent/self"))!["Member"]!["Tags"]!["cluster"]!;
 
     private static async Task<string> ReadFieldAsync(HttpResponseMessage response, string field)
     {
