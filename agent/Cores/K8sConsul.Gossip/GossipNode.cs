@@ -55,6 +55,9 @@ public sealed partial class GossipNode
 
     public string Name => _self.Name;
 
+    /// <summary>Our own tags.</summary>
+    public ImmutableSortedDictionary<string, string> Tags => _tags;
+
     /// <summary>The effects since the last call, in the order in which they must be carried out.</summary>
     public IReadOnlyList<GossipEffect> TakeEffects()
     {

@@ -66,12 +66,14 @@ public sealed partial class GossipPool
         return outcome is not null;
     }
 
-    /// <summary>Replaces our tags and waits until the change has been handed to the network.</summary>
+    /// <summary>Changes our tags and waits until the change has been handed to the network.</summary>
+    /// <param name="change">Gets the present tags in the owner loop, so that concurrent changes do not undo each other.</param>
     /// <exception cref="GossipException">The tags are longer than 512 bytes, or the news could not be handed to the network in time.</exception>
-    public async Task SetTagsAsync(IReadOnlyDictionary<string, string> tags, CancellationToken cancellationToken)
+    public async Task UpdateTagsAsync(
+        Func<ImmutableSortedDictionary<string, string>, ImmutableSortedDictionary<string, string>> change,
+        CancellationToken cancellationToken)
     {
-        ImmutableSortedDictionary<string, string> copy = GossipTags.From(tags);
-        OperationOutcome outcome = await RunAsync((node, now) => node.BeginSetTags(copy, now), cancellationToken);
+        OperationOutcome outcome = await RunAsync((node, now) => node.BeginSetTags(change(node.Tags), now), cancellationToken);
         ThrowIfFailed(outcome);
     }
 

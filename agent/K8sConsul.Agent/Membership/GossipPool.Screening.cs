@@ -34,7 +34,7 @@ public sealed partial class GossipPool
         {
             try
             {
-                await SetTagsAsync(LocalMember.Tags.SetItem(NotTheirServerTag, "k8sconsul"), cancellationToken);
+                await UpdateTagsAsync(static tags => tags.SetItem(NotTheirServerTag, "k8sconsul"), cancellationToken);
             }
             catch (GossipException failure)
             {

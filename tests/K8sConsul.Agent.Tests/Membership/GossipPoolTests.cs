@@ -103,12 +103,12 @@ public sealed class GossipPoolTests
         await using TestPool b = await TestPool.StartAsync("b");
         await b.JoinAsync(a.Address);
 
-        await b.Pool.SetTagsAsync(GossipTags.From([new("version", "2")]), Cancellation);
+        await b.Pool.UpdateTagsAsync(_ => GossipTags.From([new("version", "2")]), Cancellation);
 
         await a.WaitForAsync(() => a.Pool.Members.Find("b")?.Tag("version") == "2", "the new tag");
         await a.WaitForAsync(() => a.EventsOf("b").Contains(MemberEventKind.Update), "the update of b");
         GossipException tooLong = await Assert.ThrowsAsync<GossipException>(
-            () => b.Pool.SetTagsAsync(GossipTags.From([new("k", new string('x', 600))]), Cancellation));
+            () => b.Pool.UpdateTagsAsync(_ => GossipTags.From([new("k", new string('x', 600))]), Cancellation));
         Assert.Equal("Encoded length of tags exceeds limit of 512 bytes", tooLong.Message);
         Assert.Equal("2", b.Pool.LocalMember.Tag("version"));
     }

@@ -100,7 +100,7 @@ public sealed class SerfInteropTests
         (int exitCode, string output) = await serf.CommandAsync("tags", "-set", "color=blue");
         Assert.True(exitCode == 0, output);
         await again.WaitForAsync(() => again.Pool.Members.Find("real")?.Tag("color") == "blue", "serf's new tag");
-        await again.Pool.SetTagsAsync(GossipTags.From([new("color", "red")]), Cancellation);
+        await again.Pool.UpdateTagsAsync(_ => GossipTags.From([new("color", "red")]), Cancellation);
         await serf.UntilAsync(async () => (await serf.MemberAsync("ours"))?["tags"]?["color"]?.GetValue<string>() == "red", "our new tag");
     }
 

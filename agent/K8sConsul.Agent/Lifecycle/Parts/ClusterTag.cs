@@ -10,13 +10,13 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 internal sealed partial class ClusterTag
 {
     private readonly LogHistory _history;
-    private readonly GossipPool[] _pools;
+    private readonly IReadOnlyList<GossipPool> _pools;
     private readonly ILogger _logger;
 
     public ClusterTag(LogHistory history, GossipPools gossip, ILogger logger)
     {
         _history = history;
-        _pools = gossip.Wan is { } wan ? [gossip.Lan, wan] : [gossip.Lan];
+        _pools = gossip.All;
         _logger = logger;
         foreach (GossipPool pool in _pools)
         {
@@ -32,15 +32,14 @@ internal sealed partial class ClusterTag
 
     private async Task AnnounceAsync(GossipPool pool, string id, CancellationToken cancellationToken)
     {
-        Member self = pool.LocalMember;
-        if (string.Equals(self.Tag(ConsulTags.ClusterTag), id, StringComparison.Ordinal))
+        if (string.Equals(pool.LocalMember.Tag(ConsulTags.ClusterTag), id, StringComparison.Ordinal))
         {
             return;
         }
 
         try
         {
-            await pool.SetTagsAsync(self.Tags.SetItem(ConsulTags.ClusterTag, id), cancellationToken).ConfigureAwait(false);
+            await pool.UpdateTagsAsync(tags => tags.SetItem(ConsulTags.ClusterTag, id), cancellationToken).ConfigureAwait(false);
         }
         catch (GossipException failure)
         {

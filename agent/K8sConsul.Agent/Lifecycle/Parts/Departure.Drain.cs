@@ -54,7 +54,8 @@ internal sealed partial class Departure
         using var deadline = new Deadline(AnnounceTimeout, agent.Time, cancellationToken);
         try
         {
-            Task tagging = lan.SetTagsAsync(RestartTags.Announce(self, agent.Restart.Grace, agent.Time.GetUtcNow()), deadline.Token);
+            Task tagging = lan.UpdateTagsAsync(
+                tags => RestartTags.Announce(self with { Tags = tags }, agent.Restart.Grace, agent.Time.GetUtcNow()), deadline.Token);
             IEnumerable<Task> pushes = lan.Members.All
                 .Where(member => member.Status == MemberStatus.Alive && member.Name != self.Name && ServerParts.TryParse(member, out _))
                 .Select(member => lan.JoinAsync([member.Address.ToString()], ignoreOldEvents: false, deadline.Token));

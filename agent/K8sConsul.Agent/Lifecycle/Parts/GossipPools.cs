@@ -47,6 +47,8 @@ internal sealed partial class GossipPools : IAgentPart
     /// <summary>Null on clients, and on servers that have switched it off.</summary>
     public GossipPool? Wan { get; }
 
+    public IReadOnlyList<GossipPool> All => Wan is null ? [Lan] : [Lan, Wan];
+
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         string pool = "LAN";
