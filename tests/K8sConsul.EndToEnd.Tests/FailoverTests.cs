@@ -8,6 +8,7 @@ namespace K8sConsul.EndToEnd.Tests;
 /// kill all five at once; method: real processes, SIGKILL, and a reading of every server's own copy afterwards.
 /// </summary>
 [RunsAgainIn(Part.Faults)]
+[Collection(nameof(AloneCollection))]
 public sealed class FailoverTests(ITestOutputHelper output)
 {
     private const int Connections = 64;
@@ -19,7 +20,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     [Fact]
     public async Task Nothing_acknowledged_is_lost_when_the_leader_and_then_everybody_is_killed()
     {
-        await using Cluster cluster = await Cluster.StartAsync();
+        await using Cluster cluster = await Cluster.StartAsync(servers: 3, clients: 2, AgentProcess.FastRaft);
         var acknowledged = new HashSet<string>(StringComparer.Ordinal);
         var failovers = new List<double>();
         for (int round = 1; round <= Rounds; round++)

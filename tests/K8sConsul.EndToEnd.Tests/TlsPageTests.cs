@@ -76,7 +76,7 @@ public sealed class TlsPageTests
             .Replace("10.0.0.1", AddressOf(network, 0), StringComparison.Ordinal)
             .Replace("/var/lib/consul", string.Create(CultureInfo.InvariantCulture, $"data{number}"), StringComparison.Ordinal);
         Process process = shell.Start(string.Create(
-            CultureInfo.InvariantCulture, $"exec {here} -node=machine{number} -bind={address} -client={address} -hcl='performance {{ raft_multiplier = 1 }}'"));
+            CultureInfo.InvariantCulture, $"exec {here} -node=machine{number} -bind={address} -client={address}"));
         process.OutputDataReceived += Keep;
         process.ErrorDataReceived += Keep;
         process.BeginOutputReadLine();

@@ -6,6 +6,9 @@ namespace K8sConsul.Testing;
 /// <summary>A real agent process of ours with a place of its own, which it keeps over restarts.</summary>
 public sealed class AgentProcess : IAsyncDisposable
 {
+    /// <summary>The flag for short Raft timeouts. A busy machine then causes elections, so a test that passes it must run alone.</summary>
+    public const string FastRaft = "-hcl=performance { raft_multiplier = 1 }";
+
     private readonly string[] _arguments;
     private readonly List<BackgroundProcess> _runs = [];
 
@@ -23,7 +26,7 @@ public sealed class AgentProcess : IAsyncDisposable
         [
             "agent", "-node=" + name, "-bind=127.0.0.1", "-data-dir=" + DataDirectory,
             Flag("-http-port", HttpPort), Flag("-dns-port", DnsPort), Flag("-server-port", ServerPort), Flag("-serf-lan-port", LanPort),
-            Flag("-serf-wan-port", WanPort), "-retry-interval=1s", "-hcl=performance { raft_multiplier = 1 }",
+            Flag("-serf-wan-port", WanPort), "-retry-interval=1s",
             .. arguments.Contains("-dev") ? ["-grpc-port=-1"] : Array.Empty<string>(), .. arguments,
         ];
         Http = Client();

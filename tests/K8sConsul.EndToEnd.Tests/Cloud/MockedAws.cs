@@ -45,7 +45,7 @@ internal sealed class MockedAws : IAsyncDisposable
         string[] command =
         [
             .. Inside, AgentProcess.Program, "agent", "-node=" + name, "-bind=" + address, "-client=" + address,
-            "-data-dir=" + Path.Combine(Folder, name), "-retry-interval=1s", "-hcl=performance { raft_multiplier = 1 }", .. arguments,
+            "-data-dir=" + Path.Combine(Folder, name), "-retry-interval=1s", .. arguments,
         ];
         _agents.Add(new BackgroundProcess(command[0], command[1..]));
     }

@@ -43,7 +43,7 @@ internal sealed class Site(string datacenter, string space, string subnet, strin
     {
         string[] common =
         [
-            "-server", "-bootstrap", "-datacenter=" + datacenter, "-retry-interval-wan=1s", "-hcl=performance { raft_multiplier = 1 }",
+            "-server", "-bootstrap", "-datacenter=" + datacenter, "-retry-interval-wan=1s",
             "-hcl=connect { test_ca_leaf_root_change_spread = \"1ms\" }",
         ];
         _server = AgentProcess.At(

@@ -135,7 +135,6 @@ public sealed class MigrationGuideTests(ITestOutputHelper output) : IAsyncDispos
             [
                 "-server", "-bootstrap-expect=3", "-config-file=" + Common, "-encrypt=" + GossipKey, $"-hcl=ports {{ https = {port} }}",
                 $"-hcl=acl {{ tokens {{ master = \"{token}\" }} }}", .. servers.Select(server => "-retry-join=" + server.LanAddress),
-                "-hcl=performance { raft_multiplier = 2 }",
             ]));
             servers[^1].Http.DefaultRequestHeaders.Add("X-Consul-Token", token);
         }

@@ -13,8 +13,7 @@ public sealed class ConfigEntryUpgradeTests
     public async Task Exports_stay_writable_through_a_rolling_upgrade_and_other_entries_wait_for_its_end()
     {
         // With the shortest timeouts, a loaded machine holds elections in the middle of a write.
-        await using Cluster cluster = await Cluster.StartWithAsync(
-            Release.BeforeMesh.Program, servers: 2, clients: 1, "-hcl=performance { raft_multiplier = 5 }");
+        await using Cluster cluster = await Cluster.StartWithAsync(Release.BeforeMesh.Program, servers: 2, clients: 1);
         (AgentProcess first, AgentProcess last, AgentProcess oldClient) = (cluster.Servers[1], cluster.Servers[0], cluster.Clients[0]);
         await ExportAsync(oldClient, "archived");
         byte[] oldArchive = await last.Http.GetByteArrayAsync("/v1/snapshot");

@@ -106,7 +106,7 @@ public sealed class MemoryLimitTests : IAsyncDisposable
         AgentProcess leader = Start("leader", 1024, "-server", "-bootstrap");
         await WaitUntilWritableAsync(leader);
         AgentProcess small = new(
-            "small", _directory, "-server", "-non-voting-server", "-retry-join=" + leader.LanAddress, "-hcl=performance { raft_multiplier = 5 }")
+            "small", _directory, "-server", "-non-voting-server", "-retry-join=" + leader.LanAddress)
         {
             Launcher = ["env", "DOTNET_GCHeapHardLimit=4000000"],
         };
@@ -266,7 +266,7 @@ public sealed class MemoryLimitTests : IAsyncDisposable
 
         // Consul's default timing, because all agents and the load share the cores of one machine.
         const string Settings = """
-            -hcl=performance { raft_multiplier = 5 } telemetry { prometheus_retention_time = "1h" disable_hostname = true }
+            -hcl=telemetry { prometheus_retention_time = "1h" disable_hostname = true }
             """;
         var agent = new AgentProcess(name, _directory, [Settings, .. arguments]) { Launcher = cgroup.Launcher };
         agent.Http.Timeout = TimeSpan.FromMinutes(5);

@@ -3,6 +3,7 @@ using System.Net;
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
 /// <summary><c>limits.rpc_client_timeout</c>: a client waits no longer for a server that is alive and does nothing. Method: the server's process is halted.</summary>
+[Collection(nameof(AloneCollection))]
 public sealed class StalledServerTests
 {
     [Fact]
@@ -27,13 +28,13 @@ public sealed class StalledServerTests
     [CiTier]
     public async Task Writes_to_a_frozen_leader_fail_once_another_is_elected_and_are_not_sent_again()
     {
-        await using Cluster cluster =
-            await Cluster.StartAsync(servers: 1, clients: 1, "-hcl=autopilot { server_stabilization_time = \"1s\" }");
+        await using Cluster cluster = await Cluster.StartAsync(
+            servers: 1, clients: 1, AgentProcess.FastRaft, "-hcl=autopilot { server_stabilization_time = \"1s\" }");
         (AgentProcess leader, AgentProcess client) = (cluster.Servers[0], cluster.Clients[0]);
         foreach (string name in new[] { "server2", "server3" })
         {
             string directory = Path.GetDirectoryName(leader.DataDirectory)!;
-            cluster.Servers.Add(new AgentProcess(name, directory, "-server", "-retry-join=" + leader.LanAddress));
+            cluster.Servers.Add(new AgentProcess(name, directory, "-server", "-retry-join=" + leader.LanAddress, AgentProcess.FastRaft));
             cluster.Servers[^1].Start();
         }
 
