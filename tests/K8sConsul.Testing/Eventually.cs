@@ -9,7 +9,8 @@ public static class Eventually
     /// <summary>A bound for broken code, not for slow machines.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
     public static async Task<T> GetAsync<T>(string what, Func<Task<T?>> ask, Func<string>? explain = null, TimeSpan? timeout = null)
         where T : class
@@ -19,6 +20,7 @@ public static class Eventually
         string last = "no answer";
         while (Stopwatch.GetElapsedTime(started) < longest)
         {
+            long asked = Stopwatch.GetTimestamp();
             try
             {
                 if (await ask() is { } found)
@@ -33,7 +35,7 @@ public static class Eventually
                 last = failure.Message;
             }
 
-            await Task.Delay(Pause);
+            await Task.Delay(Pause(waited: Stopwatch.GetElapsedTime(started), lastPoll: Stopwatch.GetElapsedTime(asked)));
         }
 
         throw new TimeoutException($"{what}: not within {longest.TotalSeconds:0} s ({last}) {explain?.Invoke()}");
@@ -41,6 +43,13 @@ public static class Eventually
 
     public static Task TrueAsync(string what, Func<Task<bool>> ask, Func<string>? explain = null, TimeSpan? timeout = null) =>
         GetAsync(what, async () => await ask() ? "yes" : null, explain, timeout);
+
+    /// <summary>Repeats an attempt until it has the expected result. For code that runs into a short timeout on the real clock.</summary>
+    public static Task EqualAsync<T>(T expected, Func<Task<T>> attempt)
+    {
+        T? last = default;
+        return TrueAsync($"the result is {expected}", async () => Equals(expected, last = await attempt()), () => $"but it is {last}");
+    }
 
     public static async Task TrueAsync(Func<bool> condition, string what)
     {
@@ -73,4 +82,9 @@ public static class Eventually
             // As asked.
         }
     }
+
+    /// <summary>Backs off with the cost of a poll, which may start a process, and with the length of the wait.</summary>
+    /// <remarks>The second term grows slowly, because some tests advance a fake clock by one step in each of a hundred polls.</remarks>
+    private static TimeSpan Pause(TimeSpan waited, TimeSpan lastPoll) =>
+        TimeSpan.FromTicks(Math.Clamp((lastPoll + (waited / 50)).Ticks, PauseMin.Ticks, PauseMax.Ticks));
 }
