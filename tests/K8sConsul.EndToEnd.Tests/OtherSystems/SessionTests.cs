@@ -29,7 +29,17 @@ public abstract class SessionTests(Workstation station) : IAsyncDisposable
         JsonNode host = JsonNode.Parse(await agent.Http.GetStringAsync("/v1/agent/host"))!;
         Assert.True((long)host["Memory"]!["total"]! > 0 && (long)host["Disk"]!["total"]! > 0, host.ToString());
         Assert.Empty(host["CPU"]!.AsArray());
-        await Eventually.TrueAsync("consul status finds no problem", async () => await station.Start("status").WaitForExitAsync() == 0);
+
+        // Under Wine, the command can need more than its default timeout to compile its own code.
+        BackgroundProcess? status = null;
+        await Eventually.TrueAsync(
+            "consul status finds no problem",
+            async () =>
+            {
+                status = station.Start("status", "-timeout=50s");
+                return await status.WaitForExitAsync() == 0;
+            },
+            () => $"{status?.Log}\n{agent.Log}");
     }
 
     [Fact]
