@@ -11,7 +11,7 @@ namespace K8sConsul.EndToEnd.Tests;
 /// </summary>
 internal sealed class WriteLoad(IReadOnlyList<AgentProcess> agents, string prefix, int connections) : IAsyncDisposable
 {
-    /// <summary>A longer pause of all writes is an outage. An election takes a fraction of it, also on a loaded machine.</summary>
+    /// <summary>On Kubernetes, a longer pause of all writes is an outage. An election takes a fraction of it.</summary>
     public static readonly TimeSpan Outage = TimeSpan.FromSeconds(15);
 
     private readonly CancellationTokenSource _stop = new();

@@ -9,7 +9,7 @@ namespace K8sConsul.Agent.Tests.Caching;
 
 public sealed class AgentCacheTests : IAsyncDisposable
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = Eventually.Timeout;
 
     private readonly ManualTime _time = new();
     private readonly ScriptedCluster _cluster = new();

@@ -22,7 +22,7 @@ internal sealed class ScriptedCluster : IClusterApi
     /// <summary>The next call that has no answer yet.</summary>
     public async Task<Call> NextAsync()
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(Eventually.Timeout);
         return await _calls.Reader.ReadAsync(timeout.Token);
     }
 

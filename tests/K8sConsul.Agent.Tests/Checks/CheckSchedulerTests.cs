@@ -220,7 +220,7 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
         await run.Cancelled;
         Assert.False(stopped.IsCompleted, "it did not wait for the run");
         run.End(CheckResult.Passing(""));
-        await stopped.WaitAsync(TimeSpan.FromSeconds(30));
+        await stopped.WaitAsync(Eventually.Timeout);
         Assert.False(_results.Reader.TryRead(out _));
     }
 
@@ -256,7 +256,7 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
         System.Diagnostics.Stopwatch watch = System.Diagnostics.Stopwatch.StartNew();
         while (!condition())
         {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), $"did not happen within 30 s: {what}");
+            Assert.True(watch.Elapsed < Eventually.Timeout, $"has not happened: {what}");
             await Task.Yield();
         }
     }
@@ -321,7 +321,7 @@ internal sealed class FakeRun
 
     public Task<CheckResult> Result => _result.Task;
 
-    public Task Cancelled => _cancelled.Task.WaitAsync(TimeSpan.FromSeconds(30));
+    public Task Cancelled => _cancelled.Task.WaitAsync(Eventually.Timeout);
 
     public void End(CheckResult result) => _result.TrySetResult(result);
 

@@ -73,7 +73,9 @@ public sealed class DockerProbeTests
             await context.Response.Body.FlushAsync();
             await Task.Delay(Timeout.Infinite, context.RequestAborted).ContinueWith(static _ => { }, TaskScheduler.Default);
         };
-        Assert.Equal(CheckResult.Critical("Timed out (500ms) running check\n\nbegun"), await RunAsync(docker.UnixHost, timeout: TimeSpan.FromMilliseconds(500)));
+        await Eventually.EqualAsync(
+            CheckResult.Critical("Timed out (500ms) running check\n\nbegun"),
+            () => RunAsync(docker.UnixHost, timeout: TimeSpan.FromMilliseconds(500)));
     }
 
     [Theory]
@@ -82,10 +84,15 @@ public sealed class DockerProbeTests
     public async Task No_program_is_started_beside_one_that_took_too_long(int status, string ended)
     {
         await using FakeDocker docker = await FakeDocker.StartAsync();
-        using DockerProbe probe = new(docker.UnixHost, TimeProvider.System);
-        var check = new CheckDefinitionRecord { DockerContainerId = "web", ScriptArgs = ["sleep", "9"], Timeout = TimeSpan.FromMilliseconds(500) };
+        var time = new ManualTime();
+        using DockerProbe probe = new(docker.UnixHost, time);
+        TimeSpan timeout = TimeSpan.FromMilliseconds(1);
+        var check = new CheckDefinitionRecord { DockerContainerId = "web", ScriptArgs = ["sleep", "9"], Timeout = timeout };
         docker.Inspect = static context => FakeDocker.WriteAsync(context, 200, """{"Running":true,"ExitCode":null}""");
-        Assert.Equal(CheckResult.Critical("Timed out (500ms) running check\n\noutput"), await probe.RunAsync(check, OutputMax, TestContext.Current.CancellationToken));
+        Task<CheckResult> first = probe.RunAsync(check, OutputMax, TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(() => time.Armed == 2, "the probe waits for its timeout and for its next poll");
+        time.Advance(timeout);
+        Assert.Equal(CheckResult.Critical("Timed out (1ms) running check\n\noutput"), await first.InTimeAsync());
 
         docker.Requests.Clear();
         Assert.Equal(

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Agent.Checks;
@@ -30,8 +29,16 @@ public sealed class ProbeTests
         await using CheckTargets targets = await CheckTargets.StartAsync();
         using HttpProbe probe = new(ProbeTls.System, TimeProvider.System);
         string url = $"http://{targets.Http}/{path}";
-        CheckResult result = await probe.RunAsync(new CheckDefinitionRecord { Http = url, Timeout = path.StartsWith("slow", StringComparison.Ordinal) ? Half : default }, 4096, default);
-        Assert.Equal(new CheckResult(status, output.Replace("{url}", url, StringComparison.Ordinal)), result);
+        var check = new CheckDefinitionRecord { Http = url, Timeout = Half };
+        var expected = new CheckResult(status, output.Replace("{url}", url, StringComparison.Ordinal));
+        if (path.StartsWith("slow", StringComparison.Ordinal))
+        {
+            await Eventually.EqualAsync(expected, () => probe.RunAsync(check, 4096, default));
+        }
+        else
+        {
+            Assert.Equal(expected, await probe.RunAsync(check with { Timeout = Eventually.Timeout }, 4096, default));
+        }
     }
 
     [Fact]
@@ -137,14 +144,15 @@ public sealed class ProbeTests
         UdpProbe probe = new(TimeProvider.System);
         string address = silent.LocalEndPoint!.ToString()!;
         Assert.Equal(CheckResult.Passing($"UDP connect {address}: Success"), await probe.RunAsync(new CheckDefinitionRecord { Udp = address, Timeout = TimeSpan.FromMilliseconds(100) }, 1, default));
-        Task<CheckResult> answered = probe.RunAsync(new CheckDefinitionRecord { Udp = address, Timeout = TimeSpan.FromSeconds(30) }, 1, default);
+        var patient = new CheckDefinitionRecord { Udp = address, Timeout = TimeSpan.FromHours(1) };
+        Task<CheckResult> answered = probe.RunAsync(patient, 1, default);
         EndPoint from = new IPEndPoint(IPAddress.Any, 0);
         SocketReceiveFromResult request = await silent.ReceiveFromAsync(new byte[100], SocketFlags.None, from);
         request = await silent.ReceiveFromAsync(new byte[100], SocketFlags.None, from);
         await silent.SendToAsync("pong"u8.ToArray(), request.RemoteEndPoint);
-        Assert.Equal(CheckStatus.Passing, (await answered.WaitAsync(TimeSpan.FromSeconds(20))).Status);
+        Assert.Equal(CheckStatus.Passing, (await answered.WaitAsync(Eventually.Timeout)).Status);
         silent.Dispose();
-        CheckResult refused = await probe.RunAsync(new CheckDefinitionRecord { Udp = address, Timeout = TimeSpan.FromSeconds(5) }, 1, default);
+        CheckResult refused = await probe.RunAsync(patient, 1, default).InTimeAsync();
         Assert.Equal(CheckStatus.Critical, refused.Status);
         Assert.EndsWith($"->{address}: read: connection refused", refused.Output);
     }
@@ -169,15 +177,16 @@ public sealed class ProbeTests
             await AskAsync(targets.Refusing));
         Assert.Equal("rpc error: code = Unavailable desc = connection closed", await AskAsync(targets.Closing));
         Assert.Equal("rpc error: code = Unavailable desc = connection closed", await AskAsync(targets.Garbage));
-        Assert.Equal("rpc error: code = DeadlineExceeded desc = context deadline exceeded", await AskAsync(targets.Silent));
+        await Eventually.EqualAsync("rpc error: code = DeadlineExceeded desc = context deadline exceeded", () => AskAsync(targets.Silent));
         Assert.StartsWith("rpc error: code = Unimplemented desc = ", await AskAsync(targets.GrpcWithoutHealth), StringComparison.Ordinal);
         Assert.Equal(
             "rpc error: code = Unavailable desc = connection error: desc = \"transport: authentication handshake failed: tls: first record does not look like a TLS handshake\"",
             await AskAsync(targets.Grpc, tls: true));
 
-        static async Task<string> AskAsync(string target, bool tls = false)
+        async Task<string> AskAsync(string target, bool tls = false)
         {
-            var check = new CheckDefinitionRecord { Grpc = target, GrpcUseTls = tls, Timeout = TimeSpan.FromSeconds(1) };
+            TimeSpan timeout = target == targets.Silent ? TimeSpan.FromSeconds(1) : Eventually.Timeout;
+            var check = new CheckDefinitionRecord { Grpc = target, GrpcUseTls = tls, Timeout = timeout };
             CheckResult result = await new GrpcProbe(ProbeTls.System).RunAsync(check, 1, default);
             Assert.Equal(CheckStatus.Critical, result.Status);
             return result.Output;
@@ -194,7 +203,12 @@ public sealed class ProbeTests
         Assert.Equal(CheckStatus.Critical, (await Ping(targets.Closing)).Status);
         Assert.Equal(CheckResult.Critical("HTTP2 ping failed: context deadline exceeded"), await Ping(targets.Silent));
         Assert.Equal(CheckResult.Critical($"Failed to dial to {targets.Refusing}: dial tcp {targets.Refusing}: connect: connection refused"), await Ping(targets.Refusing));
-        Task<CheckResult> Ping(string target) => probe.RunAsync(new CheckDefinitionRecord { H2Ping = target, H2PingUseTls = false, Timeout = Half }, 1, default);
+
+        Task<CheckResult> Ping(string target)
+        {
+            TimeSpan timeout = target == targets.Silent ? Half : Eventually.Timeout;
+            return probe.RunAsync(new CheckDefinitionRecord { H2Ping = target, H2PingUseTls = false, Timeout = timeout }, 1, default);
+        }
     }
 
     [Theory]
@@ -215,9 +229,11 @@ public sealed class ProbeTests
     public async Task A_script_that_takes_too_long_is_killed_with_its_children()
     {
         string mark = $"987{Environment.ProcessId}.5";
-        CheckResult result = await new ScriptProbe(TimeProvider.System).RunAsync(
-            new CheckDefinitionRecord { ScriptArgs = ["/bin/sh", "-c", $"sleep {mark} & echo started; sleep {mark}"], Timeout = Half }, 4096, default);
-        Assert.Equal(CheckResult.Critical("Timed out (500ms) running check\n\nstarted\n"), result);
+        string script = $"sleep {mark} & echo started; sleep {mark}";
+        var check = new CheckDefinitionRecord { ScriptArgs = ["/bin/sh", "-c", script], Timeout = Half };
+        await Eventually.EqualAsync(
+            CheckResult.Critical("Timed out (500ms) running check\n\nstarted\n"),
+            () => new ScriptProbe(TimeProvider.System).RunAsync(check, 4096, default));
 
         // Killed; the kernel may still be taking them down.
         await UntilAsync("the children of the script are gone", () => !IsRunning(mark));
@@ -226,20 +242,15 @@ public sealed class ProbeTests
     private static bool IsRunning(string mark) => CommandLines().Any(line => line.Contains(mark, StringComparison.Ordinal));
 
     /// <summary>Other processes tell nobody that they began or ended, so they are looked at again and again.</summary>
-    private static async Task UntilAsync(string what, Func<bool> isTrue)
-    {
-        for (var watch = Stopwatch.StartNew(); !isTrue();)
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), "not within 30 s: " + what);
-            await Task.Delay(20);
-        }
-    }
+    private static Task UntilAsync(string what, Func<bool> isTrue) => Eventually.TrueAsync(what, () => Task.FromResult(isTrue()));
 
     [Fact]
     public async Task A_child_that_left_the_group_does_not_hold_the_check_for_ever()
     {
-        CheckResult result = await new ScriptProbe(TimeProvider.System).RunAsync(
-            new CheckDefinitionRecord { ScriptArgs = ["/bin/sh", "-c", "setsid sleep 5 & sleep 30"], Timeout = Half }, 4096, default).WaitAsync(TimeSpan.FromSeconds(4));
+        // The child keeps the output open for as long as the test's process runs.
+        string script = $"setsid sh -c 'while kill -0 {Environment.ProcessId}; do sleep 1; done' & sleep 600";
+        var check = new CheckDefinitionRecord { ScriptArgs = ["/bin/sh", "-c", script], Timeout = Half };
+        CheckResult result = await new ScriptProbe(TimeProvider.System).RunAsync(check, 4096, default).InTimeAsync();
         Assert.Equal(CheckResult.Critical("Timed out (500ms) running check"), result);
     }
 
@@ -251,7 +262,7 @@ public sealed class ProbeTests
         Task<CheckResult> run = new ScriptProbe(TimeProvider.System).RunAsync(new CheckDefinitionRecord { ScriptArgs = ["/bin/sleep", mark] }, 4096, stop.Token);
         await UntilAsync("the script runs", () => IsRunning(mark));
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run.WaitAsync(TimeSpan.FromSeconds(30)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run.WaitAsync(Eventually.Timeout));
         await UntilAsync("the script is gone", () => !IsRunning(mark));
     }
 

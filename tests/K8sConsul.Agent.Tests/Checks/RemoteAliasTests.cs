@@ -53,7 +53,7 @@ public sealed class RemoteAliasTests
             time.Advance(TimeSpan.FromSeconds(seconds));
         }
 
-        await run.WaitAsync(TimeSpan.FromSeconds(30));
+        await run.WaitAsync(Eventually.Timeout);
         Assert.Equal([CheckResult.Critical("Failure checking aliased node or service: No cluster leader"), CheckResult.Passing("No checks found.")], results);
     }
 

@@ -17,7 +17,7 @@ internal static class DnsClient
 
     /// <summary>Asks over UDP.</summary>
     /// <returns>Null when nothing came in time.</returns>
-    public static async Task<byte[]?> AskUdpAsync(IPEndPoint server, byte[] query, int timeoutMs = 5000)
+    public static async Task<byte[]?> AskUdpAsync(IPEndPoint server, byte[] query, int timeoutMs = 60_000)
     {
         using var socket = new Socket(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         await socket.ConnectAsync(server);
@@ -49,7 +49,7 @@ internal static class DnsClient
         }
 
         byte[]?[] replies = new byte[]?[queries.Length];
-        using var timeout = new CancellationTokenSource(5000);
+        using var timeout = new CancellationTokenSource(Eventually.Timeout);
         byte[] prefix = new byte[2];
         for (int i = 0; i < queries.Length; i++)
         {

@@ -45,7 +45,7 @@ public sealed class DnsServerTests
 
             var ids = new HashSet<int>();
             byte[] reply = new byte[4096];
-            using var timeout = new CancellationTokenSource(10_000);
+            using var timeout = new CancellationTokenSource(Eventually.Timeout);
             while (ids.Count < 40)
             {
                 int length = await socket.ReceiveAsync(reply, timeout.Token);
@@ -106,14 +106,14 @@ public sealed class DnsServerTests
         var gate = new TaskCompletionSource();
         catalog.Gate = gate.Task;
         OurDns dns = OurDns.Start(catalog);
-        Task<byte[]?> udp = DnsClient.AskUdpAsync(dns.EndPoint, s_query, timeoutMs: 30_000);
+        Task<byte[]?> udp = DnsClient.AskUdpAsync(dns.EndPoint, s_query);
         Task<byte[]?[]> tcp = DnsClient.AskTcpAsync(dns.EndPoint, s_query);
         using var idle = new TcpClient();
         await idle.ConnectAsync(dns.EndPoint);
         await WaitUntilAsync(() => catalog.LookUps >= 2, "both queries are being looked up");
 
         Task stopping = dns.DisposeAsync().AsTask();
-        await stopping.WaitAsync(TimeSpan.FromSeconds(20));
+        await stopping.WaitAsync(Eventually.Timeout);
         Assert.Null((await tcp)[0]);
         Assert.False(udp.IsCompletedSuccessfully);
     }
@@ -127,7 +127,7 @@ public sealed class DnsServerTests
 
         var gate = new TaskCompletionSource();
         catalog.Gate = gate.Task;
-        Task<byte[]?> slow = DnsClient.AskUdpAsync(dns.EndPoint, DnsClient.Query("db.service.consul", RRType.A), timeoutMs: 30_000);
+        Task<byte[]?> slow = DnsClient.AskUdpAsync(dns.EndPoint, DnsClient.Query("db.service.consul", RRType.A));
         await WaitUntilAsync(() => catalog.LookUps == 2, "the slow query is being looked up");
         Assert.NotNull(await DnsClient.AskUdpAsync(dns.EndPoint, s_query));
         Assert.False(slow.IsCompleted);
@@ -142,7 +142,7 @@ public sealed class DnsServerTests
         var gate = new TaskCompletionSource();
         catalog.Gate = gate.Task;
         await using OurDns dns = OurDns.Start(catalog, limits: new DnsServerLimits { PendingMax = 3, UdpSockets = 1 });
-        Task<byte[]?>[] held = [.. Enumerable.Range(0, 3).Select(_ => DnsClient.AskUdpAsync(dns.EndPoint, s_query, timeoutMs: 30_000))];
+        Task<byte[]?>[] held = [.. Enumerable.Range(0, 3).Select(_ => DnsClient.AskUdpAsync(dns.EndPoint, s_query))];
         await WaitUntilAsync(() => catalog.LookUps == 3, "three queries are being looked up");
         Assert.Null(await DnsClient.AskUdpAsync(dns.EndPoint, s_query, timeoutMs: 300));
         gate.SetResult();
@@ -204,7 +204,7 @@ public sealed class DnsServerTests
         }
 
         byte[] prefix = new byte[2];
-        await stream.ReadExactlyAsync(prefix).AsTask().WaitAsync(TimeSpan.FromSeconds(10));
+        await stream.ReadExactlyAsync(prefix).AsTask().WaitAsync(Eventually.Timeout);
         Assert.NotEqual(0, prefix[1]);
     }
 
@@ -252,7 +252,7 @@ public sealed class DnsServerTests
         foreach (string name in (string[])["foo.node.consul", "m10.node.consul"])
         {
             var asked = new IPEndPoint(IPAddress.Parse("127.0.0.2"), dns.EndPoint.Port);
-            Assert.NotNull(await DnsClient.AskUdpAsync(asked, DnsClient.Query(name, RRType.A), timeoutMs: 3000));
+            Assert.NotNull(await DnsClient.AskUdpAsync(asked, DnsClient.Query(name, RRType.A)));
         }
     }
 
@@ -305,14 +305,14 @@ public sealed class DnsServerTests
         await WaitUntilAsync(() => catalog.LookUps == 2, "the slow query is being looked up");
         gate.SetResult();
         Assert.Contains("10.0.0.2", DnsText.Full(await slow), StringComparison.Ordinal);
-        await listener.StopAsync().WaitAsync(TimeSpan.FromSeconds(10));
+        await listener.StopAsync().WaitAsync(Eventually.Timeout);
     }
 
     private static async Task<int> ReadOneAsync(TcpClient client)
     {
         try
         {
-            return await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(TimeSpan.FromSeconds(10));
+            return await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(Eventually.Timeout);
         }
         catch (IOException)
         {

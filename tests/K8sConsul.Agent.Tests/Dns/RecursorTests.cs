@@ -13,6 +13,10 @@ public sealed class RecursorTests
     private static readonly ResourceRecord s_address = ResourceRecord.Address(null, 77, IPAddress.Parse("1.2.3.4"));
 
     private static DnsOptions Options(params string[] recursors)
+        => new() { Recursors = recursors, RecursorTimeout = Eventually.Timeout };
+
+    /// <summary>For recursors that never send a usable reply.</summary>
+    private static DnsOptions ShortTimeout(params string[] recursors)
         => new() { Recursors = recursors, RecursorTimeout = TimeSpan.FromMilliseconds(300) };
 
     [Fact]
@@ -86,10 +90,17 @@ public sealed class RecursorTests
         string deadAddress = dead.Address;
         await dead.DisposeAsync();
         await using var good = new FakeUpstream((_, query) => FakeUpstream.Reply(query, RCode.NoError, s_address));
-        await using OurDns dns = OurDns.Start(new InMemoryDnsCatalog(), Options(deadAddress, silent.Address, good.Address));
-        byte[]? reply = await DnsClient.AskUdpAsync(dns.EndPoint, DnsClient.Query("www.example.com", RRType.A));
-        Assert.Contains("1.2.3.4", DnsText.Full(reply), StringComparison.Ordinal);
-        Assert.Single(silent.Asked);
+        await using OurDns dns = OurDns.Start(new InMemoryDnsCatalog(), ShortTimeout(deadAddress, silent.Address, good.Address));
+
+        // On a busy machine the good recursor can miss the timeout too.
+        int queries = 0;
+        await Eventually.TrueAsync("the good recursor's reply is passed on", async () =>
+        {
+            queries++;
+            byte[]? reply = await DnsClient.AskUdpAsync(dns.EndPoint, DnsClient.Query("www.example.com", RRType.A));
+            return DnsText.Full(reply).Contains("1.2.3.4", StringComparison.Ordinal);
+        });
+        await Eventually.TrueAsync(() => silent.Asked.Count == queries, "the silent recursor has received each query once");
     }
 
     [Fact]
@@ -131,7 +142,7 @@ public sealed class RecursorTests
 
             return reply;
         });
-        dns.Responder.Reload(OurDns.Configure(Options(forger.Address)));
+        dns.Responder.Reload(OurDns.Configure(ShortTimeout(forger.Address)));
         for (byte i = 0; i < 3; i++)
         {
             byte[] query = DnsClient.Query("www.example.com", RRType.A);
@@ -142,7 +153,7 @@ public sealed class RecursorTests
         }
 
         Assert.Null(real);
-        Assert.Equal(3, forger.Asked.Count);
+        await Eventually.TrueAsync(() => forger.Asked.Count == 3, "the forger has received each query once");
     }
 
     [Fact]

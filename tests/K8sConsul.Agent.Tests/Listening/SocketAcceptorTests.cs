@@ -20,7 +20,7 @@ public sealed class SocketAcceptorTests
         Task<Socket?> accepted = acceptor.AcceptAsync(TestContext.Current.CancellationToken).AsTask();
         for (int pauses = 1; pauses <= 150; pauses++)
         {
-            Assert.True(SpinWait.SpinUntil(() => _time.Armed == 1, TimeSpan.FromSeconds(30)), "the acceptor did not pause");
+            Assert.True(SpinWait.SpinUntil(() => _time.Armed == 1, Eventually.Timeout), "the acceptor did not pause");
             Assert.Equal(pauses, Volatile.Read(ref attempts));
             _time.Advance(TimeSpan.FromMilliseconds(100));
         }

@@ -441,7 +441,7 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         System.Diagnostics.Stopwatch watch = System.Diagnostics.Stopwatch.StartNew();
         while (!_sync.IsIdle)
         {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), "anti-entropy did not come to rest within 30 s");
+            Assert.True(watch.Elapsed < Eventually.Timeout, "anti-entropy did not come to rest");
             await Task.Yield();
         }
     }

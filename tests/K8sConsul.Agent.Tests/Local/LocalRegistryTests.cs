@@ -256,7 +256,7 @@ public sealed class LocalRegistryTests : IDisposable
 
         await Until(() => _state.Current.Services.IsEmpty);
         await stop.CancelAsync();
-        await reaper.WaitAsync(TimeSpan.FromSeconds(30));
+        await reaper.WaitAsync(Eventually.Timeout);
     }
 
     [Fact]

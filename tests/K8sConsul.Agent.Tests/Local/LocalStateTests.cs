@@ -182,12 +182,12 @@ public sealed class LocalStateTests : IDisposable
         _state.PutService(Service(Record("api")), []);
         Assert.False(waiting.IsCompleted);
         _state.PutService(Service(Record("web") with { Port = 9 }), []);
-        await waiting.WaitAsync(TimeSpan.FromSeconds(30));
+        await waiting.WaitAsync(Eventually.Timeout);
 
         Task removed = _state.NextServiceChange("web");
         Assert.False(removed.IsCompleted);
         _state.RemoveService("web");
-        await removed.WaitAsync(TimeSpan.FromSeconds(30));
+        await removed.WaitAsync(Eventually.Timeout);
     }
 
     [Fact]

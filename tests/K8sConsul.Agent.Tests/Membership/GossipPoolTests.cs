@@ -32,9 +32,9 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Member_that_vanishes_is_failed_and_can_be_forced_to_left_and_pruned()
     {
-        await using TestPool a = await TestPool.StartAsync("a");
+        await using TestPool a = await TestPool.StartAsync("a", TestPool.QuickFailures);
         await using TestPool b = await TestPool.StartAsync("b");
-        await using TestPool c = await TestPool.StartAsync("c");
+        await using TestPool c = await TestPool.StartAsync("c", TestPool.QuickFailures);
         await b.JoinAsync(a.Address);
         await c.JoinAsync(a.Address);
         await b.WaitForStatusAsync("c", MemberStatus.Alive);
@@ -327,7 +327,7 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Address_of_the_other_family_is_survived()
     {
-        await using TestPool a = await TestPool.StartAsync("a");
+        await using TestPool a = await TestPool.StartAsync("a", TestPool.QuickFailures);
         await using TestPool b = await TestPool.StartAsync("b", o => o with { AdvertiseAddress = IPAddress.Parse("2001:db8::1") });
 
         await b.JoinAsync(a.Address);

@@ -36,13 +36,18 @@ internal sealed class TestPool : IAsyncDisposable
         BindPort = 0,
         Gossip = GossipOptions.Lan with
         {
-            SuspicionMult = 3,
+            // A member that is slow on a busy machine has a minute to refute a suspicion.
+            SuspicionMult = 600,
             ProbeInterval = TimeSpan.FromMilliseconds(100),
             ProbeTimeout = TimeSpan.FromMilliseconds(100),
             GossipInterval = TimeSpan.FromMilliseconds(100),
             LeavePropagateDelay = TimeSpan.FromMilliseconds(500),
         },
     };
+
+    /// <summary>For tests that wait for a member to be declared failed.</summary>
+    public static GossipPoolOptions QuickFailures(GossipPoolOptions options) =>
+        options with { Gossip = options.Gossip with { SuspicionMult = 3 } };
 
     public static async Task<TestPool> StartAsync(string name, Func<GossipPoolOptions, GossipPoolOptions>? configure = null)
     {

@@ -11,7 +11,7 @@ namespace K8sConsul.Agent.Tests.Support;
 /// <summary>An agent of ours in development mode, in this process, on free ports of the loopback address.</summary>
 internal sealed class OurAgent : IAsyncDisposable
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = Eventually.Timeout;
 
     private readonly ConsulAgent _agent;
     private readonly RuntimeConfig _config;

@@ -10,7 +10,7 @@ namespace K8sConsul.Agent.Tests.Telemetry;
 /// <summary>What statsd, statsite and DogStatsD are sent. Every expected line but for its number was seen to leave Consul 1.8.7.</summary>
 public sealed class MetricsPusherTests : IDisposable
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = Eventually.Timeout;
 
     private readonly MetricsRegistry _registry = new(new MetricsOptions { HostName = "vm" }, TimeProvider.System);
 

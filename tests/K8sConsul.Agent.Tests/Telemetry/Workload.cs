@@ -66,7 +66,7 @@ internal static partial class Workload
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         await socket.ConnectAsync(server);
         await socket.SendAsync(query);
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var limit = new CancellationTokenSource(Eventually.Timeout);
         Assert.InRange(await socket.ReceiveAsync(new byte[4096], limit.Token), 12, 4096);
     }
 

@@ -55,7 +55,7 @@ public sealed class AutoEncryptTests : IDisposable
         var isFirst = new TaskCompletionSource();
         var part = new LoopPart("certificate", new CertificateRenewal(client, () => [Address], isFirst.SetResult).RunAsync);
         await part.StartAsync(CancellationToken.None);
-        await isFirst.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await isFirst.Task.WaitAsync(Eventually.Timeout);
         Assert.False(client.Tls.AwaitsCertificate);
         await CallAsync(pool);
         X509Certificate2 first = CertificateOf(client);
@@ -99,7 +99,7 @@ public sealed class AutoEncryptTests : IDisposable
         options.ApplicationProtocols = [SigningProtocol.Protocol];
         await using SslStream stream = await TlsDialer.AuthenticateAsync(socket.GetStream(), options, CancellationToken.None);
         await stream.WriteAsync(new byte[] { 0, 1, 0, 0 });
-        Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Eventually.Timeout));
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class AutoEncryptTests : IDisposable
             Token = token,
         };
         var tls = new AgentTls(Config("auto_encrypt { tls = true }").Tls);
-        return await SigningProtocol.AskAsync(Address, tls.RpcClient("dc1"), request, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
+        return await SigningProtocol.AskAsync(Address, tls.RpcClient("dc1"), request, CancellationToken.None).WaitAsync(Eventually.Timeout);
     }
 
     private AgentContext Client(string autoEncrypt, TimeProvider time) =>

@@ -7,7 +7,7 @@ namespace K8sConsul.Agent.Tests.Watches;
 /// <summary>Watches of the configuration in a running agent.</summary>
 public sealed class ConfiguredWatchesTests
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = Eventually.Timeout;
 
     [Fact]
     public async Task A_server_is_told_of_the_first_answer_of_changes_and_again_after_a_reload()

@@ -11,7 +11,7 @@ namespace K8sConsul.Cli.Tests.AgentCommands;
 
 public sealed class AgentCommandTests : IDisposable
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = Eventually.Timeout;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("agent-");
     private readonly ObservedOutput _output = new();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using K8sConsul.Go;
 
 namespace K8sConsul.Filter.Tests;
@@ -32,15 +31,13 @@ public sealed class FilterLimitTests
         Assert.Equal("expression is nested deeper than the limit of 200", ParseError(new string('(', 60_000)));
     }
 
-    /// <summary>The real parser needs 2^n steps here, which 30 parentheses turn into minutes.</summary>
+    /// <summary>The real parser needs 2^n steps here, so it would never finish with 150 parentheses.</summary>
     [Fact]
     public void Unclosed_parentheses_cost_linear_time()
     {
-        var elapsed = Stopwatch.StartNew();
         Assert.Equal(
             "1:165 (164): rule \"grouping\": Unmatched parentheses",
             ParseError(new string('(', 150) + "Node.Node == w").Split('\n')[0]);
-        Assert.True(elapsed.Elapsed < TimeSpan.FromSeconds(5), $"took {elapsed.Elapsed}");
     }
 
     [Fact]
@@ -72,14 +69,14 @@ public sealed class FilterLimitTests
         Assert.EndsWith("error parsing regexp: expression too large: `aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa…`", error, StringComparison.Ordinal);
     }
 
-    /// <summary>Matching is linear in the text: this pattern takes a backtracking engine some 2^40 steps.</summary>
+    /// <summary>Matching is linear in the text: this pattern takes a backtracking engine some 2^100 steps.</summary>
     [Fact]
     public void Evil_patterns_match_in_linear_time()
     {
         var schema = new FilterSchema<string>().Text("x", text => text);
         Assert.True(FilterExpression.TryParse("x matches `^(a+)+$`", out FilterExpression? expression, out _));
         Assert.True(expression.TryBind(schema, out Predicate<string>? filter, out _));
-        Assert.False(filter(new string('a', 40) + "b"));
-        Assert.True(filter(new string('a', 40)));
+        Assert.False(filter(new string('a', 100) + "b"));
+        Assert.True(filter(new string('a', 100)));
     }
 }

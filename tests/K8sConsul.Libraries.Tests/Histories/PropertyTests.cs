@@ -1,8 +1,6 @@
-using System.Diagnostics;
-
 namespace K8sConsul.Histories.Tests;
 
-/// <summary>Histories out of seeds, against the slow checker and against the clock.</summary>
+/// <summary>Histories out of seeds, against the slow checker and against a limit of steps.</summary>
 public sealed class PropertyTests
 {
     [Theory]
@@ -27,15 +25,11 @@ public sealed class PropertyTests
     [InlineData(5, true)]
     [InlineData(16, false)]
     [InlineData(64, false)]
-    public void Five_thousand_operations_of_one_key_are_checked_in_a_moment(int clients, bool withDeletes)
+    public void Five_thousand_operations_of_one_key_are_checked_in_a_few_steps_each(int clients, bool withDeletes)
     {
         List<Operation> history = RandomHistory.Large(seed: 7, operations: 7_500, clients, withDeletes);
-        long started = Stopwatch.GetTimestamp();
-        CheckResult result = Linearizability.Check(history);
+        CheckResult result = Linearizability.Check(history, new CheckLimits { Configurations = 20L * history.Count });
         Assert.True(result.IsLinearizable, result.Explanation);
-        TimeSpan taken = Stopwatch.GetElapsedTime(started);
-        Assert.True(taken < TimeSpan.FromSeconds(10), $"{history.Count} operations of {clients} clients took {taken}");
-        TestContext.Current.SendDiagnosticMessage($"{history.Count} operations of {clients} clients: {taken.TotalMilliseconds:0} ms");
     }
 
     [Fact]

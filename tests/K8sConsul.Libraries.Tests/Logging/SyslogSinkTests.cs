@@ -211,7 +211,7 @@ public sealed class SyslogSinkTests : IDisposable
     private static string Receive(Socket syslog)
     {
         byte[] buffer = new byte[256 * 1024];
-        syslog.ReceiveTimeout = 10_000;
+        syslog.ReceiveTimeout = 60_000;
         return Encoding.UTF8.GetString(buffer, 0, syslog.Receive(buffer));
     }
 

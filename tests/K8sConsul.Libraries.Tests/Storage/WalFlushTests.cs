@@ -8,7 +8,7 @@ public sealed class WalFlushTests
 {
     private const string Directory = "/wal";
 
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = Eventually.Timeout;
 
     private readonly SimulatedFileSystem _files = new();
 

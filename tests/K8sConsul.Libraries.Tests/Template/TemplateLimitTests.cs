@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace K8sConsul.Template.Tests;
 
 /// <summary>Whatever a template asks for, it ends, and with an error of ours.</summary>
@@ -123,12 +121,12 @@ public sealed class TemplateLimitTests
     [InlineData("{{define \"t\"}}x{{template \"t\" .}}{{template \"t\" .}}{{end}}{{template \"t\"}}")]
     public void Output_and_steps_are_bounded(string text)
     {
-        var watch = Stopwatch.StartNew();
+        long before = GC.GetAllocatedBytesForCurrentThread();
         var limits = new TemplateLimits { OutputLengthMax = 1_000_000, StepsMax = 2_000_000, TemplateDepthMax = 100 };
         (string output, string error) = Sample.Run(text, limits: limits);
         Assert.InRange(output.Length, 0, 1_000_000);
         Assert.Matches("^template: .*: (execution takes more than 2000000 steps|output has more than 1000000 characters|exceeded maximum template depth .100.)$", error);
-        Assert.True(watch.Elapsed < TimeSpan.FromSeconds(20), $"took {watch.Elapsed}");
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 200_000_000);
     }
 
     [Fact]

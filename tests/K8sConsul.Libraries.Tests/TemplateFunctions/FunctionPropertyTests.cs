@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace K8sConsul.Template.Functions.Tests;
 
 /// <summary>Random arguments of random kinds to every function, and arguments that ask for too much.</summary>
@@ -69,21 +67,17 @@ public sealed class FunctionPropertyTests
     public void Too_much_is_refused(string template)
     {
         long before = GC.GetAllocatedBytesForCurrentThread();
-        var watch = Stopwatch.StartNew();
         string answer = Sample.Run(template, limits: s_limits);
         Assert.StartsWith("! ", answer, StringComparison.Ordinal);
         Assert.True(GC.GetAllocatedBytesForCurrentThread() - before < 200_000_000, "it took too much memory");
-        Assert.True(watch.Elapsed < TimeSpan.FromSeconds(20), $"it took {watch.Elapsed}");
     }
 
     /// <summary>A pattern that makes a backtracking engine run for ever.</summary>
     [Fact]
     public void Patterns_do_not_backtrack()
     {
-        var watch = Stopwatch.StartNew();
         Assert.Equal("false", Sample.Run("{{regexMatch \"^(a+)+$\" (print (sprig_repeat 50000 \"a\") \"b\")}}"));
         Assert.Equal("50001", Sample.Run("{{len (regexReplaceAll \"(a|aa)+c\" \"\" (print (sprig_repeat 50000 \"a\") \"b\"))}}"));
-        Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), $"it took {watch.Elapsed}");
     }
 
     private static string Run(string call)

@@ -10,7 +10,7 @@ namespace K8sConsul.TemplateRunner.Tests;
 /// <summary>The whole runner with a scripted agent, real files and real programs. Time is the system's: watchers pause 100 ms.</summary>
 public sealed class ConsulTemplateTests : IAsyncLifetime
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = Eventually.Timeout;
 
     private readonly TempFolder _folder = new();
     private readonly LogList _log = new();

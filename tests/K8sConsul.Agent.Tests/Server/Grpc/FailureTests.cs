@@ -104,9 +104,9 @@ public sealed class FailureTests
         entered = new TaskCompletionSource();
         using CancellationTokenSource stop = new();
         Task<byte[]> call = SomeCall.AnswerAsync(server.Port, stop: stop.Token);
-        await entered.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await entered.Task.WaitAsync(Eventually.Timeout);
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call.WaitAsync(TimeSpan.FromSeconds(30)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call.WaitAsync(Eventually.Timeout));
     }
 
     [Fact]

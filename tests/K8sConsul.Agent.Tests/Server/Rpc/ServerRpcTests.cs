@@ -449,7 +449,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
 
         async Task<bool> ArrivesAsync(RaftMessage message)
         {
-            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+            using var timeout = new CancellationTokenSource(Eventually.Timeout);
             try
             {
                 while (await heard.Reader.ReadAsync(timeout.Token) != message)

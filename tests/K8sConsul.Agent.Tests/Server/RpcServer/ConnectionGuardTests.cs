@@ -11,7 +11,7 @@ namespace K8sConsul.Server.Tests.RpcServer;
 
 public sealed class ConnectionGuardTests
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = Eventually.Timeout;
 
     [Fact]
     public async Task A_connection_that_says_nothing_is_closed()

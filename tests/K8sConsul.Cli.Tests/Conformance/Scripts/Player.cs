@@ -13,7 +13,7 @@ namespace K8sConsul.Conformance.Tests.Scripts;
 internal sealed partial class Player
 {
     /// <summary>Long enough for anti-entropy and session expiry on a busy machine; reaching it fails the case.</summary>
-    private static readonly TimeSpan UntilLimit = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan UntilLimit = Eventually.Timeout;
 
     /// <summary>
     /// A head start for requests that are to wait. Nothing depends on it: a request that comes late finds its answer at once,

@@ -129,7 +129,7 @@ public sealed class DeduplicatorTests : IAsyncLifetime
 
         public async Task BecomesAsync(SharingRole wanted)
         {
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+            using var limit = new CancellationTokenSource(Eventually.Timeout);
             while (await _roles.Reader.ReadAsync(limit.Token) != wanted)
             {
                 // On the way there.
@@ -138,7 +138,7 @@ public sealed class DeduplicatorTests : IAsyncLifetime
 
         public async Task HearsAsync(string wanted)
         {
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+            using var limit = new CancellationTokenSource(Eventually.Timeout);
             while (await _heard.Reader.ReadAsync(limit.Token) != wanted)
             {
                 // An earlier one.

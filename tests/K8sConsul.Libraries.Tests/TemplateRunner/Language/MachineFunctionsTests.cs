@@ -7,7 +7,7 @@ namespace K8sConsul.TemplateRunner.Tests.Language;
 /// <summary>Functions that touch the machine: when they do, and what they refuse.</summary>
 public sealed class MachineFunctionsTests : IDisposable
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = Eventually.Timeout;
 
     private readonly TempFolder _folder = new();
 
@@ -75,7 +75,7 @@ public sealed class MachineFunctionsTests : IDisposable
     [InlineData("\"/x\" \"\" \"\" \"0644\" \"apend\" \"x\"", "writeToFile: unknown flag \"apend\": there are append and newline")]
     [InlineData("\"/x\" \"\" \"\" \"0644\"", "writeToFile: wrong number of arguments, expected 5 or 6, but got 4")]
     [InlineData("\"/proc/none/x\" \"\" \"\" \"0644\" \"x\"", "writeToFile: open /proc/none/x: no such file or directory")]
-    [InlineData("\"/tmp/x\" \"nobody-here\" \"\" \"0644\" \"x\"", "writeToFile: user: unknown user nobody-here")]
+    [InlineData("\"/proc/none/x\" \"nobody-here\" \"\" \"0644\" \"x\"", "writeToFile: user: unknown user nobody-here")]
     public void A_bad_call_is_told(string arguments, string error)
     {
         Assert.EndsWith(error, Render($"{{{{writeToFile {arguments}}}}}", KnownData.Sample).Error, StringComparison.Ordinal);

@@ -16,7 +16,7 @@ public sealed class PosixSignalsTests
     {
         Assert.SkipWhen(IsIgnored(signal), "whoever started the tests has this signal ignored, as nohup does; .NET leaves it so");
         using var signals = new PosixSignals();
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var limit = new CancellationTokenSource(Eventually.Timeout);
         Assert.True(Programs.Signal(Environment.ProcessId, signal, toGroup: false));
         Assert.Equal(signal, await signals.NextAsync(limit.Token));
     }

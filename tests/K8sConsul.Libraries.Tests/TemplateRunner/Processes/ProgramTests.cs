@@ -6,7 +6,7 @@ namespace K8sConsul.TemplateRunner.Tests.Processes;
 /// <summary>With real programs. They say by files, and by pipes of files, how far they are.</summary>
 public sealed class ProgramTests : IDisposable
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan _timeout = Eventually.Timeout;
 
     private readonly TempFolder _folder = new();
     private readonly ManualTime _time = new();

@@ -10,7 +10,7 @@ public sealed class SystemdNoticeTests
     public void Readiness_is_said_once_there_is_somebody_to_hear_it()
     {
         using var folder = new TempFolder();
-        using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { ReceiveTimeout = 20_000 };
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { ReceiveTimeout = 60_000 };
         socket.Bind(new UnixDomainSocketEndPoint(folder.Path("notify")));
         SystemdNotice.SayReady(folder.Path("notify"));
         byte[] heard = new byte[100];

@@ -13,7 +13,7 @@ namespace K8sConsul.TemplateRunner.Tests;
 /// <summary>An agent whose every answer is given by the test: requests wait until they are answered.</summary>
 internal sealed class FakeConsul : IAsyncDisposable
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan _timeout = Eventually.Timeout;
 
     private readonly WebApplication _app;
     private readonly ConcurrentDictionary<string, Channel<FakeRequest>> _requests = new(StringComparer.Ordinal);

@@ -5,7 +5,7 @@ namespace K8sConsul.TemplateRunner.Tests;
 /// <summary>Keeps what is logged, and lets a test wait for a line.</summary>
 internal sealed class LogList : ILogger
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan _timeout = Eventually.Timeout;
 
     private readonly List<string> _lines = [];
     private readonly List<(string Part, TaskCompletionSource Seen)> _waiting = [];

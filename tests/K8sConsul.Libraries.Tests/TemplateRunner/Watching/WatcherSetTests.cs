@@ -219,7 +219,7 @@ public sealed class WatcherSetTests : IAsyncLifetime
         FakeRequest request = await _consul.NextAsync(Key);
         Assert.DoesNotContain("index", request.Query, StringComparison.Ordinal);
         _watchers.Stop(_key);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => request.Answered.WaitAsync(TimeSpan.FromSeconds(20)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => request.Answered.WaitAsync(Eventually.Timeout));
     }
 
     [Fact]
@@ -434,12 +434,12 @@ public sealed class WatcherSetTests : IAsyncLifetime
 
     private async Task WaitForNewsAsync()
     {
-        Assert.True(await _news.WaitAsync(TimeSpan.FromSeconds(20)), "no watcher has told anything");
+        Assert.True(await _news.WaitAsync(Eventually.Timeout), "no watcher has told anything");
     }
 
     private Task<string> FailureAsync()
     {
-        return _failed.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        return _failed.Task.WaitAsync(Eventually.Timeout);
     }
 
     private Task<FakeRequest> NextAfterSpacingAsync()
@@ -462,7 +462,7 @@ public sealed class WatcherSetTests : IAsyncLifetime
 
     private async Task ArmedAsync(TimeSpan by)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var limit = new CancellationTokenSource(Eventually.Timeout);
         while (_time.NextDue != by)
         {
             Assert.False(limit.IsCancellationRequested, $"nobody waits for {by}, but for {_time.NextDue}");

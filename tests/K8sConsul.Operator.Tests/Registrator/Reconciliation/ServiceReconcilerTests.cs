@@ -8,7 +8,7 @@ namespace K8sConsul.Registrator.Tests.Reconciliation;
 /// <summary>The loop that carries plans out.</summary>
 public sealed class ServiceReconcilerTests
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = Eventually.Timeout;
 
     [Fact]
     public async Task Nothing_is_removed_before_the_source_has_listed_everything()
