@@ -122,16 +122,9 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
                 continue;
             }
 
-            Task waiting = Task.WhenAny(changed, restored).WaitAsync(wait, time, cancellationToken);
+            Task waiting = FirstTask.WaitAsync([changed, restored], wait, time, cancellationToken);
             _waitsFor = changed;
-            try
-            {
-                await waiting.ConfigureAwait(false);
-            }
-            catch (TimeoutException)
-            {
-                // The earliest deadline has been reached.
-            }
+            await waiting.ConfigureAwait(false);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Reflection;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Sessions;
 using K8sConsul.Server.Tests.Support;
@@ -158,6 +159,25 @@ public sealed class SessionTimersTests : IAsyncLifetime
         await Eventually.TrueAsync(() => _log.Store.Current.SessionList().Sessions.IsEmpty, "those that lived have ended too");
     }
 
+    /// <summary>
+    /// While sessions are only renewed, every wait ends by its timeout. The next new session would run all continuations that those waits
+    /// have left, at quadratic cost.
+    /// </summary>
+    [Fact]
+    public async Task Waits_that_time_out_do_not_pile_up()
+    {
+        Create("a", "10s");
+        await LeadAsync(timers: 1);
+        for (int i = 0; i < 50; i++)
+        {
+            await AdvanceAsync(TimeSpan.FromSeconds(15));
+            Renew(Get("a"));
+        }
+
+        await Eventually.TrueAsync(() => _timers.IsSettled && _time.Armed == 1, "the duty waits");
+        Assert.InRange(ContinuationsOnNextChange(), 0, 2);
+    }
+
     [Fact]
     public async Task Sessions_that_a_restore_brings_have_timers()
     {
@@ -251,6 +271,19 @@ public sealed class SessionTimersTests : IAsyncLifetime
     private bool Exists(string id) => _log.Store.Current.SessionGet(id).Session is not null;
 
     private void Renew(SessionRecord session) => _timers.Renew(session);
+
+    /// <summary>A task has no public count of its continuations. It holds none, one, or a list in which removed ones are null.</summary>
+    private int ContinuationsOnNextChange()
+    {
+        const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+        object? changed = typeof(SessionTimers).GetField("_waitsFor", Private)!.GetValue(_timers);
+        return typeof(Task).GetField("m_continuationObject", Private)!.GetValue(changed) switch
+        {
+            null => 0,
+            List<object?> list => list.ToArray().Count(static continuation => continuation is not null),
+            _ => 1,
+        };
+    }
 
     private Task GoneAsync(string id) => Eventually.TrueAsync(() => !Exists(id), $"session {id} ends");
 
