@@ -91,7 +91,7 @@ public sealed class ProxyHost : IAsyncDisposable
         {
             Task[] handover = _handover is null ? [] : [_handover.Replaced, _gaveUp.Task];
             Task<string?>[] cutOff = _options.ExitsWhenCutOff ? [WaitUntilCutOffAsync(serving.Token)] : [];
-            Task first = await Task.WhenAny([.. watchers, .. handover, .. cutOff, _applicationEnded.Task.WaitAsync(stop)]);
+            Task? first = await FirstUnlessStoppedAsync([.. watchers, .. handover, .. cutOff, _applicationEnded.Task], stop);
             await serving.CancelAsync();
             await announcing;
             if (first == _gaveUp.Task)
@@ -99,7 +99,7 @@ public sealed class ProxyHost : IAsyncDisposable
                 throw new IOException($"the running proxy is not replaced: {await _gaveUp.Task}");
             }
 
-            if (!first.IsFaulted)
+            if (first is not { IsFaulted: true })
             {
                 await ShutDownAsync();
             }
@@ -120,6 +120,19 @@ public sealed class ProxyHost : IAsyncDisposable
             await watchersEnded.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Task.WhenAll(_options.Sources.Select(source => source.WithdrawAsync(_session)));
             await watchersEnded;
+        }
+    }
+
+    /// <returns>The task that ended first, or null if the proxy was stopped before.</returns>
+    private static async Task<Task?> FirstUnlessStoppedAsync(Task[] tasks, CancellationToken stop)
+    {
+        try
+        {
+            return await FirstTask.WaitAsync(tasks, stop);
+        }
+        catch (OperationCanceledException)
+        {
+            return null;
         }
     }
 

@@ -88,10 +88,8 @@ internal sealed partial class LeafCache(
             }
 
             // Timers round down to milliseconds, and would wake the reader just too early.
-            using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            Task due = Task.Delay(Min(pause, WaitMax) + TimeSpan.FromMilliseconds(1), time, timer.Token);
-            await Task.WhenAny(changed, ca.Replaced, due).ConfigureAwait(false);
-            await timer.CancelAsync().ConfigureAwait(false);
+            TimeSpan timeout = Min(pause, WaitMax) + TimeSpan.FromMilliseconds(1);
+            await FirstTask.WaitAsync([changed, ca.Replaced], timeout, time, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
         }
     }

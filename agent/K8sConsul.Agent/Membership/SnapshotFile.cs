@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Gossip;
 using K8sConsul.Posix;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Membership;
@@ -136,7 +137,7 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
             // Until the next lines have gathered; a pool that is closing does not wait.
             if (!_lines.Reader.Completion.IsCompleted && !flush)
             {
-                await Task.WhenAny(Task.Delay(_flushInterval, _time), _lines.Reader.Completion);
+                await FirstTask.WaitAsync([_lines.Reader.Completion], _flushInterval, _time, CancellationToken.None);
             }
         }
     }

@@ -42,7 +42,7 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
         Task<Outcome?>[] reads =
             [.. targets.Select((target, position) => WatchAsync(request, target, position, absences?[position], stop.Token))];
-        await Task.WhenAny(reads).ConfigureAwait(false);
+        await FirstTask.WaitAsync(reads, CancellationToken.None).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         Outcome?[] outcomes = await Task.WhenAll(reads).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
@@ -141,7 +141,7 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task[] waits = [.. reads.Select(WaitAsync)];
-        Task first = await Task.WhenAny(waits).ConfigureAwait(false);
+        Task first = await FirstTask.WaitAsync(waits, CancellationToken.None).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first.ConfigureAwait(false);

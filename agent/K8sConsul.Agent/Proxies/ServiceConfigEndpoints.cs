@@ -80,7 +80,7 @@ internal sealed class ServiceConfigEndpoints(
 
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
             Task[] central = result.StartWaits(stop.Token);
-            await Task.WhenAny([.. central, .. registration]).ConfigureAwait(false);
+            await FirstTask.WaitAsync([.. central, .. registration], CancellationToken.None).ConfigureAwait(false);
             await stop.CancelAsync().ConfigureAwait(false);
 
             // If the wait has failed, the next read reports why.

@@ -7,6 +7,7 @@ using K8sConsul.Server.Settings;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Certificates;
@@ -344,7 +345,7 @@ internal sealed partial class CaManager(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task timer = Task.Delay(longest, server.Time, stop.Token);
         Task remote = primary is null || primaryCa is null ? timer : primaryCa.WaitForChangeAsync(primary, stop.Token);
-        Task first = await Task.WhenAny(watches.Signalled, timer, remote).ConfigureAwait(false);
+        Task first = await FirstTask.WaitAsync([watches.Signalled, timer, remote], CancellationToken.None).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await remote.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first.ConfigureAwait(false);

@@ -5,6 +5,7 @@ using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Identity;
 
@@ -27,7 +28,7 @@ public sealed class IdAssignment(
             Task members = gossip.NextMembersAsync();
             Task view = raft.NextViewAsync();
             await TryAsync(cancellationToken).ConfigureAwait(false);
-            await Task.WhenAny(raft.History.Identified, members, view, Task.Delay(_retryInterval, time, cancellationToken))
+            await FirstTask.WaitAsync([raft.History.Identified, members, view], _retryInterval, time, cancellationToken)
                 .ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
         }

@@ -3,6 +3,7 @@ using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
 using K8sConsul.Storage;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Identity;
@@ -53,7 +54,7 @@ public sealed partial class IdentityWatch(
         HashSet<string> reported = [];
         while (true)
         {
-            Task changed = Task.WhenAny(gossip.NextMembersAsync(), gossip.NextWanMembersAsync());
+            Task[] changes = [gossip.NextMembersAsync(), gossip.NextWanMembersAsync()];
             IReadOnlyList<ServerParts> alive = strangers.Alive;
             foreach (ServerParts server in alive.Where(server => !reported.Contains(server.Name)))
             {
@@ -61,7 +62,7 @@ public sealed partial class IdentityWatch(
             }
 
             reported = [.. alive.Select(static server => server.Name)];
-            await changed.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await FirstTask.WaitAsync(changes, cancellationToken).ConfigureAwait(false);
             await Task.Delay(_coalesceInterval, time, cancellationToken).ConfigureAwait(false);
         }
     }

@@ -4,6 +4,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Leader;
@@ -190,7 +191,7 @@ public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconcile
 
             using var round = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             Task following = FollowChangesAsync(round, cancellationToken);
-            await Task.WhenAny(following, restore.Signalled).ConfigureAwait(false);
+            await FirstTask.WaitAsync([following, restore.Signalled], CancellationToken.None).ConfigureAwait(false);
             await round.CancelAsync().ConfigureAwait(false);
             await following.ConfigureAwait(false);
         }

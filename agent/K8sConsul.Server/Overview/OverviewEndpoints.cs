@@ -9,6 +9,7 @@ using K8sConsul.Server.Identity;
 using K8sConsul.Server.Membership;
 using K8sConsul.State;
 using K8sConsul.State.Records;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Overview;
 
@@ -69,8 +70,7 @@ public sealed class OverviewEndpoints(
             }
 
             TimeSpan pause = left < _refreshInterval ? left : _refreshInterval;
-            Task ended = await Task.WhenAny(view, members, note, Task.Delay(pause, time, cancellationToken)).ConfigureAwait(false);
-            await ended.ConfigureAwait(false);
+            Task? ended = await FirstTask.WaitAsync([view, members, note], pause, time, cancellationToken).ConfigureAwait(false);
             if (ended == view || ended == members)
             {
                 await Task.Delay(_debounceDelay, time, cancellationToken).ConfigureAwait(false);
@@ -80,10 +80,12 @@ public sealed class OverviewEndpoints(
 
     private async Task AwaitLeaderAsync(CancellationToken cancellationToken)
     {
-        Task expired = Task.Delay(_electionTimeout, time, cancellationToken);
-        for (Task changed = raft.NextViewAsync(); raft.View.Leader.IsNone && !expired.IsCompleted; changed = raft.NextViewAsync())
+        using var deadline = new Deadline(_electionTimeout, time, cancellationToken);
+        Task changed = raft.NextViewAsync();
+        while (raft.View.Leader.IsNone && !deadline.Token.IsCancellationRequested)
         {
-            await Task.WhenAny(changed, expired).ConfigureAwait(false);
+            await changed.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            changed = raft.NextViewAsync();
         }
     }
 

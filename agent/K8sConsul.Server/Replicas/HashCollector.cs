@@ -4,6 +4,7 @@ using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Replicas;
@@ -37,8 +38,10 @@ internal sealed partial class HashCollector(
         Task<ReplicaHash?[]> hashes = Task.WhenAll(calls.Select(static call => call.Hash));
         try
         {
-            Task responded = Task.WhenAll(calls.Select(static call => Task.WhenAny(call.Waiting, call.Hash)));
-            await Task.WhenAny(responded, Task.Delay(_waitingTimeout, time, round.Token)).ConfigureAwait(false);
+            // These waits end with the round, because it ends all calls.
+            Task responded = Task.WhenAll(
+                calls.Select(static call => FirstTask.WaitAsync([call.Waiting, call.Hash], CancellationToken.None)));
+            await responded.WaitAsync(_waitingTimeout, time, round.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (calls.Count(static call => call.Waiting.IsCompleted) < 2)
             {
                 return [];

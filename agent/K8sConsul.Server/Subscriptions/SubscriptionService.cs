@@ -1,5 +1,6 @@
 using Grpc.Core;
 using K8sConsul.Server.Subscriptions.Wire;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
 
@@ -65,8 +66,8 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
                 await sender.SendAsync(poll).ConfigureAwait(false);
 
                 var pause = TimeSpan.FromMilliseconds(Math.Min(Volatile.Read(ref _streams) * 1000 / PollsPerSecondMax, PauseMsMax));
-                await Task.WhenAny(received, Task.Delay(pause, time, ended.Token)).ConfigureAwait(false);
-                await Task.WhenAny(received, changed).ConfigureAwait(false);
+                await FirstTask.WaitAsync([received], pause, time, ended.Token).ConfigureAwait(false);
+                await FirstTask.WaitAsync([received, changed], CancellationToken.None).ConfigureAwait(false);
                 ended.Token.ThrowIfCancellationRequested();
             }
         }

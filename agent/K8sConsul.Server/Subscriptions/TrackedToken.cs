@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
 
@@ -69,7 +70,7 @@ public sealed class TrackedToken(ITokenResolver resolver, string secret, TimePro
         }
 
         _lookup = lookup.AsTask();
-        _settled = Task.WhenAny(_lookup, Task.Delay(Grace, time, CancellationToken.None));
+        _settled = FirstTask.WaitAsync([_lookup], Grace, time, CancellationToken.None);
         return false;
     }
 

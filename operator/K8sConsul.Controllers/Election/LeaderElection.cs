@@ -55,7 +55,7 @@ public sealed partial class LeaderElection(KubeApi api, string inNamespace, stri
     {
         while (!running.IsCompleted && !stop.IsCancellationRequested)
         {
-            await Task.WhenAny(running, Task.Delay(LeaseRule.Retry, time, stop)).ConfigureAwait(false);
+            await running.WaitAsync(LeaseRule.Retry, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (running.IsCompleted || stop.IsCancellationRequested)
             {
                 break;

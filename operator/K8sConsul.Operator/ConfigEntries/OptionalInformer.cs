@@ -2,6 +2,7 @@ using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Operator.ConfigEntries;
 
@@ -30,7 +31,7 @@ internal sealed class OptionalInformer<T>
             UnreadableChanged = ReportUnreadable,
         };
         Namespace = inNamespace;
-        Ready = Task.WhenAny(_informer.Synced, source.Missing);
+        Ready = FirstTask.WaitAsync([_informer.Synced, source.Missing], CancellationToken.None);
     }
 
     /// <summary>Null stands for all.</summary>

@@ -2,6 +2,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Objects;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Operator.Execution;
 
@@ -58,8 +59,8 @@ internal sealed partial class MeshClaimStore(KubeApi api, TimeProvider time, ILo
     {
         try
         {
-            await Task.WhenAny(listed).WaitAsync(cancellationToken);
-            await Task.WhenAny(Task.WhenAll(listed), Task.Delay(_listTimeout, time, cancellationToken));
+            await FirstTask.WaitAsync(listed, cancellationToken);
+            await FirstTask.WaitAsync([Task.WhenAll(listed)], _listTimeout, time, cancellationToken);
             while (!cancellationToken.IsCancellationRequested)
             {
                 bool isStored = await SucceedsAsync(() => UpdateAsync([.. clusters()], cancellationToken), cancellationToken);

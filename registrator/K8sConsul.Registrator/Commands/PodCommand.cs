@@ -136,7 +136,7 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         using var end = new CancellationTokenSource(Timeout.InfiniteTimeSpan, surroundings.Time);
         await using CancellationTokenRegistration delayed = stop.Register(() => end.CancelAfter(_shutdownDelay));
         Task[] work = standIn is null ? [keeper.RunAsync(end.Token)] : [keeper.RunAsync(end.Token), standIn.RunAsync(end.Token)];
-        await Task.WhenAny(work).ConfigureAwait(false);
+        await FirstTask.WaitAsync(work, CancellationToken.None).ConfigureAwait(false);
         await end.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(work).ConfigureAwait(false);
     }

@@ -41,7 +41,7 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task following = source.RunAsync(_wake.Wake, end.Token);
         Task keeping = KeepAsync(end.Token);
-        await Task.WhenAny(following, keeping).ConfigureAwait(false);
+        await FirstTask.WaitAsync([following, keeping], CancellationToken.None).ConfigureAwait(false);
         await end.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(following, keeping).ConfigureAwait(false);
     }

@@ -48,7 +48,7 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task[] running = [.. loops.Select(loop => loop(ending.Token))];
-        await Task.WhenAny(running).ConfigureAwait(false);
+        await FirstTask.WaitAsync(running, CancellationToken.None).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);
         try
         {

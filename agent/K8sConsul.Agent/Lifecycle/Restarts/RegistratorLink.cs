@@ -4,6 +4,7 @@ using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Api;
 using K8sConsul.Gossip;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Restarts;
@@ -36,7 +37,7 @@ internal sealed partial class RegistratorLink(AgentContext agent, GossipPool lan
         sync.Hold();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task limit = cluster.DelayWithLeaderAsync(agent.Source, agent.Restart.RegistratorWait, agent.Time, stop.Token);
-        await Task.WhenAny(_registered.Task, limit).ConfigureAwait(false);
+        await FirstTask.WaitAsync([_registered.Task, limit], CancellationToken.None).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         if (limit.IsCompleted)
         {

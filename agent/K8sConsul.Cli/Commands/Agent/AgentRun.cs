@@ -4,6 +4,7 @@ using K8sConsul.Agent.Tls;
 using K8sConsul.Api.Memory;
 using K8sConsul.Go;
 using K8sConsul.Logging;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Cli.Commands.Agent;
@@ -118,7 +119,7 @@ internal sealed class AgentRun
             while (!interrupted && !starting.IsCompleted)
             {
                 Task<bool> signal = _signals.Arrived.WaitToReadAsync(stop.Token).AsTask();
-                await Task.WhenAny(starting, signal);
+                await FirstTask.WaitAsync([starting, signal], CancellationToken.None);
                 if (signal.IsCompletedSuccessfully && !starting.IsCompleted
                     && _signals.Arrived.TryRead(out AgentSignal arrived)
                     && arrived is AgentSignal.Interrupt or AgentSignal.Terminated)
@@ -150,7 +151,7 @@ internal sealed class AgentRun
         {
             using var waiting = new CancellationTokenSource();
             Task<AgentSignal> signal = _signals.Arrived.ReadAsync(waiting.Token).AsTask();
-            if (await Task.WhenAny(signal, _process.Completed) != signal)
+            if (await FirstTask.WaitAsync([signal, _process.Completed], CancellationToken.None) != signal)
             {
                 await waiting.CancelAsync();
                 return await _process.Completed == AgentEnd.Left ? ExitCode.Success : ExitCode.Failure;
@@ -198,7 +199,7 @@ internal sealed class AgentRun
         while (true)
         {
             Task<AgentSignal> signal = _signals.Arrived.ReadAsync(waiting.Token).AsTask();
-            Task first = await Task.WhenAny(leaving, signal, timeout);
+            Task first = await FirstTask.WaitAsync([leaving, signal, timeout], CancellationToken.None);
             if (first == signal && await signal is AgentSignal.DumpMetrics)
             {
                 DumpMetrics();

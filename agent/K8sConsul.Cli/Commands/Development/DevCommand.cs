@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using K8sConsul.Cli.Commands.Handlers;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Posix;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Cli.Commands.Development;
 
@@ -168,7 +169,7 @@ internal sealed class DevCommand : Command
         List<DevAgentProcess> running = [.. agents];
         while (running.Count > 0)
         {
-            await Task.WhenAny(running.Select(static agent => agent.Ended)).WaitAsync(stop).ConfigureAwait(false);
+            await FirstTask.WaitAsync([.. running.Select(static agent => agent.Ended)], stop).ConfigureAwait(false);
             foreach (DevAgentProcess ended in running.FindAll(static agent => agent.Ended.IsCompleted))
             {
                 running.Remove(ended);

@@ -2,6 +2,7 @@ using K8sConsul.Cli.Commands.Handlers;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Cli.Commands.Locks;
 
@@ -64,7 +65,7 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
         using var done = CancellationTokenSource.CreateLinkedTokenSource(released);
         Task<string> monitor = MonitorAsync(done.Token);
         Task expiry = _session!.AwaitExpiryAsync(done.Token);
-        Task first = await Task.WhenAny(monitor, expiry).ConfigureAwait(false);
+        Task first = await FirstTask.WaitAsync([monitor, expiry], CancellationToken.None).ConfigureAwait(false);
         await done.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(monitor, expiry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         released.ThrowIfCancellationRequested();

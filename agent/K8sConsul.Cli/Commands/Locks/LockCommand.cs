@@ -6,6 +6,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
 using K8sConsul.Posix;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Cli.Commands.Locks;
 
@@ -175,7 +176,7 @@ internal sealed class LockCommand : ClientCommand
         Task<string> loss = held.AwaitLossAsync(ended.Token);
         try
         {
-            await Task.WhenAny(child.Ended, loss).ConfigureAwait(false);
+            await FirstTask.WaitAsync([child.Ended, loss], CancellationToken.None).ConfigureAwait(false);
             if (child.Ended.IsCompleted)
             {
                 // A command that exits may leave a daemon on purpose. One that was killed leaves its unfinished work.

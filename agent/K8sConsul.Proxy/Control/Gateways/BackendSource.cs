@@ -56,7 +56,7 @@ internal sealed class BackendSource(string service) : ProxySource
             string? known = hash is not null && _answered?.Request.Version == request.Version ? _answered.Value.Hash : null;
             using var superseded = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             Task<ProxyFeed> read = FetchAsync(client, QueryFor(request.Backends, known, wait), superseded.Token);
-            if (await Task.WhenAny(read, changed) == read)
+            if (await FirstTask.WaitAsync([read, changed], CancellationToken.None) == read)
             {
                 ProxyFeed feed = await read;
                 _answered = (request, feed.Hash);

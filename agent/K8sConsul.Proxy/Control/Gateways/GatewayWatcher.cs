@@ -46,7 +46,7 @@ internal sealed class GatewayWatcher : IProxyWatcher
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task[] loops = [_reader.RunAsync(ended.Token), CombineAsync(ended.Token)];
-        await Task.WhenAny(loops);
+        await FirstTask.WaitAsync(loops, CancellationToken.None);
         await ended.CancelAsync();
         try
         {

@@ -75,7 +75,7 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
 
         // If one loop fails, the other one must end too. Otherwise the gateway would keep its routes forever, and report nothing.
         Task[] loops = [WatchAsync(client, ended.Token), LoadAsync(client, ended.Token)];
-        await Task.WhenAny(loops);
+        await FirstTask.WaitAsync(loops, CancellationToken.None);
         await ended.CancelAsync();
         await Task.WhenAll(loops);
     }

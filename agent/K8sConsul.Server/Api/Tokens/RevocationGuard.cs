@@ -1,4 +1,5 @@
 using K8sConsul.Acl;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Api.Tokens;
 
@@ -93,7 +94,7 @@ public static class RevocationGuard
     /// <summary>When either task ends, in whatever way, cancels the other and waits for it.</summary>
     private static async Task RaceAsync(Task work, Task watch, CancellationTokenSource stop)
     {
-        await Task.WhenAny(work, watch).ConfigureAwait(false);
+        await FirstTask.WaitAsync([work, watch], CancellationToken.None).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(work, watch).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using K8sConsul.Server.Modules;
 using K8sConsul.State.Watching;
+using K8sConsul.Timing;
 using K8sConsul.Vault;
 using Microsoft.Extensions.Logging;
 
@@ -64,7 +65,7 @@ internal sealed partial class VaultMonitor(ServerContext server, CaStateCache st
                 ? Task.Delay(Timeout.InfiniteTimeSpan, server.Time, stop.Token)
                 : clients.For(settings).KeepTokenAsync(Report, stop.Token);
             Task changed = WaitForOtherSettingsAsync(settings, stop.Token);
-            Task first = await Task.WhenAny(keeping, changed).ConfigureAwait(false);
+            Task first = await FirstTask.WaitAsync([keeping, changed], CancellationToken.None).ConfigureAwait(false);
             await stop.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(keeping, changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Watch(settings: null);

@@ -1,5 +1,6 @@
 using K8sConsul.Posix;
 using K8sConsul.TemplateRunner.Configuration;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.TemplateRunner.Processes;
@@ -70,8 +71,7 @@ internal sealed partial class ChildProcess(
         if (config.Splay > TimeSpan.Zero && _program is { } program)
         {
             // It may end by itself meanwhile; then that is the end.
-            Task splay = Task.Delay(config.Splay * random(), time, cancellationToken);
-            await Task.WhenAny(splay, program.Ended).ConfigureAwait(false);
+            await FirstTask.WaitAsync([program.Ended], config.Splay * random(), time, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
         }
 
