@@ -16,6 +16,9 @@ public sealed record ConsulTags
     /// <summary>The tag of the node's ID, which stays with a node wherever it is started.</summary>
     public const string Identity = "id";
 
+    /// <summary>The tag of a server that may elect itself.</summary>
+    public const string BootstrapTag = "bootstrap";
+
     /// <summary>The tag of K8sConsul's own release. Consul and releases before 2.1 do not have it.</summary>
     public const string ReleaseTag = "release";
 
@@ -74,7 +77,7 @@ public sealed record ConsulTags
         tags["ft_fs"] = "1";
         if (bootstrap)
         {
-            tags["bootstrap"] = "1";
+            tags[BootstrapTag] = "1";
         }
 
         if (expect > 1)

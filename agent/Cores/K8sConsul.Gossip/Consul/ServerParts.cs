@@ -99,7 +99,7 @@ public sealed record ServerParts
             Cluster = member.Tag(ConsulTags.ClusterTag),
             RaftVersion = raftVersion,
             Expect = expect,
-            Bootstrap = member.Tags.ContainsKey("bootstrap"),
+            Bootstrap = member.Tags.ContainsKey(ConsulTags.BootstrapTag),
             NonVoter = member.Tags.ContainsKey("nonvoter") || member.Tags.ContainsKey("read_replica"),
             UseTls = member.Tags.ContainsKey("use_tls"),
             Segment = member.Tag("segment"),
