@@ -150,6 +150,7 @@ internal sealed class AgentParts
                 SelfChecks.DataDirectory(agent),
                 SelfChecks.Metrics(agent, observer),
                 _watches,
+                server is null ? null : new LoopPart("cluster search", new ClusterSearch(agent, gossip, server.Founder).RunAsync),
                 new LoopPart("joins", joins.RunAsync),
                 flood is null ? null : new LoopPart("flood joins", flood.RunAsync),
                 Departure,

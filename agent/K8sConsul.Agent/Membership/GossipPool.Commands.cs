@@ -128,7 +128,8 @@ public sealed partial class GossipPool
         return outcome.Keyring!;
     }
 
-    private async Task<IReadOnlyList<MemberAddress>> ResolveAsync(string text, List<string> errors, CancellationToken cancellationToken)
+    /// <summary>The addresses that <c>[name/]host[:port]</c> stands for. If there are none, it adds the reason to the errors.</summary>
+    internal async Task<IReadOnlyList<MemberAddress>> ResolveAsync(string text, List<string> errors, CancellationToken cancellationToken)
     {
         try
         {

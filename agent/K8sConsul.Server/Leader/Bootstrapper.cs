@@ -38,9 +38,6 @@ public sealed partial class Bootstrapper(
     /// <summary>Whether all changes so far have been processed.</summary>
     internal bool IsIdle => Volatile.Read(ref _processedCount) == Volatile.Read(ref _changeCount);
 
-    /// <summary>The Raft configuration of a cluster that consists only of this server.</summary>
-    public RaftConfiguration Alone() => new([new RaftServer(options.Raft.Self, options.RpcAdvertise.ToString())]);
-
     public void Start()
     {
         if (options.BootstrapExpect > 0)
@@ -139,6 +136,13 @@ public sealed partial class Bootstrapper(
             {
                 // The unreachable server may already belong to a cluster, so the only safe choice is to ask again.
                 Notify();
+                return false;
+            }
+
+            // A development agent is in bootstrap mode without having the tag.
+            if (peers.Looking || peers.Founding)
+            {
+                LogBootstrapPeer(server.Name);
                 return false;
             }
 

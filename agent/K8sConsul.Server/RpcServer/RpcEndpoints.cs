@@ -36,6 +36,9 @@ public sealed partial class RpcEndpoints(
     /// <summary>Without one, the port lacks <see cref="HashState"/>, as those of releases before 2.2 do.</summary>
     internal ReplicaHasher? Hasher { get; init; }
 
+    /// <summary>Completes the response to <see cref="Peers"/> of a server without a configuration. Releases before 2.3 add nothing.</summary>
+    public Action<PeersReply>? AddFoundingReport { get; init; }
+
     public override async Task RaftBatches(IAsyncStreamReader<RaftBatch> requestStream, IServerStreamWriter<RaftAccepted> responseStream, ServerCallContext context)
     {
         ServerId peer = PeerOf(context);
@@ -180,7 +183,11 @@ public sealed partial class RpcEndpoints(
         var reply = new PeersReply();
         reply.Addresses.AddRange(configuration.Servers.Select(server => server.Address));
         reply.Ids.AddRange(configuration.Servers.Select(server => server.Id.ToString()));
-        if (!configuration.IsEmpty && stats.LastEntry == RaftBootstrap.Last)
+        if (configuration.IsEmpty)
+        {
+            AddFoundingReport?.Invoke(reply);
+        }
+        else if (stats.LastEntry == RaftBootstrap.Last)
         {
             reply.Forming = UnsafeByteOperations.UnsafeWrap(configuration.Encode());
         }

@@ -41,6 +41,9 @@ public sealed record ConsulServerOptions
     /// <summary>Become a cluster of one when there is no log yet.</summary>
     public bool Bootstrap { get; init; }
 
+    /// <summary>With <see cref="Bootstrap"/>, the server first looks for a cluster at its LAN join addresses.</summary>
+    public bool HasJoinAddresses { get; init; }
+
     /// <summary>Servers to wait for before the first election; 0 waits to be added to a cluster.</summary>
     public int BootstrapExpect { get; init; }
 

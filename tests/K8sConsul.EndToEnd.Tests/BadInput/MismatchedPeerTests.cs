@@ -50,11 +50,12 @@ public sealed class MismatchedPeerTests : IAsyncDisposable
     public async Task Two_bootstrapped_servers_that_meet_both_go_on_leading()
     {
         await using var first = new AgentProcess("first", _directory, "-server", "-bootstrap");
-        await using var second = new AgentProcess("second", _directory, "-server", "-bootstrap", "-retry-join=" + first.LanAddress);
-        first.Start();
-        second.Start();
+        await using var second = new AgentProcess("second", _directory, "-server", "-bootstrap");
+        await first.StartWithLeaderAsync();
+        await second.StartWithLeaderAsync();
+        await second.PutAsync("agent/join/" + first.LanAddress, string.Empty);
 
-        // Which refusal comes first depends on whether the other server already has data.
+        // Which refusal comes first depends on whether the other server has announced its cluster ID.
         string[] refusals = ["not adding server: server=", "Only one node should be in bootstrap mode, not adding Raft peer.: node_to_add="];
         foreach (AgentProcess server in (AgentProcess[])[first, second])
         {

@@ -44,6 +44,7 @@ internal static class ServerSettings
             Memory = agent.Memory,
             Jobs = agent.Jobs,
             Bootstrap = config.Server.Bootstrap || config.DevMode,
+            HasJoinAddresses = config.Join.StartLan.Count + config.Join.RetryLan.Count > 0,
             BootstrapExpect = config.Server.ReadReplica ? 0 : config.Server.BootstrapExpect,
             RpcHoldTimeout = config.Server.RpcHoldTimeout,
             RpcHandshakeTimeout = config.Limits.RpcHandshakeTimeout,

@@ -54,6 +54,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
     [Theory]
     [InlineData("expects another number")]
     [InlineData("bootstraps alone")]
+    [InlineData("is a development agent that looks for a cluster")]
     [InlineData("has no id")]
     [InlineData("has the id of another")]
     [InlineData("is a read replica")]
@@ -66,18 +67,21 @@ public sealed class BootstrapperTests : IAsyncLifetime
         {
             "expects another number" => Of(_servers[2], expect: 5),
             "bootstraps alone" => Of(_servers[2], expect: 0, bootstrap: true),
+            "is a development agent that looks for a cluster" => Of(_servers[2], expect: 0),
             "has no id" => Of(_servers[2], id: ""),
             "has the id of another" => Of(_servers[2], id: "s2"),
             "is a read replica" => Of(_servers[2], nonVoter: true),
             "has failed" => Of(_servers[2]) with { Status = MemberStatus.Failed },
             _ => Of(_servers[2], datacenter: "dc2"),
         };
+        _servers[2].AddFoundingReport = reply => reply.Looking = fault.Contains("looks for", StringComparison.Ordinal);
         _members = Members.List(Of(_servers[0]), Of(_servers[1]), third);
         first.Notify();
 
         // The next change finds everything in order: that it is acted on shows that the fault was looked at and did not end the waiting.
         await Eventually.TrueAsync(() => first.IsIdle, "the members were looked at");
         Assert.True(_servers[0].Raft.Configuration.IsEmpty);
+        _servers[2].AddFoundingReport = null;
         See([.. _servers]);
         await Eventually.TrueAsync(() => !_servers[0].Raft.Configuration.IsEmpty, "the cluster is formed when the fault is gone");
     }
@@ -138,13 +142,6 @@ public sealed class BootstrapperTests : IAsyncLifetime
         }
 
         await Eventually.TrueAsync(() => !_servers[0].Raft.Configuration.IsEmpty, "the cluster is formed when all can be asked");
-    }
-
-    [Fact]
-    public void Alone_it_is_a_cluster_of_itself_where_others_reach_it()
-    {
-        RaftServer server = Assert.Single(Start(_servers[0]).Alone().Servers);
-        Assert.Equal((_servers[0].Id, _servers[0].Address, true), (server.Id, server.Address, server.IsVoter));
     }
 
     [Fact]

@@ -372,6 +372,15 @@ public sealed class MemberReconcilerTests
     }
 
     [Fact]
+    public async Task A_server_that_returns_in_bootstrap_mode_with_a_cluster_ID_is_added()
+    {
+        Member returned = Members.Server("s4", "10.0.0.4", bootstrap: true);
+        returned = returned with { Tags = returned.Tags.SetItem(ConsulTags.ClusterTag, new ClusterId(7).ToString()) };
+        await ReconcileAsync(Members.Server("s1", "10.0.0.1", bootstrap: true), returned);
+        Assert.Single(_raft.Changes);
+    }
+
+    [Fact]
     public async Task A_member_that_cannot_be_reconciled_does_not_keep_the_others_from_it()
     {
         _log.Refuse = command => command is RegisterCommand { Node.Node: "b" } ? ConsensusFailure.Overloaded : null;

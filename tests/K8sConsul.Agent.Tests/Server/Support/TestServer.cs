@@ -15,6 +15,7 @@ using K8sConsul.Server.Overview;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Replicas;
 using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.State;
 using K8sConsul.Storage;
@@ -109,6 +110,9 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
     /// <summary>The servers of the other datacenters that this server knows.</summary>
     public Dictionary<string, IReadOnlyList<string>> OtherDatacenters { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Without one, the server responds as those of releases before 2.3 do.</summary>
+    public Action<PeersReply>? AddFoundingReport { get; set; }
+
     /// <summary>What the streamed route does.</summary>
     public Func<ApiRequest, ApiResponse> OnEcho { get; set; } = static _ => ApiResponse.Text(500, "not set");
 
@@ -125,6 +129,7 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
                 server.Memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc)
             {
                 Hasher = hasherOf?.Invoke(server),
+                AddFoundingReport = reply => server.AddFoundingReport?.Invoke(reply),
             },
             NullLoggerFactory.Instance,
             TestContext.Current.CancellationToken);

@@ -1,0 +1,59 @@
+using System.Net;
+using System.Net.Sockets;
+using K8sConsul.Agent.Membership.AutoJoin;
+using K8sConsul.Gossip;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace K8sConsul.Agent.Tests.Membership;
+
+/// <summary>The search of an empty server for a cluster, over real sockets. Only the search's own clock is manual.</summary>
+public sealed class JoinSearchTests
+{
+    private readonly ManualTime _time = new();
+
+    [Fact]
+    public async Task It_ends_as_soon_as_all_addresses_have_responded()
+    {
+        await using TestPool searcher = await TestPool.StartAsync("searcher");
+        await using TestPool other = await TestPool.StartAsync("other");
+
+        await SearchAsync(searcher, searcher.Address, other.Address);
+
+        // The caller decides on this view at once.
+        Assert.Equal(MemberStatus.Alive, searcher.StatusOf("other"));
+    }
+
+    [Fact]
+    public async Task A_silent_address_hides_no_other_and_does_not_prolong_the_search()
+    {
+        await using TestPool searcher = await TestPool.StartAsync("searcher");
+        await using TestPool other = await TestPool.StartAsync("other");
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+
+        Task search = SearchAsync(searcher, silent.LocalEndpoint.ToString()!, other.Address);
+        await searcher.WaitForStatusAsync("other", MemberStatus.Alive);
+        Assert.False(search.IsCompleted);
+        _time.Advance(JoinSearch.DurationMax);
+
+        await search;
+    }
+
+    [Fact]
+    public async Task It_finds_a_member_that_starts_a_moment_later()
+    {
+        await using TestPool searcher = await TestPool.StartAsync("searcher");
+        var port = (ushort)Ports.Take();
+        Task search = SearchAsync(searcher, "127.0.0.1:" + port);
+        await Eventually.TrueAsync(() => _time.Armed == 2, "it waits to try again");
+
+        await using TestPool late = await TestPool.StartAsync("late", options => options with { BindPort = port });
+        _time.Advance(_time.NextDue!.Value);
+
+        await search;
+        Assert.Equal(MemberStatus.Alive, searcher.StatusOf("late"));
+    }
+
+    private Task SearchAsync(TestPool searcher, params string[] entries) =>
+        new JoinSearch(searcher.Pool, _time, NullLogger.Instance).RunAsync(entries, TestContext.Current.CancellationToken).InTimeAsync();
+}
