@@ -1,9 +1,17 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 
 namespace K8sConsul.Testing;
 
 /// <summary>What a command printed and ended with.</summary>
-public sealed record ShellResult(int ExitCode, string Output, string Error);
+public sealed record ShellResult(int ExitCode, string Output, string Error)
+{
+    /// <summary>Whether the command succeeded, and its output matches a regular expression.</summary>
+    public bool Prints(string pattern) => ExitCode == 0 && Regex.IsMatch(Output, pattern);
+
+    /// <summary>Whether the command succeeded, and its output does not match. A command that failed proves no absence.</summary>
+    public bool Lacks(string pattern) => ExitCode == 0 && !Regex.IsMatch(Output, pattern);
+}
 
 /// <summary>A terminal: a folder of its own, <c>consul</c> on the PATH, nothing of the caller's Consul environment.</summary>
 public sealed class Shell : IDisposable
@@ -46,6 +54,11 @@ public sealed class Shell : IDisposable
 
         return new ShellResult(process.ExitCode, await output, await error);
     }
+
+    /// <summary>Like <see cref="RunAsync"/>, but fails if any command of a sequence or a pipeline fails, not only the last one.</summary>
+    /// <remarks>Debian 12's <c>sh</c> has no pipefail. <c>+B</c> keeps bash from expanding the braces of a JSONPath.</remarks>
+    public Task<ShellResult> RunStrictAsync(string command) =>
+        RunAsync($"exec bash +B -e -o pipefail -c '{command.Replace("'", @"'\''", StringComparison.Ordinal)}'");
 
     /// <summary>For commands that run until something happens. The caller ends what it starts.</summary>
     public Process Start(string command, params (string Name, string Value)[] variables)

@@ -28,10 +28,14 @@ wait_for() { until "$@" > /dev/null 2>&1; do [ $SECONDS -lt 280 ] || { echo "gav
 in_pod() { nsenter --net="/run/netns/$1" setpriv --bounding-set -all "${@:2}"; }
 as_application() { nsenter --net="/run/netns/$1" setpriv --reuid 65534 "${@:2}"; }
 host() { if [[ $1 = *:* ]]; then echo "[$1]"; else echo "$1"; fi; }
-get() { "${@:2}" curl -qsfg --noproxy '*' -m 20 "http://$1/hello" || echo refused; }
+# A call is refused only if its peer turns it down. A bad URL or a timeout gives another exit code.
+get() {
+  "${@:2}" curl -qsfg --noproxy '*' -m 20 "http://$1/hello" ||
+    case $? in 1 | 7 | 22 | 52 | 55 | 56) echo refused ;; *) echo "curl failed with $?" ;; esac
+}
 gets() { [ "$(get "${@:2}")" = "$1" ]; }
 addresses() { jq -r '.ips[].address | split("/")[0]' "$1.json"; }
-count_rules() { echo "$({ "$@" iptables-save; "$@" ip6tables-save; } 2> /dev/null | grep -c CONSUL_) rules"; }
+count_rules() { "$@" iptables-save > rules && "$@" ip6tables-save >> rules && echo "$(grep -c CONSUL_ rules) rules"; }
 outcome() { if grep -q 'is redirected' "$1"; then echo redirected; else echo waiting; fi; }
 
 # call VERB POD ANNOTATION LIST: each plugin gets the result of the one before it, and the annotations if it declares the capability.
@@ -81,6 +85,7 @@ echo "after the installation: $(outcome db-wait.log)"
 wait_for grep 'is chained' run.log
 
 LD_DEBUG=files LD_DEBUG_OUTPUT=$PWD/loader add web "${rules[*]}"
+grep -q file= loader.*
 echo "uses of OpenSSL: $(cat loader.* | grep -c file=libssl)"
 add plain ""
 add changed "${rules[*]}"

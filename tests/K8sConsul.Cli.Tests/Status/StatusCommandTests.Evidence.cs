@@ -200,7 +200,9 @@ public sealed partial class StatusCommandTests
         Assert.Equal(plain, Regex.Replace(shown, @"\e\[[\d;]+m", string.Empty, RegexOptions.None, Eventually.Timeout));
         string[] colored = ["\e[1;31mDEGRADED\e[0m: ", "\e[1;31mProblem:\e[0m", "  \e[1;31mDEGRADED\e[0m  ", "  \e[1;32mok\e[0m  "];
         Assert.All(colored, text => Assert.Equal(hasColor, shown.Contains(text, StringComparison.Ordinal)));
-        Assert.DoesNotContain('\e', (await RunAsync("-format=json")).Output);
+        string json = (await RunAsync("-format=json")).Output;
+        Assert.StartsWith("{", json, StringComparison.Ordinal);
+        Assert.DoesNotContain('\e', json);
     }
 
     private static (int Status, string Body) Findings(string area, bool degrades, int count, string cases) => (200, $$"""

@@ -59,7 +59,8 @@ public sealed class WriteWarningTests(SecuredAgent agent) : IClassFixture<Secure
     public async Task Maintenance_that_is_enabled_again_keeps_its_reason()
     {
         await RunAsync("services register -name=batch");
-        Assert.Empty((await RunAsync("maint -enable -service=batch -reason=first")).Error);
+        RunResult first = await RunAsync("maint -enable -service=batch -reason=first");
+        Assert.Equal((0, string.Empty), (first.ExitCode, first.Error));
 
         Assert.Contains("in maintenance already", (await RunAsync("maint -enable -service=batch -reason=second")).Error);
     }
@@ -82,7 +83,9 @@ public sealed class WriteWarningTests(SecuredAgent agent) : IClassFixture<Secure
         string cut = (await RunAsync("kv delete " + new string('ä', 1000))).Error;
         Assert.EndsWith("ä...\n", cut, StringComparison.Ordinal);
 
-        Assert.DoesNotContain("hunter2", (await RunAsync("kv put secret -token=hunter2")).Error);
+        RunResult misplaced = await RunAsync("kv put secret -token=hunter2");
+        Assert.Contains("-token", misplaced.Error);
+        Assert.DoesNotContain("hunter2", misplaced.Error);
     }
 
     [Fact]

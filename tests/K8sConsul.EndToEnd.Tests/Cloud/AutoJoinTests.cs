@@ -45,7 +45,7 @@ public sealed class AutoJoinTests
         await aws.PrintsAsync("127.0.0.14", "consul status | grep -q 'status 401: AuthFailure' && echo explained", "explained");
         ShellResult shown = await aws.RunAsync(
             """
-            for agent in 12 13 14; do curl -sS 127.0.0.$agent:8500/v1/agent/self; done
+            for agent in 12 13 14; do curl -fsS 127.0.0.$agent:8500/v1/agent/self || exit; done
             consul status; consul debug -duration=10s -interval=5s -archive=false -output=debug; grep -r '' debug
             """,
             "127.0.0.14");

@@ -47,7 +47,7 @@ internal sealed class Containers : IAsyncDisposable
     /// <summary>What a command line of the shell prints; one that fails ends the test.</summary>
     public async Task<string> RunAsync(string command)
     {
-        ShellResult result = await _shell.RunAsync(command);
+        ShellResult result = await _shell.RunStrictAsync(command);
         Assert.True(result.ExitCode == 0, $"{command}\n{result}");
         return result.Output;
     }
@@ -65,7 +65,7 @@ internal sealed class Containers : IAsyncDisposable
             $"{command} prints {expected}",
             async () =>
             {
-                last = await _shell.RunAsync(command);
+                last = await _shell.RunStrictAsync(command);
                 return last.ExitCode == 0 && last.Output.Contains(expected, StringComparison.Ordinal);
             },
             () => last.ToString(),

@@ -4,8 +4,7 @@ namespace K8sConsul.EndToEnd.Tests.Image;
 [RunsAgainIn(Part.Packages)]
 public sealed class ImageTests
 {
-    /// <summary>Processes that ended and that nobody asked about.</summary>
-    private const string Zombies = "sh -c 'grep -l \"^State:.Z\" /proc/[0-9]*/status | wc -l'";
+    private const string ProcessStates = "sh -c 'grep ^State: /proc/[0-9]*/status'";
 
     [Theory]
     [InlineData("version", "Consul v1.22.0")]
@@ -71,8 +70,8 @@ public sealed class ImageTests
         await containers.StartAsync("one", "", "agent -dev");
         await containers.PrintsAsync($"docker exec {containers.Name("one")} consul members", "alive");
         await containers.ExecuteAsync("one", "sh -c 'sh -c \"sleep 0.1 &\"'");
-        await containers.PrintsAsync($"docker exec {containers.Name("one")} sh -c 'pidof sleep || echo none'", "none");
-        Assert.Equal("0", (await containers.ExecuteAsync("one", Zombies)).Trim());
+        await containers.PrintsAsync($"docker exec {containers.Name("one")} sh -c 'pidof sleep || echo exit $?'", "exit 1\n");
+        Assert.DoesNotContain("zombie", await containers.ExecuteAsync("one", ProcessStates), StringComparison.Ordinal);
         await containers.RunAsync($"docker stop -t 30 {containers.Name("one")}");
         Assert.DoesNotContain("137", await containers.RunAsync("docker inspect -f '{{.State.ExitCode}}' " + containers.Name("one")), StringComparison.Ordinal);
     }

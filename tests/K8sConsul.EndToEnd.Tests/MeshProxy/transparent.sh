@@ -7,7 +7,11 @@ trap 'tail -n 5 ./*.log >&2' EXIT
 wait_for() { until "$@" > /dev/null 2>&1; do [ $SECONDS -lt 50 ] || exit 1; sleep 0.1; done; }
 as_application() { setpriv --reuid 65534 "$@"; }
 outside() { nsenter --net="/proc/$peer/ns/net" "$@"; }
-get() { "$1" curl -qsfg --noproxy '*' -m 20 "http://$2/hello" || echo refused; }
+# A call is refused only if its peer turns it down. A bad URL or a timeout gives another exit code.
+get() {
+  "$1" curl -qsfg --noproxy '*' -m 20 "http://$2/hello" ||
+    case $? in 1 | 7 | 22 | 52 | 55 | 56) echo refused ;; *) echo "curl failed with $?" ;; esac
+}
 
 ip link set lo up
 unshare --net sh -c 'touch peer; exec sleep 600' &

@@ -126,11 +126,12 @@ public sealed class DebianPackageTests
     {
         // Like a browser, this caller has no certificate of its own.
         const string Browser = "curl -sS --cacert ~/secrets/consul-agent-ca.pem";
+        const int CouldNotConnect = 7;
         const string Services = "https://10.0.0.2:8501/v1/catalog/services";
         Assert.Contains("<script", await machines.RunAsync("server-1", $"{Browser} https://10.0.0.2:8501/ui/"));
         Assert.Contains("web", await machines.RunAsync("server-1", $"{Browser} --oauth2-bearer $(cat ~/secrets/ui.token) {Services}"));
-        Assert.DoesNotContain("web", await machines.RunAsync("server-1", $"{Browser} {Services}"));
-        Assert.NotEqual(0, (await machines.TryAsync("server-1", "curl -s 10.0.0.2:8500/ui/")).ExitCode);
+        Assert.DoesNotContain("web", await machines.RunAsync("server-1", $"{Browser} --fail {Services}"));
+        Assert.Equal(CouldNotConnect, (await machines.TryAsync("server-1", "curl -s 10.0.0.2:8500/ui/")).ExitCode);
 
         await machines.PrintsAsync("app-1", "curl -s localhost:9090/api/v1/targets | grep -o 'health.:.up' | wc -l", "4");
     }
