@@ -12,6 +12,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Kubernetes)]
+    [SharesInstallation]
     public async Task No_request_by_name_fails_during_rollouts_and_a_drain()
     {
         await StartAsync(servers: 3, "dns: {forwarding: manage}\n  acl: {enabled: true}");
@@ -60,12 +61,13 @@ public sealed partial class KubernetesTests
     [Theory]
     [MemberData(nameof(EarlierReleases))]
     [FullTier(Part.Upgrades)]
+    [SharesInstallation]
     public async Task A_cluster_that_pins_an_earlier_image_runs_under_this_operator(string commit)
     {
         var release = new Release(commit);
-        _cluster = await kubernetes.EmptyAsync();
+        _cluster = await kubernetes.InstalledAsync();
         await _cluster.ControlAsync($"load {release.Image}");
-        await InstallAsync(servers: 1, $"image: {release.Image}\n  acl: {{enabled: true}}");
+        await CreateAsync(servers: 1, $"image: {release.Image}\n  acl: {{enabled: true}}");
         await DeployWebAsync();
         await _cluster.PrintsAsync(
             WebAddresses + " @$(kubectl get service consul-dns -o jsonpath={.spec.clusterIP})", @"^(10\.245\..*\n){2}$");
@@ -74,6 +76,7 @@ public sealed partial class KubernetesTests
     /// <summary>This needs three servers: while an only server restarts, agents cannot resolve names that they have no view of.</summary>
     [Fact]
     [FullTier(Part.Kubernetes)]
+    [SharesInstallation]
     public async Task Gossip_encryption_is_turned_on_without_a_failed_request()
     {
         await StartAsync(servers: 3, "dns: {forwarding: manage}\n  gossip: {encryption: false}");
@@ -93,6 +96,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Kubernetes)]
+    [SharesInstallation]
     public async Task The_lost_node_of_the_leader_leaves_DNS_and_the_catalog_and_its_server_is_replaced_on_request()
     {
         await StartAsync(servers: 3);

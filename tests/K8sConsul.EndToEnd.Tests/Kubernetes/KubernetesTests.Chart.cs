@@ -42,7 +42,7 @@ public sealed partial class KubernetesTests
         await _cluster.PrintsAsync(IsReady, "^True$");
 
         await _cluster.RunAsync("kubectl rollout restart deployment/consul-operator && helm uninstall consul --wait");
-        await _cluster.PrintsAsync("kubectl get pods,deployments,consulclusters -o name | wc -l", "^0\n$");
+        await _cluster.LacksAsync("kubectl get pods,deployments,consulclusters -o name");
     }
 
     [Fact]
@@ -57,14 +57,15 @@ public sealed partial class KubernetesTests
             await _cluster.PrintsAsync(IsReady, "^True$");
 
             await _cluster.RunAsync("kubectl delete consulcluster/consul");
-            await _cluster.PrintsAsync("kubectl diff --server-side -f release.yaml || true", "consul-installer");
+            await _cluster.PrintsAsync("! kubectl diff --server-side -f release.yaml", "consul-installer");
             await _cluster.RunAsync("kubectl apply --server-side -f release.yaml");
             await _cluster.PrintsAsync(IsReady, "^True$");
         }
         finally
         {
             // Helm does not know this release, so nothing else removes it.
-            await _cluster.RunAsync("kubectl delete consulcluster --all --timeout=120s; kubectl delete --ignore-not-found -f release.yaml");
+            await _cluster.TryRunAsync("kubectl delete consulcluster --all --timeout=120s");
+            await _cluster.RunAsync("kubectl delete --ignore-not-found -f release.yaml");
         }
     }
 }

@@ -28,7 +28,7 @@ public sealed partial class KubernetesTests
     [FullTier(Part.Platform)]
     public async Task On_an_ordinary_day_a_restricted_pod_is_held_to_its_intentions_on_every_node()
     {
-        const string Calls = "while sleep 1; do curl -fs -m 5 http://api || echo refused; done";
+        const string Calls = "while sleep 1; do curl -fs -m 5 http://api || echo failed $?; done";
         _cluster = await kubernetes.EmptyAsync();
         string original = await _cluster.RunAsync(NetworkConfigurationOf("node1"));
         await InstallAsync(
@@ -68,7 +68,7 @@ public sealed partial class KubernetesTests
         }
 
         await _cluster.RunAsync("kubectl delete namespace/safe consulcluster/consul --timeout=120s && helm uninstall k8s-consul --wait");
-        await _cluster.PrintsAsync("kubectl get pods -l app.kubernetes.io/component=cni -o name | wc -l", "^0\n$");
+        await _cluster.LacksAsync("kubectl get pods -l app.kubernetes.io/component=cni -o name");
         Assert.Equal(original, await _cluster.RunAsync(NetworkConfigurationOf("node1")));
     }
 
@@ -127,11 +127,14 @@ public sealed partial class KubernetesTests
     private async Task AssertHeldToIntentionsAsync(string node)
     {
         await _cluster.PrintsAsync($"kubectl -n safe logs {RestrictedPodOn(node, "web")} -c main --tail=1", "^hello\n$");
-        await _cluster.PrintsAsync($"kubectl -n safe logs {RestrictedPodOn(node, "stranger")} -c main", "^(refused\n)+$");
+
+        // The first calls may fail for other reasons, such as a name that does not resolve yet.
+        await _cluster.PrintsAsync(
+            $"kubectl -n safe logs {RestrictedPodOn(node, "stranger")} -c main", $"^(failed [0-9]+\n)*failed ({RefusalCodes})\n$");
 
         string api = RestrictedPodOn(node, "api");
         await _cluster.PrintsAsync($"kubectl -n safe exec {api} -c main -- curl -fs 127.0.0.1:8080", "^hello\n$");
         string address = await _cluster.RunAsync($"kubectl -n safe get {api} -o jsonpath={{.status.podIP}}");
-        Assert.Equal("refused\n", await _cluster.RunAsync($"curl -fs -m 10 {address}:8080 || echo refused"));
+        Assert.Equal("refused\n", await _cluster.RunAsync($"curl -fs -m 10 {address}:8080 {OrRefused}"));
     }
 }

@@ -85,7 +85,7 @@ public sealed partial class KubernetesTests
         await _cluster.PrintsAsync($"{ConsulAsAdmin} catalog services", "\nmesh-gateway\n");
 
         // The transparent proxy refuses the same request without a gateway.
-        Assert.Equal("refused\n", await _cluster.RunAsync($"curl -fs -m 10 {await PodIpAsync("caller")}:8080 || echo refused"));
+        Assert.Equal("refused\n", await _cluster.RunAsync($"curl -fs -m 10 {await PodIpAsync("caller")}:8080 {OrRefused}"));
     }
 
     private async Task AssertTokensReadKeysAsync()

@@ -6,6 +6,7 @@ public sealed partial class KubernetesTests
     /// <summary>One is reached at ports of its node, the other at a load balancer. The test plays the cloud that makes it, with the node's address, as small clouds do. The second copies the tokens of the first.</summary>
     [Fact]
     [FullTier(Part.Kubernetes)]
+    [SharesInstallation]
     public async Task Two_datacenters_join_and_answer_for_each_other()
     {
         await StartAsync(servers: 1, "acl: {enabled: true}\n  federation: {expose: NodePort}");

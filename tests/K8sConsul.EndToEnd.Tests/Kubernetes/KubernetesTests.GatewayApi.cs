@@ -36,7 +36,7 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync($"kubectl scale deployment {Operator} --replicas=0");
         try
         {
-            await _cluster.PrintsAsync($"kubectl get pods {Operator} -o name | wc -l", "^0\n$");
+            await _cluster.LacksAsync($"kubectl get pods {Operator} -o name");
             await WithoutGatewayFailureAsync("rollout of the gateway without the operator", () => RollAsync("edge-gateway"));
             await WithoutGatewayFailureAsync("no operator and no agent", () => SignalAgentsAsync("STOP"));
         }
@@ -56,7 +56,7 @@ public sealed partial class KubernetesTests
     private async Task DeleteGatewayAsync()
     {
         await _cluster.RunAsync("kubectl delete gateway edge");
-        await _cluster.PrintsAsync("kubectl get deployments,services,secrets -l k8sconsul.io/api-gateway -o name | wc -l", "^0\n$");
+        await _cluster.LacksAsync("kubectl get deployments,services,secrets -l k8sconsul.io/api-gateway -o name");
     }
 
     /// <summary>Types the mesh's example, and then the gateway's guide. Each command has its own shell, and gets the variable.</summary>
@@ -131,7 +131,7 @@ public sealed partial class KubernetesTests
             openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=renewed.example -keyout tls.key -out tls.crt &&
             kubectl create secret tls shop --cert=tls.crt --key=tls.key --dry-run=client -o yaml | kubectl replace -f -
             """);
-        await _cluster.PrintsAsync($"openssl s_client -connect {GatewayAddress}:443 </dev/null 2>/dev/null | grep ^subject=", "renewed");
+        await _cluster.PrintsAsync($"grep ^subject= <(openssl s_client -connect {GatewayAddress}:443 </dev/null)", "renewed");
     }
 
     /// <summary>Ends when the old pods are gone.</summary>

@@ -38,7 +38,7 @@ public sealed partial class KubernetesTests
 
     /// <summary>Defines <c>get ADDRESS PORT</c>, for an address of either family.</summary>
     private const string GetAtAddress =
-        """get() { case $1 in *:*) set -- "[$1]" "$2" ;; esac; curl -gfs --noproxy '*' -m 10 "http://$1:$2" || echo refused; }; """;
+        """get() { case $1 in *:*) set -- "[$1]" "$2" ;; esac; curl -gfs --noproxy '*' -m 10 "http://$1:$2" """ + OrRefused + "; }; ";
 
     [Theory]
     [InlineData("dual", @"10\.245\.")]
@@ -78,7 +78,7 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync($"kubectl patch serviceintentions/api --type=json -p '{Deny}'");
 
         // A Service that the caller may not call is none of its upstreams, so the call arrives without a certificate and gets no response.
-        await _cluster.PrintsAsync(Calls + " || true", "^000 000 $");
+        await _cluster.PrintsAsync("! " + Calls, "^000 000 $");
         await DeleteGatewayAsync();
     }
 }

@@ -19,6 +19,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Mesh)]
+    [SharesInstallation]
     public async Task Probes_hooks_and_quotas_work_the_same_with_and_without_the_sidecar()
     {
         await StartAsync(
@@ -43,7 +44,7 @@ public sealed partial class KubernetesTests
             await AssertProbedAsync("plain");
             await AssertProbedAsync("meshed");
 
-            string refusal = await _cluster.RunAsync("helm uninstall k8s-consul 2>&1 || true");
+            string refusal = await _cluster.RunAsync("! helm uninstall k8s-consul 2>&1");
             Assert.Contains("default/consul has a mesh", refusal);
         }
         finally

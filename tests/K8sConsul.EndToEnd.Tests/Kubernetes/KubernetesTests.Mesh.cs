@@ -9,6 +9,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Mesh)]
+    [SharesInstallation]
     public async Task The_mesh_enforces_intentions_and_loses_no_request()
     {
         await StartAsync(servers: 1, "mesh: {enabled: true}\n  acl: {enabled: true}\n  tls: {mode: auto, httpsOnly: true}");
@@ -69,7 +70,7 @@ public sealed partial class KubernetesTests
         Assert.Matches("^v[12]\n$", await _cluster.RunAsync($"curl -fsS -m 10 -H 'Host: api.example' {await PodIpAsync("ingress")}:8080"));
 
         // A transparent proxy leaves no way to the application without a certificate.
-        Assert.Equal("refused\n", await _cluster.RunAsync($"curl -fs -m 10 {await PodIpAsync("-l version=v1")}:8080 || echo refused"));
+        Assert.Equal("refused\n", await _cluster.RunAsync($"curl -fs -m 10 {await PodIpAsync("-l version=v1")}:8080 {OrRefused}"));
     }
 
     /// <summary>The first request of each Job is its only one. The namesake of <c>web</c> has the sidecar of older Kubernetes.</summary>
@@ -94,7 +95,7 @@ public sealed partial class KubernetesTests
     {
         string issuers = $"""
             for ip in {await PodIpAsync("web")} {await PodIpAsync("-l version=v2")}; do
-              openssl s_client -connect $ip:20000 </dev/null 2>/dev/null | grep -m 1 ^issuer=
+              grep -m 1 ^issuer= <(openssl s_client -connect $ip:20000 </dev/null 2>/dev/null)
             done
             """;
         string old = (await _cluster.RunAsync(issuers)).Split('\n')[0];

@@ -7,6 +7,7 @@ public sealed partial class KubernetesTests
 {
     [Fact]
     [FullTier(Part.Platform)]
+    [SharesInstallation]
     public async Task On_an_ordinary_day_a_restored_token_works_and_its_revoked_value_does_not()
     {
         const string Synced = "kubectl wait consultoken/web --for=condition=Synced --timeout=60s";

@@ -33,6 +33,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Kubernetes)]
+    [SharesInstallation]
     public async Task A_cluster_is_scaled_and_updated_under_writes()
     {
         await StartAsync(servers: 1);
@@ -77,6 +78,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Kubernetes)]
+    [SharesInstallation]
     public async Task Data_comes_back_from_a_snapshot_and_a_lost_quorum_on_request()
     {
         await StartAsync(servers: 3);
@@ -89,6 +91,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Kubernetes)]
+    [SharesInstallation]
     public async Task A_cluster_made_with_access_control_asks_for_tokens_and_keeps_it()
     {
         await StartAsync(servers: 1, spec: "acl: {enabled: true}");
@@ -102,7 +105,8 @@ public sealed partial class KubernetesTests
 
         // DNS has a token of its own.
         string dns = await _cluster.RunAsync("kubectl get service consul-dns -o jsonpath={.spec.clusterIP}");
-        await _cluster.PrintsAsync($"kubectl exec consul-server-0 -- nslookup -type=a web.service.consul {dns} | grep -c '^Address: 10[.]245[.]' || true", "^2\n$");
+        await _cluster.PrintsAsync(
+            $"kubectl exec consul-server-0 -- nslookup -type=a web.service.consul {dns} | grep -c '^Address: 10[.]245[.]'", "^2\n$");
 
         await _cluster.RunAsync("""kubectl patch consulcluster/consul --type=merge -p '{"spec": {"acl": {"enabled": false}}}'""");
         await _cluster.PrintsAsync("kubectl get events -o jsonpath='{.items[?(@.reason==\"AccessControlUnchanged\")].message}'", "goes on with access control");
@@ -111,6 +115,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Kubernetes)]
+    [SharesInstallation]
     public async Task A_running_cluster_turns_access_control_on_under_reads_and_writes()
     {
         await StartAsync(servers: 3);
@@ -135,12 +140,14 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Kubernetes)]
+    [SharesInstallation]
     public async Task A_running_cluster_turns_TLS_on_under_reads_and_writes()
     {
         await StartAsync(servers: 3);
         const string Server = "$(kubectl get pod consul-server-0 -o jsonpath={.status.podIP})";
-        const string PlainRpc = $"curl -s --http2-prior-knowledge -o /dev/null -w '%{{http_code}}' http://{Server}:8300/ || true";
-        await _cluster.PrintsAsync(PlainRpc, "^[1-9][0-9][0-9]$");
+        const string PlainRpc =
+            $"ip={Server}; curl -s --http2-prior-knowledge -o /dev/null -w '%{{http_code}}' http://$ip:8300/ || echo ' exit' $?";
+        await _cluster.PrintsAsync(PlainRpc, "^[1-9][0-9][0-9]");
         await using (var writes = new PausedWrites(_consul))
         {
             await _cluster.RunAsync("""kubectl patch consulcluster/consul --type=merge -p '{"spec": {"tls": {"mode": "auto"}}}'""");
@@ -153,7 +160,8 @@ public sealed partial class KubernetesTests
             await EndWithoutOutageAsync(writes);
         }
 
-        await _cluster.PrintsAsync(PlainRpc, "^000$");
+        // The server must have taken the connection, so a bad URL (3), an unknown host (6) or a closed port (7) proves nothing.
+        await _cluster.PrintsAsync(PlainRpc, "^000 exit (?![367]\n)");
         await AnswersHttpsAsync();
     }
 
@@ -171,7 +179,7 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync("helm test consul");
         await AnswersHttpsAsync();
         await _cluster.PrintsAsync("kubectl get service consul -o jsonpath={.spec.ports[*].port}", "^8501$");
-        await _cluster.PrintsAsync("curl -s http://$(kubectl get pod consul-server-0 -o jsonpath={.status.podIP}):8500/v1/status/leader; echo $?", "^7\n$");
+        await _cluster.PrintsAsync($"curl -s http://{await PodIpAsync("consul-server-0")}:8500/v1/status/leader || echo $?", "^7\n$");
         await _cluster.ApplyAsync(BackupOnce);
         await AssertBackupSucceedsAsync();
     }
@@ -182,13 +190,14 @@ public sealed partial class KubernetesTests
         const string Ask = "curl -s --resolve consul.default.svc:8501:$(kubectl get service consul -o jsonpath={.spec.clusterIP}) https://consul.default.svc:8501/v1/status/leader";
         await _cluster.RunAsync("kubectl get secret consul-ca-cert -o jsonpath='{.data.tls\\.crt}' | base64 -d >ca.pem");
         await _cluster.PrintsAsync($"{Ask} --cacert ca.pem", ":8300\"$");
-        await _cluster.PrintsAsync($"{Ask}; echo $?", "^60\n$");
+        await _cluster.PrintsAsync($"{Ask} || echo $?", "^60\n$");
     }
 
+    /// <summary>Creates a new Consul cluster under the shared installation.</summary>
     private async Task StartAsync(int servers, string spec = "")
     {
-        _cluster = await kubernetes.EmptyAsync();
-        await InstallAsync(servers, spec);
+        _cluster = await kubernetes.InstalledAsync();
+        await TimeAsync($"new cluster of {servers}", () => CreateAsync(servers, spec));
     }
 
     /// <param name="options">Of <c>helm install</c>.</param>
@@ -216,7 +225,7 @@ public sealed partial class KubernetesTests
 
         // kube-proxy routes the Service up to a second after its pods are ready. Until then curl is refused (7) or times out (28).
         await _cluster.PrintsAsync(
-            $"curl -gs -m 2 -o /dev/null \"{host}:$(kubectl get service consul -o jsonpath={{.spec.ports[0].port}})\"; echo $?",
+            $"curl -gs -m 2 -o /dev/null \"{host}:$(kubectl get service consul -o jsonpath={{.spec.ports[0].port}})\" || echo $?",
             "^(?!7|28)");
     }
 
@@ -261,7 +270,8 @@ public sealed partial class KubernetesTests
         const string Keys = "kubectl get secret consul-gossip -o jsonpath={.data}";
         string before = await _cluster.RunAsync(Keys + " | jq -r .key");
         await _cluster.RunAsync("kubectl annotate consulcluster/consul k8sconsul.io/rotate-gossip-key=now");
-        await _cluster.PrintsAsync($"{Keys} | jq -r 'keys | join(\",\")'; {Keys} | jq -r .key | grep -cxF '{before.Trim()}' || true", "^key\n0\n$");
+        await _cluster.PrintsAsync(
+            $"{Keys} | jq -r --arg old '{before.Trim()}' '(keys | join(\",\")), .key == $old'", "^key\nfalse\n$");
         await _cluster.PrintsAsync("kubectl exec consul-server-0 -- consul members", "(.* alive .*\n){6}");
     }
 
@@ -362,7 +372,8 @@ public sealed partial class KubernetesTests
 
         // The servers that came back without data have new IDs, and take the place of those that the catalog still has under their names.
         const string Pods = "kubectl get pods -l app.kubernetes.io/component=server -o json | jq -r '.items[].status.podIP' | sort | xargs";
-        await _cluster.PrintsAsync($"[ \"$({Pods})\" = \"$(curl -sf {_consul}/v1/catalog/service/consul | jq -r '.[].Address' | sort | xargs)\" ] && echo same || true", "^same$");
+        string catalog = $"curl -sf {_consul}/v1/catalog/service/consul | jq -r '.[].Address' | sort | xargs";
+        await _cluster.PrintsAsync($"{Pods}; {catalog}", @"^(.+\n)\1$");
 
         // The operator says on the servers what it does, for the web page.
         await _cluster.PrintsAsync($"curl -sf {_consul}/v1/operator/cluster | jq -r .Kubernetes.Phase", "^Ready$");

@@ -55,6 +55,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Platform)]
+    [SharesInstallation]
     public async Task On_an_ordinary_day_the_only_pod_of_a_Service_is_deleted_and_no_call_fails()
     {
         const string Responses = $"{InShop} logs caller -c main";
@@ -69,6 +70,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Platform)]
+    [SharesInstallation]
     public async Task On_an_ordinary_day_metrics_debugging_and_certificates_work_with_sidecars()
     {
         await DeployOrdinaryWorkloadsAsync();
@@ -78,7 +80,7 @@ public sealed partial class KubernetesTests
         string address = await ApiPodAsync(".status.podIP");
         string port = await ApiPodAsync(@".metadata.annotations.prometheus\.io/port");
         Assert.Contains("orders_total 7", await _cluster.RunAsync($"curl -fsS -m 10 http://{address}:{port}/metrics"));
-        Assert.Equal("closed\n", await _cluster.RunAsync($"curl -fs -m 10 http://{address}:9100/metrics || echo closed"));
+        Assert.Equal("refused\n", await _cluster.RunAsync($"curl -fs -m 10 http://{address}:9100/metrics {OrRefused}"));
 
         string image = $"--image={Containers.ImageUnderTest()} --image-pull-policy=Never";
         await _cluster.RunAsync($"{InShop} debug caller --copy-to=copy --profile=general {image} --attach=false -- sleep 900");

@@ -7,9 +7,11 @@ public sealed partial class KubernetesTests
 {
     [Fact]
     [FullTier(Part.Kubernetes)]
+    [SharesInstallation]
     public async Task After_one_apply_a_pod_reads_its_own_keys_and_not_those_of_its_neighbour()
     {
         const string Read = "kubectl -n shop exec web -- consul kv get";
+        const string Tokens = ConsulAsAdmin + " acl token list";
         await StartAsync(servers: 1, "acl: {enabled: true}\n  access: [{namespaces: [shop], write: {keyPrefixes: [$NAMESPACE/]}}]");
         await _cluster.RunAsync($"{ConsulAsAdmin} kv put bank/pin 1234 && {ConsulAsAdmin} snapshot save /tmp/empty.snap");
         await _cluster.RunAsync("kubectl create namespace shop");
@@ -24,13 +26,14 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync($"{ConsulAsAdmin} snapshot restore /tmp/empty.snap");
         await AssertAccessAsync();
 
+        await _cluster.PrintsAsync(Tokens, "shop/web");
         await _cluster.RunAsync("kubectl -n shop delete pod web --now && kubectl delete namespace shop --timeout=120s");
-        await _cluster.PrintsAsync($"{ConsulAsAdmin} acl token list | grep -c shop/web || true", "^0\n$");
+        await _cluster.LacksAsync(Tokens, "shop/web");
 
         async Task AssertAccessAsync()
         {
             await _cluster.PrintsAsync(Read + " shop/greeting", "^hello\n$");
-            Assert.Contains("403", await _cluster.RunAsync(Read + " bank/pin 2>&1 || true"));
+            Assert.Contains("403", await _cluster.RunAsync($"! {Read} bank/pin 2>&1"));
         }
     }
 }

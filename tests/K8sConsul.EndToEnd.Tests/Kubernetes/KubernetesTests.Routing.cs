@@ -20,6 +20,7 @@ public sealed partial class KubernetesTests
 
     [Fact]
     [FullTier(Part.Mesh)]
+    [SharesInstallation]
     public async Task Calls_to_Services_get_the_same_responses_with_and_without_the_mesh()
     {
         await StartAsync(servers: 1, "mesh: {enabled: true}\n  acl: {enabled: true}\n  tls: {mode: auto, httpsOnly: true}");
@@ -38,7 +39,8 @@ public sealed partial class KubernetesTests
         await TimeAsync("Jobs", AssertJobIsNoInstanceAsync);
 
         // The calls above went through the mesh, because the pods take no others.
-        Assert.Equal("two.default failed\n", await _cluster.RunAsync(RoutingCalls(PlainNamespace, count: 1, "two.default")));
+        Assert.Matches(
+            $"^two.default failed ({RefusalCodes})\n$", await _cluster.RunAsync(RoutingCalls(PlainNamespace, count: 1, "two.default")));
 
         await _cluster.RunAsync("""kubectl patch service shop -p '{"spec": {"selector": {"workload": "green"}}}'""");
         await _cluster.PrintsAsync(RoutingCalls("default", count: 20, "shop"), "^shop green:8081\n$");
@@ -52,7 +54,7 @@ public sealed partial class KubernetesTests
     /// <summary>The servers close each connection, so one curl makes a new one for each call.</summary>
     private static string RoutingCalls(string inNamespace, int count, string addresses) =>
         $"kubectl -n {inNamespace} exec deployment/caller -c main -- sh -c 'for address in {addresses}; do "
-        + $"echo $address $( (curl -fs --fail-early -m 10 \"http://$address/?[1-{count}]\" || echo failed) | sort -u); done'";
+        + $"echo $address $( (curl -fs --fail-early -m 10 \"http://$address/?[1-{count}]\" || echo failed $?) | sort -u); done'";
 
     private async Task DeployRoutingAsync()
     {

@@ -3,8 +3,18 @@ using K8sConsul.EndToEnd.Tests.Image;
 namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 
 /// <summary>Chart and operator on a real Kubernetes, with three nodes and CoreDNS.</summary>
-public sealed partial class KubernetesTests(SharedKubernetes kubernetes, ITestOutputHelper output) : IClassFixture<SharedKubernetes>
+[TestCaseOrderer(typeof(SharedInstallationFirst))]
+public sealed partial class KubernetesTests(SharedKubernetes kubernetes, ITestOutputHelper output)
+    : IClassFixture<SharedKubernetes>, IDisposable
 {
+    /// <summary>The exit codes of curl for a call that its peer turns down. A bad URL or name, or a timeout, gives another.</summary>
+    private const string RefusalCodes = "1|7|22|52|55|56";
+
+    /// <summary>Follows a call of <c>curl -f</c>.</summary>
+    private const string OrRefused = $"|| case $? in {RefusalCodes}) echo refused ;; *) echo \"curl failed with $?\" ;; esac";
+
+    public void Dispose() => kubernetes.EndTest(TestContext.Current.TestState?.Result);
+
     /// <summary>What README.md tells a new user to type, in its order. CI has made the image.</summary>
     [Fact]
     public async Task The_commands_of_the_README_give_pods_a_name_in_cluster_DNS()
@@ -24,12 +34,14 @@ public sealed partial class KubernetesTests(SharedKubernetes kubernetes, ITestOu
         await AssertPodKeepsItsAgentAsync();
 
         string dns = await cluster.RunAsync("kubectl get service consul-dns -o jsonpath={.spec.clusterIP}");
-        string addresses = $"kubectl exec consul-server-0 -- nslookup -type=a web.service.consul {dns} | grep -c '^Address: 10[.]245[.]' || true";
+        string addresses = $"kubectl exec consul-server-0 -- nslookup -type=a web.service.consul {dns} | grep -c '^Address: 10[.]245[.]'";
         await cluster.PrintsAsync(addresses, "^2\n$");
         await cluster.RunAsync("kubectl scale deployment/web --replicas=3 && kubectl rollout status deployment/web --timeout=60s");
         await TimeAsync("a ready pod is in the catalog and in DNS", () => cluster.PrintsAsync(addresses, "^3\n$"));
         await cluster.RunAsync("kubectl delete deployment/web --wait=false");
-        await TimeAsync("the pods of a deleted Deployment are gone", () => cluster.PrintsAsync(addresses, "^0\n$"));
+        await TimeAsync(
+            "the pods of a deleted Deployment are gone",
+            () => cluster.PrintsAsync($"dig +tries=1 @{dns} web.service.consul", "status: NXDOMAIN"));
     }
 
     /// <summary>The chart of before the operator made the servers itself. Its values and its data are kept, and the servers are replaced one after the other.</summary>
@@ -56,7 +68,7 @@ public sealed partial class KubernetesTests(SharedKubernetes kubernetes, ITestOu
 
         // The data outlives the release.
         await cluster.RunAsync("helm uninstall consul --wait");
-        await cluster.PrintsAsync("kubectl get pods,consulclusters -o name | wc -l", "^0\n$");
+        await cluster.LacksAsync("kubectl get pods,consulclusters -o name");
         await cluster.PrintsAsync("kubectl get persistentvolumeclaims", "(data-consul-server-[012] +Bound .*\n){3}");
     }
 }
