@@ -2,6 +2,18 @@
 # Shared by the checks that use the test bed.
 # shellcheck source=tests/testbed/lib.sh
 . tests/testbed/lib.sh
+
+# One check runs at a time, whichever clone it is in: checks share the processors, the cluster's addresses and the image's name.
+exec {lock}>>"$TESTBED/check.lock"
+if ! flock --nonblock "$lock"; then
+  echo "Waiting for another check on this machine to end. It holds $TESTBED/check.lock."
+  flock "$lock"
+  SECONDS=0
+fi
+# Daemons that the check starts outlive it, and must not inherit the lock. So only this process keeps it, until the check has ended.
+(tail --pid=$$ --follow /dev/null >/dev/null 2>&1 &)
+exec {lock}>&-
+
 # shellcheck source=.ci/report.sh
 . .ci/report.sh
 export CI=${CI:-true} K8SCONSUL_TESTBED=$TESTBED K8SCONSUL_IMAGE=k8s-consul

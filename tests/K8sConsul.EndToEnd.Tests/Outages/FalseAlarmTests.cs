@@ -6,10 +6,10 @@ using K8sConsul.EndToEnd.Tests.MeshProxy;
 namespace K8sConsul.EndToEnd.Tests.Outages;
 
 /// <summary>
-/// Goal: <c>consul status</c> raises no false alarm. Method: for ten minutes, all cores are busy, and one service is rolled out again and
+/// Goal: <c>consul status</c> raises no false alarm. Method: for 3 minutes, all cores are busy, and one service is rolled out again and
 /// again between two agents while it is called. Another is idle. The leader changes, and the agent of the caller and the idle service
 /// restarts under its running proxies. ACLs deny by default. The command runs all the time with a monitoring token, at each of the other
-/// agents in turn. <c>K8SCONSUL_FALSE_ALARM_MINUTES</c> sets another duration.
+/// agents in turn. <c>K8SCONSUL_FALSE_ALARM_MINUTES</c> sets another duration, which is 10 for a release.
 /// </summary>
 [FullTier(Part.Faults)]
 [Collection(nameof(AloneCollection))]
@@ -25,7 +25,7 @@ public sealed class FalseAlarmTests : IAsyncDisposable
     private readonly int _port = Ports.Take();
 
     private static TimeSpan Duration => TimeSpan.FromMinutes(
-        double.Parse(Environment.GetEnvironmentVariable("K8SCONSUL_FALSE_ALARM_MINUTES") ?? "10", CultureInfo.InvariantCulture));
+        double.Parse(Environment.GetEnvironmentVariable("K8SCONSUL_FALSE_ALARM_MINUTES") ?? "3", CultureInfo.InvariantCulture));
 
     [Fact]
     public async Task A_busy_datacenter_with_rollouts_restarts_and_idle_services_stays_well()
