@@ -148,8 +148,7 @@ public sealed class GoJsonWriter(IBufferWriter<byte> output, bool pretty, string
                 Bool(value.Bool);
                 break;
             case GoJsonKind.Number:
-                // Go holds any number of a free form in a float64, and prints that.
-                Number(double.Parse(value.Text, CultureInfo.InvariantCulture));
+                NumberLiteral(value.Text);
                 break;
             case GoJsonKind.String:
                 String(value.Text);
@@ -186,6 +185,15 @@ public sealed class GoJsonWriter(IBufferWriter<byte> output, bool pretty, string
     }
 
     internal static string FormatFloat(double value) => FormatFloat(value, value.ToString("R", CultureInfo.InvariantCulture));
+
+    /// <summary>Go holds any number of a free form in a float64, and prints that. One that does not fit keeps its text.</summary>
+    private void NumberLiteral(string literal)
+    {
+        double number = double.Parse(literal, CultureInfo.InvariantCulture);
+        Separate();
+        Raw(Encoding.ASCII.GetBytes(double.IsFinite(number) ? FormatFloat(number) : literal));
+        _needsComma = true;
+    }
 
     private static string FormatFloat(double value, string shortest)
     {
