@@ -136,15 +136,20 @@ internal sealed class RuneSet
         }
 
         var basic = new StringBuilder();
-        var alternatives = new List<string>();
+        var pairs = new List<(string Firsts, string Seconds)>();
         foreach ((int low, int high) in _ranges)
         {
             // Lone surrogates do not occur in text, and their units must not match half of a pair.
             AppendUnits(basic, low, Math.Min(high, 0xd7ff));
             AppendUnits(basic, Math.Max(low, 0xe000), Math.Min(high, 0xffff));
-            AddPairs(alternatives, Math.Max(low, 0x10000), high);
+            AddPairs(pairs, Math.Max(low, 0x10000), high);
         }
 
+        // The engine's cost grows steeply with the number of different classes, so pairs that share one half become one alternative.
+        List<string> alternatives = [.. pairs
+            .GroupBy(pair => pair.Firsts, pair => pair.Seconds, StringComparer.Ordinal)
+            .GroupBy(row => string.Concat(row), row => row.Key, StringComparer.Ordinal)
+            .Select(rows => $"[{string.Concat(rows)}][{rows.Key}]")];
         if (basic.Length > 0)
         {
             alternatives.Insert(0, $"[{basic}]");
@@ -171,7 +176,7 @@ internal sealed class RuneSet
         }
     }
 
-    private static void AddPairs(List<string> alternatives, int low, int high)
+    private static void AddPairs(List<(string Firsts, string Seconds)> pairs, int low, int high)
     {
         while (low <= high)
         {
@@ -179,7 +184,7 @@ internal sealed class RuneSet
             (int lastFirst, int lastSecond) = Split(high);
             if (first == lastFirst)
             {
-                alternatives.Add($"{Unit(first)}[{Unit(second)}-{Unit(lastSecond)}]");
+                pairs.Add((Unit(first), $"{Unit(second)}-{Unit(lastSecond)}"));
                 return;
             }
 
@@ -187,12 +192,12 @@ internal sealed class RuneSet
             {
                 // Whole rows of low surrogates are one alternative.
                 int rowsEnd = lastSecond == 0xdfff ? lastFirst : lastFirst - 1;
-                alternatives.Add($@"[{Unit(first)}-{Unit(rowsEnd)}][\udc00-\udfff]");
+                pairs.Add(($"{Unit(first)}-{Unit(rowsEnd)}", @"\udc00-\udfff"));
                 low = Join(rowsEnd, 0xdfff) + 1;
                 continue;
             }
 
-            alternatives.Add($@"{Unit(first)}[{Unit(second)}-\udfff]");
+            pairs.Add((Unit(first), $@"{Unit(second)}-\udfff"));
             low = Join(first, 0xdfff) + 1;
         }
     }

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.RegularExpressions;
 using K8sConsul.Go;
 
 namespace K8sConsul.Filter.Tests;
@@ -60,6 +62,19 @@ public sealed class FilterLimitTests
         Assert.Equal(
             accepted ? null : $"Failed to compile regular expression {GoText.Quote(pattern)}: error parsing regexp: expression too large: `{pattern}`",
             error);
+    }
+
+    /// <summary>It allocates 40 MB. With one alternative for each range beyond the first plane, it would allocate 140.</summary>
+    [Fact]
+    public void A_class_of_all_letters_has_few_alternatives_and_matches_exactly_the_letters()
+    {
+        Assert.True(GoRegex.TryCompile(@"^\pL$", out _, out _));
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.True(GoRegex.TryCompile(@"^\pL$", out Regex? letter, out _));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 70_000_000);
+
+        IEnumerable<Rune> runes = Enumerable.Range(0, 0x110000).Where(Rune.IsValid).Select(value => new Rune(value));
+        Assert.DoesNotContain(runes, rune => letter.IsMatch(rune.ToString()) != Rune.IsLetter(rune));
     }
 
     [Fact]
