@@ -20,7 +20,13 @@ internal static class Program
 
     private static readonly FuzzTarget[] Targets =
     [
+        // Each of the decoders parses the body again.
+        new("api-body", ApiBodyTarget.Run, ApiBodyTarget.Seeds) { AllocationPerInputByte = 4096 },
+        new("api-json", ApiJsonTarget.Run, ApiJsonTarget.Seeds),
         new("dns", DnsTarget.Run, DnsTarget.Seeds),
+
+        // The automaton of a regular expression with the class of all letters costs 40 MB, and the target builds it twice.
+        new("filter", FilterTarget.Run, FilterTarget.Seeds) { FixedAllocation = 256 * 1024 * 1024, AllocationPerInputByte = 64 * 1024 },
         new("gossip-message", GossipMessageTarget.Run, GossipMessageTarget.Seeds),
 
         // A short packet may inflate to 64 KiB, and hold a thousand messages.
@@ -29,6 +35,8 @@ internal static class Program
 
         // A label of two bytes becomes an object with its dictionaries, in each of several readers.
         new("hcl", HclTarget.Run, HclTarget.Seeds) { AllocationPerInputByte = 4096 },
+        new("jwt-keys", JwtTargets.RunKeySet, JwtTargets.KeySetSeeds),
+        new("jwt-token", JwtTargets.RunToken, JwtTargets.TokenSeeds),
         new("messagepack", MessagePackTarget.Run, MessagePackTarget.Seeds),
         new("proxy-framing", ProxyParserTargets.RunMeshFraming, ProxyParserTargets.MeshFramingSeeds),
         new("proxy-hello", ClientHelloTarget.Run, ClientHelloTarget.Seeds),
@@ -39,6 +47,7 @@ internal static class Program
         new("proxy-hpack", ProxyParserTargets.RunHpack, ProxyParserTargets.HpackSeeds) { FixedAllocation = 4 * 1024 * 1024 },
         new("proxy-client", ProxyConnectionTargets.RunClient, ProxyConnectionTargets.ClientSeeds) { AllocationPerInputByte = 32 * 1024 },
         new("proxy-server", ProxyConnectionTargets.RunServer, ProxyConnectionTargets.ServerSeeds) { AllocationPerInputByte = 32 * 1024 },
+        new("raft", RaftTarget.Run, RaftTarget.Seeds),
 
         // The reader allocates the announced size of meta.json, up to 1 MiB.
         new("snapshot-archive", SnapshotArchiveTarget.Run, SnapshotArchiveTarget.Seeds) { FixedAllocation = 2 * 1024 * 1024 },

@@ -16,6 +16,15 @@ internal static class TestData
         .OfType<string>()
         .Select(Convert.FromHexString);
 
+    /// <summary>The lines of the request bodies in the scripts of the conformance tests.</summary>
+    public static IEnumerable<string> RequestBodies() => Directory
+        .EnumerateFiles("tests/K8sConsul.Cli.Tests/Conformance/Testdata", "*.txt", SearchOption.AllDirectories)
+        .Where(path => !path.EndsWith(".real.txt", StringComparison.Ordinal))
+        .Order(StringComparer.Ordinal)
+        .SelectMany(File.ReadLines)
+        .Where(line => line.StartsWith("| ", StringComparison.Ordinal))
+        .Select(line => line[2..]);
+
     private static string[] Paths(string pattern)
     {
         string[] paths = [.. Directory.EnumerateFiles("tests", pattern, SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
