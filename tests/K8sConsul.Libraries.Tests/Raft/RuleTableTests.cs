@@ -166,7 +166,7 @@ public sealed class RuleTableTests
     [Fact]
     public void Consuls_timings_are_valid_options()
     {
-        // raft_multiplier 5 with ticks of 50 ms, and -dev with ticks of 3 ms.
+        // raft_multiplier 5 with ticks of 50 ms, and very short timeouts.
         new RaftOptions { Seed = 1, HeartbeatTimeoutTicks = 100, ElectionTimeoutTicks = 100, LeaderLeaseTicks = 50, HeartbeatIntervalTicks = 10 }.Validate();
         new RaftOptions { Seed = 1, HeartbeatTimeoutTicks = 12, ElectionTimeoutTicks = 17, LeaderLeaseTicks = 7, HeartbeatIntervalTicks = 1 }.Validate();
     }

@@ -15,9 +15,6 @@ internal sealed partial class RuntimeConfigBuilder
     /// <summary>Of one raft multiplier; a server with the default of 5 waits five times as long.</summary>
     private static readonly TimeSpan _raftTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _raftLease = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan _devRaftHeartbeat = TimeSpan.FromMilliseconds(35);
-    private static readonly TimeSpan _devRaftElection = TimeSpan.FromMilliseconds(52);
-    private static readonly TimeSpan _devRaftLease = TimeSpan.FromMilliseconds(20);
 
     private const int RaftMultiplierMax = 10;
 
@@ -245,9 +242,11 @@ internal sealed partial class RuntimeConfigBuilder
             ProtocolVersion = Integer(_settings, "raft_protocol"),
             ConsulProtocolVersion = Integer(_settings, "protocol"),
             Multiplier = (int)multiplier,
-            HeartbeatTimeout = (_devMode ? _devRaftHeartbeat : _raftTimeout) * multiplier,
-            ElectionTimeout = (_devMode ? _devRaftElection : _raftTimeout) * multiplier,
-            LeaderLeaseTimeout = (_devMode ? _devRaftLease : _raftLease) * multiplier,
+
+            // Consul has far shorter timeouts in development mode. Here an only server elects itself at once, and needs none.
+            HeartbeatTimeout = _raftTimeout * multiplier,
+            ElectionTimeout = _raftTimeout * multiplier,
+            LeaderLeaseTimeout = _raftLease * multiplier,
             SnapshotThreshold = Integer(_settings, "raft_snapshot_threshold"),
             SnapshotInterval = Duration("raft_snapshot_interval"),
             TrailingLogs = Integer(_settings, "raft_trailing_logs"),
