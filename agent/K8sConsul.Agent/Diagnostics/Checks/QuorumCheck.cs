@@ -50,7 +50,8 @@ internal static class QuorumCheck
         int alive = cluster.Servers.Count(server => server.IsVoter && (server.Responds || cluster.IsAliveInGossip(server)));
         if (leader is null || alive < cluster.QuorumSize)
         {
-            return new PartStatus($"no leader, {voters}", [JoinProblem(seen) ?? Leaderless(cluster, responding)], Gap: null);
+            Problem problem = JoinProblem(seen) ?? (cluster.VoterCount == 0 ? Unformed(cluster, seen) : Leaderless(cluster, responding));
+            return new PartStatus($"no leader, {voters}", [problem], Gap: null);
         }
 
         int spare = cluster.SpareVoters;
@@ -140,18 +141,30 @@ internal static class QuorumCheck
                 "Start the servers if they are down. Otherwise check retry_join, and that port 8301 is open for TCP and UDP.");
     }
 
-    private static Problem Leaderless(ClusterReport cluster, int responding)
+    /// <summary>The server that responded has no Raft configuration.</summary>
+    private static Problem Unformed(ClusterReport cluster, Observations seen)
     {
-        if (cluster.VoterCount == 0)
+        IReadOnlyList<string> others = seen.ServersWithCluster;
+        if (others.Count > 0)
         {
             return new Problem(
                 "no-leader",
                 Severity.Down,
                 NoLeader,
-                $"The cluster has not been formed yet. This server knows of {Phrases.Count(cluster.Servers.Count, "server")}.",
-                "Start and join as many servers as bootstrap_expect says.");
+                $"This server is empty, and waits to be added to a cluster. Servers that have one: {Phrases.List([.. others])}.",
+                $"Run \"consul status\" on {others[0]}. Only a leader can add this server, and it must reach its port 8300.");
         }
 
+        return new Problem(
+            "no-leader",
+            Severity.Down,
+            NoLeader,
+            $"The cluster has not been formed yet. This server knows of {Phrases.Count(cluster.Servers.Count, "server")}.",
+            "Start and join as many servers as bootstrap_expect says. If there are enough, check their certificates and port 8300.");
+    }
+
+    private static Problem Leaderless(ClusterReport cluster, int responding)
+    {
         if (responding >= cluster.QuorumSize)
         {
             return new Problem(

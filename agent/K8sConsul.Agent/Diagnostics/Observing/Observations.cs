@@ -1,5 +1,6 @@
 using System.Globalization;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Gossip;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Reports;
 
@@ -55,11 +56,20 @@ public sealed record Observations
     /// <summary>The lowest <c>bootstrap_expect</c> that a live server announces; 0 if none does.</summary>
     public int ExpectedServers => (AgentMembers.Value ?? [])
         .Where(static member => MemberReport.Of(member).IsAlive)
-        .Select(static member => member.Tags.ContainsKey("bootstrap") ? "1" : member.Tags.GetValueOrDefault("expect"))
+        .Select(static member => member.Tags.ContainsKey(ConsulTags.BootstrapTag) ? "1" : member.Tags.GetValueOrDefault("expect"))
         .Select(static text => int.TryParse(text, CultureInfo.InvariantCulture, out int expected) ? expected : 0)
         .Where(static expected => expected > 0)
         .DefaultIfEmpty()
         .Min();
+
+    /// <summary>The names of the live servers that announce a cluster ID.</summary>
+    public IReadOnlyList<string> ServersWithCluster =>
+    [
+        .. (AgentMembers.Value ?? [])
+            .Where(static member => MemberReport.Of(member).IsAlive)
+            .Where(static member => member.Tags.GetValueOrDefault(ConsulTags.ClusterTag) is not (null or ConsulTags.NoCluster))
+            .Select(static member => member.Name),
+    ];
 
     /// <summary>The findings of the leader and of the agent, each once.</summary>
     public IReadOnlyList<PartFinding> Findings() => Assessment.Merge(LeaderFindings.Value, AgentFindings.Value)?.Findings ?? [];
