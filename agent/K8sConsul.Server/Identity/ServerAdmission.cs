@@ -39,6 +39,11 @@ public sealed class ServerAdmission(LogHistory history, GossipServerDirectory di
             return new JoinObstacle($"it cannot be asked whether its log is empty: {failure.Status.Detail}", _retryInterval);
         }
 
+        if (peers.Founding || (peers.Addresses.Count == 1 && !peers.Forming.IsEmpty))
+        {
+            return new JoinObstacle($"it is founding a cluster of its own. {StrangerAdvice.TwoClusters}", _retryInterval);
+        }
+
         // A log with only the first configuration has no data. Its server lost a race to form the cluster.
         if (peers.Addresses.Count > 0 && peers.Forming.IsEmpty)
         {

@@ -30,15 +30,21 @@ public sealed partial class Founder(
     /// <summary>Founds the cluster at once, if the server has no addresses at which to look for one.</summary>
     public Task StartAsync() => options is { Bootstrap: true, HasJoinAddresses: false } ? FoundAsync() : Task.CompletedTask;
 
-    /// <summary>Looks for a cluster, and founds one if there is none. Does nothing unless the server is empty and may found one.</summary>
+    /// <summary>Looks for a cluster, and founds one if there is none. Only an empty server in bootstrap mode looks.</summary>
     /// <param name="searchAsync">Tries the join addresses for a short time.</param>
-    /// <returns>Whether the server has become a member of another server's cluster, or waits to become one.</returns>
+    /// <returns>Whether bootstrap mode ends: the cluster has other servers, or this server waits to be added to one.</returns>
     /// <exception cref="ConsensusException">The Raft loop has ended.</exception>
     public async Task<bool> LookAsync(Func<CancellationToken, Task> searchAsync, CancellationToken cancellationToken)
     {
-        if (InitialState(options) != FoundingState.Looking || await HasLogAsync().ConfigureAwait(false))
+        if (InitialState(options) != FoundingState.Looking)
         {
             return false;
+        }
+
+        RaftConfiguration stored = await raft.CallAsync(static node => node.Configuration).ConfigureAwait(false);
+        if (!stored.IsEmpty)
+        {
+            return stored.Servers.Any(server => server.Id != options.Raft.Self);
         }
 
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -145,15 +151,13 @@ public sealed partial class Founder(
         return founded;
     }
 
-    private Task<bool> HasLogAsync() => raft.CallAsync(static node => node.LastEntry.Index.Value > 0);
-
     private async Task<Dictionary<string, FoundingReport>> AskAllAsync(CancellationToken cancellationToken)
     {
         List<ServerParts> others = LiveServers();
         others.RemoveAll(server => string.Equals(server.Name, options.NodeName, StringComparison.Ordinal));
-        FoundingReport?[] responses = await Task.WhenAll(others.Select(server => AskAsync(server, cancellationToken))).ConfigureAwait(false);
+        FoundingReport?[] answers = await Task.WhenAll(others.Select(server => AskAsync(server, cancellationToken))).ConfigureAwait(false);
         var reports = new Dictionary<string, FoundingReport>(StringComparer.Ordinal);
-        foreach ((ServerParts server, FoundingReport? report) in others.Zip(responses))
+        foreach ((ServerParts server, FoundingReport? report) in others.Zip(answers))
         {
             if (report is not null)
             {

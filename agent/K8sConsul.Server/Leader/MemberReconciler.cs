@@ -358,8 +358,8 @@ public sealed partial class MemberReconciler(
     /// <summary>Two servers that were each told to form a cluster would bring two logs together.</summary>
     private bool IsBootstrapConflict(ServerParts server)
     {
-        // A server that has joined in bootstrap mode has the tag again after a restart. Its ID shows whose log it has.
-        if (!server.Bootstrap || ClusterId.Parse(server.Cluster) is not null)
+        // A server of 2.2 or later can have the tag while it is empty, or a member. ServerAdmission has checked whose log it has.
+        if (!server.Bootstrap || server.Cluster.Length > 0)
         {
             return false;
         }

@@ -55,14 +55,14 @@ public sealed class MismatchedPeerTests : IAsyncDisposable
         await second.StartWithLeaderAsync();
         await second.PutAsync("agent/join/" + first.LanAddress, string.Empty);
 
-        // Which refusal comes first depends on whether the other server has announced its cluster ID.
-        string[] refusals = ["not adding server: server=", "Only one node should be in bootstrap mode, not adding Raft peer.: node_to_add="];
+        // The reconciler and the watch for strangers both name the server. Which one does depends on when it announces its cluster ID.
         foreach (AgentProcess server in (AgentProcess[])[first, second])
         {
             AgentProcess other = server == first ? second : first;
             await Eventually.TrueAsync(
                 "the other one is refused",
-                () => Task.FromResult(Array.Exists(refusals, refusal => server.Log.Contains(refusal + other.Name, StringComparison.Ordinal))),
+                () => Task.FromResult(server.Log.Split('\n').Any(line => line.Contains("[ERROR]", StringComparison.Ordinal)
+                    && line.Contains($": server={other.Name} ", StringComparison.Ordinal))),
                 () => server.Log);
         }
 

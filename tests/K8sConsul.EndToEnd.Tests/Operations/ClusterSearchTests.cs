@@ -8,6 +8,9 @@ public sealed class ClusterSearchTests : IAsyncLifetime
 {
     private const string RaftConfiguration = "/v1/operator/raft/configuration";
 
+    /// <summary>With the probes of development mode, a busy machine would make the first agent look failed.</summary>
+    private const string UsualGossip = """-hcl=gossip_lan { probe_interval = "1s" probe_timeout = "500ms" suspicion_mult = 4 }""";
+
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-search-").FullName;
     private readonly List<AgentProcess> _servers = [];
 
@@ -26,14 +29,18 @@ public sealed class ClusterSearchTests : IAsyncLifetime
     [Fact]
     public async Task Development_agents_that_join_the_first_one_share_its_data()
     {
-        AgentProcess first = Create("z", "-dev");
+        AgentProcess first = Create("z", "-dev", UsualGossip);
         await first.StartWithLeaderAsync();
         await first.PutKeyAsync("greeting", "hello");
 
-        Create("a", "-dev", "-join=" + first.LanAddress).Start();
-        Create("b", "-dev", "-join=" + first.LanAddress).Start();
+        Create("a", "-dev", UsualGossip, "-join=" + first.LanAddress).Start();
+        Create("b", "-dev", UsualGossip, "-join=" + first.LanAddress).Start();
 
         await AllHaveAsync("greeting", "hello");
+
+        // With shorter timeouts than the other servers, a development agent would begin elections all the time.
+        JsonObject? self = await _servers[1].Http.GetFromJsonAsync<JsonObject>("/v1/agent/self");
+        Assert.Equal("1s", (string?)self?["DebugConfig"]?["ConsulRaftHeartbeatTimeout"]);
     }
 
     [Fact]
@@ -50,7 +57,6 @@ public sealed class ClusterSearchTests : IAsyncLifetime
         await servers[0].PutKeyAsync("greeting", "hello");
         await AllHaveAsync("greeting", "hello");
 
-        // After its restart, this server has the bootstrap tag beside the founder.
         AgentProcess[] joiners = Array.FindAll(servers, server => server.Log.Contains("found a cluster", StringComparison.Ordinal));
         AgentProcess founder = Assert.Single(servers.Except(joiners));
         await joiners[0].PutAsync("agent/leave", string.Empty);
@@ -58,6 +64,7 @@ public sealed class ClusterSearchTests : IAsyncLifetime
         await HasPeersAsync(founder, 2);
         joiners[0].Start();
         await HasPeersAsync(founder, 3);
+        Assert.DoesNotContain("Two nodes are in bootstrap mode", founder.Log, StringComparison.Ordinal);
     }
 
     [Fact]

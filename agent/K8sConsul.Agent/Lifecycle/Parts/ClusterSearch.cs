@@ -34,7 +34,7 @@ internal sealed partial class ClusterSearch(AgentContext agent, GossipPools goss
         await Task.WhenAll(gossip.All.Select(pool => DropBootstrapTagAsync(pool, cancellationToken))).ConfigureAwait(false);
     }
 
-    /// <summary>A leader that has the tag adds no other server that has it.</summary>
+    /// <summary>A leader of 2.2 or earlier that has the tag adds no other server that has it.</summary>
     private async Task DropBootstrapTagAsync(GossipPool pool, CancellationToken cancellationToken)
     {
         if (!pool.LocalMember.Tags.ContainsKey(ConsulTags.BootstrapTag))

@@ -24,6 +24,8 @@ public sealed class IdentityTests
     [InlineData(ConsulTags.NoCluster, "empty", null)]
     [InlineData(ConsulTags.NoCluster, "forming", null)]
     [InlineData(ConsulTags.NoCluster, "data", "has data")]
+    [InlineData(ConsulTags.NoCluster, "founding", "a cluster of its own")]
+    [InlineData(ConsulTags.NoCluster, "founded", "a cluster of its own")]
     [InlineData(null, "empty", null)]
     [InlineData(null, "data", "has data")]
     [InlineData(null, "unreachable", "cannot be asked")]
@@ -37,7 +39,7 @@ public sealed class IdentityTests
 
         Assert.Equal(expected is null, obstacle is null);
         Assert.Contains(expected ?? string.Empty, obstacle?.Reason ?? string.Empty, StringComparison.Ordinal);
-        Assert.Equal(log == "unreachable" && expected is not null, obstacle?.RetryAfter is not null);
+        Assert.Equal(log is "unreachable" or "founding" or "founded" && expected is not null, obstacle?.RetryAfter is not null);
     }
 
     [Theory]
@@ -154,7 +156,9 @@ public sealed class IdentityTests
     private static Task<PeersReply> Respond(string log) => log switch
     {
         "empty" => Task.FromResult(new PeersReply()),
-        "forming" => Task.FromResult(new PeersReply { Addresses = { "new:8300" }, Forming = ByteString.CopyFrom(1) }),
+        "forming" => Task.FromResult(new PeersReply { Addresses = { "new:8300", "s9:8300" }, Forming = ByteString.CopyFrom(1) }),
+        "founded" => Task.FromResult(new PeersReply { Addresses = { "new:8300" }, Forming = ByteString.CopyFrom(1) }),
+        "founding" => Task.FromResult(new PeersReply { Founding = true }),
         "data" => Task.FromResult(new PeersReply { Addresses = { "new:8300" }, Ids = { "new" } }),
         "names s1" => Task.FromResult(new PeersReply { Addresses = { "s1:8300" }, Ids = { "s1" } }),
         _ => Task.FromException<PeersReply>(new RpcException(new Status(StatusCode.Unavailable, "connection refused"))),

@@ -86,6 +86,14 @@ public sealed class FounderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_member_of_a_larger_cluster_leaves_bootstrap_mode_after_its_restart_too()
+    {
+        await _servers[0].Raft.BootstrapAsync(new RaftConfiguration(_servers.Select(server => new RaftServer(server.Id, server.Address))));
+
+        Assert.True(await LookAsync(Create(_servers[0]), Task.FromException(new InvalidOperationException("it has searched"))));
+    }
+
+    [Fact]
     public async Task A_search_that_fails_founds_nothing()
     {
         await Assert.ThrowsAsync<IOException>(() => LookAsync(Create(_servers[0]), Task.FromException(new IOException())));

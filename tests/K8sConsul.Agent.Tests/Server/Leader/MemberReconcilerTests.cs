@@ -371,12 +371,14 @@ public sealed class MemberReconcilerTests
         Assert.Single(_raft.Changes);
     }
 
-    [Fact]
-    public async Task A_server_that_returns_in_bootstrap_mode_with_a_cluster_ID_is_added()
+    [Theory]
+    [InlineData(ConsulTags.NoCluster)]
+    [InlineData("00000000000000a1")]
+    public async Task A_second_server_in_bootstrap_mode_is_added_if_its_release_has_cluster_IDs(string cluster)
     {
-        Member returned = Members.Server("s4", "10.0.0.4", bootstrap: true);
-        returned = returned with { Tags = returned.Tags.SetItem(ConsulTags.ClusterTag, new ClusterId(7).ToString()) };
-        await ReconcileAsync(Members.Server("s1", "10.0.0.1", bootstrap: true), returned);
+        Member second = Members.Server("s4", "10.0.0.4", bootstrap: true);
+        second = second with { Tags = second.Tags.SetItem(ConsulTags.ClusterTag, cluster) };
+        await ReconcileAsync(Members.Server("s1", "10.0.0.1", bootstrap: true), second);
         Assert.Single(_raft.Changes);
     }
 
