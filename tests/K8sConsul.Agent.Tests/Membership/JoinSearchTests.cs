@@ -17,10 +17,22 @@ public sealed class JoinSearchTests
         await using TestPool searcher = await TestPool.StartAsync("searcher");
         await using TestPool other = await TestPool.StartAsync("other");
 
-        await SearchAsync(searcher, searcher.Address, other.Address);
+        await SearchAsync(searcher, other.Address);
 
         // The caller decides on this view at once.
         Assert.Equal(MemberStatus.Alive, searcher.StatusOf("other"));
+    }
+
+    [Fact]
+    public async Task It_goes_on_while_it_has_found_only_the_server_itself()
+    {
+        await using TestPool searcher = await TestPool.StartAsync("searcher");
+        Task search = SearchAsync(searcher, searcher.Address);
+        await Eventually.TrueAsync(() => _time.Armed == 2, "it waits to try again");
+
+        _time.Advance(JoinSearch.DurationMax);
+
+        await search;
     }
 
     [Fact]

@@ -22,7 +22,7 @@ internal sealed class JoinSearch(GossipPool pool, TimeProvider time, ILogger log
     private readonly JoinTargets _targets = new(time, logger);
     private readonly ConcurrentDictionary<MemberAddress, bool> _joined = new();
 
-    /// <summary>Returns when all addresses have responded, or after <see cref="DurationMax"/>.</summary>
+    /// <summary>Returns when all addresses have responded and the pool has another member, or after <see cref="DurationMax"/>.</summary>
     public async Task RunAsync(IEnumerable<string> entries, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(DurationMax, time, cancellationToken);
@@ -65,7 +65,9 @@ internal sealed class JoinSearch(GossipPool pool, TimeProvider time, ILogger log
     private async ValueTask JoinAsync(MemberAddress address, CancellationToken cancellationToken)
     {
         JoinResult result = await pool.JoinAsync([address.ToString()], ignoreOldEvents: true, cancellationToken).ConfigureAwait(false);
-        if (result.Succeeded)
+
+        // A name or a load balancer that has led back to this server may lead to another one at the next attempt.
+        if (result.Succeeded && pool.Members.Count > 1)
         {
             _joined[address] = true;
         }

@@ -56,7 +56,9 @@ internal sealed record KubernetesQuery
     internal static IReadOnlyList<string> AddressesOf(IEnumerable<Pod> pods, bool hostNetwork)
     {
         List<string> addresses = [];
-        foreach (Pod pod in pods.Where(pod => pod.Status.Phase is "Pending" or "Running"))
+
+        // A new server that met the terminating servers of a deleted cluster would wait for them to add it.
+        foreach (Pod pod in pods.Where(pod => pod is { Status.Phase: "Pending" or "Running", Metadata.DeletionTimestamp: null }))
         {
             string address = hostNetwork ? pod.Status.HostIP : pod.Status.PodIP;
             if (IPAddress.TryParse(address, out IPAddress? ip))

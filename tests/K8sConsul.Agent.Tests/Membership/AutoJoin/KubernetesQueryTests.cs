@@ -29,6 +29,17 @@ public sealed class KubernetesQueryTests
     }
 
     [Fact]
+    public void A_terminating_pod_is_not_joined()
+    {
+        var pod = new Pod
+        {
+            Metadata = new ObjectMeta { DeletionTimestamp = "2026-01-01T00:00:00Z" },
+            Status = new PodStatus { Phase = "Running", PodIP = "10.0.0.1" },
+        };
+        Assert.Empty(KubernetesQuery.AddressesOf([pod], hostNetwork: false));
+    }
+
+    [Fact]
     public void A_misspelt_selector_does_not_select_everything()
     {
         var arguments = new Dictionary<string, string>(StringComparer.Ordinal) { ["provider"] = "k8s", ["label-selector"] = "a=b" };

@@ -21,6 +21,9 @@ public sealed record ObjectMeta
     public string Namespace { get; set; } = string.Empty;
 
     public ImmutableSortedDictionary<string, string>? Annotations { get; set; }
+
+    /// <summary>Null unless the object is being deleted.</summary>
+    public string? DeletionTimestamp { get; set; }
 }
 
 public sealed record PodSpec
