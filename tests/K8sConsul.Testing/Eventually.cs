@@ -44,13 +44,6 @@ public static class Eventually
     public static Task TrueAsync(string what, Func<Task<bool>> ask, Func<string>? explain = null, TimeSpan? timeout = null) =>
         GetAsync(what, async () => await ask() ? "yes" : null, explain, timeout);
 
-    /// <summary>Repeats an attempt until it has the expected result. For code that runs into a short timeout on the real clock.</summary>
-    public static Task EqualAsync<T>(T expected, Func<Task<T>> attempt)
-    {
-        T? last = default;
-        return TrueAsync($"the result is {expected}", async () => Equals(expected, last = await attempt()), () => $"but it is {last}");
-    }
-
     public static async Task TrueAsync(Func<bool> condition, string what)
     {
         var watch = Stopwatch.StartNew();

@@ -15,7 +15,7 @@ internal static class CheckCases
         }
 
         yield return H("slow", $"http://{t.Http}/slow").With(static c => c with { Timeout = Half });
-        yield return H("slowbody", $"http://{t.Http}/slowbody").With(static c => c with { Timeout = _afterFirstOutput });
+        yield return H("slowbody", $"http://{t.Http}/slowbody").With(static c => c with { Timeout = AfterFirstOutput });
         yield return H("small", $"http://{t.Http}/big").With(static c => c with { OutputMaxSize = 10 });
         yield return H("post", $"http://{t.Http}/echo").With(static c => c with { Method = "POST", Body = "hello", Header = Headers(("X-A", "1"), ("Content-Type", "text/x"), ("Host", "foo.example")) });
         yield return H("head", $"http://{t.Http}/200").With(static c => c with { Method = "HEAD" });
@@ -65,7 +65,7 @@ internal static class CheckCases
         yield return S("big", "/bin/sh", "-c", "yes 0123456789 | head -c 5000");
         yield return S("small", "/bin/sh", "-c", "yes 0123456789 | head -c 5000").With(static c => c with { OutputMaxSize = 20 });
         yield return S("cut", "/bin/sh", "-c", "printf éééé").With(static c => c with { OutputMaxSize = 3 });
-        yield return S("timeout", "/bin/sh", "-c", "echo started; sleep 20").With(static c => c with { Timeout = _afterFirstOutput });
+        yield return S("timeout", "/bin/sh", "-c", "echo started; sleep 20").With(static c => c with { Timeout = AfterFirstOutput });
         yield return S("timeout-children", "/bin/sh", "-c", "sleep 20 & sleep 20").With(static c => c with { Timeout = Half });
         yield return S("missing", "/x/y");
         yield return S("not-in-path", "no-such-program", "a");
@@ -83,7 +83,7 @@ internal static class CheckCases
     private static readonly TimeSpan Half = TimeSpan.FromMilliseconds(500);
 
     /// <summary>For a target that stalls after its first output, which must arrive in time also on a busy machine.</summary>
-    private static readonly TimeSpan _afterFirstOutput = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan AfterFirstOutput = TimeSpan.FromSeconds(5);
 
     private static CheckCase H(string name, string url) => new($"http {name}", new() { Http = url, Interval = TimeSpan.FromSeconds(1) });
 

@@ -73,9 +73,9 @@ public sealed class DockerProbeTests
             await context.Response.Body.FlushAsync();
             await Task.Delay(Timeout.Infinite, context.RequestAborted).ContinueWith(static _ => { }, TaskScheduler.Default);
         };
-        await Eventually.EqualAsync(
-            CheckResult.Critical("Timed out (500ms) running check\n\nbegun"),
-            () => RunAsync(docker.UnixHost, timeout: TimeSpan.FromMilliseconds(500)));
+        Assert.Equal(
+            CheckResult.Critical("Timed out (5s) running check\n\nbegun"),
+            await RunAsync(docker.UnixHost, timeout: CheckCases.AfterFirstOutput));
     }
 
     [Theory]

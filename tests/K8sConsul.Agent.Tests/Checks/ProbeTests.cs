@@ -29,16 +29,9 @@ public sealed class ProbeTests
         await using CheckTargets targets = await CheckTargets.StartAsync();
         using HttpProbe probe = new(ProbeTls.System, TimeProvider.System);
         string url = $"http://{targets.Http}/{path}";
-        var check = new CheckDefinitionRecord { Http = url, Timeout = Half };
-        var expected = new CheckResult(status, output.Replace("{url}", url, StringComparison.Ordinal));
-        if (path.StartsWith("slow", StringComparison.Ordinal))
-        {
-            await Eventually.EqualAsync(expected, () => probe.RunAsync(check, 4096, default));
-        }
-        else
-        {
-            Assert.Equal(expected, await probe.RunAsync(check with { Timeout = Eventually.Timeout }, 4096, default));
-        }
+        TimeSpan timeout = path.StartsWith("slow", StringComparison.Ordinal) ? CheckCases.AfterFirstOutput : Eventually.Timeout;
+        CheckResult result = await probe.RunAsync(new CheckDefinitionRecord { Http = url, Timeout = timeout }, 4096, default);
+        Assert.Equal(new CheckResult(status, output.Replace("{url}", url, StringComparison.Ordinal)), result);
     }
 
     [Fact]
@@ -177,7 +170,7 @@ public sealed class ProbeTests
             await AskAsync(targets.Refusing));
         Assert.Equal("rpc error: code = Unavailable desc = connection closed", await AskAsync(targets.Closing));
         Assert.Equal("rpc error: code = Unavailable desc = connection closed", await AskAsync(targets.Garbage));
-        await Eventually.EqualAsync("rpc error: code = DeadlineExceeded desc = context deadline exceeded", () => AskAsync(targets.Silent));
+        Assert.Equal("rpc error: code = DeadlineExceeded desc = context deadline exceeded", await AskAsync(targets.Silent));
         Assert.StartsWith("rpc error: code = Unimplemented desc = ", await AskAsync(targets.GrpcWithoutHealth), StringComparison.Ordinal);
         Assert.Equal(
             "rpc error: code = Unavailable desc = connection error: desc = \"transport: authentication handshake failed: tls: first record does not look like a TLS handshake\"",
@@ -185,7 +178,7 @@ public sealed class ProbeTests
 
         async Task<string> AskAsync(string target, bool tls = false)
         {
-            TimeSpan timeout = target == targets.Silent ? TimeSpan.FromSeconds(1) : Eventually.Timeout;
+            TimeSpan timeout = target == targets.Silent ? CheckCases.AfterFirstOutput : Eventually.Timeout;
             var check = new CheckDefinitionRecord { Grpc = target, GrpcUseTls = tls, Timeout = timeout };
             CheckResult result = await new GrpcProbe(ProbeTls.System).RunAsync(check, 1, default);
             Assert.Equal(CheckStatus.Critical, result.Status);
@@ -229,11 +222,15 @@ public sealed class ProbeTests
     public async Task A_script_that_takes_too_long_is_killed_with_its_children()
     {
         string mark = $"987{Environment.ProcessId}.5";
-        string script = $"sleep {mark} & echo started; sleep {mark}";
+        string script = $"echo started; sleep {mark} & sleep {mark}";
         var check = new CheckDefinitionRecord { ScriptArgs = ["/bin/sh", "-c", script], Timeout = Half };
-        await Eventually.EqualAsync(
-            CheckResult.Critical("Timed out (500ms) running check\n\nstarted\n"),
-            () => new ScriptProbe(TimeProvider.System).RunAsync(check, 4096, default));
+        var time = new ManualTime();
+        Task<CheckResult> running = new ScriptProbe(time).RunAsync(check, 4096, default);
+        await UntilAsync(
+            "the script has started a child",
+            () => time.Armed == 1 && CommandLines().Any(line => line.StartsWith("sleep\0" + mark, StringComparison.Ordinal)));
+        time.Advance(Half);
+        Assert.Equal(CheckResult.Critical("Timed out (500ms) running check\n\nstarted\n"), await running.InTimeAsync());
 
         // Killed; the kernel may still be taking them down.
         await UntilAsync("the children of the script are gone", () => !IsRunning(mark));

@@ -90,17 +90,13 @@ public sealed class RecursorTests
         string deadAddress = dead.Address;
         await dead.DisposeAsync();
         await using var good = new FakeUpstream((_, query) => FakeUpstream.Reply(query, RCode.NoError, s_address));
-        await using OurDns dns = OurDns.Start(new InMemoryDnsCatalog(), ShortTimeout(deadAddress, silent.Address, good.Address));
 
-        // On a busy machine the good recursor can miss the timeout too.
-        int queries = 0;
-        await Eventually.TrueAsync("the good recursor's reply is passed on", async () =>
-        {
-            queries++;
-            byte[]? reply = await DnsClient.AskUdpAsync(dns.EndPoint, DnsClient.Query("www.example.com", RRType.A));
-            return DnsText.Full(reply).Contains("1.2.3.4", StringComparison.Ordinal);
-        });
-        await Eventually.TrueAsync(() => silent.Asked.Count == queries, "the silent recursor has received each query once");
+        // The silent recursor uses the whole timeout, and the good one must keep it also on a busy machine.
+        DnsOptions options = Options(deadAddress, silent.Address, good.Address) with { RecursorTimeout = TimeSpan.FromSeconds(5) };
+        await using OurDns dns = OurDns.Start(new InMemoryDnsCatalog(), options);
+        byte[]? reply = await DnsClient.AskUdpAsync(dns.EndPoint, DnsClient.Query("www.example.com", RRType.A));
+        Assert.Contains("1.2.3.4", DnsText.Full(reply), StringComparison.Ordinal);
+        Assert.Single(silent.Asked);
     }
 
     [Fact]
