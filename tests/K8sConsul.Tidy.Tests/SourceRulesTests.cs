@@ -55,7 +55,10 @@ public sealed partial class SourceRulesTests
     public void Only_FirstTask_waits_for_the_first_of_several_tasks()
     {
         const string FirstTask = "agent/Shared/K8sConsul.Timing/FirstTask.cs";
-        AssertOnlyIn([FirstTask, FirstTask], WhenAny(), "Use FirstTask.WaitAsync, which leaves nothing behind when it ends.");
+
+        // Its probes end within their timeout, also if it stops reading their results.
+        const string Probes = "agent/K8sConsul.Agent/Membership/ForeignServers.cs";
+        AssertOnlyIn([FirstTask, FirstTask, Probes], WhenAny(), "Use FirstTask.WaitAsync, which leaves nothing behind when it ends.");
     }
 
     [Fact]
@@ -145,15 +148,17 @@ public sealed partial class SourceRulesTests
     }
 
     [GeneratedRegex(
-        @"\.Wait\(\)|\.GetAwaiter\(\)\.GetResult\(\)|Task\.Wait(Any|All)\(|Thread\.Sleep|async void", RegexOptions.CultureInvariant)]
+        @"\.Wait\(\)|\.GetAwaiter\(\)\.GetResult\(\)|Task\.Wait(Any|All)\(|Thread\.Sleep|async void",
+        RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant)]
     private static partial Regex Blocking();
 
-    [GeneratedRegex(@"\bWhenAny\b", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"\bWhenAny\b|\bWhenEach\b", RegexOptions.CultureInvariant)]
     private static partial Regex WhenAny();
 
     /// <summary>A call that is not awaited at once, or that has another wait or a delay in it or around it.</summary>
     [GeneratedRegex(
-        @"(?<!await )FirstTask\.WaitAsync\(|FirstTask\.WaitAsync\(.*(\.WaitAsync|Task\.Delay)\(", RegexOptions.CultureInvariant)]
+        @"(?<!await )FirstTask\.WaitAsync\(|FirstTask\.WaitAsync\(.*(\.WaitAsync|Task\.Delay)\(",
+        RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant)]
     private static partial Regex AbandonedWait();
 
     [GeneratedRegex(@"^(?!\s*using ).*CreateLinkedTokenSource\(", RegexOptions.CultureInvariant)]

@@ -42,13 +42,15 @@ public static class FirstTask
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task limit = Task.Delay(timeout, time, ended.Token);
         Task first = await Task.WhenAny([.. tasks, limit]).ConfigureAwait(false);
-        if (first != limit)
+        if (first == limit && limit.IsCanceled)
         {
-            // This only disposes the timer. CancelAsync would move the caller to another thread.
-            ended.Cancel();
-            return first;
+            throw new OperationCanceledException(cancellationToken);
         }
 
-        return limit.IsCanceled ? throw new OperationCanceledException(cancellationToken) : null;
+        // This only disposes the timer. CancelAsync would move the caller to another thread.
+        ended.Cancel();
+#pragma warning disable MA0100 // The result is a task that has ended, and does not use the token source.
+        return first == limit ? null : first;
+#pragma warning restore MA0100
     }
 }

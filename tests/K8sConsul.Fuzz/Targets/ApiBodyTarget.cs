@@ -5,7 +5,6 @@ using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
-using K8sConsul.Mesh.Serialization;
 using K8sConsul.Server.Acl.Endpoints;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Certificates;

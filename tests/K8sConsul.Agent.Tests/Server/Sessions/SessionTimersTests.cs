@@ -272,17 +272,10 @@ public sealed class SessionTimersTests : IAsyncLifetime
 
     private void Renew(SessionRecord session) => _timers.Renew(session);
 
-    /// <summary>A task has no public count of its continuations. It holds none, one, or a list in which removed ones are null.</summary>
     private int ContinuationsOnNextChange()
     {
         const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
-        object? changed = typeof(SessionTimers).GetField("_waitsFor", Private)!.GetValue(_timers);
-        return typeof(Task).GetField("m_continuationObject", Private)!.GetValue(changed) switch
-        {
-            null => 0,
-            List<object?> list => list.ToArray().Count(static continuation => continuation is not null),
-            _ => 1,
-        };
+        return Leftovers.On((Task)typeof(SessionTimers).GetField("_waitsFor", Private)!.GetValue(_timers)!);
     }
 
     private Task GoneAsync(string id) => Eventually.TrueAsync(() => !Exists(id), $"session {id} ends");

@@ -1,9 +1,9 @@
 using System.Reflection;
 
-namespace K8sConsul.Timing.Tests;
+namespace K8sConsul.Testing;
 
 /// <summary>Counts what waits have left on a task or a token. The runtime has no public API for that.</summary>
-internal static class Leftovers
+public static class Leftovers
 {
     public static int On(Task pending) => Read(typeof(Task), "m_continuationObject", pending) switch
     {
