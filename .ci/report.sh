@@ -33,9 +33,6 @@ stage() {
 # compile COMMAND…: compilers allocate much, and collect less often with a young generation of 256 MiB. Tests run without this setting.
 compile() { DOTNET_GCgen0size=10000000 "$@"; }
 
-# Other builds leave the analysers out. A project that was last compiled without them is compiled again.
-build_with_analysers() { compile dotnet build K8sConsul.sln -v quiet -p:RunAnalyzersDuringBuild=true; }
-
 # fail REASON: fails the check at its end, so that later stages still report their failures.
 fail() { failures+=("$stage_name: $1"); }
 
