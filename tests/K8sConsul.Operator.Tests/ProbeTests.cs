@@ -42,6 +42,13 @@ public sealed class ProbeTests
     public Task Liveness_of_the_release_before_gateways_needs_no_leader_and_no_token(bool isServer) =>
         AssertLiveWithoutLeaderAsync(isServer, Release.BeforeGateways.Program);
 
+    [Theory]
+    [FullTier(Part.Controllers)]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Liveness_of_the_release_before_cluster_IDs_needs_no_leader_and_no_token(bool isServer) =>
+        AssertLiveWithoutLeaderAsync(isServer, Release.BeforeClusterIds.Program);
+
     private static async Task AssertLiveWithoutLeaderAsync(bool isServer, string program)
     {
         using var shell = new Shell(AgentProcess.Program);

@@ -52,12 +52,6 @@ internal static class StrayFaults
         await stray.TerminateAsync();
         stray.Setup = stray.Setup with { ExpectedServers = scene.Count, Join = [.. cluster.Servers.Select(server => server.Address)] };
         stray.Start();
-        if (isPrevious)
-        {
-            // Release 2.1 exits when it meets another log.
-            stray.Release();
-        }
-
         await scene.HostAsync(stray, stray.Name + " has become a voter", () => Membership.VotesAsync(scene.Leader, stray));
         await cluster.RemoveGuestAsync(stray);
     }
