@@ -56,7 +56,10 @@ public sealed class Shell : IDisposable
     }
 
     /// <summary>Like <see cref="RunAsync"/>, but fails if any command of a sequence or a pipeline fails, not only the last one.</summary>
-    /// <remarks>Debian 12's <c>sh</c> has no pipefail. <c>+B</c> keeps bash from expanding the braces of a JSONPath.</remarks>
+    /// <remarks>
+    /// Debian 12's <c>sh</c> has no pipefail. <c>+B</c> keeps bash from expanding the braces of a JSONPath. Bash still ignores a failure in
+    /// a <c>$(…)</c> that is an argument, and to the left of an <c>&amp;&amp;</c> that is not on the last line.
+    /// </remarks>
     public Task<ShellResult> RunStrictAsync(string command) =>
         RunAsync($"exec bash +B -e -o pipefail -c '{command.Replace("'", @"'\''", StringComparison.Ordinal)}'");
 

@@ -4,7 +4,7 @@ namespace K8sConsul.EndToEnd.Tests.Image;
 [RunsAgainIn(Part.Packages)]
 public sealed class ImageTests
 {
-    private const string ProcessStates = "sh -c 'grep ^State: /proc/[0-9]*/status'";
+    private const string ProcessStates = "sh -c 'cat /proc/[0-9]*/status | grep ^State:'";
 
     [Theory]
     [InlineData("version", "Consul v1.22.0")]
