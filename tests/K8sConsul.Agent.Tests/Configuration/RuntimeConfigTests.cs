@@ -61,8 +61,8 @@ public sealed class RuntimeConfigTests
         Assert.True(config.DevMode && config.Server.Enabled);
         Assert.False(config.Server.Bootstrap);
         Assert.Equal(IPAddress.Loopback, config.Addresses.AdvertiseLan);
-        Assert.Equal(TimeSpan.FromMilliseconds(35), config.Raft.HeartbeatTimeout);
-        Assert.Equal(TimeSpan.FromMilliseconds(52), config.Raft.ElectionTimeout);
+        Assert.Equal(TimeSpan.FromSeconds(1), config.Raft.HeartbeatTimeout);
+        Assert.Equal(TimeSpan.FromSeconds(1), config.Raft.ElectionTimeout);
         Assert.Equal(TimeSpan.FromMilliseconds(100), config.Gossip.Lan.GossipInterval);
         Assert.Equal(3, config.Gossip.Wan.SuspicionMultiplier);
         Assert.Equal("DEBUG", config.Log.Level);
