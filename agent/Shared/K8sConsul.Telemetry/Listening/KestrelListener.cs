@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -34,7 +35,9 @@ internal sealed class KestrelListener(Socket socket, SocketTransportOptions opti
                     accepted.NoDelay = options.NoDelay;
                 }
 
-                return _connections.Create(accepted);
+                ConnectionContext connection = _connections.Create(accepted);
+                connection.Features.Set<IMemoryPoolFeature>(NonEmptyMemoryPool.Instance);
+                return connection;
             }
             catch (SocketException)
             {

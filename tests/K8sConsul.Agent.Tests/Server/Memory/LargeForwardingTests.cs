@@ -8,6 +8,7 @@ using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
+using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Server.Tests.Memory;
 
@@ -83,6 +84,20 @@ public sealed class LargeForwardingTests
         }
 
         await Eventually.TrueAsync(() => server.Memory.Reads.UsedBytes == 0, "all memory is given back");
+    }
+
+    /// <summary>A reader can leave in the middle of a message, and the serializer asks for more room until it gets some.</summary>
+    [Fact]
+    public async Task An_aborted_response_still_has_room_for_the_rest_of_a_message()
+    {
+        var aborting = new Aborting();
+        await using RpcHost host = await FakePeers.StartAsync(aborting);
+        await using TestServer caller = await TestServer.StartAsync("caller");
+
+        await Assert.ThrowsAsync<RpcException>(
+            () => caller.Pool.Client(host.EndPoint.ToString()).CallAsync(Call(), cancellationToken: Stop).ResponseAsync);
+
+        Assert.NotEqual(0, await aborting.Room.Task.InTimeAsync());
     }
 
     [Fact]
@@ -203,6 +218,20 @@ public sealed class LargeForwardingTests
         {
             Connections.Add(context.Peer);
             return Task.FromResult(new ApiReply { Status = 200 });
+        }
+    }
+
+    private sealed class Aborting : Internal.InternalBase
+    {
+        public TaskCompletionSource<int> Room { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override async Task<ApiReply> Call(ApiCall request, ServerCallContext context)
+        {
+            HttpContext http = context.GetHttpContext();
+            await http.Response.StartAsync();
+            http.Abort();
+            Room.SetResult(http.Response.BodyWriter.GetMemory().Length);
+            return new ApiReply();
         }
     }
 
