@@ -10,8 +10,8 @@ public sealed partial class TopLevelTests : IDisposable
     [
         ".ci", ".dockerignore", ".editorconfig", ".gitattributes", ".github", ".gitignore", "ARCHITECTURE.md", "CHANGELOG.md",
         "CONTRIBUTING.md", "Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "Directory.Solution.props",
-        "Dockerfile", "K8sConsul.sln", "README.md", "SECURITY.md", "THIRD-PARTY-NOTICES.md", "agent", "charts", "crds", "docs",
-        "global.json", "operator", "registrator", "tests",
+        "Directory.Solution.targets", "Dockerfile", "K8sConsul.sln", "README.md", "SECURITY.md", "THIRD-PARTY-NOTICES.md", "agent",
+        "charts", "crds", "docs", "global.json", "operator", "registrator", "tests",
     ];
 
     private readonly string _sample = Directory.CreateTempSubdirectory("k8sconsul-tidy-").FullName;
