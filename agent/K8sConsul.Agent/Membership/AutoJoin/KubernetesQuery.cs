@@ -10,7 +10,7 @@ namespace K8sConsul.Agent.Membership.AutoJoin;
 /// <summary>Pods that may know the cluster: <c>provider=k8s</c> with Consul's keys.</summary>
 /// <remarks>
 /// Consul passes over pods that are not ready. Servers are ready when they have a leader, and to get one they must find each other, so
-/// here every pod with an address counts; one that does not listen yet costs a refused connection.
+/// here every pod with an address counts, unless it is terminating; one that does not listen yet costs a refused connection.
 /// </remarks>
 internal sealed record KubernetesQuery
 {
