@@ -21,6 +21,8 @@ public sealed partial class Founder(
     /// <summary>Gossip announces neither that a server has learned of this one, nor that its RPC port responds again.</summary>
     private static readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2));
 
+    private readonly GossipServerDirectory _directory = new(gossip.Lan, options.Datacenter);
+
     /// <summary>Makes a decision and a report exclude each other, as <see cref="FoundingRule"/> requires.</summary>
     private readonly Lock _lock = new();
 
@@ -192,21 +194,7 @@ public sealed partial class Founder(
         return new FoundingReport(reply.Looking ? FoundingState.Looking : FoundingState.Empty, known);
     }
 
-    private List<ServerParts> LiveServers()
-    {
-        var servers = new List<ServerParts>();
-        foreach (Member member in gossip.Lan().All)
-        {
-            if (member.Status == MemberStatus.Alive
-                && ServerParts.TryParse(member, out ServerParts server)
-                && string.Equals(server.Datacenter, options.Datacenter, StringComparison.Ordinal))
-            {
-                servers.Add(server);
-            }
-        }
-
-        return servers;
-    }
+    private List<ServerParts> LiveServers() => [.. _directory.Members.Where(static server => server.Status == MemberStatus.Alive)];
 
     [LoggerMessage(1307, LogLevel.Information, "looking for a cluster before founding one: reason=\"{Reason}\"")]
     private partial void LogWaiting(string reason);
