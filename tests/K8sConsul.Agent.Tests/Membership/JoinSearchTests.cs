@@ -15,7 +15,7 @@ public sealed class JoinSearchTests
     public async Task It_ends_as_soon_as_all_addresses_have_responded()
     {
         await using TestPool searcher = await TestPool.StartAsync("searcher");
-        await using TestPool other = await TestPool.StartAsync("other");
+        await using TestPool other = await TestPool.StartAsync("other", AsServer);
 
         await SearchAsync(searcher, other.Address);
 
@@ -36,10 +36,23 @@ public sealed class JoinSearchTests
     }
 
     [Fact]
+    public async Task It_goes_on_while_it_has_found_only_a_client_agent()
+    {
+        await using TestPool searcher = await TestPool.StartAsync("searcher", AsServer);
+        await using TestPool client = await TestPool.StartAsync("client");
+        Task search = SearchAsync(searcher, client.Address);
+        await Eventually.TrueAsync(() => _time.Armed == 2, "it waits to try again");
+
+        _time.Advance(JoinSearch.DurationMax);
+
+        await search;
+    }
+
+    [Fact]
     public async Task A_silent_address_hides_no_other_and_does_not_prolong_the_search()
     {
         await using TestPool searcher = await TestPool.StartAsync("searcher");
-        await using TestPool other = await TestPool.StartAsync("other");
+        await using TestPool other = await TestPool.StartAsync("other", AsServer);
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
 
@@ -52,19 +65,22 @@ public sealed class JoinSearchTests
     }
 
     [Fact]
-    public async Task It_finds_a_member_that_starts_a_moment_later()
+    public async Task It_finds_a_server_that_starts_a_moment_later()
     {
         await using TestPool searcher = await TestPool.StartAsync("searcher");
         var port = (ushort)Ports.Take();
         Task search = SearchAsync(searcher, "127.0.0.1:" + port);
         await Eventually.TrueAsync(() => _time.Armed == 2, "it waits to try again");
 
-        await using TestPool late = await TestPool.StartAsync("late", options => options with { BindPort = port });
+        await using TestPool late = await TestPool.StartAsync("late", options => AsServer(options) with { BindPort = port });
         _time.Advance(_time.NextDue!.Value);
 
         await search;
         Assert.Equal(MemberStatus.Alive, searcher.StatusOf("late"));
     }
+
+    private static GossipPoolOptions AsServer(GossipPoolOptions options) =>
+        options with { Tags = GossipTags.Empty.Add("role", ConsulTags.ServerRole) };
 
     private Task SearchAsync(TestPool searcher, params string[] entries) =>
         new JoinSearch(searcher.Pool, _time, NullLogger.Instance).RunAsync(entries, TestContext.Current.CancellationToken).InTimeAsync();

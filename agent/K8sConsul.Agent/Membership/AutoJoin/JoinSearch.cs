@@ -22,7 +22,7 @@ internal sealed class JoinSearch(GossipPool pool, TimeProvider time, ILogger log
     private readonly JoinTargets _targets = new(time, logger);
     private readonly ConcurrentDictionary<MemberAddress, bool> _joined = new();
 
-    /// <summary>Returns when all addresses have responded and the pool has another member, or after <see cref="DurationMax"/>.</summary>
+    /// <summary>Returns when all addresses have responded and the pool has another server, or after <see cref="DurationMax"/>.</summary>
     public async Task RunAsync(IEnumerable<string> entries, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(DurationMax, time, cancellationToken);
@@ -66,10 +66,13 @@ internal sealed class JoinSearch(GossipPool pool, TimeProvider time, ILogger log
     {
         JoinResult result = await pool.JoinAsync([address.ToString()], ignoreOldEvents: true, cancellationToken).ConfigureAwait(false);
 
-        // A name or a load balancer that has led back to this server may lead to another one at the next attempt.
-        if (result.Succeeded && pool.Members.Count > 1)
+        // An address that has led back to this server, or to a client agent that is still alone, may lead to a server at the next attempt.
+        if (result.Succeeded && pool.Members.All.Any(IsAnotherLiveServer))
         {
             _joined[address] = true;
         }
     }
+
+    private bool IsAnotherLiveServer(Member member) =>
+        member.Status == MemberStatus.Alive && member.Tag("role") == ConsulTags.ServerRole && member.Name != pool.LocalMember.Name;
 }
