@@ -150,18 +150,19 @@ public sealed partial class StatusCommandTests
     }
 
     [Theory]
+    [InlineData(null, 1, "Servers of an older release, which may have one: s2. Next: Run \"consul status\" on s2.")]
     [InlineData("none", 1, "The cluster has not been formed yet.")]
     [InlineData("00000000000000a1", 4, "The cluster has not been formed yet.")]
     [InlineData("00000000000000a1", 1, "waits to be added to a cluster. Servers that have one: s2. Next: Run \"consul status\" on s2.")]
-    public async Task An_empty_server_names_the_live_servers_that_have_a_cluster(string cluster, int status, string text)
+    public async Task An_empty_server_names_the_live_servers_that_have_a_cluster(string? cluster, int status, string text)
     {
         foreach (string name in _servers)
         {
             Change(name, """{"Role":"follower","Voter":false}""");
         }
 
-        _responses["agent/members"] =
-            (200, $$"""[{"Name":"s1","Status":1}, {"Name":"s2","Status":{{status}},"Tags":{"cluster":"{{cluster}}"} }]""");
+        string tags = cluster is null ? """{"role":"consul"}""" : $$"""{"role":"consul","cluster":"{{cluster}}"}""";
+        _responses["agent/members"] = (200, $$"""[{"Name":"s1","Status":1}, {"Name":"s2","Status":{{status}},"Tags":{{tags}} }]""");
         await ExpectAsync(2, text);
     }
 

@@ -144,15 +144,14 @@ internal static class QuorumCheck
     /// <summary>The server that responded has no Raft configuration.</summary>
     private static Problem Unformed(ClusterReport cluster, Observations seen)
     {
-        IReadOnlyList<string> others = seen.ServersWithCluster;
-        if (others.Count > 0)
+        if (seen.ServersWithCluster is { Count: > 0 } others)
         {
-            return new Problem(
-                "no-leader",
-                Severity.Down,
-                NoLeader,
-                $"This server is empty, and waits to be added to a cluster. Servers that have one: {Phrases.List([.. others])}.",
-                $"Run \"consul status\" on {others[0]}. Only a leader can add this server, and it must reach its port 8300.");
+            return WaitsToBeAdded("Servers that have one", others);
+        }
+
+        if (seen.ServersBeforeClusterIds is { Count: > 0 } older)
+        {
+            return WaitsToBeAdded("Servers of an older release, which may have one", older);
         }
 
         return new Problem(
@@ -162,6 +161,13 @@ internal static class QuorumCheck
             $"The cluster has not been formed yet. This server knows of {Phrases.Count(cluster.Servers.Count, "server")}.",
             "Start and join as many servers as bootstrap_expect says. If there are enough, check their certificates and port 8300.");
     }
+
+    private static Problem WaitsToBeAdded(string label, IReadOnlyList<string> servers) => new(
+        "no-leader",
+        Severity.Down,
+        NoLeader,
+        $"This server is empty, and waits to be added to a cluster. {label}: {Phrases.List([.. servers])}.",
+        $"Run \"consul status\" on {servers[0]}. Only a leader can add this server, and it must reach its port 8300.");
 
     private static Problem Leaderless(ClusterReport cluster, int responding)
     {

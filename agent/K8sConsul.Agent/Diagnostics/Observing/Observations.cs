@@ -71,6 +71,15 @@ public sealed record Observations
             .Select(static member => member.Name),
     ];
 
+    /// <summary>The names of the live servers whose release is older than cluster IDs. They may have a cluster.</summary>
+    public IReadOnlyList<string> ServersBeforeClusterIds =>
+    [
+        .. (AgentMembers.Value ?? [])
+            .Where(static member => MemberReport.Of(member).IsAlive && member.Tags.GetValueOrDefault("role") == ConsulTags.ServerRole)
+            .Where(static member => !member.Tags.ContainsKey(ConsulTags.ClusterTag))
+            .Select(static member => member.Name),
+    ];
+
     /// <summary>The findings of the leader and of the agent, each once.</summary>
     public IReadOnlyList<PartFinding> Findings() => Assessment.Merge(LeaderFindings.Value, AgentFindings.Value)?.Findings ?? [];
 
