@@ -13,6 +13,7 @@ public sealed class ProjectArrowsTests
         ["Dns"] = [],
         ["Acl"] = ["Formats", "Go"],
         ["Gossip"] = ["Formats", "Go"],
+        ["Clustering"] = ["Gossip", "Raft", "State"],
         ["Mesh"] = ["Fields.Generator", "Formats", "Go"],
         ["State"] = ["Fields.Generator", "Formats", "Go", "Mesh"],
         ["Storage"] = ["Raft"],
@@ -25,7 +26,10 @@ public sealed class ProjectArrowsTests
         ["TemplateRunner"] = ["Contracts", "Formats", "Go", "Platform", "Telemetry", "TemplateFunctions", "Timing"],
         ["Proxy"] = ["Contracts", "Fields.Generator", "Mesh", "Platform", "Telemetry", "Timing"],
         ["Server"] =
-            ["Acl", "Contracts", "Fields.Generator", "Formats", "Gossip", "Platform", "Raft", "State", "Storage", "Telemetry", "Timing"],
+        [
+            "Acl", "Clustering", "Contracts", "Fields.Generator", "Formats", "Gossip", "Platform", "Raft", "State", "Storage", "Telemetry",
+            "Timing",
+        ],
         ["Agent"] = ["Dns", "Formats", "Platform", "Server", "Telemetry", "Timing"],
         ["Cli"] = ["Agent", "Contracts", "Formats", "Proxy", "Telemetry", "TemplateRunner"],
         ["Controllers"] = ["Contracts", "Go", "Timing"],
@@ -37,7 +41,8 @@ public sealed class ProjectArrowsTests
         ["Aspire.Hosting"] = [],
     };
 
-    private static readonly string[] Cores = ["Go", "Formats", "Raft", "Gossip", "Dns", "TemplateFunctions", "State", "Acl", "Mesh"];
+    private static readonly string[] Cores =
+        ["Go", "Formats", "Raft", "Gossip", "Dns", "TemplateFunctions", "State", "Acl", "Mesh", "Clustering"];
 
     public static TheoryData<string> Projects => [.. Repository.Files("*.csproj", "agent", "operator", "registrator")];
 
