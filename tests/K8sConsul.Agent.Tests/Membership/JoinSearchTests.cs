@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Membership.AutoJoin;
 using K8sConsul.Gossip;
 using Microsoft.Extensions.Logging.Abstractions;
