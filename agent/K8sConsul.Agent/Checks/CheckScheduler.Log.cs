@@ -1,3 +1,4 @@
+using K8sConsul.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Checks;
@@ -19,6 +20,6 @@ public sealed partial class CheckScheduler
     [LoggerMessage(EventId = 6304, Level = LogLevel.Warning, Message = "Check failed but has not reached failure threshold: check={Check} status={Status} failure_count={Count} failure_threshold={Threshold}")]
     private static partial void LogBelowFailures(ILogger logger, string check, string status, int count, int threshold);
 
-    [LoggerMessage(EventId = 6310, Level = LogLevel.Error, Message = "Check could not be run: check={Check}")]
+    [LoggerMessage(EventId = LogEvents.CheckBroken, Level = LogLevel.Error, Message = "Check could not be run: check={Check}")]
     private static partial void LogProbeBroken(ILogger logger, string check, Exception error);
 }

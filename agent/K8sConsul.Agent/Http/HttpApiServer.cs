@@ -10,6 +10,7 @@ using K8sConsul.Api.Memory;
 using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Listening;
+using K8sConsul.Logging;
 using K8sConsul.Posix;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Acl;
@@ -493,7 +494,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     /// <summary>The path for the log. It omits the query, which may contain a token.</summary>
     private static string SafePath(IFeatureCollection context) => LoggedUrl.Of(context.GetRequiredFeature<IHttpRequestFeature>().Path, "");
 
-    [LoggerMessage(2001, LogLevel.Error, "Request error: method={Method} url={Path}")]
+    [LoggerMessage(LogEvents.HttpRequestFailed, LogLevel.Error, "Request error: method={Method} url={Path}")]
     private partial void LogFailed(string method, string path, Exception error);
 
     [LoggerMessage(2002, LogLevel.Debug, "Request finished: method={Method} url={Url} from={From} latency={Latency}")]

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using K8sConsul.Gossip;
+using K8sConsul.Logging;
 using K8sConsul.Server.Rpc;
 using Microsoft.Extensions.Logging;
 
@@ -121,7 +122,7 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
     private static string Describe(string server) => $"server '{server}' runs HashiCorp's Consul. {HashiCorpRpc.Advice}";
 
     [LoggerMessage(
-        3086,
+        LogEvents.HashiCorpServerFound,
         LogLevel.Error,
         "server runs HashiCorp's Consul. " + HashiCorpRpc.Advice + ": server={Server} address={Address} datacenter={Datacenter}")]
     private partial void LogFound(string server, MemberAddress address, string datacenter);

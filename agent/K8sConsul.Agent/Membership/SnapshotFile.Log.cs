@@ -1,3 +1,4 @@
+using K8sConsul.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Membership;
@@ -10,7 +11,7 @@ internal sealed partial class SnapshotFile
     [LoggerMessage(EventId = 3121, Level = LogLevel.Warning, Message = "serf: snapshot {Path}: the disk does not keep up, a line was dropped")]
     private static partial void LogDropped(ILogger logger, string path);
 
-    [LoggerMessage(EventId = 3122, Level = LogLevel.Error, Message = "serf: Failed to update snapshot {Path}")]
+    [LoggerMessage(EventId = LogEvents.GossipSnapshotFailed, Level = LogLevel.Error, Message = "serf: Failed to update snapshot {Path}")]
     private static partial void LogWriteFailed(ILogger logger, string path, Exception exception);
 
     [LoggerMessage(EventId = 3123, Level = LogLevel.Information, Message = "serf: Finished recovering from snapshot error {Path}")]

@@ -4,6 +4,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Logging;
 using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
 using UserEvent = K8sConsul.Agent.Events.UserEvent;
@@ -150,7 +151,7 @@ internal sealed partial class JobRunner(
     [LoggerMessage(6502, LogLevel.Information, "remote exec: id={Id} program={Program}")]
     private partial void LogStarting(string id, string program);
 
-    [LoggerMessage(6503, LogLevel.Error, "remote exec failed: id={Id} error=\"{Error}\"")]
+    [LoggerMessage(LogEvents.RemoteExecFailed, LogLevel.Error, "remote exec failed: id={Id} error=\"{Error}\"")]
     private partial void LogFailed(string id, string error);
 
     [LoggerMessage(6504, LogLevel.Warning, "ignoring remote exec event, too many jobs are running: event_id={Id} limit={Limit}")]

@@ -15,23 +15,36 @@ internal sealed class LoggedFailures(JobBoard jobs)
     /// <summary>By event ID.</summary>
     internal static readonly FrozenDictionary<int, JobKind?> Kinds = new (JobKind? Kind, int[] Events)[]
     {
-        (JobKinds.Accept, [190]),
-        (JobKinds.Snapshot, [1004, 1005, 1006]),
-        (JobKinds.LeaderDuty, [1202, 1218, 1233, 1234, 1241]),
-        (JobKinds.Login, [1245]),
-        (JobKinds.Http, [2001]),
-        (JobKinds.Telemetry, [2401]),
-        (JobKinds.Disk, [3072, 3122, 6203]),
-        (JobKinds.Check, [1353, 6310]),
-        (JobKinds.WatchHandler, [6400, 6402, 6403]),
-        (JobKinds.RateLimit, [7111, 8621, 8631]),
-        (JobKinds.Dns, [8622, 8624, 8625, 8634]),
+        (JobKinds.Accept, [LogEvents.AcceptFailed]),
+        (JobKinds.Snapshot, [LogEvents.SnapshotFailed, LogEvents.SnapshotSendFailed, LogEvents.SnapshotReceiveFailed]),
+        (JobKinds.LeaderDuty,
+        [
+            LogEvents.SessionExpiryFailed, LogEvents.MemberReconcileFailed, LogEvents.LeaderDutyFailed, LogEvents.LeaderDutyBroken,
+            LogEvents.AclSetupFailed,
+        ]),
+        (JobKinds.Login, [LogEvents.IdentityProviderFailed]),
+        (JobKinds.Http, [LogEvents.HttpRequestFailed]),
+        (JobKinds.Telemetry, [LogEvents.MetricsPushFailed]),
+        (JobKinds.Disk, [LogEvents.ServerMetadataFailed, LogEvents.GossipSnapshotFailed, LogEvents.DataDirectoryFailed]),
+        (JobKinds.Check, [LogEvents.ExternalCheckFailed, LogEvents.CheckBroken]),
+        (JobKinds.WatchHandler, [LogEvents.WatchScriptFailed, LogEvents.WatchCallFailed, LogEvents.WatchCallRefused]),
+        (JobKinds.RateLimit, [LogEvents.ConnectionLimitExceeded, LogEvents.DnsQueryLimitExceeded, LogEvents.DnsConnectionLimitExceeded]),
+        (JobKinds.Dns, [LogEvents.DnsUdpLookupFailed, LogEvents.DnsReceiveFailed, LogEvents.DnsQueryDropped, LogEvents.DnsTcpLookupFailed]),
 
         // These have counters of their own: other datacenters, coordinates (as reports), syncs, watches and recursors.
-        (null, [1151, 3012, 6130, 6131, 6140, 6405, 6406, 8601, 8611, 8612]),
+        (null,
+        [
+            LogEvents.DatacenterCallFailed, LogEvents.CoordinateUpdateFailed, LogEvents.FullSyncFailed, LogEvents.PartialSyncFailed,
+            LogEvents.SyncBroken, LogEvents.WatchNotRun, LogEvents.WatchReadFailed, LogEvents.AllRecursorsFailed,
+            LogEvents.RecursorFailed, LogEvents.RecursorTimedOut,
+        ]),
 
         // These are caused by other agents or by users' jobs, and must not count against this agent.
-        (null, [1146, 1401, 1407, 1408, 3086, 6503]),
+        (null,
+        [
+            LogEvents.HashiCorpRpcRejected, LogEvents.RaftMessagesRefused, LogEvents.ServerOfAnotherCluster,
+            LogEvents.DatacenterOfTwoClusters, LogEvents.HashiCorpServerFound, LogEvents.RemoteExecFailed,
+        ]),
     }.SelectMany(static row => row.Events.Select(id => KeyValuePair.Create(id, row.Kind))).ToFrozenDictionary();
 
     /// <summary>It is called while the log's lock is held.</summary>

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Threading.Channels;
+using K8sConsul.Logging;
 using K8sConsul.Metrics;
 using Microsoft.Extensions.Logging;
 
@@ -72,6 +73,6 @@ internal sealed partial class MetricsPusher(ILineFormat format, ILineTransport t
         }
     }
 
-    [LoggerMessage(2401, LogLevel.Error, "cannot send metrics: address={Address} error={Error}")]
+    [LoggerMessage(LogEvents.MetricsPushFailed, LogLevel.Error, "cannot send metrics: address={Address} error={Error}")]
     private partial void LogFailed(string address, string error);
 }

@@ -3,6 +3,7 @@ using K8sConsul.Agent.Hosting;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Watches;
 using K8sConsul.Go;
+using K8sConsul.Logging;
 using K8sConsul.Outcomes;
 using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
@@ -128,10 +129,10 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
         return new ScriptWatchHandler(SpawnRequest.ShellArguments(shell, definition.Script), start, _logger);
     }
 
-    [LoggerMessage(6405, LogLevel.Error, "Failed to run watch: error=\"{Error}\"")]
+    [LoggerMessage(LogEvents.WatchNotRun, LogLevel.Error, "Failed to run watch: error=\"{Error}\"")]
     private partial void LogNotRun(string error);
 
-    [LoggerMessage(6406, LogLevel.Error, "Watch errored: type={Type} error=\"{Error}\" retry={Pause}")]
+    [LoggerMessage(LogEvents.WatchReadFailed, LogLevel.Error, "Watch errored: type={Type} error=\"{Error}\" retry={Pause}")]
     private partial void LogErrored(string type, string error, string pause);
 
     [LoggerMessage(6407, LogLevel.Warning, "The 'handler' field in watches has been deprecated and replaced with the 'args' field")]

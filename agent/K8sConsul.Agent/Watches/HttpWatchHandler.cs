@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
+using K8sConsul.Logging;
 using K8sConsul.Outside;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -82,10 +83,13 @@ internal sealed partial class HttpWatchHandler(HttpHandlerSettings settings, Tim
         return request;
     }
 
-    [LoggerMessage(6402, LogLevel.Error, "Failed to invoke http watch handler: watch={Url} error=\"{Error}\"")]
+    [LoggerMessage(LogEvents.WatchCallFailed, LogLevel.Error, "Failed to invoke http watch handler: watch={Url} error=\"{Error}\"")]
     private partial void LogFailed(Uri url, string error);
 
-    [LoggerMessage(6403, LogLevel.Error, "http watch handler failed with output: watch={Url} status=\"{Status}\" output=\"{Output}\"")]
+    [LoggerMessage(
+        LogEvents.WatchCallRefused,
+        LogLevel.Error,
+        "http watch handler failed with output: watch={Url} status=\"{Status}\" output=\"{Output}\"")]
     private partial void LogRefused(Uri url, string status, string output);
 
     [LoggerMessage(6404, LogLevel.Trace, "http watch handler output: watch={Url} output=\"{Output}\"")]

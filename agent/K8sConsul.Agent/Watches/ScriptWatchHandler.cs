@@ -1,5 +1,6 @@
 using System.Globalization;
 using K8sConsul.Agent.Checks;
+using K8sConsul.Logging;
 using K8sConsul.Outcomes;
 using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
@@ -53,7 +54,7 @@ internal sealed partial class ScriptWatchHandler(IReadOnlyList<string> arguments
         LogOutput(_shown, tail.Describe());
     }
 
-    [LoggerMessage(6400, LogLevel.Error, "Failed to run watch handler: watch_handler={Handler} error=\"{Error}\"")]
+    [LoggerMessage(LogEvents.WatchScriptFailed, LogLevel.Error, "Failed to run watch handler: watch_handler={Handler} error=\"{Error}\"")]
     private partial void LogFailed(string handler, string error);
 
     [LoggerMessage(6401, LogLevel.Debug, "watch handler output: watch_handler={Handler} output=\"{Output}\"")]

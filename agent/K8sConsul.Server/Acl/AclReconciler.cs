@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Logging;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Clocks;
 using K8sConsul.Server.Consensus;
@@ -134,6 +135,6 @@ public sealed partial class AclReconciler(
         CreateTime = now,
     });
 
-    [LoggerMessage(1241, LogLevel.Error, "cannot store what access control begins with: error={Error}")]
+    [LoggerMessage(LogEvents.AclSetupFailed, LogLevel.Error, "cannot store what access control begins with: error={Error}")]
     private partial void LogRefused(string error);
 }

@@ -135,7 +135,7 @@ internal sealed partial class CertificateSigner(
         }
     }
 
-    [LoggerMessage(1151, LogLevel.Warning, "refused a connection without a certificate, as verify_incoming is set: from={From}")]
+    [LoggerMessage(1155, LogLevel.Warning, "refused a connection without a certificate, as verify_incoming is set: from={From}")]
     private partial void LogWithoutCertificate(System.Net.EndPoint? from);
 
     [LoggerMessage(1152, LogLevel.Warning, "a request for a certificate did not end: from={From} error={Error}")]

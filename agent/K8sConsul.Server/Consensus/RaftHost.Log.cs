@@ -1,3 +1,4 @@
+using K8sConsul.Logging;
 using K8sConsul.Raft;
 using Microsoft.Extensions.Logging;
 
@@ -14,13 +15,13 @@ public sealed partial class RaftHost
     [LoggerMessage(1003, LogLevel.Information, "snapshot complete: index={Index} term={Term}")]
     private partial void LogSnapshotTaken(ulong index, ulong term);
 
-    [LoggerMessage(1004, LogLevel.Error, "failed to take snapshot: error={Error}")]
+    [LoggerMessage(LogEvents.SnapshotFailed, LogLevel.Error, "failed to take snapshot: error={Error}")]
     private partial void LogSnapshotFailed(string error);
 
-    [LoggerMessage(1005, LogLevel.Error, "failed to read snapshot for peer: peer={Peer} error={Error}")]
+    [LoggerMessage(LogEvents.SnapshotSendFailed, LogLevel.Error, "failed to read snapshot for peer: peer={Peer} error={Error}")]
     private partial void LogSnapshotSendFailed(string peer, string error);
 
-    [LoggerMessage(1006, LogLevel.Error, "failed to store snapshot from leader: error={Error}")]
+    [LoggerMessage(LogEvents.SnapshotReceiveFailed, LogLevel.Error, "failed to store snapshot from leader: error={Error}")]
     private partial void LogSnapshotReceiveFailed(string error);
 
     [LoggerMessage(1007, LogLevel.Error, "no space left on device for the raft log: writes are refused until there is room in the data directory")]

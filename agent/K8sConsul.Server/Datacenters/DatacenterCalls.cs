@@ -5,6 +5,7 @@ using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Gossip;
 using K8sConsul.Grpc;
+using K8sConsul.Logging;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Telemetry;
@@ -137,7 +138,10 @@ public sealed partial class DatacenterCalls(
         return new Connections(pool, new ServerOrder(seed), new ApiForwarder(pool, budget, time), job);
     }
 
-    [LoggerMessage(1151, LogLevel.Error, "RPC failed to server in DC: datacenter={Datacenter} server={Server} method={Method} path={Path} error={Error}")]
+    [LoggerMessage(
+        LogEvents.DatacenterCallFailed,
+        LogLevel.Error,
+        "RPC failed to server in DC: datacenter={Datacenter} server={Server} method={Method} path={Path} error={Error}")]
     private partial void LogFailed(string datacenter, string server, string method, string path, string error);
 
     private sealed record Connections(RpcPool Pool, ServerOrder Order, ApiForwarder Forwarder, Job Job);

@@ -1,3 +1,4 @@
+using K8sConsul.Logging;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Settings;
 using K8sConsul.State;
@@ -147,7 +148,8 @@ internal sealed partial class ExternalCheckRunner(
     [LoggerMessage(1352, LogLevel.Information, "deregistered the target of an external check that stayed critical: node={Node} check={Check}")]
     private partial void LogDeregistered(string node, string check);
 
-    [LoggerMessage(1353, LogLevel.Warning, "external check has no result: node={Node} check={Check} error={Error}")]
+    [LoggerMessage(
+        LogEvents.ExternalCheckFailed, LogLevel.Warning, "external check has no result: node={Node} check={Check} error={Error}")]
     private partial void LogFailed(string node, string check, string error);
 
     [LoggerMessage(1354, LogLevel.Warning, "external checks are paused while the service consul-esm is registered")]

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using K8sConsul.Gossip;
+using K8sConsul.Logging;
 using K8sConsul.Raft;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Membership;
@@ -105,7 +106,7 @@ public sealed partial class DatacenterWatch(
     }
 
     [LoggerMessage(
-        1408,
+        LogEvents.DatacenterOfTwoClusters,
         LogLevel.Error,
         "a datacenter has servers of two clusters. " + StrangerAdvice.TwoRemoteClusters + ": datacenter={Datacenter} choice=\"{Choice}\"")]
     private partial void LogTwoClusters(string datacenter, string choice);

@@ -1,4 +1,5 @@
 using K8sConsul.Gossip;
+using K8sConsul.Logging;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
@@ -74,7 +75,7 @@ public sealed partial class IdentityWatch(
     private partial void LogNotStored(string error);
 
     [LoggerMessage(
-        1407,
+        LogEvents.ServerOfAnotherCluster,
         LogLevel.Error,
         "a server of another cluster is in the gossip pool, and is ignored. " + StrangerAdvice.TwoClusters
         + ": server={Server} address={Address} its_cluster={Theirs} our_cluster={Ours}")]

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using K8sConsul.Gossip;
+using K8sConsul.Logging;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
@@ -150,7 +151,8 @@ public sealed partial class RaftAdmission(
         static string Describe(EntryId entry) => $"index {entry.Index} in term {entry.Term}";
     }
 
-    [LoggerMessage(1401, LogLevel.Error, "refusing the Raft messages of a server: server={Server} id={Id} error=\"{Error}\"")]
+    [LoggerMessage(
+        LogEvents.RaftMessagesRefused, LogLevel.Error, "refusing the Raft messages of a server: server={Server} id={Id} error=\"{Error}\"")]
     private partial void LogRefused(string server, string id, string error);
 
     [LoggerMessage(1402, LogLevel.Debug, "cannot ask a member about an unknown server: server={Server} error={Error}")]

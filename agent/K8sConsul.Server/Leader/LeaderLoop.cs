@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using K8sConsul.Gossip;
+using K8sConsul.Logging;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
@@ -229,10 +230,10 @@ public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconcile
     [LoggerMessage(1232, LogLevel.Information, "cluster leadership lost")]
     private partial void LogLost();
 
-    [LoggerMessage(1233, LogLevel.Error, "leader duty failed: error={Error}")]
+    [LoggerMessage(LogEvents.LeaderDutyFailed, LogLevel.Error, "leader duty failed: error={Error}")]
     private partial void LogDutyFailed(string error);
 
-    [LoggerMessage(1234, LogLevel.Error, "leader duty broke and is begun again")]
+    [LoggerMessage(LogEvents.LeaderDutyBroken, LogLevel.Error, "leader duty broke and is begun again")]
     private partial void LogDutyBroken(Exception error);
 }
 

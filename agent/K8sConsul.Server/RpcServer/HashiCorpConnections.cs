@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using K8sConsul.Grpc.Net;
+using K8sConsul.Logging;
 using K8sConsul.Server.Rpc;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -163,7 +164,9 @@ internal sealed partial class HashiCorpConnections(IRpcTls? tls, TimeProvider ti
     }
 
     [LoggerMessage(
-        1146, LogLevel.Error, "rejected RPC from an agent that runs HashiCorp's Consul. " + HashiCorpRpc.Advice + ": from={From}")]
+        LogEvents.HashiCorpRpcRejected,
+        LogLevel.Error,
+        "rejected RPC from an agent that runs HashiCorp's Consul. " + HashiCorpRpc.Advice + ": from={From}")]
     private partial void LogRejected(IPAddress? from);
 
     [LoggerMessage(1147, LogLevel.Debug, "closed a connection in another RPC protocol: from={From} reason={Reason}")]

@@ -1,4 +1,5 @@
 using K8sConsul.Go;
+using K8sConsul.Logging;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
@@ -267,6 +268,6 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
     [LoggerMessage(1201, LogLevel.Debug, "Session TTL expired: session={Session}")]
     private partial void LogExpired(string session);
 
-    [LoggerMessage(1202, LogLevel.Warning, "Failed to destroy expired session: session={Session} error={Error}")]
+    [LoggerMessage(LogEvents.SessionExpiryFailed, LogLevel.Warning, "Failed to destroy expired session: session={Session} error={Error}")]
     private partial void LogDestroyFailed(string session, string error);
 }

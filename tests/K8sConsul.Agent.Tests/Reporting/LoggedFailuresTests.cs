@@ -19,10 +19,10 @@ public sealed class LoggedFailuresTests : IDisposable
     [Theory]
     [InlineData("agent", LogLevel.Error, 99_999, "logged-error")]
     [InlineData("agent", LogLevel.Warning, 99_999, null)]
-    [InlineData("agent.http", LogLevel.Warning, 7111, "rate-limit")] // Also below the level of the log.
-    [InlineData("agent", LogLevel.Error, 6130, null)]
+    [InlineData("agent.http", LogLevel.Warning, LogEvents.ConnectionLimitExceeded, "rate-limit")] // Also below the level of the log.
+    [InlineData("agent", LogLevel.Error, LogEvents.FullSyncFailed, null)]
     [InlineData("agent.client.memberlist.lan", LogLevel.Error, 3107, null)]
-    [InlineData("agent.client.serf.lan", LogLevel.Error, 3122, "disk")]
+    [InlineData("agent.client.serf.lan", LogLevel.Error, LogEvents.GossipSnapshotFailed, "disk")]
     public void A_line_counts_for_its_job(string logger, LogLevel level, int id, string? job)
     {
         _log.CreateLogger(logger).Log(level, id, "it failed");
@@ -34,7 +34,7 @@ public sealed class LoggedFailuresTests : IDisposable
     public void Paths_and_the_texts_of_unexpected_exceptions_are_left_out()
     {
         _log.CreateLogger("agent.http").LogError(
-            2001, new FormatException("secret"), "Request error: method={Method} url={Path}", "PUT", "/v1/kv/secret");
+            LogEvents.HttpRequestFailed, new FormatException("secret"), "Request error: method={Method} url={Path}", "PUT", "/v1/kv/secret");
 
         Assert.Equal("Request error: method=PUT error=FormatException", Assert.Single(_board.Read().Jobs).Error);
     }
@@ -42,7 +42,8 @@ public sealed class LoggedFailuresTests : IDisposable
     [Fact]
     public void The_URL_of_a_watch_handler_is_left_out()
     {
-        _log.CreateLogger("agent").LogError(6402, "Failed to invoke: watch={Url} error=\"{Error}\"", "https://hook.test/secret", "refused");
+        _log.CreateLogger("agent").LogError(
+            LogEvents.WatchCallFailed, "Failed to invoke: watch={Url} error=\"{Error}\"", "https://hook.test/secret", "refused");
 
         Assert.DoesNotContain("secret", Assert.Single(_board.Read().Jobs).Error);
     }
@@ -53,6 +54,17 @@ public sealed class LoggedFailuresTests : IDisposable
         IEnumerable<int> known = Messages().Where(message => message.Level >= LogLevel.Warning).Select(message => message.EventId);
 
         Assert.Empty(LoggedFailures.Kinds.Keys.Except(known));
+    }
+
+    [Fact]
+    public void No_two_events_have_the_same_ID()
+    {
+        IEnumerable<string> shared = Messages()
+            .GroupBy(message => message.EventId, message => message.Message)
+            .Where(same => same.Count() > 1)
+            .Select(same => $"{same.Key}: {string.Join(" | ", same)}");
+
+        Assert.Empty(shared);
     }
 
     /// <summary>The key of a pair is printed as it is written.</summary>

@@ -5,6 +5,7 @@ using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Gossip;
+using K8sConsul.Logging;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging;
 
@@ -55,6 +56,6 @@ internal sealed partial class CoordinateSender(AgentContext agent, GossipPool la
         }
     }
 
-    [LoggerMessage(3012, LogLevel.Error, "Coordinate update error: error={Error}")]
+    [LoggerMessage(LogEvents.CoordinateUpdateFailed, LogLevel.Error, "Coordinate update error: error={Error}")]
     private partial void LogFailed(string error);
 }

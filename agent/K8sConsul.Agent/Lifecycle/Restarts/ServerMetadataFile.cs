@@ -4,6 +4,7 @@ using System.Text.Json;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Go;
+using K8sConsul.Logging;
 using K8sConsul.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -76,6 +77,6 @@ internal sealed partial class ServerMetadataFile(string dataDirectory, TimeSpan 
         }
     }
 
-    [LoggerMessage(3072, LogLevel.Error, "failed to update server metadata: error={Error}")]
+    [LoggerMessage(LogEvents.ServerMetadataFailed, LogLevel.Error, "failed to update server metadata: error={Error}")]
     private partial void LogUpdateFailed(string error);
 }

@@ -3,6 +3,7 @@ using System.Text;
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Logging;
 using K8sConsul.Posix;
 using K8sConsul.Storage;
 using K8sConsul.Timing;
@@ -270,7 +271,8 @@ public sealed partial class RegistrationStore
     [LoggerMessage(EventId = 6202, Level = LogLevel.Debug, Message = "check state expired, not restoring: check={Check}")]
     private static partial void LogStateExpired(ILogger logger, string check);
 
-    [LoggerMessage(EventId = 6203, Level = LogLevel.Error, Message = "Failed to update the data directory: error={Error}")]
+    [LoggerMessage(
+        EventId = LogEvents.DataDirectoryFailed, Level = LogLevel.Error, Message = "Failed to update the data directory: error={Error}")]
     private static partial void LogNotUpdated(ILogger logger, string error);
 
     private sealed record FileContent(string Directory, string Id, Action<GoJsonWriter> Write)

@@ -1,3 +1,4 @@
+using K8sConsul.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Local;
@@ -50,9 +51,9 @@ internal sealed partial class SyncRun
     [LoggerMessage(EventId = 6124, Level = LogLevel.Warning, Message = "Deregistering check failed.: check={Check} error=\"{Error}\"")]
     private static partial void LogCheckDeregistrationFailed(ILogger logger, string check, string error);
 
-    [LoggerMessage(EventId = 6130, Level = LogLevel.Error, Message = "failed to sync remote state: error=\"{Error}\"")]
+    [LoggerMessage(EventId = LogEvents.FullSyncFailed, Level = LogLevel.Error, Message = "failed to sync remote state: error=\"{Error}\"")]
     private static partial void LogFullSyncFailed(ILogger logger, string error);
 
-    [LoggerMessage(EventId = 6131, Level = LogLevel.Error, Message = "failed to sync changes: error=\"{Error}\"")]
+    [LoggerMessage(EventId = LogEvents.PartialSyncFailed, Level = LogLevel.Error, Message = "failed to sync changes: error=\"{Error}\"")]
     private static partial void LogChangesFailed(ILogger logger, string error);
 }

@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Logging;
 using K8sConsul.State.Acl;
 using Microsoft.Extensions.Logging;
 
@@ -42,7 +43,8 @@ internal sealed partial class AuthMethodCache(TimeProvider time, ILogger<AuthMet
     private static bool IsSame(AuthMethodRecord one, AuthMethodRecord other) =>
         (one.ModifyIndex, one.Type, one.ConfigJson) == (other.ModifyIndex, other.Type, other.ConfigJson);
 
-    [LoggerMessage(1245, LogLevel.Warning, "cannot fetch from the identity provider: method={Method} error={Error}")]
+    [LoggerMessage(
+        LogEvents.IdentityProviderFailed, LogLevel.Warning, "cannot fetch from the identity provider: method={Method} error={Error}")]
     private static partial void LogFetchFailed(ILogger logger, string method, string error);
 
     private sealed record Entry(AuthMethodRecord Record, AuthMethod Method);

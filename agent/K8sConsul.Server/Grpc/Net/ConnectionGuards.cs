@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using K8sConsul.Logging;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 
@@ -61,7 +62,10 @@ public sealed partial class ConnectionsPerClient(Func<int> most, string setting,
         LogRefused(address, setting, limit);
     }
 
-    [LoggerMessage(7111, LogLevel.Warning, "closed a connection, because its client exceeds {Setting}: from={Address} limit={Limit}")]
+    [LoggerMessage(
+        LogEvents.ConnectionLimitExceeded,
+        LogLevel.Warning,
+        "closed a connection, because its client exceeds {Setting}: from={Address} limit={Limit}")]
     private partial void LogRefused(IPAddress address, string setting, int limit);
 }
 

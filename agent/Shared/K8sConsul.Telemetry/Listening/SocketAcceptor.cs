@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Logging;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -61,6 +62,6 @@ public sealed partial class SocketAcceptor(
         }
     }
 
-    [LoggerMessage(190, LogLevel.Error, "Cannot accept connections: address={Address} error={Error}")]
+    [LoggerMessage(LogEvents.AcceptFailed, LogLevel.Error, "Cannot accept connections: address={Address} error={Error}")]
     private static partial void LogAcceptFailed(ILogger logger, EndPoint? address, string error);
 }
