@@ -14,14 +14,14 @@ internal sealed partial class Simulation
     {
         _isHealing = true;
         _network.HealForGood();
-        foreach (SimulatedServer server in _servers)
+        foreach (SimulatedHost server in _servers)
         {
             server.Disk.IsFull = false;
             server.Disk.FailsNextFlush = false;
             server.Disk.MisdirectsNextWrite = false;
             server.Disk.ChangesUntilCrash = -1;
             server.SlowDisk = default;
-            if (!server.IsUp && !server.IsLost)
+            if (!server.IsUp && !IsLost(server))
             {
                 RestartLater(server, 1);
             }
@@ -58,16 +58,16 @@ internal sealed partial class Simulation
 
         RaftConfiguration members = leader.Node.Configuration;
         return Checker.Acknowledged <= leader.Applied.Last.Index.Value
-            && _servers.Where(server => members.Find(server.Id) is not null && !server.IsLost)
+            && _servers.Where(server => members.Find(server.Id) is not null && !IsLost(server))
                 .All(server => server.IsUp && server.Applied.Last == leader.Applied.Last && server.Node!.CommitIndex == leader.Node.CommitIndex);
     }
 
     private void CheckStates()
     {
-        SimulatedServer leader = Leader()!;
+        SimulatedHost leader = Leader()!;
         RaftConfiguration members = leader.Node!.Configuration;
         byte[] state = Bytes(leader);
-        foreach (SimulatedServer server in _servers.Where(server => server.IsUp && members.Find(server.Id) is not null))
+        foreach (SimulatedHost server in _servers.Where(server => server.IsUp && members.Find(server.Id) is not null))
         {
             SimulationViolationException.Require(state.AsSpan().SequenceEqual(Bytes(server)), $"{server.Id} ends with another state than {leader.Id}");
         }
@@ -80,7 +80,7 @@ internal sealed partial class Simulation
         }
     }
 
-    private static byte[] Bytes(SimulatedServer server)
+    private static byte[] Bytes(SimulatedHost server)
     {
         using var bytes = new MemoryStream();
         foreach (ReadOnlyMemory<byte> piece in SnapshotWriter.Write(server.State))
@@ -93,5 +93,5 @@ internal sealed partial class Simulation
 
     private string Describe() => string.Join("; ", _servers.Select(server => server.IsUp
         ? $"{server.Id} {server.Node!.Role} term {server.Node.Term} last {server.Node.LastEntry} commit {server.Node.CommitIndex} applied {server.Applied.Last} {server.Node.Configuration} {server.Node.Stats().Reason}"
-        : $"{server.Id} down{(server.IsLost ? ", disk lost" : "")}"));
+        : $"{server.Id} down{(IsLost(server) ? ", disk lost" : "")}"));
 }

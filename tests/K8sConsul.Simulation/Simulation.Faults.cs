@@ -16,6 +16,9 @@ internal sealed partial class Simulation
 
     /// <summary>A member that is to be removed, and then comes back with an empty disk.</summary>
     private ServerId _replaced;
+
+    /// <summary>Servers whose disks were found damaged, or were lost. They stay away until they are replaced.</summary>
+    private readonly HashSet<ServerId> _lost = [];
     private readonly RaftRandom _seeds;
     private int _faultNumber;
 
@@ -47,8 +50,8 @@ internal sealed partial class Simulation
     /// <returns>What happened, or null when there was nobody for it to happen to.</returns>
     private string? Happen(Fault fault, RaftRandom dice)
     {
-        SimulatedServer any = _servers[dice.Next(_servers.Count)];
-        SimulatedServer victim = dice.Next(2) == 0 ? Leader() ?? any : any;
+        SimulatedHost any = _servers[dice.Next(_servers.Count)];
+        SimulatedHost victim = dice.Next(2) == 0 ? Leader() ?? any : any;
         int length = 1 + dice.Next(dice.Next(3) switch { 0 => 2, 1 => 12, _ => 60 });
         switch (fault)
         {
@@ -60,7 +63,7 @@ internal sealed partial class Simulation
             case Fault.PowerLoss when victim.IsUp:
                 return LosePower(victim, dice, length);
             case Fault.PowerLossOfAll:
-                foreach (SimulatedServer server in _servers.Where(server => server.IsUp))
+                foreach (SimulatedHost server in _servers.Where(server => server.IsUp))
                 {
                     server.PowerOff();
                     RestartLater(server, 1 + dice.Next(10));
@@ -85,14 +88,14 @@ internal sealed partial class Simulation
             case Fault.Partition:
                 return Divide(dice);
             case Fault.IsolateLeader when Leader() is { } leader:
-                SimulatedServer friend = any;
+                SimulatedHost friend = any;
                 if (dice.Next(2) == 0)
                 {
                     // A firewall that refuses, where others only swallow: the peers see their connections end.
                     EndConnections(leader);
                 }
 
-                foreach (SimulatedServer other in _servers.Where(server => server != leader && (server != friend || dice.Next(2) == 0)))
+                foreach (SimulatedHost other in _servers.Where(server => server != leader && (server != friend || dice.Next(2) == 0)))
                 {
                     CutBothWays(leader.Id, other.Id);
                 }
@@ -131,9 +134,9 @@ internal sealed partial class Simulation
     }
 
     /// <summary>Who can be reached hears that the connection is gone; where a link is cut, nothing is heard.</summary>
-    private void EndConnections(SimulatedServer gone)
+    private void EndConnections(SimulatedHost gone)
     {
-        foreach (SimulatedServer other in _servers)
+        foreach (SimulatedHost other in _servers)
         {
             if (other != gone && !_network.IsCut(gone.Id, other.Id))
             {
@@ -142,9 +145,9 @@ internal sealed partial class Simulation
         }
     }
 
-    private string RestartFollowers(SimulatedServer leader)
+    private string RestartFollowers(SimulatedHost leader)
     {
-        foreach (SimulatedServer other in _servers.Where(server => server != leader))
+        foreach (SimulatedHost other in _servers.Where(server => server != leader))
         {
             if (other.IsUp && !_network.IsCut(leader.Id, other.Id))
             {
@@ -158,7 +161,7 @@ internal sealed partial class Simulation
         return leader.Id.ToString();
     }
 
-    private string? HappenToDisk(Fault fault, SimulatedServer victim, RaftRandom dice)
+    private string? HappenToDisk(Fault fault, SimulatedHost victim, RaftRandom dice)
     {
         switch (fault)
         {
@@ -181,7 +184,7 @@ internal sealed partial class Simulation
                     victim.PowerOff();
                 }
 
-                victim.IsLost = true;
+                _lost.Add(victim.Id);
                 BeginReplacing(victim);
                 return victim.Id.ToString();
             default:
@@ -189,7 +192,7 @@ internal sealed partial class Simulation
         }
     }
 
-    private string LosePower(SimulatedServer victim, RaftRandom dice, int length)
+    private string LosePower(SimulatedHost victim, RaftRandom dice, int length)
     {
         if (dice.Next(3) == 0)
         {
@@ -227,11 +230,11 @@ internal sealed partial class Simulation
     }
 
     /// <summary>Only while nobody else's disk is in doubt, and enough others have everything.</summary>
-    private bool MayDamage(SimulatedServer victim) =>
+    private bool MayDamage(SimulatedHost victim) =>
         _damaged.IsNone && _replaced.IsNone && _servers.All(server => server.IsUp && server.Node!.Configuration.VoterCount >= 3)
         && Leader() is { } leader && leader.Node!.Configuration.Find(victim.Id) is not null && leader.Node.Stats().IsConfigurationCommitted;
 
-    private string? Rot(SimulatedServer victim, RaftRandom dice)
+    private string? Rot(SimulatedHost victim, RaftRandom dice)
     {
         DiskFile[] files = [.. victim.Disk.Files.Where(file => file.Length > 0 && !file.Name.EndsWith(".tmp", StringComparison.Ordinal))];
         if (files.Length == 0)
@@ -268,8 +271,8 @@ internal sealed partial class Simulation
         {
             Fault.AddServer when _servers.Count < ServersMax => new ConfigurationChange(
                 ConfigurationChangeKind.AddNonvoter, IdOf(_servers.Count + 1), AddressOf(_servers.Count + 1)),
-            Fault.AddServer when _servers.Find(server => members.Find(server.Id) is null && !server.IsLost) is { } former => new ConfigurationChange(
-                ConfigurationChangeKind.AddNonvoter, former.Id, AddressOf(_servers.IndexOf(former) + 1)),
+            Fault.AddServer when _servers.Find(server => members.Find(server.Id) is null && !IsLost(server)) is { } former =>
+                new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, former.Id, AddressOf(_servers.IndexOf(former) + 1)),
             Fault.Promote when leader.Node.Peers().Any(peer => peer.Server.Id == some.Id && peer.Match.Value > 0) => new ConfigurationChange(ConfigurationChangeKind.Promote, some.Id),
             Fault.Demote when members.VoterCount > 2 && mayShrink => new ConfigurationChange(ConfigurationChangeKind.Demote, some.Id),
             Fault.RemoveServer when (members.VoterCount > 2 && mayShrink) || !some.IsVoter => new ConfigurationChange(ConfigurationChangeKind.Remove, some.Id),
@@ -297,7 +300,9 @@ internal sealed partial class Simulation
         return $"{change.Kind} {change.Server}";
     }
 
-    private void BeginReplacing(SimulatedServer server) => _replaced = server.Id;
+    private bool IsLost(SimulatedHost server) => _lost.Contains(server.Id);
+
+    private void BeginReplacing(SimulatedHost server) => _replaced = server.Id;
 
     /// <summary>An operator at work: the lost member is removed; once that is committed it comes back with an empty disk and is added again.</summary>
     private void KeepReplacing()
@@ -319,21 +324,22 @@ internal sealed partial class Simulation
 
         RaftConfiguration members = leader.Node!.Configuration;
         bool isCommitted = leader.Node.Stats().IsConfigurationCommitted;
-        if (lost.IsLost && members.Find(lost.Id) is not null)
+        if (IsLost(lost) && members.Find(lost.Id) is not null)
         {
             leader.Node.ProposeConfiguration(new ConfigurationChange(ConfigurationChangeKind.Remove, lost.Id));
         }
-        else if (lost.IsLost && isCommitted && leader.Node.CommitIndex >= leader.Node.ConfigurationIndex)
+        else if (IsLost(lost) && isCommitted && leader.Node.CommitIndex >= leader.Node.ConfigurationIndex)
         {
+            _lost.Remove(lost.Id);
             lost.Wipe();
             lost.Start();
             Coverage.Hit("came back with an empty disk");
         }
-        else if (!lost.IsLost && members.Find(lost.Id) is null)
+        else if (!IsLost(lost) && members.Find(lost.Id) is null)
         {
             leader.Node.ProposeConfiguration(new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, lost.Id, AddressOf(_servers.IndexOf(lost) + 1)));
         }
-        else if (!lost.IsLost && isCommitted && lost.Applied.Last.Index >= leader.Node.CommitIndex)
+        else if (!IsLost(lost) && isCommitted && lost.Applied.Last.Index >= leader.Node.CommitIndex)
         {
             leader.Node.ProposeConfiguration(new ConfigurationChange(ConfigurationChangeKind.Promote, lost.Id));
             _replaced = default;
@@ -342,5 +348,5 @@ internal sealed partial class Simulation
         }
     }
 
-    private SimulatedServer? Leader() => _servers.Where(server => server.IsLeader).MaxBy(server => server.Node!.Term.Value);
+    private SimulatedHost? Leader() => _servers.Where(server => server.IsLeader).MaxBy(server => server.Node!.Term.Value);
 }

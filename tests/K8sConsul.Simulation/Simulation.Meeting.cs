@@ -35,7 +35,7 @@ internal sealed partial class Simulation
         _neighbour = neighbour;
         _sharesNodeIds = sharesNodeIds;
         _assignsId = sharesNodeIds || _timing.Next(3) > 0;
-        foreach (SimulatedServer server in _servers)
+        foreach (SimulatedHost server in _servers)
         {
             server.HasGate = true;
         }
@@ -72,7 +72,7 @@ internal sealed partial class Simulation
         other.Plan(100, new Occurrence(OccurrenceKind.ForeignMessage, Message: leaked, History: history));
     }
 
-    private void DeliverForeign(SimulatedServer server, RaftMessage message, SenderHistory sender)
+    private void DeliverForeign(SimulatedHost server, RaftMessage message, SenderHistory sender)
     {
         // By design, an empty server joins whichever cluster adds it, and a member without an ID is trusted.
         bool isJoining = server.Node!.Configuration.Find(server.Id) is null;
@@ -92,7 +92,7 @@ internal sealed partial class Simulation
         }
     }
 
-    private void DeliverOwn(SimulatedServer server, RaftMessage message, SenderHistory sender)
+    private void DeliverOwn(SimulatedHost server, RaftMessage message, SenderHistory sender)
     {
         Admission admission = server.Admit(message, sender);
         if (admission == Admission.UnknownSender)
@@ -113,7 +113,7 @@ internal sealed partial class Simulation
     }
 
     /// <summary>As the real leader does: it takes the ID that gossip shows for a member, and otherwise proposes a new one.</summary>
-    private void MaybeAssignId(SimulatedServer server)
+    private void MaybeAssignId(SimulatedHost server)
     {
         if (!_assignsId || !server.IsLeader || server.ClusterId is not null || server.Applied.Last.Term != server.Node!.Term)
         {

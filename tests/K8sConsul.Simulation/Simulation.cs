@@ -26,7 +26,8 @@ internal sealed partial class Simulation : IWorld
     private readonly RaftRandom _timing;
     private readonly RaftRandom _plan;
     private readonly PriorityQueue<Occurrence, (long At, long Order)> _queue = new();
-    private readonly List<SimulatedServer> _servers = [];
+    private readonly List<SimulatedHost> _servers = [];
+    private readonly Dictionary<ServerId, SimulatedServer> _endpoints = [];
     private readonly List<Client> _clients = [];
     private readonly List<Call> _history = [];
     private readonly List<int> _delays = [];
@@ -51,7 +52,7 @@ internal sealed partial class Simulation : IWorld
         RaftConfiguration configuration = new(Enumerable.Range(1, size).Select(number => new RaftServer(IdOf(number), AddressOf(number))));
         for (int number = 1; number <= size; number++)
         {
-            SimulatedServer server = AddServer(number, seeds.NextUInt64());
+            SimulatedHost server = AddServer(number, seeds.NextUInt64());
             if (number == 1 || !options.IsFoundedByOne)
             {
                 server.Bootstrap(configuration);
@@ -101,7 +102,7 @@ internal sealed partial class Simulation : IWorld
 
     private void Begin()
     {
-        foreach (SimulatedServer server in _servers)
+        foreach (SimulatedHost server in _servers)
         {
             if (_options.IsFoundedByOne)
             {
@@ -141,17 +142,19 @@ internal sealed partial class Simulation : IWorld
         }
     }
 
-    public void Schedule(SimulatedServer server, ServerWork work)
+    public void Schedule(long delay, Action action) => Plan(delay, new Occurrence(OccurrenceKind.Work, Work: action));
+
+    public long DurationOf(HostWork work) => work switch
     {
-        long delay = work switch
-        {
-            ServerWork.Tick => SimulatedTime.Tick,
-            ServerWork.Flush => 50 + _timing.Next(_profile.FlushMax) + (server.SlowDisk.Until > Now ? server.SlowDisk.Extra : 0),
-            ServerWork.Apply => 10 + _timing.Next(_timing.Next(10) == 0 ? 3000 : 100),
-            ServerWork.SnapshotIo => 50 + _timing.Next(_profile.FlushMax),
-            _ => throw new System.Diagnostics.UnreachableException(),
-        };
-        Plan(delay, new Occurrence(OccurrenceKind.Work, Server: server, Life: server.Life, Work: work));
+        HostWork.Flush or HostWork.SnapshotIo => 50 + _timing.Next(_profile.FlushMax),
+        HostWork.Apply => 10 + _timing.Next(_timing.Next(10) == 0 ? 3000 : 100),
+        _ => throw new System.Diagnostics.UnreachableException(),
+    };
+
+    public void OnPublished(SimulatedHost host)
+    {
+        MaybeAssignId(host);
+        MaybeSnapshot(host);
     }
 
     public void Answer(Call call, CallOutcome outcome)
@@ -177,27 +180,24 @@ internal sealed partial class Simulation : IWorld
         }
     }
 
-    public void Died(SimulatedServer server, string reason, bool isDiskLost)
+    public void Died(SimulatedHost host, string reason, bool isDiskLost)
     {
         Coverage.Hit("server stopped by its disk");
-
-        // Nobody knows what the disk holds of the write that failed.
-        server.PowerOff();
         if (isDiskLost)
         {
-            LoseDisk(server, reason);
+            LoseDisk(host, reason);
         }
         else
         {
-            RestartLater(server, 20 + _timing.Next(100));
+            RestartLater(host, 20 + _timing.Next(100));
         }
     }
 
-    private void LoseDisk(SimulatedServer server, string reason)
+    private void LoseDisk(SimulatedHost server, string reason)
     {
         SimulationViolationException.Require(
             _damaged == server.Id, $"{server.Id} does not trust its disk, to which nothing was done but what a crash does: {reason}");
-        server.IsLost = true;
+        _lost.Add(server.Id);
         BeginReplacing(server);
     }
 
@@ -231,17 +231,19 @@ internal sealed partial class Simulation : IWorld
         };
     }
 
-    private SimulatedServer AddServer(int number, ulong seed)
+    private SimulatedHost AddServer(int number, ulong seed)
     {
         // Every other clock is fast, the rest are slow: the most that any two differ.
         int rate = number % 2 == 0 ? 100 + (_profile.DriftPercent / 2) : 100 - ((_profile.DriftPercent + 1) / 2);
-        var server = new SimulatedServer(this, IdOf(number), _raft, new RaftRandom(seed), _options.Bug, rate)
+        var options = new HostOptions(_raft, SimulatedTime.Tick, _options.Bug, rate);
+        var server = new SimulatedServer(this, IdOf(number), options, new RaftRandom(seed))
         {
             IsLeaseSafe = _profile.IsDriftWithinBound(_raft),
-            HasGate = _neighbour is not null,
         };
-        _servers.Add(server);
-        return server;
+        server.Host.HasGate = _neighbour is not null;
+        _servers.Add(server.Host);
+        _endpoints.Add(server.Host.Id, server);
+        return server.Host;
     }
 
     private void Plan(long delay, Occurrence occurrence) => _queue.Enqueue(occurrence, (Now + delay, _order++));
@@ -258,16 +260,16 @@ internal sealed partial class Simulation : IWorld
         switch (occurrence.Kind)
         {
             case OccurrenceKind.Message when Find(occurrence.Message!.To) is { IsUp: true } server && !_network.IsCut(occurrence.Message):
-                OnDisk(server, () => DeliverOwn(server, _network.RoundTrip(occurrence.Message), occurrence.History));
+                DeliverOwn(server, _network.RoundTrip(occurrence.Message), occurrence.History);
                 break;
             case OccurrenceKind.ForeignMessage when Find(occurrence.Message!.To) is { IsUp: true } server:
-                OnDisk(server, () => DeliverForeign(server, occurrence.Message, occurrence.History));
+                DeliverForeign(server, occurrence.Message, occurrence.History);
                 break;
             case OccurrenceKind.ConnectionLost when occurrence.Server!.Life == occurrence.Life:
-                OnDisk(occurrence.Server, () => occurrence.Server.ConnectionLost(occurrence.Gone));
+                occurrence.Server.ConnectionLost(occurrence.Gone);
                 break;
-            case OccurrenceKind.Work when occurrence.Server!.Life == occurrence.Life:
-                OnDisk(occurrence.Server, () => Do(occurrence.Server, occurrence));
+            case OccurrenceKind.Work:
+                occurrence.Work!();
                 break;
             case OccurrenceKind.Client:
                 CallNext(_clients[occurrence.Number]);
@@ -287,54 +289,7 @@ internal sealed partial class Simulation : IWorld
         }
     }
 
-    /// <summary>A read of the log may find that the disk is off or has changed; then the server stops, as the real one does.</summary>
-    private void OnDisk(SimulatedServer server, Action work)
-    {
-        try
-        {
-            work();
-        }
-        catch (StorageException failure)
-        {
-            Died(server, failure.Message, isDiskLost: failure is StorageDamagedException);
-        }
-    }
-
-    private void Do(SimulatedServer server, Occurrence occurrence)
-    {
-        if (server.IsPaused)
-        {
-            Plan(server.PausedUntil - Now, occurrence);
-            return;
-        }
-
-        switch (occurrence.Work)
-        {
-            case ServerWork.Tick:
-                server.Tick();
-                if (server.IsUp)
-                {
-                    Schedule(server, ServerWork.Tick);
-                    MaybeAssignId(server);
-                    MaybeSnapshot(server);
-                }
-
-                break;
-            case ServerWork.Flush:
-                server.Flush();
-                break;
-            case ServerWork.Apply:
-                server.Apply();
-                break;
-            case ServerWork.SnapshotIo:
-                server.DoSnapshotWork();
-                break;
-            default:
-                throw new System.Diagnostics.UnreachableException();
-        }
-    }
-
-    private void MaybeSnapshot(SimulatedServer server)
+    private void MaybeSnapshot(SimulatedHost server)
     {
         if (server.Applied.Last.Index.Value >= server.Node!.Stats().LastSnapshot.Index.Value + SnapshotEvery && _timing.Next(10) == 0)
         {
@@ -353,10 +308,10 @@ internal sealed partial class Simulation : IWorld
         _history.Add(call);
         client.Outstanding = call;
         Plan(ClientTimeout, new Occurrence(OccurrenceKind.Timeout, Call: call));
-        SimulatedServer? server = Choose(client, call);
+        SimulatedHost? server = Choose(client, call);
         if (server is { IsUp: true })
         {
-            OnDisk(server, () => server.Submit(call));
+            _endpoints[server.Id].Submit(call);
         }
         else
         {
@@ -365,17 +320,17 @@ internal sealed partial class Simulation : IWorld
     }
 
     /// <summary>Writes go mostly where they may be taken, reads anywhere.</summary>
-    private SimulatedServer? Choose(Client client, Call call)
+    private SimulatedHost? Choose(Client client, Call call)
     {
         bool asksLeader = client.Random.Next(10) < (call.Kind == CallKind.ReadDefault ? 6 : call.IsRead ? 3 : 9);
-        SimulatedServer any = _servers[client.Random.Next(_servers.Count)];
+        SimulatedHost any = _servers[client.Random.Next(_servers.Count)];
         if (!asksLeader)
         {
             return any;
         }
 
         // Of several who think so, any: one of them is wrong and must not get away with it.
-        SimulatedServer[] leaders = [.. _servers.Where(server => server.IsLeader)];
+        SimulatedHost[] leaders = [.. _servers.Where(server => server.IsLeader)];
         return leaders.Length == 0 ? any : leaders[client.Random.Next(leaders.Length)];
     }
 
@@ -389,12 +344,12 @@ internal sealed partial class Simulation : IWorld
         }
     }
 
-    private void RestartLater(SimulatedServer server, int ticks) =>
+    private void RestartLater(SimulatedHost server, int ticks) =>
         Plan(ticks * SimulatedTime.Tick, new Occurrence(OccurrenceKind.Restart, Server: server, Life: server.Life));
 
-    private void StartAgain(SimulatedServer server, int life)
+    private void StartAgain(SimulatedHost server, int life)
     {
-        if (server.IsUp || server.IsLost || server.Life != life)
+        if (server.IsUp || IsLost(server) || server.Life != life)
         {
             return;
         }
@@ -426,7 +381,7 @@ internal sealed partial class Simulation : IWorld
         }
     }
 
-    private SimulatedServer? Find(ServerId id) => _servers.Find(server => server.Id == id);
+    private SimulatedHost? Find(ServerId id) => _servers.Find(server => server.Id == id);
 
     private enum OccurrenceKind
     {
@@ -441,6 +396,6 @@ internal sealed partial class Simulation : IWorld
     }
 
     private readonly record struct Occurrence(
-        OccurrenceKind Kind, SimulatedServer? Server = null, int Life = 0, ServerWork Work = default, RaftMessage? Message = null, Call? Call = null, int Number = 0,
-        ServerId Gone = default, SenderHistory History = default);
+        OccurrenceKind Kind, SimulatedHost? Server = null, int Life = 0, Action? Work = null, RaftMessage? Message = null,
+        Call? Call = null, int Number = 0, ServerId Gone = default, SenderHistory History = default);
 }

@@ -12,20 +12,14 @@ public readonly record struct ApplyOutcome(ulong Index, CommandResult Result);
 /// <summary>
 /// A command on its way through the log. The caller awaits it, the Raft loop gives it a place, the applier completes it.
 /// </summary>
-internal sealed class PendingProposal : IValueTaskSource<ApplyOutcome>
+internal sealed class PendingProposal : Proposal, IValueTaskSource<ApplyOutcome>
 {
     private ManualResetValueTaskSourceCore<ApplyOutcome> _source = new() { RunContinuationsAsynchronously = true };
 
-    private PendingProposal(ReadOnlyMemory<byte> data) => Data = data;
-
-    /// <summary>The entry's data; empty for a barrier.</summary>
-    public ReadOnlyMemory<byte> Data { get; }
-
-    /// <summary>Set when the log accepted it.</summary>
-    public EntryId Place { get; set; }
-
-    /// <summary>When that was.</summary>
-    public long PlacedAt { get; set; }
+    private PendingProposal(ReadOnlyMemory<byte> data)
+        : base(data)
+    {
+    }
 
     /// <summary>The span that waits for it; default for none.</summary>
     public ActivityContext Trace { get; init; }

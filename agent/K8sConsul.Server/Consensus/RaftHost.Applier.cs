@@ -24,45 +24,49 @@ public sealed partial class RaftHost
     /// <summary>The index of the last entry that readers can see.</summary>
     public ulong AppliedIndex => _applied.Last.Index.Value;
 
-    /// <summary>Takes the proposals that stand at the committed entries, in their order; the rest of the places stay null.</summary>
-    private PendingProposal?[] TakePlaced(ReadOnlySpan<RaftEntry> committed)
+    LogIndex IRaftShell.AppliedIndex => _applied.Last.Index;
+
+    void IRaftShell.Load(SnapshotMeta snapshot) => _applyWork.Writer.TryWrite(new ApplyWork(snapshot, default, [], _time.GetTimestamp()));
+
+    void IRaftShell.Apply(ReadOnlyMemory<RaftEntry> entries, Proposal?[] proposals)
     {
-        if (_placed.Count == 0)
+        long now = _time.GetTimestamp();
+        if (proposals.Length > 0)
         {
-            return [];
+            _metrics.CommitNumLogs.Set(entries.Length);
         }
 
-        var proposals = new PendingProposal?[committed.Length];
-        long now = _time.GetTimestamp();
-        _metrics.CommitNumLogs.Set(committed.Length);
-        for (int i = 0; i < committed.Length && _placed.Count > 0; i++)
+        foreach (Proposal? proposal in proposals)
         {
-            // A proposal whose place now holds another leader's entry was failed when leadership was lost.
-            if (_placed.Peek().Place == committed[i].Id)
+            if (proposal is not null)
             {
-                PendingProposal proposal = _placed.Dequeue();
                 _metrics.CommitTime.Between(proposal.PlacedAt, now);
-                proposals[i] = proposal;
             }
         }
 
-        return proposals;
+        _applyWork.Writer.TryWrite(new ApplyWork(null, entries, proposals, now));
     }
 
-    private void FailPlaced(ConsensusFailure failure)
+    void IRaftShell.Fail(Proposal proposal, ProposalFailure failure)
     {
-        while (_placed.TryDequeue(out PendingProposal? proposal))
+        ConsensusFailure reported = failure switch
         {
-            proposal.Fail(failure, _storageFailure);
-        }
+            ProposalFailure.NoLeader => ConsensusFailure.NoLeader,
+            ProposalFailure.NotLeader => ConsensusFailure.NotLeader,
+            ProposalFailure.Overloaded => ConsensusFailure.Overloaded,
+            ProposalFailure.TooLarge => ConsensusFailure.TooLarge,
+            ProposalFailure.OutOfSpace => ConsensusFailure.OutOfSpace,
+            ProposalFailure.OutOfSpaceAfterProposal => ConsensusFailure.OutOfSpaceAfterProposal,
+            ProposalFailure.LeadershipLost => ConsensusFailure.LeadershipLost,
+            _ => throw new System.Diagnostics.UnreachableException(),
+        };
+        ((PendingProposal)proposal).Fail(reported, _storageFailure);
     }
 
     /// <summary>The loop has ended: nobody waits for ever.</summary>
     private void FailAll()
     {
-        FailPlaced(ConsensusFailure.LeadershipLost);
-        FailChanges();
-        EndTransfer(new TransferOutcome(default, ConsensusException.Of(ConsensusFailure.Stopping).Message));
+        _core.End(ConsensusException.Of(ConsensusFailure.Stopping).Message);
         FailBootstrap();
         while (_inputs.Reader.TryRead(out RaftInput input))
         {
@@ -129,9 +133,9 @@ public sealed partial class RaftHost
     /// <summary>They are committed, but this server will not see them any more.</summary>
     private void FailWork(in ApplyWork work)
     {
-        foreach (PendingProposal? proposal in work.Proposals)
+        foreach (Proposal? proposal in work.Proposals)
         {
-            proposal?.Fail(ConsensusFailure.LeadershipLost, _storageFailure);
+            ((PendingProposal?)proposal)?.Fail(ConsensusFailure.LeadershipLost, _storageFailure);
         }
     }
 
@@ -165,7 +169,8 @@ public sealed partial class RaftHost
         _applied = applied with { State = _store.Current, Last = entries[^1].Id, IsRestoring = _store.IsRestoring, LogBytes = bytes };
         for (int i = 0; i < results.Length; i++)
         {
-            work.Proposals[i]?.Complete(new ApplyOutcome(entries[i].Index.Value, results[i] ?? CommandResult.Done));
+            var proposal = (PendingProposal?)work.Proposals[i];
+            proposal?.Complete(new ApplyOutcome(entries[i].Index.Value, results[i] ?? CommandResult.Done));
         }
 
         WakeReads(AppliedIndex);
@@ -202,7 +207,8 @@ public sealed partial class RaftHost
     }
 
     /// <summary>A snapshot to load, or entries to apply with the proposals that wait for them.</summary>
-    private readonly record struct ApplyWork(SnapshotMeta? Snapshot, ReadOnlyMemory<RaftEntry> Entries, PendingProposal?[] Proposals, long Enqueued);
+    private readonly record struct ApplyWork(
+        SnapshotMeta? Snapshot, ReadOnlyMemory<RaftEntry> Entries, Proposal?[] Proposals, long Enqueued);
 }
 
 /// <summary>A version of the state, the entry it ends at and the members in force there: all that a snapshot holds.</summary>

@@ -29,14 +29,10 @@ public sealed partial class RaftHost
     private async Task BootstrapAsync()
     {
         (RaftConfiguration configuration, TaskCompletionSource<bool> done) = _bootstrap!.Value;
-
-        // A vote that is on its way to the disk makes a term: it must not be forgotten.
-        bool isPristine = _node.LastEntry.Index.Value == 0 && _node.Term == default;
-        bool written = isPristine && await _storage.BootstrapAsync(configuration).ConfigureAwait(false);
+        bool written = _core.IsPristine && await _storage.BootstrapAsync(configuration).ConfigureAwait(false);
         if (written)
         {
             MakeNode(_storage.InitialState());
-            ElectAtOnceWhenAlone();
         }
 
         _bootstrap = null;
@@ -47,19 +43,5 @@ public sealed partial class RaftHost
     {
         _bootstrap?.Done.TrySetException(ConsensusException.Of(ConsensusFailure.Stopping));
         _bootstrap = null;
-    }
-
-    /// <summary>The only voter need not wait for anybody's heartbeat: logical time runs ahead until it is elected.</summary>
-    private void ElectAtOnceWhenAlone()
-    {
-        if (_node.Configuration is not { VoterCount: 1 } || !_node.Configuration.IsVoter(_options.Self))
-        {
-            return;
-        }
-
-        for (int i = 0; i < 4 * _options.Raft.ElectionTimeoutTicks && _node.Role == RaftRole.Follower; i++)
-        {
-            _node.Tick();
-        }
     }
 }

@@ -68,10 +68,10 @@ public sealed partial class RaftHost
 
     private void NoteAnnouncement(RaftMessage message, long arrived)
     {
-        if (message.From == _node.Leader && message.Term == _node.Term)
+        if (message.From == Node.Leader && message.Term == Node.Term)
         {
             _leaderHeardAt = arrived;
-            _announcements.Receive(message, _node.LastEntry.Index, arrived);
+            _announcements.Receive(message, Node.LastEntry.Index, arrived);
         }
     }
 
@@ -81,9 +81,9 @@ public sealed partial class RaftHost
     /// </summary>
     private void AnnounceToSelf()
     {
-        if (_node.Role == RaftRole.Leader)
+        if (Node.Role == RaftRole.Leader)
         {
-            _announcements.Announce(_node.Term, new LogIndex(_committed), _time.GetTimestamp());
+            _announcements.Announce(Node.Term, _core.Committed, _time.GetTimestamp());
         }
     }
 
@@ -91,8 +91,8 @@ public sealed partial class RaftHost
     {
         _announcements.Apply(_applied.Last);
         long currentAt = _announcements.CurrentAt ?? Never;
-        bool hearsLeader = _node.Role != RaftRole.Leader && !_node.Leader.IsNone && !IsOlder(_leaderHeardAt, LeaderSilenceMax);
-        bool isBehind = hearsLeader && (_isOutOfSpace || (_announcements.PendingSince is { } since && IsOlder(since, LagMax)));
+        bool hearsLeader = Node.Role != RaftRole.Leader && !Node.Leader.IsNone && !IsOlder(_leaderHeardAt, LeaderSilenceMax);
+        bool isBehind = hearsLeader && (IsOutOfSpace || (_announcements.PendingSince is { } since && IsOlder(since, LagMax)));
         bool servesStoredState = currentAt == Never && MayServeStoredState();
         bool isOld = servesStoredState || (currentAt != Never && IsOlder(currentAt, OutdatedAge));
         bool becomesReady = (_currentAt == Never && currentAt != Never) || (servesStoredState && !_servesStoredState);

@@ -18,17 +18,13 @@ public sealed partial class RaftHost
     private void Receive(RaftMessage message)
     {
         long arrived = _time.GetTimestamp();
-        if (!MustDrop(message))
+        if (_core.Receive(message) is { } rejection)
         {
-            if (_node.Step(message) is { } rejection)
-            {
-                ReportRejection(message, rejection);
-                return;
-            }
-
-            _metrics.Receive(message)?.Since(arrived);
+            ReportRejection(message, rejection);
+            return;
         }
 
+        _metrics.Receive(message)?.Since(arrived);
         NoteAnnouncement(message, arrived);
     }
 

@@ -76,15 +76,15 @@ public sealed partial class RaftHost
         await reached.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private void AnswerRead(in ReadState state)
+    void IRaftShell.Answer(in ReadState read)
     {
-        if (state.Refusal != Refusal.None)
+        if (read.Refusal != Refusal.None)
         {
-            FailRead(state.Context, OfRefusal(state.Refusal));
+            FailRead(read.Context, OfRefusal(read.Refusal));
         }
-        else if (TakeRead(state.Context) is { } read)
+        else if (TakeRead(read.Context) is { } waiting)
         {
-            read.TrySetResult(state.Index.Value);
+            waiting.TrySetResult(read.Index.Value);
         }
     }
 

@@ -88,7 +88,7 @@ public sealed partial class RaftHost
         WakeReads(meta.Last.Index.Value);
     }
 
-    private void CarryOutSnapshots(Ready ready)
+    void IRaftShell.TransferSnapshots(Ready ready)
     {
         foreach (SnapshotReadRequest request in ready.SnapshotReads)
         {
@@ -111,7 +111,7 @@ public sealed partial class RaftHost
     {
         foreach ((SnapshotMeta meta, OutgoingSnapshot file) in _outgoing)
         {
-            if (_hasEnded || !_node.IsSending(meta))
+            if (_hasEnded || !Node.IsSending(meta))
             {
                 _outgoing.Remove(meta);
                 _background.Add(Task.Run(file.Dispose));

@@ -18,13 +18,14 @@ public sealed partial class RaftHost
     /// <summary>Of the proposals whose entries are about to be saved: the calls that share one flush.</summary>
     private SaveTrace? TraceOf(Ready ready)
     {
-        if (ready.Entries.IsEmpty || _node.Role != RaftRole.Leader)
+        if (ready.Entries.IsEmpty || Node.Role != RaftRole.Leader)
         {
             return null;
         }
 
         LogIndex first = ready.Entries.Span[0].Index;
-        List<ActivityContext> calls = [.. _placed.Where(proposal => proposal.Place.Index >= first && proposal.Trace != default).Select(proposal => proposal.Trace)];
+        List<ActivityContext> calls = [.. _core.Placed.Cast<PendingProposal>()
+            .Where(proposal => proposal.Place.Index >= first && proposal.Trace != default).Select(proposal => proposal.Trace)];
         return calls.Count == 0 ? null : new SaveTrace(calls, _time.GetUtcNow());
     }
 

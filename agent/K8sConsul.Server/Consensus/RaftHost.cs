@@ -10,13 +10,13 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.Consensus;
 
 /// <summary>
-/// The shell around <see cref="RaftNode"/>: one loop owns the core and delivers what arrives on one channel; saves run in
+/// The shell around <see cref="RaftLoop"/>: one task owns the core and delivers what arrives on one channel; saves run in
 /// the storage, applying runs on a task of its own, and both report back through the same channel.
 /// </summary>
 /// <remarks>
 /// Any thread may call any public member. A failed disk or a broken invariant ends the loop: see <see cref="Completed"/>.
 /// </remarks>
-public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDisposable
+public sealed partial class RaftHost : ICommandLog, IRaftMembership, IRaftShell, IAsyncDisposable
 {
     private readonly RaftHostOptions _options;
     private readonly RaftStorage _storage;
@@ -28,12 +28,11 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     private readonly StateMachineMetrics _stateMachineMetrics;
     private readonly Channel<RaftInput> _inputs;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Queue<PendingProposal> _placed = new();
+    private readonly RaftLoop _core;
     private readonly Lock _gate = new();
     private readonly TaskTracker _background = new(keepFailures: false);
     private readonly ChangeSignal _viewChanged = new();
 
-    private RaftNode _node = null!;
     private Task _loop = Task.CompletedTask;
     private Task _applier = Task.CompletedTask;
     private Task _snapshots = Task.CompletedTask;
@@ -67,6 +66,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
         metrics.Registry.Gauge("raft.last_index", () => Volatile.Read(ref _lastIndex));
         History = new LogHistory(options.Self, storage);
         _view = ConsensusView.Initial;
+        _core = new RaftLoop(this, (long)((Int128)options.Tick.Ticks * time.TimestampFrequency / TimeSpan.TicksPerSecond));
         _inputs = Channel.CreateBounded<RaftInput>(new BoundedChannelOptions(options.InputsMax) { SingleReader = true });
         _applyWork = Channel.CreateUnbounded<ApplyWork>(new UnboundedChannelOptions { SingleReader = true, SingleWriter = true });
     }
@@ -77,15 +77,12 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
     /// <summary>What the loop last published: role, leader, term and why. Never waits.</summary>
     public ConsensusView View => _view;
 
-    /// <summary>
-    /// Whether this server leads under a lease that still runs, and has applied an entry of its own term. Then its state, once it holds
-    /// <paramref name="index"/>, holds everything that was acknowledged or read anywhere before the call.
-    /// </summary>
-    /// <param name="index">The commit index. A follower may have applied that far, and shown it, before this server has.</param>
+    /// <summary>Whether a read may use the state once that holds <paramref name="index"/>; see <see cref="RaftLoop.HoldsLease"/>.</summary>
     public bool HoldsLease(out ulong index)
     {
-        index = Volatile.Read(ref _committed);
-        return _view is { IsLeader: true } view && _applied.Last.Term.Value == view.Term && _time.GetTimestamp() < Volatile.Read(ref _leaseEnd);
+        bool holds = _core.HoldsLease(_applied.Last.Term, out LogIndex committed);
+        index = committed.Value;
+        return holds;
     }
 
     /// <summary>Where this server stands, for the leader's autopilot.</summary>
@@ -121,7 +118,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
         }
 
         MakeNode(initial);
-        _storedCommit = _node.CommitIndex.Value;
+        _storedCommit = Node.CommitIndex.Value;
         _started = _time.GetTimestamp();
         _metrics.Began();
         _applier = Task.Run(ApplyLoopAsync);
@@ -187,6 +184,9 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
         _stopping.Dispose();
     }
 
+    /// <summary>Owned by the loop.</summary>
+    private RaftNode Node => _core.Node;
+
     private ConsensusFailure WhyNotTaken => _hasEnded ? ConsensusFailure.Stopping : ConsensusFailure.Overloaded;
 
     private ValueTask<ApplyOutcome> ProposeAsync(PendingProposal proposal)
@@ -199,13 +199,13 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
         return proposal.Task;
     }
 
-    private void PublishView(Ready ready)
+    void IRaftShell.Publish(Ready ready)
     {
         ConsensusView view = _view;
         foreach (StateChange change in ready.StateChanges)
         {
             bool hasLostQuorum = change is { From: RaftRole.Leader, To: RaftRole.Follower, Leader.IsNone: true }
-                && view.Term == change.Term.Value && _node.Configuration.IsVoter(_options.Self);
+                && view.Term == change.Term.Value && Node.Configuration.IsVoter(_options.Self);
             _metrics.Changed(change, hasLostQuorum);
             view = view with { Role = change.To, Term = change.Term.Value, Leader = change.Leader, Reason = change.Reason.ToString() };
             LogRole(change.From, change.To, change.Term.Value, change.Leader.ToString(), change.Reason.ToString());
@@ -223,15 +223,9 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IAsyncDispo
             return;
         }
 
-        bool lost = _view.IsLeader && !(view.IsLeader && view.Term == _view.Term);
         _view = view;
         _changes.Writer.TryWrite(view);
         _viewChanged.Set();
-        if (lost)
-        {
-            FailPlaced(ConsensusFailure.LeadershipLost);
-            FailChanges();
-        }
     }
 }
 

@@ -41,4 +41,9 @@ internal sealed class BrokenRules(Bug bug) : RaftRules
 
     public override bool MayChangeMembers(bool isLatestCommitted, bool hasCommittedInTerm) =>
         bug == Bug.ChangeMembersTwiceAtOnce || base.MayChangeMembers(isLatestCommitted, hasCommittedInTerm);
+
+    public override bool IsEntryOf(EntryId place, EntryId committed) =>
+        bug == Bug.IgnoreTermOfProposal ? place.Index == committed.Index : base.IsEntryOf(place, committed);
+
+    public override bool FailsRequests(StateChange change) => bug != Bug.IgnoreTermOfProposal && base.FailsRequests(change);
 }

@@ -1,324 +1,247 @@
+using System.Text;
 using K8sConsul.Raft;
 using K8sConsul.Simulation.Bugs;
 using K8sConsul.Simulation.Checking;
 using K8sConsul.State;
-using K8sConsul.Storage;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Simulation.World;
 
-/// <summary>
-/// A host as a real server is one, in single steps: the real consensus core, the real log and snapshots on a simulated disk, the real
-/// state. It keeps the order of the real one's loop: inputs, then ticks, then what the core wants done.
-/// </summary>
-internal sealed partial class SimulatedServer
+/// <summary>Serves the calls of clients from a <see cref="SimulatedHost"/>, and shows the checker all that the host does.</summary>
+internal sealed class SimulatedServer : HostObserver
 {
-    private const string Directory = "/raft";
+    public const string NodeName = "node";
+
+    /// <summary>On average; then somebody has made room on a full disk.</summary>
+    private const int RoomAfterTries = 20;
+
     private readonly IWorld _world;
-    private readonly RaftOptions _options;
     private readonly RaftRandom _random;
     private readonly Bug _bug;
-    private readonly int _ratePercent;
-    private RaftStorage? _storage;
-    private WriteAheadLog _log = null!;
-    private StateStore _store = new();
-    private (EntryId Last, HardState HardState) _durable;
-    private long _started;
-    private long _ticks;
 
-    public SimulatedServer(IWorld world, ServerId id, RaftOptions options, RaftRandom random, Bug bug, int ratePercent)
+    /// <summary>Terms of the entries that were appended in one life of the host, for the checker.</summary>
+    private readonly Dictionary<ulong, Term> _terms = [];
+    private int _termsLife;
+
+    public SimulatedServer(IWorld world, ServerId id, HostOptions options, RaftRandom random)
     {
         _world = world;
-        _options = options;
         _random = random;
-        _bug = bug;
-        _ratePercent = ratePercent;
-        Id = id;
-        Disk = new SimulatedDisk(new RaftRandom(random.NextUInt64())) { IgnoresFlushes = bug == Bug.SkipTheFlush };
+        _bug = options.Bug;
+        Host = new SimulatedHost(world, id, options, new RaftRandom(random.NextUInt64()), this);
     }
 
-    public ServerId Id { get; }
+    public SimulatedHost Host { get; }
 
-    public SimulatedDisk Disk { get; }
+    /// <summary>Whether clocks keep the bound that default reads rest on.</summary>
+    public bool IsLeaseSafe { get; init; } = true;
 
-    public RaftNode? Node { get; private set; }
+    private ServerId Id => Host.Id;
 
-    public bool IsUp => Node is not null;
+    public static string PairOf(string key) => key + "'";
 
-    public bool IsLeader => Node is { Role: RaftRole.Leader };
-
-    /// <summary>Counts starts, so that work of an earlier life is known for that.</summary>
-    public int Life { get; private set; }
-
-    /// <summary>Its disk was found damaged, or was lost: it stays away until it is replaced.</summary>
-    public bool IsLost { get; set; }
-
-    public long PausedUntil { get; private set; }
-
-    public bool IsPaused => PausedUntil > _world.Now;
-
-    /// <summary>Flushes take this much longer until the time named.</summary>
-    public (int Extra, long Until) SlowDisk { get; set; }
-
-    public AppliedState Applied { get; private set; } = AppliedState.Nothing;
-
-    public StateSnapshot State => _store.Current;
-
-    /// <summary>What was durable before the last stop and is not there any more; null when nothing is missing.</summary>
-    public string? HasForgotten { get; private set; }
-
-    /// <summary>Opens what is on the disk and begins to take part.</summary>
-    /// <exception cref="StorageException">The disk is damaged, or fails.</exception>
-    public void Start()
+    public void Submit(Call call)
     {
-        Disk.PowerOn();
-        Life++;
-        Clear();
-        _store = new StateStore();
-        Applied = AppliedState.Nothing;
-        HasForgotten = null;
-        OpenStorage();
-        CompareWithBefore();
-        RaftInitialState initial = _storage!.InitialState();
-        if (initial.Snapshot is { } snapshot)
+        if (!call.IsRead)
         {
-            Load(snapshot);
-            _world.Coverage.Hit("started from a snapshot");
+            Write(call);
         }
-
-        if (initial.PartialSnapshot is not null)
+        else if (Host.IsPaused)
         {
-            _world.Coverage.Hit("resumes a transfer after a restart");
+            // The real host's readers do not wait for its loop, so this read sees the lease from before the pause.
+            Host.Call(_ => Read(call), () => _world.Answer(call, CallOutcome.Refused));
         }
-
-        if (_bug == Bug.LoseVoteOnRestart)
+        else
         {
-            initial = initial with { HardState = initial.HardState with { Vote = ServerId.None } };
-        }
-
-        Node = new RaftNode(_options with { Seed = _random.NextUInt64() | 1 }, Id, initial, _log, trace: null, BrokenRules.With(_bug));
-        _gate = HasGate ? _storage.CreateGate(Id) : null;
-        _started = _world.Now;
-        _ticks = 0;
-        _leaseEnd = 0;
-        _world.Schedule(this, ServerWork.Tick);
-    }
-
-    public void Bootstrap(RaftConfiguration configuration)
-    {
-        Disk.PowerOn();
-        OpenStorage();
-        Task<bool> done = _storage!.BootstrapAsync(configuration);
-        Stop();
-        if (!done.IsCompletedSuccessfully)
-        {
-            throw new InvalidOperationException("bootstrapping did not end at once", done.Exception);
+            Read(call);
         }
     }
 
-    public void Wipe()
+    public override void OnRoleChanged(StateChange change)
     {
-        Disk.Wipe();
-        _durable = default;
-        AnnouncedId = null;
-        IsLost = false;
-    }
-
-    /// <summary>In good order: what waits is written and the log is marked as closed.</summary>
-    public void Stop()
-    {
-        ValueTask closing = _storage!.DisposeAsync();
-        if (!closing.IsCompletedSuccessfully)
+        if (change.To == RaftRole.Leader)
         {
-            // The disk fails at the very end: as if the process had died.
-            _world.Coverage.Hit("disk failed while stopping");
+            _world.Coverage.Hit("leader elected");
+            _world.Checker.Leads(Id, change.Term, Host.Node!, Host.Log);
         }
-
-        Forget();
-        Disk.ProcessDied();
-    }
-
-    public void Kill()
-    {
-        Forget();
-        Disk.ProcessDied();
-    }
-
-    public void PowerOff()
-    {
-        Forget();
-        Disk.PowerOff();
-    }
-
-    public void Pause(long until) => PausedUntil = Math.Max(PausedUntil, until);
-
-    /// <summary>A message from a peer arrives.</summary>
-    public void Deliver(RaftMessage message)
-    {
-        if (IsPaused)
+        else if (change.From == RaftRole.Leader)
         {
-            _inbox.Enqueue(message);
-            return;
+            bool hasLostQuorum = change.Reason.Kind == RoleReasonKind.QuorumLost;
+            _world.Coverage.Hit(hasLostQuorum ? "leader stepped down: no quorum" : "leader stepped down");
         }
-
-        Step(message);
-        Work();
-    }
-
-    /// <summary>All servers are correct and of one cluster, so an impossible message shows a bug in its sender or its receiver.</summary>
-    private void Step(RaftMessage message)
-    {
-        if (Node!.Step(message) is { } rejection)
+        else if (change is { From: RaftRole.PreCandidate, To: RaftRole.Follower })
         {
-            throw new SimulationViolationException($"{Id} rejects {message.GetType().Name} from {message.From}: {rejection.Detail}");
+            _world.Coverage.Hit("pre-vote ended without an election");
         }
     }
 
-    /// <summary>A peer's connection ended, or seems so.</summary>
-    public void ConnectionLost(ServerId peer)
+    public override void OnSaving(Ready ready)
     {
-        if (IsUp && !IsPaused)
+        if (_termsLife != Host.Life)
         {
-            Node!.ConnectionLost(peer);
-            Work();
+            _termsLife = Host.Life;
+            _terms.Clear();
+        }
+
+        if (ready.Snapshot is { } snapshot)
+        {
+            _terms[snapshot.Last.Index.Value] = snapshot.Last.Term;
+        }
+
+        foreach (RaftEntry entry in ready.Entries.Span)
+        {
+            _world.Checker.Appended(Id, entry, TermBefore(entry.Index));
+            _terms[entry.Index.Value] = entry.Term;
         }
     }
 
-    /// <summary>
-    /// The timer fires. After a pause: requests come first, since the real host's threads that serve them do not wait for its loop; then the messages that
-    /// waited, then the ticks that are due.
-    /// </summary>
-    public void Tick()
+    public override void OnOutOfSpace() => Host.Disk.IsFull = _random.Next(RoomAfterTries) > 0;
+
+    public override void OnApplied(RaftEntry entry, StateCommand? command, CommandResult? result) =>
+        _world.Checker.Applied(Id, entry, command, result);
+
+    public override void OnPublished() => _world.OnPublished(Host);
+
+    public override void OnSnapshotTaken(SnapshotMeta snapshot)
     {
-        if (_inbox.Count > 0)
+        if (_bug != Bug.SnapshotClaimsTooMuch)
         {
-            object[] waiting = [.. _inbox];
-            _inbox.Clear();
-            foreach (Call call in waiting.OfType<Call>())
-            {
-                Take(call);
-            }
-
-            foreach (RaftMessage message in waiting.OfType<RaftMessage>())
-            {
-                Step(message);
-            }
-        }
-
-        DeliverTicks();
-        Work();
-    }
-
-    /// <summary>As the real host: a leader counts all ticks, since its lease depends on them; a follower first hears what waited.</summary>
-    private void DeliverTicks()
-    {
-        long due = ((_world.Now - _started) * _ratePercent / 100 / SimulatedTime.Tick) - _ticks;
-        _ticks += due;
-        for (long i = 0; i < due && (IsLeader || i < _options.HeartbeatTimeoutTicks / 2); i++)
-        {
-            Node!.Tick();
+            _world.Checker.Snapshot(Id, snapshot);
         }
     }
 
-    private long LocalTime => (_world.Now - _started) * _ratePercent / 100;
+    public override void OnSnapshotReceived(SnapshotMeta snapshot) => _world.Checker.Installed(Id, snapshot);
 
-    private void OpenStorage()
+    private Term TermBefore(LogIndex index)
     {
-        Task<RaftStorage> opening = RaftStorage.OpenAsync(Disk, Directory, new WriteAheadLogOptions
+        if (_terms.TryGetValue(index.Value - 1, out Term term))
         {
-            SegmentBytes = 8192,
-            FlushesItself = false,
-            NewSalt = _random.NextUInt64,
-        });
-        _storage = opening.GetAwaiter().GetResult();
-        _log = (WriteAheadLog)_storage.Log;
-        if (_storage.TornTail is not null)
-        {
-            _world.Coverage.Hit("torn tail cut");
+            return term;
         }
 
-        if (_storage.Warning is not null)
+        LogIndex before = index.Previous;
+        return before >= Host.Log.Start.Index && before <= Host.Log.Last.Index ? Host.Log.TermAt(before) : default;
+    }
+
+    private void Write(Call call)
+    {
+        Host.Propose(CommandOf(call), result => AnswerWrite(call, result));
+        if (_bug == Bug.AcknowledgeBeforeCommit && call.Outcome == CallOutcome.Pending && Host.Node is { } node)
         {
-            _world.Coverage.Hit("damaged snapshot passed over");
+            AnswerWrite(call, new HostResult(Failure: null, node.LastEntry.Index.Value));
         }
     }
 
-    /// <summary>What was flushed is there again. A later write may be there too, which nobody was told of.</summary>
-    private void CompareWithBefore()
+    private void AnswerWrite(Call call, HostResult write)
     {
-        (EntryId last, HardState promised) = _durable;
-        HardState now = _log.HardState;
-        bool hasPromise = now.Term > promised.Term || (now.Term == promised.Term && (promised.Vote.IsNone || now.Vote == promised.Vote));
-        bool hasEntries = last.Index < _log.Start.Index || (last.Index <= _log.Last.Index && _log.TermAt(last.Index) == last.Term);
-        if (!hasPromise || !hasEntries)
+        if (write.IsApplied)
         {
-            HasForgotten = $"{last} and {promised} were durable, {_log.Start}..{_log.Last} and {now} are there";
+            bool? succeeded = write.Result?.Refused is not null ? null : write.Result?.Succeeded ?? true;
+            _world.Checker.Answered(Id, call, write.Index, succeeded);
+            _world.Answer(call, succeeded == true ? CallOutcome.Succeeded : CallOutcome.Lost);
         }
-    }
-
-    /// <summary>How far the log on the disk must reach: a write on its way may replace its end, and a snapshot all of it.</summary>
-    private EntryId DurableEntries()
-    {
-        LogIndex end = _log.Last.Index;
-        foreach ((Ready ready, _) in _saves)
+        else if (write.IsUnknown)
         {
-            if (ready.Snapshot is not null)
-            {
-                return default;
-            }
-
-            if (!ready.Entries.IsEmpty && ready.Entries.Span[0].Index <= end)
-            {
-                end = ready.Entries.Span[0].Index.Previous;
-            }
-        }
-
-        return end >= _log.Start.Index ? new EntryId(_log.TermAt(end), end) : default;
-    }
-
-    private void Forget()
-    {
-        if (_storage is not null)
-        {
-            _durable = (DurableEntries(), _log.HardState);
-            _storage = null;
-        }
-
-        foreach (Placed placed in _placed)
-        {
-            _world.Answer(placed.Call, CallOutcome.Unknown);
-        }
-
-        foreach (Applying applying in _applies)
-        {
-            foreach (Placed placed in applying.Placed)
-            {
-                _world.Answer(placed.Call, CallOutcome.Unknown);
-            }
-        }
-
-        foreach (Call call in _reads.Values.Concat(_waitingForIndex.Select(wait => wait.Call)).Concat(_inbox.OfType<Call>()))
-        {
+            _world.Coverage.Hit("proposal of unknown outcome");
             _world.Answer(call, CallOutcome.Unknown);
         }
-
-        Clear();
-        Node = null;
-        Life++;
-        PausedUntil = 0;
+        else
+        {
+            _world.Answer(call, CallOutcome.Refused);
+        }
     }
 
-    private void Clear()
+    private void Read(Call call)
     {
-        _placed.Clear();
-        _applies.Clear();
-        _reads.Clear();
-        _waitingForIndex.Clear();
-        _inbox.Clear();
-        _saves.Clear();
-        _snapshotWork.Clear();
-        _terms.Clear();
-        _incoming = null;
-        _incomingMeta = null;
-        _isFlushing = _isApplying = _isDoingSnapshots = false;
+        bool knowsLeader = !Host.Node!.Leader.IsNone;
+        bool skipsLease = (_bug == Bug.ReadWithoutLease && Host.IsLeader) || (_bug == Bug.ReadFromFollowerUnasked && knowsLeader);
+        switch (call.Kind)
+        {
+            case CallKind.ReadStale when knowsLeader:
+                AnswerFromState(call, mustBeFresh: false);
+                break;
+            case CallKind.ReadStale:
+                _world.Answer(call, CallOutcome.Refused);
+                break;
+            case CallKind.ReadDefault when Host.HoldsLease(out LogIndex committed):
+                _world.Coverage.Hit("read under the lease, without asking");
+                ReadAt(call, _bug == Bug.ReadUnderLeaseBeforeApplied ? default : committed);
+                break;
+            case CallKind.ReadDefault when skipsLease:
+                AnswerFromState(call, mustBeFresh: true);
+                break;
+            default:
+                Host.RequestReadIndex(call.Kind == CallKind.ReadDefault ? ReadMode.Lease : ReadMode.Quorum, at => OnReadIndex(call, at));
+                break;
+        }
     }
+
+    private void OnReadIndex(Call call, LogIndex? answer)
+    {
+        if (answer is { } index)
+        {
+            ReadAt(call, _bug == Bug.ReadBeforeApplied ? default : index);
+        }
+        else
+        {
+            _world.Answer(call, CallOutcome.Refused);
+        }
+    }
+
+    private void ReadAt(Call call, LogIndex index)
+    {
+        if (Host.Applied.Last.Index < index)
+        {
+            _world.Coverage.Hit("read waits for its index");
+        }
+
+        Host.WaitApplied(index, isApplied =>
+        {
+            if (isApplied)
+            {
+                AnswerFromState(call, mustBeFresh: true);
+            }
+            else
+            {
+                _world.Answer(call, CallOutcome.Refused);
+            }
+        });
+    }
+
+    private void AnswerFromState(Call call, bool mustBeFresh)
+    {
+        StateSnapshot state = Host.State;
+        _world.Checker.Read(Id, call, call.Key, state, mustBeFresh && (call.Kind != CallKind.ReadDefault || IsLeaseSafe));
+        if (call.Kind == CallKind.ReadPair)
+        {
+            KeyVersion? first = call.Seen;
+            _world.Checker.Read(Id, call, PairOf(call.Key), state, mustBeFresh);
+            SimulationViolationException.Require(
+                first?.Value == call.Seen?.Value,
+                $"a transaction was seen in part: {call.Key} is {first?.Value}, {PairOf(call.Key)} is {call.Seen?.Value}");
+            call.Seen = first;
+        }
+
+        _world.Answer(call, CallOutcome.Succeeded);
+    }
+
+    private static StateCommand CommandOf(Call call) => call.Kind switch
+    {
+        CallKind.Register => new RegisterCommand { Node = new NodeRecord { Node = NodeName, Address = "10.0.0.1" } },
+        CallKind.Put => new KvCommand(KvVerb.Set, EntryOf(call, call.Key)),
+        CallKind.CompareAndSet => new KvCommand(KvVerb.Cas, EntryOf(call, call.Key)),
+        CallKind.Delete => new KvCommand(KvVerb.Delete, EntryOf(call, call.Key)),
+        CallKind.DeleteIfUnchanged => new KvCommand(KvVerb.DeleteCas, EntryOf(call, call.Key)),
+        CallKind.Acquire => new KvCommand(KvVerb.Lock, EntryOf(call, call.Key)),
+        CallKind.Release => new KvCommand(KvVerb.Unlock, EntryOf(call, call.Key)),
+        CallKind.PutPair => new TxnCommand(
+            [new TxnKvOperation(KvVerb.Set, EntryOf(call, call.Key)), new TxnKvOperation(KvVerb.Set, EntryOf(call, PairOf(call.Key)))]),
+        CallKind.SessionCreate => new SessionCommand(Destroy: false, new SessionRecord { Id = call.Session, Node = NodeName }),
+        CallKind.SessionDestroy => new SessionCommand(Destroy: true, new SessionRecord { Id = call.Session, Node = NodeName }),
+        _ => throw new System.Diagnostics.UnreachableException(),
+    };
+
+    private static KvRecord EntryOf(Call call, string key) =>
+        new() { Key = key, Value = Encoding.UTF8.GetBytes(call.Value), ModifyIndex = call.ExpectedIndex, Session = call.Session };
 }

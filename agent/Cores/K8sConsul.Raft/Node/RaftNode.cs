@@ -2,7 +2,7 @@ namespace K8sConsul.Raft;
 
 /// <summary>
 /// One peer of a Raft group as a value-in, value-out machine: single-threaded, without clock, disk, network or global randomness. The host
-/// delivers messages, ticks and requests, takes a <see cref="Ready"/>, carries it out and reports back. README.md shows the loop.
+/// delivers messages, ticks and requests, takes a <see cref="Ready"/>, carries it out and reports back. See <see cref="RaftLoop"/>.
 /// </summary>
 public sealed partial class RaftNode
 {
@@ -96,6 +96,10 @@ public sealed partial class RaftNode
 
     /// <summary>Index of the entry that brought <see cref="Configuration"/>; 0 when there is none yet.</summary>
     public LogIndex ConfigurationIndex => _configurations.LatestIndex;
+
+    internal RaftOptions Options => _options;
+
+    internal RaftRules Rules => _rules;
 
     private bool IsVoter => _configurations.Latest.IsVoter(_self);
 

@@ -42,4 +42,10 @@ internal class RaftRules
     /// two leaders' changes could be two steps apart and their quorums disjoint.
     /// </summary>
     public virtual bool MayChangeMembers(bool isLatestCommitted, bool hasCommittedInTerm) => isLatestCommitted && hasCommittedInTerm;
+
+    /// <summary>Accepted is not committed: an entry of another term at a proposal's index has replaced that proposal.</summary>
+    public virtual bool IsEntryOf(EntryId place, EntryId committed) => place == committed;
+
+    /// <summary>A deposed leader cannot tell what becomes of the entries that it has accepted.</summary>
+    public virtual bool FailsRequests(StateChange change) => change.From == RaftRole.Leader;
 }

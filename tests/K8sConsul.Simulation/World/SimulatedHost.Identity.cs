@@ -3,8 +3,8 @@ using K8sConsul.Storage;
 
 namespace K8sConsul.Simulation.World;
 
-/// <summary>The cluster ID, in runs in which two clusters meet.</summary>
-internal sealed partial class SimulatedServer
+/// <summary>The cluster ID, and the gate that keeps the messages of other clusters away.</summary>
+internal sealed partial class SimulatedHost
 {
     private PeerGate? _gate;
     private Term? _proposedIdIn;
@@ -17,8 +17,7 @@ internal sealed partial class SimulatedServer
     /// <summary>What gossip last heard from this server. It outlasts a crash.</summary>
     public ClusterId? AnnouncedId { get; private set; }
 
-    private SenderHistory History => new(ClusterId, _log.Start);
-
+    /// <summary>Whether a message may be delivered. The host must be up.</summary>
     public Admission Admit(RaftMessage message, SenderHistory sender)
     {
         ClusterId? before = ClusterId;
@@ -33,6 +32,8 @@ internal sealed partial class SimulatedServer
     }
 
     public void NoteMember(ServerId member) => _gate!.NoteMember(member);
+
+    public bool IsOrWasMember(ServerId server) => _gate!.IsOrWasMember(server);
 
     public void Adopt(ClusterId? id)
     {
@@ -51,13 +52,16 @@ internal sealed partial class SimulatedServer
             return;
         }
 
-        if (Node.ProposeClusterId(id).Refusal == Refusal.None)
+        Call(loop =>
         {
-            _proposedIdIn = Node.Term;
-        }
-
-        Work();
+            if (loop.Node.ProposeClusterId(id).IsAccepted)
+            {
+                _proposedIdIn = loop.Node.Term;
+            }
+        });
     }
+
+    void IRaftShell.NoteConfiguration(RaftConfiguration configuration) => _gate?.NoteConfiguration(configuration);
 
     /// <summary>The real host stores the ID in the background, so a crash can come first.</summary>
     private void StoreIdentity()
@@ -72,8 +76,9 @@ internal sealed partial class SimulatedServer
         {
             _storage!.SaveIdentity(_gate!.Identity!);
         }
-        catch (StorageException) when (!Disk.IsOff)
+        catch (StorageException)
         {
+            // A disk that has lost its power stops the host at its next save.
             _world.Coverage.Hit("cluster ID not stored");
         }
     }
