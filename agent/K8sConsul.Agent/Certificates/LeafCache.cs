@@ -205,7 +205,7 @@ internal sealed partial class LeafCache(
             bool keepsReaderWaiting = count >= LimitedAttemptsMax && !(time.GetUtcNow() < entry.Leaf?.NotAfter);
             if (failure.Status != BadRequest && (failure.Status != TooManyRequests || keepsReaderWaiting))
             {
-                Job.Failed(message);
+                Job.Failed(RateRefusals.Explain(message, failure.Code));
             }
         }
 

@@ -61,8 +61,8 @@ internal sealed partial class ServerRateLimiter(
         _exceeded.Increment((limit, route.Path, enforced));
         LogExceeded(route.Path, limit, enforced);
         return !enforced ? null
-            : !isRead && isLeader ? ApiResponse.Text(503, "rate limit exceeded, try again later")
-            : ApiResponse.Text(429, "rate limit exceeded, try a different server");
+            : !isRead && isLeader ? RateRefusals.RefuseWrite()
+            : RateRefusals.RefuseRequest();
     }
 
     /// <summary>An overloaded cluster must still resolve tokens, pass readiness probes and be repairable.</summary>

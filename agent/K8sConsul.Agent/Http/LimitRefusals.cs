@@ -26,7 +26,8 @@ internal sealed class LimitRefusals(JobBoard jobs)
         {
             // Only the limit on RPCs responds without a text.
             bool hasText = response.TryGetBody(TextBytesMax, out ReadOnlyMemory<byte> body) && !body.IsEmpty;
-            _job.Failed($"{route.Path}: {(hasText ? Encoding.UTF8.GetString(body.Span) : "limits.rpc_rate is exceeded")}");
+            string error = hasText ? Encoding.UTF8.GetString(body.Span) : "limits.rpc_rate is exceeded";
+            _job.Failed($"{route.Path}: {RateRefusals.Explain(error, response.Code)}");
         }
     }
 

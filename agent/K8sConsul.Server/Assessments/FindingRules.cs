@@ -74,7 +74,7 @@ public static class FindingRules
             FindingCase found = CaseOf(node, part) with
             {
                 Subject = kind is null ? job.Name : job.Subject,
-                Error = FindingTexts.WithLimit(job.Error),
+                Error = job.Error,
                 Seconds = Aged(job.Seconds, node),
                 QuietSeconds = degrades || job.Lasting ? 0 : Aged(job.QuietSeconds, node),
                 Failed = countsRequests ? job.Failed : 0,

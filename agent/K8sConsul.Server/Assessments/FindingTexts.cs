@@ -6,20 +6,6 @@ namespace K8sConsul.Server.Assessments;
 /// <summary>What each finding means, and what to do. Those of jobs are in <see cref="JobKinds"/>.</summary>
 internal static class FindingTexts
 {
-    /// <summary>These refusals have Consul's words, which clients may compare, and which do not say what was exceeded.</summary>
-    private static readonly (string Refusal, string Limit)[] _limits =
-    [
-        ("rate limit exceeded, try again later", "limits.request_limits.write_rate of the servers"),
-        ("rate limit exceeded, try a different server", "limits.request_limits of the servers"),
-        ("Rate limit reached, try again later", "CSRMaxPerSecond or CSRMaxConcurrent of the CA"),
-    ];
-
-    /// <summary>Adds the name of the setting to an error that quotes a refusal by a limit.</summary>
-    public static string WithLimit(string error) =>
-        Array.Find(_limits, known => error.Contains(known.Refusal, StringComparison.Ordinal)).Limit is { } limit
-            ? $"{error}. The limit is {limit}"
-            : error;
-
     public static (string Summary, string Advice) Of(string name, string area, bool degrades)
     {
         if (JobKinds.Find(name) is { } kind)

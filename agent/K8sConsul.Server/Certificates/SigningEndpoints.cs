@@ -96,7 +96,7 @@ internal sealed class SigningEndpoints(
         if ((settings.CsrConcurrentMax > 0 && running > settings.CsrConcurrentMax)
             || (settings.CsrPerSecondMax > 0 && !_rate.TryTake(settings.CsrPerSecondMax, (int)Math.Ceiling(settings.CsrPerSecondMax))))
         {
-            throw new ApiRefusedException(429, "Rate limit reached, try again later");
+            throw RateRefusals.RefuseSigning();
         }
     }
 

@@ -82,6 +82,19 @@ public sealed class ReportFlowTests
         Assert.Equal("/v1/kv/: limits.rpc_rate is exceeded", (await CaseAsync(agent, "/v1/agent/findings", "rate-limit")).Error);
     }
 
+    [Fact]
+    public async Task A_refusal_with_the_text_of_Consul_gets_the_name_of_its_limit()
+    {
+        await using OurAgent agent = await OurAgent.StartAsync("");
+        await agent.ReloadAsync("""limits { request_limits { mode = "enforcing" write_rate = 0.001 } }""");
+
+        (await agent.Http.DeleteAsync("/v1/kv/a")).Dispose();
+        (await agent.Http.DeleteAsync("/v1/kv/a")).Dispose();
+
+        string error = (await CaseAsync(agent, "/v1/agent/findings", "rate-limit")).Error;
+        Assert.EndsWith("try again later. The limit is limits.request_limits.write_rate of the servers", error);
+    }
+
     private static async Task<FindingCase> CaseAsync(OurAgent agent, string path, string name)
     {
         PartFinding? found = null;

@@ -35,4 +35,13 @@ public enum RefusalCode
 
     /// <summary>The token has rules that the servers cannot parse, so they cannot say what it may do.</summary>
     UnreadableRules = 9,
+
+    /// <summary>The leader's limit on the rate of writes is exceeded, so no other server can help.</summary>
+    WriteRateLimit = 10,
+
+    /// <summary>One server's limit on the rate of requests is exceeded.</summary>
+    RequestRateLimit = 11,
+
+    /// <summary>The CA's limit on signing requests is exceeded.</summary>
+    SigningRateLimit = 12,
 }

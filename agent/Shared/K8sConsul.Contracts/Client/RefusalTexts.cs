@@ -35,6 +35,8 @@ public static class RefusalTexts
             400 when Begins(cause, "Request decode failed: json: unknown field ") => RefusalCode.UnknownField,
             403 when Begins(cause, "Permission denied") => RefusalCode.PermissionDenied,
             403 when Begins(cause, "ACL not found") => RefusalCode.TokenNotFound,
+            429 when Begins(cause, "rate limit exceeded, try a different server") => RefusalCode.RequestRateLimit,
+            429 when Begins(cause, "Rate limit reached, try again later") => RefusalCode.SigningRateLimit,
             500 when Begins(cause, "No cluster leader") => RefusalCode.NoLeader,
             500 when Begins(cause, "No path to datacenter") => RefusalCode.UnknownDatacenter,
             500 when Begins(cause, "No peering with the name ") => RefusalCode.UnknownPeer,
@@ -42,6 +44,7 @@ public static class RefusalTexts
             500 when Begins(cause, "Invalid Auth Method: error decoding config: json: unknown field ") => RefusalCode.UnknownField,
             500 when Begins(cause, "policy \"") || IsAboutOneToken(cause) => RefusalCode.UnreadableRules,
             500 when IsAboutNewerData(cause) => RefusalCode.UpgradeRequired,
+            503 when Begins(cause, "rate limit exceeded, try again later") => RefusalCode.WriteRateLimit,
             _ => RefusalCode.None,
         };
     }

@@ -97,13 +97,6 @@ public sealed class FindingRulesTests
         }
     }
 
-    [Theory]
-    [InlineData("/v1/kv/: rate limit exceeded, try again later", "limits.request_limits.write_rate")]
-    [InlineData("rate limit exceeded, try a different server", "limits.request_limits")]
-    [InlineData("Unexpected response code: 429 (Rate limit reached, try again later)", "CSRMaxPerSecond")]
-    public void A_refusal_by_a_limit_names_the_setting_in_any_job(string error, string setting) =>
-        Assert.Contains(setting, Assess(AgentWith(Failing(JobKinds.Sync) with { Error = error })).Findings[0].Cases[0].Error);
-
     [Fact]
     public void A_gateway_gets_advice_of_its_own()
     {

@@ -34,7 +34,7 @@ public sealed class RefusalCodeTests
 
         using ApiResponse response = await here.Api.InvokeAsync(TestServer.Request("GET", "/v1/leader", "dc=dc2"), CancellationToken.None);
 
-        Assert.InRange(response.Status, 400, 500);
+        Assert.InRange(response.Status, 400, 503);
         Assert.Equal(code, response.Code);
         Assert.Equal(code, RefusalTexts.CodeOf(response.Status, Encoding.UTF8.GetString(response.Body.Span)));
     }
@@ -108,6 +108,12 @@ public sealed class RefusalCodeTests
                 };
                 _ = new TokenGrants("dc2").Of(log.Store.Current, token, "dc2");
                 break;
+            case RefusalCode.WriteRateLimit:
+                return RateRefusals.RefuseWrite();
+            case RefusalCode.RequestRateLimit:
+                return RateRefusals.RefuseRequest();
+            case RefusalCode.SigningRateLimit:
+                throw RateRefusals.RefuseSigning();
             default:
                 Assert.Fail($"add the refusal that has the code {code}");
                 break;
