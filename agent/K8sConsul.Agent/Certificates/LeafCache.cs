@@ -186,8 +186,9 @@ internal sealed partial class LeafCache(
         Failure? failure = null;
         try
         {
+            using JobWork work = Job.Begin();
             leaf = await SignAsync(reader, ca, entry.LastIndex, stopping).ConfigureAwait(false);
-            Job.Succeeded();
+            work.Succeeded();
         }
         catch (ApiRefusedException denied) when (denied.Status == 403)
         {

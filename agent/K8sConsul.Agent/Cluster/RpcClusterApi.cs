@@ -89,7 +89,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
     public string Name => "connections to servers";
 
-    /// <summary>Counts whether requests reach a server, whatever it responds.</summary>
+    /// <summary>Counts whether requests get a response from a server in time, whatever it is.</summary>
     public required Job Job { get; init; }
 
     /// <summary>The number of servers that requests can be sent to now.</summary>
@@ -115,6 +115,8 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             return ApiResponse.EmptyWithStatus(429);
         }
 
+        bool isTimed = _hasReachedServer && !streamed && !request.MayTakeLong && IsForOwnDatacenter(request, _source.Datacenter);
+        using JobWork work = Job.BeginRequest(isTimed, cancellationToken);
         while (true)
         {
             // Without a certificate the servers would refuse the connection, and the outcome of a write could be unknown.
@@ -132,7 +134,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                     }
 
                     _cluster.NoteResponse(request, response);
-                    NoteReached();
+                    NoteReached(work);
                     return response;
                 }
                 catch (RpcException error) when (ApiForwarder.WasTooLarge(error))
@@ -220,9 +222,9 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         }
     }
 
-    private void NoteReached()
+    private void NoteReached(in JobWork work)
     {
-        Job.Succeeded();
+        work.Succeeded();
         _hasReachedServer = true;
     }
 
@@ -288,9 +290,10 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// passed it on.
     /// </summary>
     internal static bool ShowsOutdatedServer(ApiRequest request, ApiResponse response, string localDatacenter) =>
-        (response.Code == RefusalCode.NoLeader || ResponseAge.Of(response) > AgeMax)
-        && !request.Query.Has("peer")
-        && (request.Query["dc"] is not { Length: > 0 } datacenter || datacenter == localDatacenter);
+        (response.Code == RefusalCode.NoLeader || ResponseAge.Of(response) > AgeMax) && IsForOwnDatacenter(request, localDatacenter);
+
+    private static bool IsForOwnDatacenter(ApiRequest request, string localDatacenter) =>
+        !request.Query.Has("peer") && (request.Query["dc"] is not { Length: > 0 } datacenter || datacenter == localDatacenter);
 
     /// <summary>
     /// How long a server may take to respond; null for no limit. A blocking query also gets <c>max_query_time</c> and the jitter of up to

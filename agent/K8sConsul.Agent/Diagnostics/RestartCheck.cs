@@ -36,6 +36,9 @@ internal sealed class RestartCheck(Func<RuntimeConfig> config, ConfigSources? so
     private volatile string? _configurationError;
     private volatile string? _filesError;
 
+    /// <summary>Hangs if the files cannot be read in time.</summary>
+    public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Configuration);
+
     private bool MustTrustItself => _isServer || _hasTrustedItself;
 
     public void ReportTo(JobBoard jobs)
@@ -55,6 +58,7 @@ internal sealed class RestartCheck(Func<RuntimeConfig> config, ConfigSources? so
         using var timer = new PeriodicTimer(_pollInterval, time);
         while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false))
         {
+            using JobWork work = Job.Begin();
             Poll();
         }
     }

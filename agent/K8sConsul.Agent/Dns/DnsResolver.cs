@@ -202,6 +202,7 @@ internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recurso
         Func<DnsConsistency, ValueTask<DnsLookup<T>>> lookUp)
         where T : class
     {
+        using JobWork work = job.Begin();
         DnsConsistency consistency = configuration.Consistency;
         DnsLookup<T> found = await lookUp(consistency).ConfigureAwait(false);
         if (consistency.AllowStale && found.LastContact > consistency.MaxStale)
@@ -213,7 +214,7 @@ internal sealed partial class DnsResolver(IDnsCatalog catalog, IRecursor recurso
             CountIfStale(found.LastContact);
         }
 
-        job.Record(found.Status == DnsLookupStatus.Failed ? found.Error ?? "no server has data that is recent enough" : null);
+        work.Record(found.Status == DnsLookupStatus.Failed ? found.Error ?? "no server has data that is recent enough" : null);
         return found;
     }
 

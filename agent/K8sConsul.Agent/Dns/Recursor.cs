@@ -32,6 +32,7 @@ internal sealed partial class Recursor(TimeProvider time, ILogger logger) : IRec
         Memory<byte> reply,
         CancellationToken cancellation)
     {
+        using JobWork work = Job.Begin();
         string error = "no recursor is configured";
         bool isDomainBroken = false;
         foreach (EndPoint recursor in InOrder(configuration))
@@ -47,7 +48,7 @@ internal sealed partial class Recursor(TimeProvider time, ILogger logger) : IRec
             _ = DnsHeader.TryRead(reply.Span[..length], out DnsHeader header);
             if (header.RCode is RCode.NoError or RCode.NameError)
             {
-                Job.Succeeded();
+                work.Succeeded();
                 Volatile.Write(ref _resolvedAt, time.GetTimestamp());
                 return length;
             }

@@ -53,7 +53,8 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
                     string subject = $"watch {index + 1} ({watch.Query.Type})";
                     jobs.Probe(JobKinds.Watch, () => trouble.Error, subject);
                     IWatchHandler handler = HandlerOf(watch, subject);
-                    _running.Add(Task.Run(() => FollowAsync(watch, handler, trouble, replaced), CancellationToken.None));
+                    Job calls = jobs.Job(JobKinds.WatchHandler, subject);
+                    _running.Add(Task.Run(() => FollowAsync(watch, handler, trouble, calls, replaced), CancellationToken.None));
                 }
             }
         }
@@ -73,7 +74,8 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
         _stopping.Dispose();
     }
 
-    private async Task FollowAsync(WatchDefinition definition, IWatchHandler handler, WatchTrouble trouble, CancellationToken replaced)
+    private async Task FollowAsync(
+        WatchDefinition definition, IWatchHandler handler, WatchTrouble trouble, Job calls, CancellationToken replaced)
     {
         ConsulClientOptions options = OwnApi.Options(config()) with { Token = definition.Token, Datacenter = definition.Datacenter };
         using ConsulClient? client = ConsulClient.TryCreate(options, out string error);
@@ -91,6 +93,9 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
             {
                 trouble.Succeeded();
                 byte[] json = [.. definition.Query.ToJson(change.Answer, pretty: false), (byte)'\n'];
+
+                // The watch misses changes while its handler runs. The handler's failures are counted from the log.
+                using JobWork work = calls.Begin();
                 await handler.TellAsync(change.Index, json, _stopping.Token).ConfigureAwait(false);
             }
         }

@@ -55,6 +55,7 @@ internal sealed class AccessLog : IAsyncDisposable
         {
             try
             {
+                using JobWork work = _writes.Begin();
                 Append(lines.Key, Encoding.UTF8.GetBytes(string.Concat(lines)));
                 _writes.Succeeded();
                 _isFailing = false;

@@ -91,6 +91,12 @@ public sealed class ApiRequest
 
     public bool MayBlock => Query.Has("index") || Query.Has("hash");
 
+    /// <summary>
+    /// Whether a late response is no sign of a fault. Besides blocking queries, those are operations on the keyring, which wait for every
+    /// member, and the POST requests, most of which call an identity provider or a peer.
+    /// </summary>
+    public bool MayTakeLong => MayBlock || Method == "POST" || Path == "/v1/operator/keyring";
+
     /// <exception cref="ApiRefusedException">400 with the text <paramref name="missing"/>: nothing follows the route's path.</exception>
     public string RequireArgument(string missing) => Argument.Length > 0 ? Argument : throw ApiRefusedException.BadRequest(missing);
 

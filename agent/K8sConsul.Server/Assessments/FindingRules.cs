@@ -77,6 +77,7 @@ public static class FindingRules
                 Error = job.Error,
                 Seconds = Aged(job.Seconds, node),
                 QuietSeconds = degrades || job.Lasting ? 0 : Aged(job.QuietSeconds, node),
+                OldestSeconds = job.OldestSeconds,
                 Failed = countsRequests ? job.Failed : 0,
                 Succeeded = countsRequests ? job.Succeeded : 0,
             };

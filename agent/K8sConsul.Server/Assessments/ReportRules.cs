@@ -55,6 +55,7 @@ public static class ReportRules
         Error = Text(job.Error),
         Seconds = Seconds(job.Seconds),
         QuietSeconds = Seconds(job.QuietSeconds),
+        OldestSeconds = Seconds(job.OldestSeconds),
     };
 
     private static TrafficRow Clean(TrafficRow row)

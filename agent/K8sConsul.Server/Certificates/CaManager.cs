@@ -76,7 +76,12 @@ internal sealed partial class CaManager(
                 _ = server.Store.Current.CaIndex(watches);
                 try
                 {
-                    CaStatus? primary = await ReconcileAsync(cancellationToken).ConfigureAwait(false);
+                    CaStatus? primary;
+                    using (job.Begin())
+                    {
+                        primary = await ReconcileAsync(cancellationToken).ConfigureAwait(false);
+                    }
+
                     retry = RetryIntervalMin;
                     _vaultFailure = null;
                     job.Succeeded();

@@ -25,10 +25,11 @@ internal sealed class CaSigners(VaultClients vault, VaultMonitor monitor, Job si
     /// <returns>The leaf and its chain, as PEM.</returns>
     public async ValueTask<string> SignLeafAsync(CaState ca, LeafProfile leaf, CancellationToken cancellationToken)
     {
+        using JobWork work = signing.BeginRequest(isTimed: true, cancellationToken);
         try
         {
             string pem = await Of(ca).SignLeafAsync(leaf, cancellationToken).ConfigureAwait(false);
-            signing.Succeeded();
+            work.Succeeded();
             return pem + ca.Chain;
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested && failure is not ApiRefusedException { Status: 400 })

@@ -46,6 +46,7 @@ public sealed partial class DatacenterCalls(
         Connections connections = _connections.GetOrAdd(datacenter, Connect);
         bool isRead = request.Method is "GET" or "HEAD";
         long started = time.GetTimestamp();
+        using JobWork work = connections.Job.BeginRequest(isTimed: !streamed && !request.MayTakeLong, cancellationToken);
         RpcException? failure = null;
         foreach (string server in connections.Order.Arrange(servers))
         {
@@ -58,7 +59,7 @@ public sealed partial class DatacenterCalls(
             {
                 ApiResponse response = await connections.Forwarder
                     .SendAsync(server, request, toLeader: false, streamed, cancellationToken).ConfigureAwait(false);
-                connections.Job.Record(response.Code == RefusalCode.NoLeader ? "it has no leader" : null);
+                work.Record(response.Code == RefusalCode.NoLeader ? "it has no leader" : null);
                 return response;
             }
             catch (RpcException error)
@@ -78,7 +79,7 @@ public sealed partial class DatacenterCalls(
             }
         }
 
-        connections.Job.Failed(failure?.Status.Detail ?? "none of its servers is alive");
+        work.Record(failure?.Status.Detail ?? "none of its servers is alive");
 
         // Of a write whose connection broke nobody knows whether it was done.
         bool isUnreachable = failure is null || GrpcFailure.WasNotSent(failure) || (isRead && failure.StatusCode == StatusCode.Unavailable);

@@ -1,8 +1,10 @@
+using System.Runtime.CompilerServices;
 using Grpc.Core;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Grpc;
+using K8sConsul.Outcomes;
 using K8sConsul.Raft;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
@@ -26,6 +28,9 @@ public sealed class ConsistencyGate(
     : IConsistencyGate
 {
     private const string NotLeaderDetail = "node is not the leader";
+
+    /// <summary>Counts whether reads get a fresh state in time. The time without a leader is left out.</summary>
+    public Job Reads { get; init; } = JobBoard.Unread().Job(JobKinds.Read);
 
     public ValueTask<ApiResponse> AtLeaderAsync(ApiRequest request, ApiHandler handler, CancellationToken cancellationToken) =>
         AtLeaderAsync(
@@ -167,8 +172,28 @@ public sealed class ConsistencyGate(
 
         // A leader that holds its lease can serve a default read as soon as it has applied the committed entries.
         return options.Consistency == Consistency.Default && raft.HoldsLease(out ulong committed)
-            ? raft.WaitAppliedAsync(committed, cancellationToken)
+            ? CountReadAsync(raft.WaitAppliedAsync(committed, cancellationToken), cancellationToken)
             : AwaitLeaderAsync(options, cancellationToken);
+    }
+
+    /// <summary>Most reads at a leader need not wait, and are not timed.</summary>
+    private ValueTask CountReadAsync(ValueTask applied, CancellationToken cancellationToken)
+    {
+        if (!applied.IsCompletedSuccessfully)
+        {
+            return AwaitAppliedAsync(applied, cancellationToken);
+        }
+
+        Reads.Succeeded();
+        return applied;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    private async ValueTask AwaitAppliedAsync(ValueTask applied, CancellationToken cancellationToken)
+    {
+        using JobWork read = Reads.BeginRequest(isTimed: true, cancellationToken);
+        await applied.ConfigureAwait(false);
+        read.Succeeded();
     }
 
     private async ValueTask AwaitLeaderAsync(ReadOptions options, CancellationToken cancellationToken)
@@ -194,7 +219,9 @@ public sealed class ConsistencyGate(
                 if (options.Consistency != Consistency.Stale)
                 {
                     using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, outdated);
+                    using JobWork read = Reads.BeginRequest(isTimed: true, cancellationToken);
                     await raft.ReadBarrierAsync(mode, wait.Token).ConfigureAwait(false);
+                    read.Succeeded();
                     return;
                 }
             }

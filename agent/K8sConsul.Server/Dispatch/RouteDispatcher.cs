@@ -22,7 +22,7 @@ public sealed class RouteDispatcher(
     /// <summary>One hop to the datacenter that the caller names, and one from there to the primary datacenter.</summary>
     private const int HopsMax = 2;
 
-    /// <summary>Counts whether consensus carries out the writes that reach this server.</summary>
+    /// <summary>Counts whether consensus carries out the writes that reach this server, and does so in time.</summary>
     public Job Commits { get; init; } = JobBoard.Unread().Job(JobKinds.Commit);
 
     private static ReadMeta FailedReadMeta => new(0, KnownLeader: false, TimeSpan.Zero, Consistency: null);
@@ -71,6 +71,9 @@ public sealed class RouteDispatcher(
             }
 
             request.IsFromRemoteDatacenter = !IsOwn(request.Source.Datacenter);
+            using JobWork write = IsWrite(route, operation)
+                ? Commits.BeginRequest(isTimed: !route.StreamsBody && !request.MayTakeLong, cancellationToken)
+                : default;
             ApiResponse response;
             try
             {
@@ -92,9 +95,9 @@ public sealed class RouteDispatcher(
 
             if (response.ForwardDatacenter is not { } datacenter)
             {
-                if (IsWrite(route, operation) && response.Status < 400)
+                if (response.Status < 400)
                 {
-                    Commits.Succeeded();
+                    write.Succeeded();
                 }
 
                 return response;

@@ -81,7 +81,10 @@ internal sealed class ClusterParts : IAsyncDisposable
             HasPeering = options.HasPeering,
             Throttle = options.Throttle,
         };
-        Gate = new ConsistencyGate(Raft, forwarder, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc);
+        Gate = new ConsistencyGate(Raft, forwarder, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc)
+        {
+            Reads = options.Jobs.Job(JobKinds.Read),
+        };
         Dispatcher = new RouteDispatcher(Raft, Gate, _datacenters, Authorizers, apiOptions, metrics.Rpc)
         {
             Commits = options.Jobs.Job(JobKinds.Commit),

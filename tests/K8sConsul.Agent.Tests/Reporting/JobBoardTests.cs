@@ -56,21 +56,6 @@ public sealed class JobBoardTests
     }
 
     [Fact]
-    public void A_job_that_hangs_fails()
-    {
-        Job sync = _board.Job(JobKinds.Sync);
-        sync.Started();
-        Pass(55);
-        Assert.Empty(_board.Read().Jobs);
-
-        Pass(5);
-        Assert.Contains("not finished", Assert.Single(_board.Read().Jobs).Error);
-
-        sync.Succeeded();
-        Assert.Empty(_board.Read().Jobs);
-    }
-
-    [Fact]
     public void A_probe_is_polled_at_each_read()
     {
         string? error = "bad";

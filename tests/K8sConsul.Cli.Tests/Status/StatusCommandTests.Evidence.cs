@@ -13,6 +13,7 @@ public sealed partial class StatusCommandTests
     [InlineData("dns", true, """{"Part":"agent","Node":"c1","Error":"no servers"}""", 1, "Seen at agent c1. Cause: no servers. Next: Fix.")]
     [InlineData("dns", true, """{"Part":"agent","Node":"c1"}""", 1, "dns DEGRADED reported: job")]
     [InlineData("dns", true, """{"Part":"agent","Node":"c1","Seconds":30}""", 1, "Seen at agent c1. It began 30 seconds ago. Next: Fix.")]
+    [InlineData("disk", true, """{"Part":"agent","OldestSeconds":30}""", 1, "Work has been unfinished for at least 30 seconds.")]
     [InlineData("dns", false, """{"Part":"agent","Seconds":30,"QuietSeconds":9}""", 0, "The last reported failure was 9 seconds ago.")]
     [InlineData("dns", true, """{"Part":"server","Failed":3,"Succeeded":7,"Seconds":75}""", 1, "3 of 10 failed. It began 75 seconds ago.")]
     [InlineData("mesh", true, """{"Part":"connect-proxy","Node":"c1","Service":"web","Subject":"db"}""", 1, "the proxy of web on c1 (db)")]

@@ -115,6 +115,11 @@ internal static class ReportedProblems
             yield return $"In the last minute, {Phrases.Number(failed)} of {Phrases.Number(failed + succeeded)} failed.";
         }
 
+        if (cases.Max(static found => found.OldestSeconds) is > 0 and int oldest)
+        {
+            yield return $"Work has been unfinished for at least {Phrases.Duration(TimeSpan.FromSeconds(oldest))}.";
+        }
+
         if (cases.Min(static found => found.QuietSeconds) is > 0 and int quiet)
         {
             yield return $"The last reported failure was {Phrases.Duration(TimeSpan.FromSeconds(quiet))} ago.";

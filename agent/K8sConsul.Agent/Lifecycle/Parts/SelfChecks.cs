@@ -23,7 +23,10 @@ internal static class SelfChecks
 
     public static LoopPart Restart(AgentContext agent)
     {
-        var check = new RestartCheck(() => agent.Config, agent.Sources, agent.Tls, agent.Time);
+        var check = new RestartCheck(() => agent.Config, agent.Sources, agent.Tls, agent.Time)
+        {
+            Job = agent.Jobs.Job(JobKinds.Configuration),
+        };
         check.ReportTo(agent.Jobs);
         return new LoopPart("restart check", check.RunAsync);
     }

@@ -4,6 +4,7 @@ using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Logging;
+using K8sConsul.Outcomes;
 using K8sConsul.Posix;
 using K8sConsul.Storage;
 using K8sConsul.Timing;
@@ -46,6 +47,9 @@ public sealed partial class RegistrationStore
         _states = Path.Combine(_checks, "state");
         _logger = logger;
     }
+
+    /// <summary>Counts whether writes end in time. Their errors are counted from the log.</summary>
+    public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Disk);
 
     /// <summary>Checks go first: after a crash, a service without its checks would count as healthy.</summary>
     internal void Save(IEnumerable<LocalService> services, IEnumerable<LocalCheck> checks) => Write(
@@ -160,6 +164,7 @@ public sealed partial class RegistrationStore
     /// <summary>Writes all files before it renames the first, so that a full or unwritable disk changes none of them.</summary>
     private void Write(FileContent[] files, bool durable)
     {
+        using JobWork work = Job.Begin();
         lock (_lock)
         {
             string path = string.Empty;
@@ -193,6 +198,8 @@ public sealed partial class RegistrationStore
                 throw new RegistrationStoreException("write", path, e);
             }
         }
+
+        work.Succeeded();
     }
 
     private static void WriteTemporary(FileContent file, bool durable)
@@ -231,6 +238,7 @@ public sealed partial class RegistrationStore
 
     private void Remove(string path)
     {
+        using JobWork work = Job.Begin();
         lock (_lock)
         {
             try

@@ -205,7 +205,7 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
     {
         var run = new SyncRun(_state, _catalog, _tokens, _logger) { InheritsResults = _wasHeld && !FirstFullSync.IsCompleted };
         SyncOutcome outcome = SyncOutcome.Failed;
-        Job.Started();
+        using JobWork work = Job.Begin();
         try
         {
             outcome = await (step == SyncStep.Full ? run.FullAsync(stop) : run.ChangesAsync(stop)).ConfigureAwait(false);

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace K8sConsul.Outcomes;
 
 /// <summary>One part to which a <see cref="PartFinding"/> applies. It is always the part that reported, or that is silent.</summary>
@@ -9,6 +11,7 @@ namespace K8sConsul.Outcomes;
 /// <param name="Succeeded">In the last minute.</param>
 /// <param name="Hidden">Whether a name or the error is empty because the token may not read it.</param>
 /// <param name="QuietSeconds">Since the last failure, in a notice about requests; otherwise 0.</param>
+/// <param name="OldestSeconds">See <see cref="JobReport.OldestSeconds"/>. It is the age at the time of the report.</param>
 public sealed record FindingCase(
     string Part = "",
     string Node = "",
@@ -20,4 +23,5 @@ public sealed record FindingCase(
     long Failed = 0,
     long Succeeded = 0,
     bool Hidden = false,
-    int QuietSeconds = 0);
+    int QuietSeconds = 0,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int OldestSeconds = 0);

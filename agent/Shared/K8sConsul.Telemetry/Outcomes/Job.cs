@@ -1,11 +1,18 @@
 namespace K8sConsul.Outcomes;
 
-/// <summary>Counts the outcomes of one job, and keeps its last error. It is thread-safe. A <see cref="JobBoard"/> creates it.</summary>
+/// <summary>
+/// Counts the outcomes of one job, and keeps its last error and the age of its unfinished work. It is thread-safe. A
+/// <see cref="JobBoard"/> creates it.
+/// </summary>
 public sealed class Job
 {
-    private const string StalledError = "it has not finished within a minute";
+    private const string HangingError = "its work does not finish";
+
+    /// <summary>Work may wait this long for an election, and a lasting failure of this age degrades at a leader of any release.</summary>
+    private const int HangingSecondsMin = 10;
 
     private readonly TimeProvider _time;
+    private readonly UnfinishedWork _unfinished;
     private readonly Lock _gate = new();
 
     // Successes take no lock and read no clock. Comparing this count with an earlier value tells whether there was one since.
@@ -19,7 +26,6 @@ public sealed class Job
     private long _lastFailure;
     private string _error = string.Empty;
     private bool _onlyFailures;
-    private (long Time, long Outcomes)? _start;
 
     internal Job(JobKind kind, string subject, string service, TimeProvider time)
     {
@@ -27,6 +33,7 @@ public sealed class Job
         Subject = subject;
         Service = service;
         _time = time;
+        _unfinished = new UnfinishedWork(time);
     }
 
     public JobKind Kind { get; }
@@ -43,7 +50,18 @@ public sealed class Job
     /// <summary>The job whose successes this one uses, because both judge the same requests.</summary>
     internal Job? Partner { get; set; }
 
+    internal TimeProvider Time => _time;
+
     private long Successes => Volatile.Read(ref (Partner ?? this)._succeeded);
+
+    /// <summary>Begins work that no caller can give up. The job is reported as failing while the work hangs.</summary>
+    public JobWork Begin() => BeginRequest(isTimed: true, CancellationToken.None);
+
+    /// <summary>Begins work for a caller. It takes no lock, and allocates nothing.</summary>
+    /// <param name="isTimed">False if the request may take any time, as a blocking query does. Then only its outcome counts.</param>
+    /// <param name="cancellationToken">Tells that the caller has given up.</param>
+    public JobWork BeginRequest(bool isTimed, CancellationToken cancellationToken) =>
+        isTimed ? new JobWork(this, _unfinished.Enter(), cancellationToken) : new JobWork(this);
 
     public void Succeeded() => Interlocked.Increment(ref _succeeded);
 
@@ -94,15 +112,6 @@ public sealed class Job
         }
     }
 
-    /// <summary>Announces an outcome. If none follows within a minute, the job is reported as failing, because it hangs.</summary>
-    public void Started()
-    {
-        lock (_gate)
-        {
-            _start = (_time.GetTimestamp(), Successes + _failed);
-        }
-    }
-
     internal JobTotals Totals()
     {
         lock (_gate)
@@ -119,12 +128,17 @@ public sealed class Job
         {
             long now = _time.GetTimestamp();
             long succeeded = Successes;
-            if (_start is { } start && start.Outcomes == succeeded + _failed && !IsRecent(start.Time, now))
+            long streak = succeeded == _succeededAtFailure ? _streak : 0;
+            int oldest = (int)_unfinished.ReadOldestAge().TotalSeconds;
+
+            // The error of a state that is broken anyway says more than that its next attempt hangs.
+            bool isKnownBroken = Kind.IsLasting && streak > 0;
+            if (oldest >= Math.Max(Kind.PatienceSeconds, HangingSecondsMin) && !isKnownBroken)
             {
-                return Identity() with { Lasting = true, Streak = 1, Error = StalledError, Seconds = SecondsSince(start.Time, now) };
+                // It has the form of a lasting failure, so that a leader of 2.2 judges it too.
+                return Identity() with { Lasting = true, Streak = 1, Error = HangingError, Seconds = oldest, OldestSeconds = oldest };
             }
 
-            long streak = succeeded == _succeededAtFailure ? _streak : 0;
             if (Kind.IsLasting ? streak == 0 : _failed == before.Failed)
             {
                 return null;
@@ -139,6 +153,7 @@ public sealed class Job
                 Seconds = SecondsSince(_firstFailure, now),
                 QuietSeconds = SecondsSince(_lastFailure, now),
                 OnlyFailures = _onlyFailures,
+                OldestSeconds = oldest,
             };
         }
     }

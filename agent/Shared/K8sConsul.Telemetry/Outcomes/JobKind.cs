@@ -22,6 +22,9 @@ public sealed record JobKind(string Name, string Area, string Summary, string Ad
     /// <summary>If positive, only a run of failures that lasts for this many seconds without any success degrades.</summary>
     public int OutageSeconds { get; init; }
 
+    /// <summary>Work that takes longer has failed. Unfinished work hangs from this age on, but not before ten seconds.</summary>
+    public int PatienceSeconds { get; init; } = 5;
+
     /// <summary>The summary in the past tense, for a notice about requests that have failed. A lasting kind has none.</summary>
     public string? PastSummary { get; init; }
 

@@ -31,34 +31,34 @@ public static class JobKinds
         "certificates",
         "The mesh CA cannot be created, renewed or rotated.",
         "Check the CA's provider, and its settings in \"consul connect ca get-config\".")
-    { IsLasting = true, NeedsLeader = true };
+    { IsLasting = true, NeedsLeader = true, PatienceSeconds = 60 };
 
     public static readonly JobKind CaSigning = new(
         "ca-signing",
         "certificates",
         "The CA does not sign certificates.",
         "Check the CA's provider, and its settings in \"consul connect ca get-config\".")
-    { NeedsLeader = true, PastSummary = "The CA did not sign certificates." };
+    { NeedsLeader = true, PatienceSeconds = 10, PastSummary = "The CA did not sign certificates." };
 
     public static readonly JobKind Leaf = new(
         "leaf-certificate",
         "certificates",
         "An agent cannot get certificates for its services.",
         "Check the CA, and the tokens of the services. A service stops working when its certificate expires.")
-    { NeedsLeader = true, PastSummary = "An agent could not get certificates for its services." };
+    { NeedsLeader = true, PatienceSeconds = 10, PastSummary = "An agent could not get certificates for its services." };
 
     public static readonly JobKind DataDirectory = new(
         "data-directory",
         "disk",
         "An agent cannot create files in its data directory, so registrations fail.",
-        "Free space on that disk, and check its permissions and the kernel's log.")
-    { IsLasting = true };
+        "Free space on that disk if it is full, and check its permissions and the kernel's log.")
+    { IsLasting = true, PatienceSeconds = 10 };
 
     public static readonly JobKind Disk = new(
         "disk",
         "disk",
         "An agent cannot write to its data directory.",
-        "Free space on that disk, and check its permissions and the kernel's log.")
+        "Free space on that disk if it is full, and check its permissions and the kernel's log.")
     { PastSummary = "An agent could not write to its data directory." };
 
     public static readonly JobKind Snapshot = new(
@@ -71,9 +71,16 @@ public static class JobKinds
     public static readonly JobKind Commit = new(
         "commit",
         "quorum",
-        "Writes are not committed.",
+        "Writes are not committed, or too slowly.",
         "Check the disks of the servers, and the network between them.")
-    { NeedsLeader = true, PastSummary = "Writes were not committed." };
+    { NeedsLeader = true, PatienceSeconds = 2, PastSummary = "Writes were not committed, or too slowly." };
+
+    public static readonly JobKind Read = new(
+        "read",
+        "quorum",
+        "Reads wait too long for the leader.",
+        "Check the disks and the load of the servers, and the network between them.")
+    { NeedsLeader = true, PatienceSeconds = 2, PastSummary = "Reads waited too long for the leader." };
 
     public static readonly JobKind LeaderDuty = new(
         "leader-duty",
@@ -120,9 +127,9 @@ public static class JobKinds
     public static readonly JobKind Rpc = new(
         "rpc",
         "agents",
-        "An agent's requests do not reach the servers.",
-        "Check that it can connect to port 8300 of each server, and that their TLS settings agree.")
-    { NeedsLeader = true, PastSummary = "An agent's requests did not reach the servers." };
+        "An agent's requests do not reach the servers, or get no response.",
+        "Check that it can connect to port 8300 of each server, and that their TLS settings agree. If so, check their load.")
+    { NeedsLeader = true, PatienceSeconds = 10, PastSummary = "An agent's requests did not reach the servers, or got no response." };
 
     public static readonly JobKind RateLimit = new(
         "rate-limit",
@@ -136,7 +143,7 @@ public static class JobKinds
         "agents",
         "An agent cannot update the catalog, so its services and checks are out of date there.",
         "Correct what the error names. If it is a permission, check the agent token and the tokens of the services.")
-    { IsLasting = true, NeedsLeader = true };
+    { IsLasting = true, NeedsLeader = true, PatienceSeconds = 60 };
 
     public static readonly JobKind Views = new(
         "views",
@@ -185,7 +192,7 @@ public static class JobKinds
         "agents",
         "The handler of a watch fails.",
         "Check the handler's command or URL.")
-    { IsMinor = true, PastSummary = "The handler of a watch failed." };
+    { IsMinor = true, PatienceSeconds = 60, PastSummary = "The handler of a watch failed." };
 
     public static readonly JobKind Check = new(
         "check",
@@ -197,9 +204,9 @@ public static class JobKinds
     public static readonly JobKind Token = new(
         "token",
         "tokens",
-        "A token of an agent is refused.",
-        "Give the agent a valid token with \"consul acl set-agent-token\".")
-    { IsLasting = true, NeedsLeader = true };
+        "A token of an agent is refused, or permits none of its work.",
+        "Give the token a policy, or give the agent another token with \"consul acl set-agent-token\".")
+    { IsLasting = true, NeedsLeader = true, PatienceSeconds = 30 };
 
     public static readonly JobKind Login = new(
         "login",
@@ -213,7 +220,7 @@ public static class JobKinds
         "replication",
         "Requests to another datacenter fail.",
         "Run \"consul members -wan\", and check port 8300 of that datacenter's servers.")
-    { PastSummary = "Requests to another datacenter failed." };
+    { PatienceSeconds = 10, PastSummary = "Requests to another datacenter failed." };
 
     public static readonly JobKind DnsPort = new(
         "dns-port",
@@ -331,7 +338,7 @@ public static class JobKinds
     /// <summary>Causes come before their effects. Findings have the same order.</summary>
     public static readonly IReadOnlyList<JobKind> All =
     [
-        TlsFiles, CertificateExpiry, AgentCertificate, DataDirectory, Disk, Snapshot, Commit, Accept, ApiPort, GrpcPort, Rejoin,
+        TlsFiles, CertificateExpiry, AgentCertificate, DataDirectory, Disk, Snapshot, Commit, Read, Accept, ApiPort, GrpcPort, Rejoin,
         Configuration, Rpc, CaUpkeep, CaSigning, Leaf, LeaderDuty, RateLimit, Token, Sync, Views, Report, Http, AgentTask, Watch,
         WatchProgram, WatchHandler, Check, Login, Datacenter, DnsPort, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig,
         ProxyCertificate, ProxyReady, JwtKeys, Inbound, Delivery, Upstream, Handshake, AccessLog,

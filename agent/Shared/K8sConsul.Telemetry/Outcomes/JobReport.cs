@@ -1,6 +1,8 @@
+using System.Text.Json.Serialization;
+
 namespace K8sConsul.Outcomes;
 
-/// <summary>A job that is failing, or that failed in the last minute.</summary>
+/// <summary>A job that is failing or hangs, or that failed in the last minute.</summary>
 /// <param name="Name">See <see cref="JobKind.Name"/>.</param>
 /// <param name="Subject">See <see cref="Job.Subject"/>.</param>
 /// <param name="Service">See <see cref="Job.Service"/>.</param>
@@ -14,6 +16,7 @@ namespace K8sConsul.Outcomes;
 /// <param name="QuietSeconds">Since the last failure.</param>
 /// <param name="OnlyFailures">Successes are not counted, and repeated failures may have been counted as one.</param>
 /// <param name="HasMore">Other jobs of this kind have failed too, and a limit has left them out.</param>
+/// <param name="OldestSeconds">The age of its oldest unfinished work, at least; 0 if there is none. It is new in 2.3.</param>
 public sealed record JobReport(
     string Name = "",
     string Subject = "",
@@ -27,7 +30,8 @@ public sealed record JobReport(
     int Seconds = 0,
     int QuietSeconds = 0,
     bool OnlyFailures = false,
-    bool HasMore = false)
+    bool HasMore = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int OldestSeconds = 0)
 {
     /// <summary>Whoever shortens a list of jobs passes the result through here, so that nobody takes its length for the total.</summary>
     /// <returns>The kept jobs, with <see cref="HasMore"/> set for each kind that has lost one.</returns>
