@@ -42,6 +42,7 @@ internal sealed partial class DnsResponder
     // Replaced whole on reload; each query is answered by the one it found first.
     private volatile DnsConfiguration _configuration;
     private volatile SoaOfSecond _soa;
+    private long _namesNotFound;
 
     public DnsResponder(
         IDnsCatalog catalog,
@@ -79,6 +80,9 @@ internal sealed partial class DnsResponder
         Reverse,
         Foreign,
     }
+
+    /// <summary>How many queries for names of the agent's own domains have got NXDOMAIN.</summary>
+    public long NamesNotFound => Volatile.Read(ref _namesNotFound);
 
     /// <summary>Answers by another configuration from now on. Its domains must be those of the first one.</summary>
     public void Reload(DnsConfiguration configuration) => _configuration = configuration;
@@ -133,6 +137,7 @@ internal sealed partial class DnsResponder
         {
             _resolver.CountIfStale(lastContact);
             _lookups.Succeeded();
+            CountIfNotFound(answer);
             length = Render(answer, in query, transport, configuration, scratch, reply);
             Count(answer.IsReverse, started);
             return RespondResult.Replied;
@@ -170,6 +175,7 @@ internal sealed partial class DnsResponder
         {
             case Zone.Domain:
                 ResolvedAnswer answer = await _resolver.ResolveAsync(configuration, question, cancellation).ConfigureAwait(false);
+                CountIfNotFound(answer);
                 int length = Finish(message.Span, answer, transport, configuration, scratch, reply.Span);
                 Count(isReverse: false, started);
                 return length;
@@ -197,6 +203,14 @@ internal sealed partial class DnsResponder
         _ = DnsQuery.Read(message, nameScratch, out DnsQuery query);
         DnsConfiguration configuration = _configuration;
         return Render(ResolvedAnswer.Failure, in query, transport, configuration, scratch, reply);
+    }
+
+    private void CountIfNotFound(ResolvedAnswer answer)
+    {
+        if (answer is { RCode: RCode.NameError, IsReverse: false })
+        {
+            Interlocked.Increment(ref _namesNotFound);
+        }
     }
 
     private void Count(bool isReverse, long started)

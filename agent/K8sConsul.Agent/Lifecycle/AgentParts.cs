@@ -144,7 +144,7 @@ internal sealed class AgentParts
                     : new LoopPart("certificate", new CertificateRenewal(agent, client.Servers, _local.Sync.ServerJoined).RunAsync),
                 new LoopPart("coordinates", new CoordinateSender(agent, gossip.Lan, cluster).RunAsync),
                 new LoopPart("reports", reporter.RunAsync),
-                SelfChecks.Tokens(agent, authorizers),
+                SelfChecks.Tokens(agent, authorizers, _dns),
                 SelfChecks.Restart(agent),
                 SelfChecks.Ports(agent),
                 SelfChecks.DataDirectory(agent),

@@ -1,3 +1,4 @@
+using K8sConsul.Acl;
 using K8sConsul.Agent.Acl;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Outcomes;
@@ -5,29 +6,92 @@ using K8sConsul.Outcomes;
 namespace K8sConsul.Agent.Reporting;
 
 /// <summary>
-/// Checks that the tokens which the agent uses for others still exist. Nothing else would notice: DNS responds with NXDOMAIN, and a
-/// request without a token gets a denial that looks like the caller's fault. The agent token is checked by each report.
+/// Checks that the tokens which the agent uses for others are of any use. Nothing else would notice: DNS responds with NXDOMAIN, and a
+/// request without a token gets an empty list, or a denial that looks like the caller's fault. The agent's other tokens need no such
+/// check, because its reports, syncs and replication fail when they are denied.
 /// </summary>
-internal sealed class TokenWatch(AgentTokens tokens, ITokenResolver resolver, JobBoard jobs)
+/// <param name="namesNotFound">The number of DNS queries that have got NXDOMAIN since the start.</param>
+internal sealed class TokenWatch(AgentTokens tokens, ITokenResolver resolver, Func<long> namesNotFound, JobBoard jobs)
 {
+    private const string AnonymousSecret = "anonymous";
+
+    /// <summary>The checks of one minute.</summary>
+    private const int SamplesMax = 6;
+
+    /// <summary>Fewer are somebody's experiment, at an agent whose DNS may well have no users.</summary>
+    private const int NamesNotFoundMin = 3;
+
+    /// <summary>The values of <c>namesNotFound</c> at the last checks, the oldest first.</summary>
+    private readonly Queue<long> _samples = new([0]);
+
     /// <summary>Most checks are served from the cache of tokens.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken)
     {
-        await CheckAsync("default", tokens.Default, cancellationToken).ConfigureAwait(false);
-        await CheckAsync("dns", tokens.Dns == tokens.Default ? string.Empty : tokens.Dns, cancellationToken).ConfigureAwait(false);
+        bool missesNames = SampleNamesNotFound() >= NamesNotFoundMin;
+        await CheckAsync("default", () => FindErrorAsync("default", tokens.Default, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+        await CheckAsync("dns", () => FindDnsErrorAsync(missesNames, cancellationToken), cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task CheckAsync(string name, string secret, CancellationToken cancellationToken)
+    /// <returns>Those of the last minute.</returns>
+    private long SampleNamesNotFound()
     {
+        long total = namesNotFound();
+        long before = _samples.Count == SamplesMax ? _samples.Dequeue() : _samples.Peek();
+        _samples.Enqueue(total);
+        return total - before;
+    }
+
+    private async Task CheckAsync(string name, Func<Task<string?>> findError, CancellationToken cancellationToken)
+    {
+        Job job = jobs.Job(JobKinds.Token, name);
+        using JobWork work = job.Begin();
         try
         {
-            bool exists = secret.Length == 0 || await resolver.ResolveAsync(secret, cancellationToken).ConfigureAwait(false) is not null;
-            jobs.Job(JobKinds.Token, name).Record(exists ? null : $"the {name} token does not exist, or has expired");
+            job.Record(await findError().ConfigureAwait(false));
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
             // The top of a loop. A token that cannot be looked up fails its requests just the same.
-            jobs.Job(JobKinds.Token, name).Failed($"the {name} token cannot be looked up: {failure.Message}");
+            job.Failed($"the {name} token cannot be looked up: {failure.Message}");
         }
+    }
+
+    /// <summary>A token with any rule is narrow on purpose, also if the rule denies everything.</summary>
+    private async Task<string?> FindErrorAsync(string name, string secret, CancellationToken cancellationToken)
+    {
+        if (secret is "" or AnonymousSecret)
+        {
+            return null;
+        }
+
+        if (await resolver.ResolveAsync(secret, cancellationToken).ConfigureAwait(false) is not { } rights)
+        {
+            return $"the {name} token does not exist, or has expired";
+        }
+
+        // Without rules, the default policy decides about all resources alike. Rights without an accessor are those of down_policy.
+        bool permitsNothing = rights is { RuleSets.Count: 0, AccessorId.Length: > 0 } && !rights.MayAny(AclAccess.Read, AclResource.Node);
+        return permitsNothing ? $"the {name} token has no rules, so it permits nothing; its policies may have been deleted" : null;
+    }
+
+    /// <summary>Without a token of its own, DNS uses the default or the anonymous token. Those need no rights until DNS is used.</summary>
+    private async Task<string?> FindDnsErrorAsync(bool missesNames, CancellationToken cancellationToken)
+    {
+        string secret = tokens.Dns;
+        if (secret != tokens.Default && await FindErrorAsync("dns", secret, cancellationToken).ConfigureAwait(false) is { } error)
+        {
+            return error;
+        }
+
+        // An instance of a service is visible only together with its node.
+        if (missesNames
+            && await resolver.ResolveAsync(secret, cancellationToken).ConfigureAwait(false) is { } rights
+            && !rights.MayAny(AclAccess.Read, AclResource.Node))
+        {
+            return "DNS queries get NXDOMAIN, because their token may read no node, and so no instance of any service";
+        }
+
+        return null;
     }
 }

@@ -41,6 +41,9 @@ internal sealed partial class DnsPort : IAgentPart
 
     public string Name => "DNS";
 
+    /// <inheritdoc cref="DnsResponder.NamesNotFound"/>
+    public long NamesNotFound => _responder.NamesNotFound;
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<IPEndPoint> addresses = _agent.Config.Addresses.Dns;

@@ -18,8 +18,16 @@ internal static class SelfChecks
     private static readonly TimeSpan _probeInterval = TimeSpan.FromSeconds(10);
 
     /// <returns>Null without ACLs.</returns>
-    public static LoopPart? Tokens(AgentContext agent, ITokenResolver resolver) =>
-        agent.Config.Acl.Enabled ? Probe("tokens", new TokenWatch(agent.Tokens, resolver, agent.Jobs).CheckAsync, agent.Time) : null;
+    public static LoopPart? Tokens(AgentContext agent, ITokenResolver resolver, DnsPort? dns)
+    {
+        if (!agent.Config.Acl.Enabled)
+        {
+            return null;
+        }
+
+        var watch = new TokenWatch(agent.Tokens, resolver, () => dns?.NamesNotFound ?? 0, agent.Jobs);
+        return Probe("tokens", watch.CheckAsync, agent.Time);
+    }
 
     public static LoopPart Restart(AgentContext agent)
     {
