@@ -1,11 +1,11 @@
 using K8sConsul.Acl;
+using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts;
-using K8sConsul.Server.Settings;
 
 namespace K8sConsul.Agent.Api;
 
@@ -18,23 +18,13 @@ internal sealed class AgentStatusEndpoint(ApiSource source, AgentTls tls, Func<s
     public ApiRoute Route() => LocalServiceEndpoints.Route(
         "/v1/agent/status", "GET", Permission.To(AclAccess.Read, AclResource.Agent, _ => source.Node), Read);
 
-    private ApiResponse Read(ApiRequest request) => ApiResponse.Json(request, json =>
+    private ApiResponse Read(ApiRequest request)
     {
-        json.BeginObject();
-        json.Name("NodeName"u8);
-        json.String(source.Node);
-        json.Name("Datacenter"u8);
-        json.String(source.Datacenter);
-        json.Name("Release"u8);
-        json.String(ConsulVersion.Product);
-        json.Name("JoinError"u8);
-        json.String(joinError());
-        json.Name("NodeIDError"u8);
-        json.String(lan.IdentityRefusal ?? string.Empty);
-        json.Name("SyncDenied"u8);
-        json.Bool(sync.IsDenied);
-        json.Name("Certificates"u8);
-        RecordJson.WriteList(json, tls.Validity(), CertificateValidity.Write);
-        json.EndObject();
-    });
+        var report = new AgentReport(
+            source.Node, source.Datacenter, ConsulVersion.Product, joinError(), lan.IdentityRefusal ?? string.Empty, sync.IsDenied)
+        {
+            Certificates = tls.Validity(),
+        };
+        return GeneratedJson.Respond(request, report, AgentReportJsonContext.Default.AgentReport);
+    }
 }

@@ -11,10 +11,10 @@ public sealed class OperatorNotes(TimeProvider time)
     public const int BytesMax = 64 * 1024;
 
     private readonly ChangeSignal _changed = new();
-    private volatile Told? _last;
+    private volatile OverviewNote? _last;
 
     /// <summary>Null when none was told since this server started.</summary>
-    public Told? Last => _last;
+    public OverviewNote? Last => _last;
 
     /// <summary>Completes with the next note.</summary>
     public Task NextAsync() => _changed.Next;
@@ -36,10 +36,8 @@ public sealed class OperatorNotes(TimeProvider time)
             throw ApiRefusedException.BadRequest($"Request decode failed: a note has Phase, Step, Message and at most {KubernetesNote.BackupsMax} Backups");
         }
 
-        _last = new Told(note, time.GetUtcNow());
+        _last = new OverviewNote(note.Phase, note.Step, note.Message, time.GetUtcNow(), backups);
         _changed.Set();
         return ValueTask.FromResult(ApiResponse.Empty());
     }
-
-    public sealed record Told(KubernetesNote Note, DateTimeOffset Updated);
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
@@ -66,7 +67,8 @@ public sealed class OverviewEndpoints(
             if (index != options.MinIndex || left <= TimeSpan.Zero)
             {
                 ReadFreshness now = raft.Freshness;
-                return ApiResponse.Json(request, json => OverviewJson.Write(json, overview)).WithMeta(new ReadMeta(index, now.KnownLeader, now.LastContact, Consistency: null));
+                return GeneratedJson.Respond(request, overview, OverviewJsonContext.Default.ClusterOverview)
+                    .WithMeta(new ReadMeta(index, now.KnownLeader, now.LastContact, Consistency: null));
             }
 
             TimeSpan pause = left < _refreshInterval ? left : _refreshInterval;
@@ -94,7 +96,7 @@ public sealed class OverviewEndpoints(
         IReadOnlyList<ServerParts> servers = directory.Members;
         (Dictionary<string, ServerReport> fetched, Dictionary<string, string> errors) =
             await reports.FetchAsync(servers, timeout, cancellationToken).ConfigureAwait(false);
-        return ClusterOverview.Of(new OverviewSources
+        return OverviewBuilder.Build(new OverviewSources
         {
             Configuration = raft.View.Configuration,
             Gossip = servers,
@@ -117,7 +119,7 @@ public sealed class OverviewEndpoints(
     private static ulong IndexOf(ClusterOverview overview)
     {
         var settled = new ArrayBufferWriter<byte>();
-        OverviewJson.Write(new GoJsonWriter(settled, pretty: false), overview.Settled());
+        GeneratedJson.Write(new GoJsonWriter(settled, pretty: false), overview.Settled(), OverviewJsonContext.Default.ClusterOverview);
         ulong hash = 14695981039346656037;
         foreach (byte value in settled.WrittenSpan)
         {

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using K8sConsul.Acl;
 using K8sConsul.Api.Memory;
 using K8sConsul.Server.Reports;
@@ -6,38 +7,59 @@ using K8sConsul.Server.Settings;
 
 namespace K8sConsul.Server.Overview;
 
-/// <summary>What a server may run out of: disk space, memory, the validity of its certificates, and its link to the primary.</summary>
-/// <param name="Disk">Null without a data directory.</param>
-public sealed record ServerVitals(
-    DiskUsage? Disk, MemoryUsage Memory, IReadOnlyList<CertificateValidity> Certificates, IReadOnlyList<string> ReplicationErrors)
+/// <summary>
+/// What a server may run out of: disk space, memory, the validity of its certificates, and its link to the primary. Each property is also
+/// a field of <see cref="OverviewServer"/> and of its JSON.
+/// </summary>
+public record ServerVitals
 {
-    /// <summary>Why the mesh CA cannot use Vault, or soon will not. Empty on all servers but the leader.</summary>
-    public string VaultProblem { get; init; } = string.Empty;
+    /// <summary>Null without a data directory.</summary>
+    public DiskUsage? Disk { get; init; }
+
+    /// <summary>Null if the server did not respond, or its release is older than 2.1.</summary>
+    public MemoryUsage? Memory { get; init; }
+
+    public IReadOnlyList<CertificateValidity> Certificates { get; init => field = value ?? []; } = [];
+
+    public IReadOnlyList<string> ReplicationErrors { get; init => field = value ?? []; } = [];
+
+    /// <summary>Why the mesh CA cannot use Vault, or soon will not. Null on all servers but the leader.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? VaultProblem { get; init => field = value is "" ? null : value; }
 
     /// <summary>Null on all servers but the leader.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FeatureReport? Peerings { get; init; }
 
     /// <inheritdoc cref="Peerings"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FeatureReport? Gateways { get; init; }
 
     /// <inheritdoc cref="Peerings"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FeatureReport? Replicas { get; init; }
 
     /// <summary>The right to read <c>operator</c> includes <c>peering</c> and <c>mesh</c>, unless a rule denies them.</summary>
-    public ServerVitals VisibleTo(Authorizer authorizer) => this with
-    {
-        Peerings = Peerings is null || authorizer.May(AclAccess.Read, AclResource.Peering) ? Peerings : FeatureReport.Hidden,
-        Gateways = Gateways is null || authorizer.May(AclAccess.Read, AclResource.Mesh)
-            ? Gateways?.VisibleTo(authorizer)
-            : FeatureReport.Hidden,
-    };
+    internal static T VisibleTo<T>(T vitals, Authorizer authorizer)
+        where T : ServerVitals => vitals with
+        {
+            Peerings = vitals.Peerings is null || authorizer.May(AclAccess.Read, AclResource.Peering)
+                ? vitals.Peerings
+                : FeatureReport.Hidden,
+            Gateways = vitals.Gateways is null || authorizer.May(AclAccess.Read, AclResource.Mesh)
+                ? vitals.Gateways?.VisibleTo(authorizer)
+                : FeatureReport.Hidden,
+        };
 
     /// <summary>Without the figures that change all the time.</summary>
-    public ServerVitals Settled() => this with
-    {
-        Disk = Disk is null ? null : Disk with { TotalBytes = 0, FreeBytes = 0 },
-        Memory = Memory with { DataBytes = 0, RefusedWrites = Math.Min(Memory.RefusedWrites, 1), LastRefusal = null },
-    };
+    internal static T Settled<T>(T vitals)
+        where T : ServerVitals => vitals with
+        {
+            Disk = vitals.Disk is { } disk ? disk with { TotalBytes = 0, FreeBytes = 0 } : null,
+            Memory = vitals.Memory is { } memory
+                ? memory with { DataBytes = 0, RefusedWrites = Math.Min(memory.RefusedWrites, 1), LastRefusal = null }
+                : null,
+        };
 
     internal ReportedVitals ToWire()
     {
@@ -46,11 +68,11 @@ public sealed record ServerVitals(
             Disk = Disk is null
                 ? null
                 : new ReportedDisk { TotalBytes = Disk.TotalBytes, FreeBytes = Disk.FreeBytes, Full = Disk.IsFull, Stalled = Disk.IsStalled },
-            VaultProblem = VaultProblem,
+            VaultProblem = VaultProblem ?? string.Empty,
             Peerings = Peerings?.ToWire(),
             Gateways = Gateways?.ToWire(),
             Replicas = Replicas?.ToWire(),
-            Memory = new ReportedMemory
+            Memory = Memory is null ? null : new ReportedMemory
             {
                 LimitBytes = Memory.LimitBytes,
                 DataBytes = Memory.DataBytes,
@@ -79,12 +101,12 @@ public sealed record ServerVitals(
         }
 
         DateTimeOffset? lastRefusal = memory.LastRefusalUnixMs == 0 ? null : TimeOf(memory.LastRefusalUnixMs);
-        return new ServerVitals(
-            wire.Disk is { } disk ? new DiskUsage(disk.TotalBytes, disk.FreeBytes, disk.Full, disk.Stalled) : null,
-            new MemoryUsage(memory.LimitBytes, memory.DataBytes, memory.DataBytesMax, memory.RefusedWrites, lastRefusal),
-            [.. wire.Certificates.Select(Certificate)],
-            [.. wire.ReplicationErrors])
+        return new ServerVitals
         {
+            Disk = wire.Disk is { } disk ? new DiskUsage(disk.TotalBytes, disk.FreeBytes, disk.Full, disk.Stalled) : null,
+            Memory = new MemoryUsage(memory.LimitBytes, memory.DataBytes, memory.DataBytesMax, memory.RefusedWrites, lastRefusal),
+            Certificates = [.. wire.Certificates.Select(Certificate)],
+            ReplicationErrors = [.. wire.ReplicationErrors],
             VaultProblem = wire.VaultProblem,
             Peerings = FeatureReport.FromWire(wire.Peerings),
             Gateways = FeatureReport.FromWire(wire.Gateways),

@@ -12,9 +12,13 @@ namespace K8sConsul.Server.Overview;
 internal sealed class VitalsReader(
     ConsulServerOptions options, RaftHost raft, Func<IEnumerable<string>> replicationErrors, Func<string?> vaultProblem)
 {
-    public ServerVitals Read() => new(ReadDisk(), options.Memory.Data.Report(), options.Certificates(), [.. replicationErrors()])
+    public ServerVitals Read() => new()
     {
-        VaultProblem = vaultProblem() ?? string.Empty,
+        Disk = ReadDisk(),
+        Memory = options.Memory.Data.Report(),
+        Certificates = options.Certificates(),
+        ReplicationErrors = [.. replicationErrors()],
+        VaultProblem = vaultProblem(),
     };
 
     /// <summary>The active root and its newest intermediate. Unlike the endpoint of the roots, this never creates the CA.</summary>

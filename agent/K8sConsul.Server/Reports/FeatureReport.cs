@@ -1,6 +1,5 @@
+using System.Text.Json.Serialization;
 using K8sConsul.Acl;
-using K8sConsul.Api.Json;
-using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Rpc.Wire;
 
 namespace K8sConsul.Server.Reports;
@@ -19,7 +18,11 @@ public sealed record FeatureReport(int Count, IReadOnlyList<Finding> Findings)
     /// <summary>Stands for a report that the caller's token may not read.</summary>
     public static FeatureReport Hidden { get; } = new(0, []) { IsHidden = true };
 
-    public bool IsHidden { get; private init; }
+    [JsonPropertyName("Hidden")]
+    [JsonPropertyOrder(-1)]
+    public bool IsHidden { get; init; }
+
+    public IReadOnlyList<Finding> Findings { get; init; } = Findings ?? [];
 
     /// <param name="findings">The most important first, because a long list is cut.</param>
     internal static FeatureReport Of(int count, IEnumerable<Finding> findings) => new(count, [.. findings.Take(FindingsMax).Select(Cut)]);
@@ -44,28 +47,6 @@ public sealed record FeatureReport(int Count, IReadOnlyList<Finding> Findings)
         wire.Findings.AddRange(Findings.Select(static found =>
             new ReportedFinding { Kind = found.Kind, Subject = found.Subject, Detail = found.Detail, Service = found.Service }));
         return wire;
-    }
-
-    internal void Write(GoJsonWriter json)
-    {
-        json.BeginObject();
-        json.Name("Hidden"u8);
-        json.Bool(IsHidden);
-        json.Name("Count"u8);
-        json.Number(Count);
-        json.Name("Findings"u8);
-        RecordJson.WriteList(json, Findings, static (json, found) =>
-        {
-            json.BeginObject();
-            json.Name("Kind"u8);
-            json.String(found.Kind);
-            json.Name("Subject"u8);
-            json.String(found.Subject);
-            json.Name("Detail"u8);
-            json.String(found.Detail);
-            json.EndObject();
-        });
-        json.EndObject();
     }
 
     private static Finding Cut(Finding found) =>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace K8sConsul.Server.Reports;
 
 /// <summary>Something that is wrong with a peering, a gateway or a replica. <c>consul status</c> explains each kind.</summary>
@@ -54,5 +56,6 @@ public sealed record Finding(string Kind, string Subject, string Detail = "")
     public const string DatacenterOfTwoClusters = "datacenter-of-two-clusters";
 
     /// <summary>The service that a token must be able to read to see the subject; empty if there is none.</summary>
-    public string Service { get; init; } = string.Empty;
+    [JsonIgnore]
+    public string Service { get; init => field = value ?? string.Empty; } = string.Empty;
 }

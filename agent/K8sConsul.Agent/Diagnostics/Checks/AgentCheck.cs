@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Outcomes;
+using K8sConsul.Server.Overview;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
 
@@ -11,8 +12,8 @@ internal static class AgentCheck
 
     public static PartStatus Run(Observations seen)
     {
-        Observed<List<MemberReport>> observed = seen.Members();
-        List<MemberReport> members = observed.Value ?? [];
+        Observed<List<OverviewMember>> observed = seen.Members();
+        List<OverviewMember> members = observed.Value ?? [];
         int failed = members.Count(static member => member.HasFailed);
         string summary = members.Count == 0
             ? string.Empty
@@ -21,7 +22,7 @@ internal static class AgentCheck
         return new PartStatus(summary, [.. Failures(seen, members), .. Denials(seen, members)], gap);
     }
 
-    private static IEnumerable<Problem> Failures(Observations seen, List<MemberReport> members)
+    private static IEnumerable<Problem> Failures(Observations seen, List<OverviewMember> members)
     {
         if (seen.Agent.Value is { NodeIdError.Length: > 0 } agent)
         {
@@ -34,7 +35,7 @@ internal static class AgentCheck
         }
 
         // The check of the quorum reports the servers.
-        MemberReport[] others =
+        OverviewMember[] others =
             [.. members.Where(member => seen.Cluster.Value?.Servers.Exists(server => server.Name == member.Name) != true)];
         string[] failed = [.. others.Where(static member => member.HasFailed).Select(static member => member.Name)];
         if (failed.Length > 0)
@@ -60,7 +61,7 @@ internal static class AgentCheck
         }
     }
 
-    private static IEnumerable<Problem> Denials(Observations seen, List<MemberReport> members)
+    private static IEnumerable<Problem> Denials(Observations seen, List<OverviewMember> members)
     {
         if (!seen.MayHaveAcls)
         {
@@ -68,7 +69,7 @@ internal static class AgentCheck
         }
 
         HashSet<string> bare = (seen.BareNodes.Value ?? []).Select(static node => node.Node).ToHashSet(StringComparer.Ordinal);
-        MemberReport[] unregistered = [.. members.Where(member => member.IsAlive && bare.Contains(member.Name))];
+        OverviewMember[] unregistered = [.. members.Where(member => member.IsAlive && bare.Contains(member.Name))];
         if (unregistered.Length > 0)
         {
             yield return Unregistered(unregistered, seen);
@@ -87,7 +88,7 @@ internal static class AgentCheck
     }
 
     /// <summary>The catalog shows that an agent has not written its node, but not why. Only the agent itself knows that.</summary>
-    private static Problem Unregistered(MemberReport[] members, Observations seen)
+    private static Problem Unregistered(OverviewMember[] members, Observations seen)
     {
         const string Kind = "agent-unregistered";
         string[] names = Array.ConvertAll(members, static member => member.Name);
@@ -108,10 +109,10 @@ internal static class AgentCheck
             $"Run \"consul status\" on {names[0]} to see which it is.");
     }
 
-    private static bool AreWatched(MemberReport[] members, Observations seen) =>
-        seen.LeaderFindings.HasValue && Array.TrueForAll(members, static member => member.SendsReports);
+    private static bool AreWatched(OverviewMember[] members, Observations seen) =>
+        seen.LeaderFindings.HasValue && Array.TrueForAll(members, static member => member.SendsReports());
 
-    private static Gap? DenialGap(Observations seen, List<MemberReport> members)
+    private static Gap? DenialGap(Observations seen, List<OverviewMember> members)
     {
         if (!seen.MayHaveAcls)
         {
@@ -120,7 +121,7 @@ internal static class AgentCheck
 
         // The anonymous token is not told that a list was filtered, but the agent's list of members then lacks names. It also lacks an
         // agent that has just joined, so this guess is used only where reports do not show the denials anyway.
-        MemberReport[] alive = [.. members.Where(static member => member.IsAlive)];
+        OverviewMember[] alive = [.. members.Where(static member => member.IsAlive)];
         bool isFiltered = !AreWatched(alive, seen)
             && seen.AgentMembers.Value is { } visible
             && alive.ExceptBy(visible.Select(static member => member.Name), static member => member.Name, StringComparer.Ordinal).Any();

@@ -41,11 +41,11 @@ internal static class CertificateCheck
     ];
 
     private static IEnumerable<Problem> VaultProblems(Observations seen) =>
-        (seen.Cluster.Value?.Servers ?? []).Where(static server => server.VaultProblem.Length > 0).Select(static server => new Problem(
+        (seen.Cluster.Value?.Servers ?? []).Where(static server => server.VaultProblem is not null).Select(static server => new Problem(
             "vault",
             Severity.Degraded,
             "The mesh CA has a problem with Vault. Certificates may fail to be issued or renewed.",
-            server.VaultProblem,
+            server.VaultProblem!,
             "If the token has expired, was revoked or cannot be renewed, set a new one with \"consul connect ca set-config\". "
             + "Otherwise correct the cause in Vault, or in the network or proxy that leads to it."));
 

@@ -18,8 +18,8 @@ internal static class DiskCheck
             return PartStatus.Unseen(seen.Cluster.Gap);
         }
 
-        ClusterReport cluster = seen.Cluster.Value;
-        ServerStatus[] servers = [.. cluster.Servers.Where(static server => server.Disk is not null)];
+        ClusterOverview cluster = seen.Cluster.Value;
+        OverviewServer[] servers = [.. cluster.Servers.Where(static server => server.Disk is not null)];
         Severity severity = cluster.SpareVoters < 0 ? Severity.Down : Severity.Degraded;
         Gap? gap = Array.Find(servers, static server => server.Disk!.TotalBytes == 0) is { } unmeasured
             ? new Gap(GapKind.Failed, $"{unmeasured.Name} cannot measure its disk")

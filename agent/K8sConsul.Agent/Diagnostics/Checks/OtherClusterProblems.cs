@@ -1,5 +1,5 @@
-using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Server.Identity;
+using K8sConsul.Server.Overview;
 using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
@@ -10,9 +10,9 @@ internal static class OtherClusterProblems
     private const string UsualCauses =
         "A server has joined with the data of another cluster, or old machines have booted after a recovery or a rebuild.";
 
-    public static List<Problem> Of(ClusterReport cluster) =>
+    public static List<Problem> Of(ClusterOverview cluster) =>
     [
-        .. cluster.OtherClusters
+        .. cluster.OtherClusters.Findings
             .Where(found => found.Kind != Finding.ServerOfAnotherCluster || !cluster.Servers.Exists(server => server.Name == found.Subject))
             .GroupBy(static found => found.Kind, StringComparer.Ordinal)
             .SelectMany(static kind => Describe(kind.Key, [.. kind])),

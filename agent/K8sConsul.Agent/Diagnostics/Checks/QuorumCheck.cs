@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Server.Overview;
 using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
@@ -38,10 +39,10 @@ internal static class QuorumCheck
             return WithoutReport(seen, seen.Cluster.Gap);
         }
 
-        ClusterReport cluster = seen.Cluster.Value;
+        ClusterOverview cluster = seen.Cluster.Value;
         int responding = cluster.Servers.Count(static server => server is { IsVoter: true, Responds: true });
         string voters = $"{Phrases.Number(responding)} of {Phrases.Count(cluster.VoterCount, "voter")} up";
-        ServerStatus? leader = cluster.Servers.Find(static server => server.IsLeader);
+        OverviewServer? leader = cluster.Servers.Find(static server => server.IsLeader);
 
         // A busy leader may miss the short deadline of the report while its followers still hear it.
         leader ??= cluster.Servers.Find(server => !server.Responds && server.Address == seen.Leader.Value);
@@ -142,7 +143,7 @@ internal static class QuorumCheck
     }
 
     /// <summary>The server that responded has no Raft configuration.</summary>
-    private static Problem Unformed(ClusterReport cluster, Observations seen)
+    private static Problem Unformed(ClusterOverview cluster, Observations seen)
     {
         if (seen.ServersWithCluster is { Count: > 0 } others)
         {
@@ -169,7 +170,7 @@ internal static class QuorumCheck
         $"This server is empty, and waits to be added to a cluster. {label}: {Phrases.List([.. servers])}.",
         $"Run \"consul status\" on {servers[0]}. Only a leader can add this server, and it must reach its port 8300.");
 
-    private static Problem Leaderless(ClusterReport cluster, int responding)
+    private static Problem Leaderless(ClusterOverview cluster, int responding)
     {
         if (responding >= cluster.QuorumSize)
         {
@@ -181,8 +182,8 @@ internal static class QuorumCheck
                 "An election takes seconds, so run this again. If nothing changes, check the servers' logs, disks and port 8300.");
         }
 
-        ServerStatus[] silent = [.. cluster.Servers.Where(static server => server is { IsVoter: true, Responds: false })];
-        ServerStatus[] estranged = Array.FindAll(silent, server => cluster.OtherClusterOf(server) is not null);
+        OverviewServer[] silent = [.. cluster.Servers.Where(static server => server is { IsVoter: true, Responds: false })];
+        OverviewServer[] estranged = Array.FindAll(silent, server => cluster.OtherClusterOf(server) is not null);
         if (estranged.Length > 0)
         {
             string next = cluster.VoterCount - estranged.Length >= cluster.QuorumSize
@@ -214,10 +215,10 @@ internal static class QuorumCheck
             $"Gossip reports {Phrases.List(alive)} as alive, so run \"consul status\" there. {CheckSilentServer}{start}");
     }
 
-    private static IEnumerable<Problem> ServerProblems(ClusterReport cluster, string tolerance)
+    private static IEnumerable<Problem> ServerProblems(ClusterOverview cluster, string tolerance)
     {
         bool hasLeaderReport = cluster.Servers.Exists(static server => server.IsLeader);
-        foreach (ServerStatus server in cluster.Servers)
+        foreach (OverviewServer server in cluster.Servers)
         {
             if (!server.Responds)
             {
@@ -239,7 +240,7 @@ internal static class QuorumCheck
     }
 
     /// <summary>Autopilot's threshold of 200 ms decides about promotions. A busy server misses it often, which must page nobody.</summary>
-    private static bool IsBehind(ServerStatus server)
+    private static bool IsBehind(OverviewServer server)
     {
         if (server.IsLeader || server.IsHealthy || server.HasBlockedDisk)
         {
@@ -250,7 +251,7 @@ internal static class QuorumCheck
     }
 
     /// <summary>Autopilot removes a failed server, so the number of voters is soon the only sign of the failure.</summary>
-    private static IEnumerable<Problem> SizeProblems(ClusterReport cluster, Observations seen)
+    private static IEnumerable<Problem> SizeProblems(ClusterOverview cluster, Observations seen)
     {
         if (!cluster.Servers.TrueForAll(static server => server.Responds))
         {
@@ -295,7 +296,7 @@ internal static class QuorumCheck
     }
 
     /// <summary>Gossip remembers for a day the servers that have left, also those that autopilot has removed.</summary>
-    private static string WhyVotersAreMissing(ClusterReport cluster)
+    private static string WhyVotersAreMissing(ClusterOverview cluster)
     {
         string[] gone =
         [
@@ -321,13 +322,13 @@ internal static class QuorumCheck
             : "A server has left, autopilot or a recovery has removed a failed one, or it was never started.";
     }
 
-    private static string DescribeOtherCluster(ServerStatus[] servers, ClusterReport cluster)
+    private static string DescribeOtherCluster(OverviewServer[] servers, ClusterOverview cluster)
     {
         string names = Phrases.List([.. servers.Select(server => $"{server.Name} ({cluster.OtherClusterOf(server)})")]);
         return $"Another cluster ID is in use on {names}. Usually, a recovery was run on only some of the servers.";
     }
 
-    private static Problem Silent(ServerStatus server, ClusterReport cluster, string tolerance)
+    private static Problem Silent(OverviewServer server, ClusterOverview cluster, string tolerance)
     {
         if (cluster.OtherClusterOf(server) is not null)
         {

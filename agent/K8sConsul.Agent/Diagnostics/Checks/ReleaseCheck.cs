@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Server.Overview;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
 
@@ -9,8 +10,8 @@ internal static class ReleaseCheck
 {
     public static PartStatus Run(Observations seen)
     {
-        Observed<List<MemberReport>> members = seen.Members();
-        MemberReport[] alive = [.. (members.Value ?? []).Where(static member => member.IsAlive)];
+        Observed<List<OverviewMember>> members = seen.Members();
+        OverviewMember[] alive = [.. (members.Value ?? []).Where(static member => member.IsAlive)];
         Gap? gap = members.Gap ?? (Array.Exists(alive, static member => member.Release is null) ? Gap.OlderRelease("the servers") : null);
         IGrouping<string, string>[] releases =
         [

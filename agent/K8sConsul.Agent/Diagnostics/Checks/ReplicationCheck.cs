@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Server.Overview;
 using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
@@ -27,7 +28,7 @@ internal static class ReplicationCheck
 
     private static PartStatus OfLeader(Observations seen)
     {
-        Observed<ServerStatus> leader = seen.LeaderStatus();
+        Observed<OverviewServer> leader = seen.LeaderStatus();
         if (!leader.HasValue)
         {
             return PartStatus.Unseen(leader.Gap);

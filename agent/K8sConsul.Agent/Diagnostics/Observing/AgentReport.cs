@@ -1,12 +1,19 @@
-using K8sConsul.Contracts.GoJson;
+using System.Text.Json.Serialization;
 using K8sConsul.Server.Settings;
 
 namespace K8sConsul.Agent.Diagnostics.Observing;
 
 /// <summary>The response of <c>/v1/agent/status</c>.</summary>
 public sealed record AgentReport(
-    string Name, string Datacenter, string JoinError, string NodeIdError, bool IsSyncDenied, List<CertificateValidity> Certificates)
+    [property: JsonPropertyName("NodeName")] string Name = "",
+    string Datacenter = "",
+    string Release = "",
+    string JoinError = "",
+    [property: JsonPropertyName("NodeIDError")] string NodeIdError = "",
+    [property: JsonPropertyName("SyncDenied")] bool IsSyncDenied = false)
 {
+    public IReadOnlyList<CertificateValidity> Certificates { get; init => field = value ?? []; } = [];
+
     /// <summary>No entry of <c>retry_join</c> has given an address.</summary>
     public bool HasNoAddressToJoin => JoinError.StartsWith("No servers to join", StringComparison.Ordinal);
 
@@ -14,12 +21,4 @@ public sealed record AgentReport(
     /// <remarks>The peer may be any program that speaks memberlist, whose protocol has error texts but no codes.</remarks>
     public bool HasWrongGossipKey =>
         JoinError.Split("Failed to join ", 2) is [_, var ofPeers] && ofPeers.Contains("crypt", StringComparison.Ordinal);
-
-    public static AgentReport Of(GoJsonValue json) => new(
-        json["NodeName"].Text,
-        json["Datacenter"].Text,
-        json["JoinError"].Text,
-        json["NodeIDError"].Text,
-        json["SyncDenied"].Bool,
-        CertificateList.Of(json["Certificates"]));
 }

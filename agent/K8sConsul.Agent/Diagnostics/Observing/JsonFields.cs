@@ -9,10 +9,6 @@ internal static class JsonFields
     public static long AsNumber(this GoJsonValue value) =>
         long.TryParse(value.Text, CultureInfo.InvariantCulture, out long number) ? number : 0;
 
-    public static DateTimeOffset? AsTime(this GoJsonValue value) => TimeOf(value.Text);
-
-    public static string? AsOptionalText(this GoJsonValue value) => value.IsNull ? null : value.Text;
-
     public static List<T> AsList<T>(this GoJsonValue value, Func<GoJsonValue, T> read) => [.. value.Items.Select(read)];
 
     public static DateTimeOffset? TimeOf(string? text) =>

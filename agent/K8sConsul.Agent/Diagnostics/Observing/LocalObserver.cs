@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
@@ -33,7 +34,8 @@ internal sealed class LocalObserver(
         {
             Now = time.GetUtcNow(),
             Leader = await ReadLeaderAsync(cancellationToken).ConfigureAwait(false),
-            Agent = await ReadAsync(routes, "agent/status", AgentReport.Of, cancellationToken).ConfigureAwait(false),
+            Agent = await ReadAsync(routes, "agent/status", AgentReportJsonContext.Default.AgentReport, cancellationToken)
+                .ConfigureAwait(false),
             AgentFindings = new(OwnFindings()),
             LeaderFindings = new(null, _elsewhere),
             Cluster = new(null, _elsewhere),
@@ -55,9 +57,10 @@ internal sealed class LocalObserver(
         return seen with
         {
             LeaderFindings = own.Raft.View.IsLeader
-                ? await ReadFindingsAsync(api, cancellationToken).ConfigureAwait(false)
+                ? await ReadAsync(api, "operator/findings", OutcomeJson.Default.Assessment, cancellationToken).ConfigureAwait(false)
                 : seen.LeaderFindings,
-            Cluster = await ReadAsync(api, ClusterReport.Path, ClusterReport.Of, cancellationToken).ConfigureAwait(false),
+            Cluster = await ReadAsync(api, ClusterOverview.Path, OverviewJsonContext.Default.ClusterOverview, cancellationToken)
+                .ConfigureAwait(false),
             Services = await ReadAsync(api, "internal/ui/catalog-overview", ServiceTotals.ListOf, cancellationToken).ConfigureAwait(false),
             AgentMembers = new(ServersInGossip()),
             BareNodes = new(BareNodesOf(state)),
@@ -118,11 +121,8 @@ internal sealed class LocalObserver(
         };
     }
 
-    private async Task<Observed<Assessment>> ReadFindingsAsync(ApiRouter api, CancellationToken cancellationToken)
-    {
-        byte[] body = await GetAsync(api, "operator/findings", cancellationToken).ConfigureAwait(false);
-        return new(JsonSerializer.Deserialize(body, OutcomeJson.Default.Assessment));
-    }
+    private async Task<Observed<T>> ReadAsync<T>(ApiRouter router, string path, JsonTypeInfo<T> type, CancellationToken cancellationToken)
+        where T : class => new(JsonSerializer.Deserialize(await GetAsync(router, path, cancellationToken).ConfigureAwait(false), type));
 
     private async Task<Observed<T>> ReadAsync<T>(
         ApiRouter router, string path, Func<GoJsonValue, T> read, CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using System.Globalization;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Gossip;
 using K8sConsul.Outcomes;
+using K8sConsul.Server.Overview;
 using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Agent.Diagnostics.Observing;
@@ -20,7 +21,7 @@ public sealed record Observations
     /// <summary>The leader's address; empty if the server that was asked knows none.</summary>
     public required Observed<string> Leader { get; init; }
 
-    public required Observed<ClusterReport> Cluster { get; init; }
+    public required Observed<ClusterOverview> Cluster { get; init; }
 
     public required Observed<AgentReport> Agent { get; init; }
 
@@ -55,7 +56,7 @@ public sealed record Observations
 
     /// <summary>The lowest <c>bootstrap_expect</c> that a live server announces; 0 if none does.</summary>
     public int ExpectedServers => (AgentMembers.Value ?? [])
-        .Where(static member => MemberReport.Of(member).IsAlive)
+        .Where(static member => member.ToOverview().IsAlive)
         .Select(static member => member.Tags.ContainsKey(ConsulTags.BootstrapTag) ? "1" : member.Tags.GetValueOrDefault("expect"))
         .Select(static text => int.TryParse(text, CultureInfo.InvariantCulture, out int expected) ? expected : 0)
         .Where(static expected => expected > 0)
@@ -66,7 +67,7 @@ public sealed record Observations
     public IReadOnlyList<string> ServersWithCluster =>
     [
         .. (AgentMembers.Value ?? [])
-            .Where(static member => MemberReport.Of(member).IsAlive)
+            .Where(static member => member.ToOverview().IsAlive)
             .Where(static member => member.Tags.GetValueOrDefault(ConsulTags.ClusterTag) is not (null or ConsulTags.NoCluster))
             .Select(static member => member.Name),
     ];
@@ -75,7 +76,7 @@ public sealed record Observations
     public IReadOnlyList<string> ServersBeforeClusterIds =>
     [
         .. (AgentMembers.Value ?? [])
-            .Where(static member => MemberReport.Of(member).IsAlive && member.Tags.GetValueOrDefault("role") == ConsulTags.ServerRole)
+            .Where(static member => member.ToOverview().IsAlive && member.Tags.GetValueOrDefault("role") == ConsulTags.ServerRole)
             .Where(static member => !member.Tags.ContainsKey(ConsulTags.ClusterTag))
             .Select(static member => member.Name),
     ];
@@ -84,7 +85,7 @@ public sealed record Observations
     public IReadOnlyList<PartFinding> Findings() => Assessment.Merge(LeaderFindings.Value, AgentFindings.Value)?.Findings ?? [];
 
     /// <summary>The leader, if it reports its vitals.</summary>
-    public Observed<ServerStatus> LeaderStatus()
+    public Observed<OverviewServer> LeaderStatus()
     {
         if (!Cluster.HasValue)
         {
@@ -101,9 +102,9 @@ public sealed record Observations
 
     /// <summary>One of the reports that only the leader makes.</summary>
     /// <param name="permission">What the token needs to read it.</param>
-    public Observed<FeatureReport> LeaderReport(Func<ServerStatus, FeatureReport?> select, string permission)
+    public Observed<FeatureReport> LeaderReport(Func<OverviewServer, FeatureReport?> select, string permission)
     {
-        Observed<ServerStatus> leader = LeaderStatus();
+        Observed<OverviewServer> leader = LeaderStatus();
         if (!leader.HasValue)
         {
             return new(null, leader.Gap);
@@ -118,9 +119,9 @@ public sealed record Observations
     }
 
     /// <summary>The servers' list of members, which ACLs do not filter, or else the agent's.</summary>
-    public Observed<List<MemberReport>> Members()
+    public Observed<List<OverviewMember>> Members()
     {
-        List<MemberReport>? local = AgentMembers.Value?.ConvertAll(MemberReport.Of);
+        List<OverviewMember>? local = AgentMembers.Value?.ConvertAll(OverviewReading.ToOverview);
         if (!Cluster.HasValue)
         {
             return new(local, Cluster.Gap);

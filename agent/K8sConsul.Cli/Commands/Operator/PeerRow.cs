@@ -1,5 +1,5 @@
-using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Server.Overview;
 
 namespace K8sConsul.Cli.Commands.Operator;
 
@@ -14,9 +14,9 @@ internal sealed record PeerRow(RaftServer Server, string State, ulong? LastIndex
     /// The configuration lists dead servers like live ones, and only a leader fills in the indexes of those that respond.
     /// </summary>
     /// <param name="report">What the server says about itself; null if the servers were not asked.</param>
-    public static PeerRow Of(RaftServer server, ServerStatus? report) => report switch
+    public static PeerRow Of(RaftServer server, OverviewServer? report) => report switch
     {
-        { Responds: true } => new(server, report.Role, (ulong)report.LastIndex),
+        { Responds: true } => new(server, report.Role, report.LastIndex),
         not null => new(server, "unreachable", LastIndex: null),
         _ when server.LastIndex == 0 => new(server, server.Leader ? "leader" : "unknown", LastIndex: null),
         _ => new(server, server.Leader ? "leader" : "follower", server.LastIndex),

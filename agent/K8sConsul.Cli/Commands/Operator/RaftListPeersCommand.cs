@@ -1,11 +1,11 @@
 using System.Globalization;
-using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Cli.Commands.Status;
 using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Server.Overview;
 
 namespace K8sConsul.Cli.Commands.Operator;
 
@@ -38,7 +38,7 @@ internal sealed class RaftListPeersCommand : OperatorCommand
             return ExitCode.Failure;
         }
 
-        List<ServerStatus> reports = configuration.Servers.Exists(static server => server.LastIndex == 0) ? AskServers(client) : [];
+        List<OverviewServer> reports = configuration.Servers.Exists(static server => server.LastIndex == 0) ? AskServers(client) : [];
         List<PeerRow> rows = configuration.Servers.ConvertAll(
             server => PeerRow.Of(server, reports.Find(report => report.Id.Length > 0 && report.Id == server.ID)));
         if (WantsJson)
@@ -63,7 +63,7 @@ internal sealed class RaftListPeersCommand : OperatorCommand
     }
 
     /// <returns>Empty if that fails. The rows then say that the state is unknown.</returns>
-    private List<ServerStatus> AskServers(ConsulClient client)
+    private List<OverviewServer> AskServers(ConsulClient client)
     {
         using var observer = new Observer(client, ReportTimeout, Terminal.Clock);
         return observer.ReadClusterAsync().GetAwaiter().GetResult().Value?.Servers ?? [];

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Cli.Hints;
 using K8sConsul.Contracts.Api;
@@ -50,10 +51,10 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
         Task<Observed<string>> leader = ReadAsync("status/leader", "probe", "no permission", static json => json.Text);
         await ((Task)leader).WaitAsync(timeout / 2, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        Task<Observed<ClusterReport>> cluster = ReadClusterAsync();
+        Task<Observed<ClusterOverview>> cluster = ReadClusterAsync();
         Task<Observed<Assessment>> findings = ReadLeaderFindingsAsync(leader);
         Task<Observed<Assessment>> ownFindings = ReadFindingsAsync("agent/findings", "agent:read");
-        Task<Observed<AgentReport>> agent = ReadAsync("agent/status", flag: "", "agent:read", AgentReport.Of);
+        Task<Observed<AgentReport>> agent = ReadAsync("agent/status", flag: "", "agent:read", AgentReportJsonContext.Default.AgentReport);
         Task<Observed<List<AgentMember>>> members = SendAsync<List<AgentMember>>(AgentApi.Members(string.Empty, wan: false)!, "node:read");
         Task<Observed<List<CatalogNode>>> nodes =
             SendAsync(CatalogApi.Nodes(_stale with { Filter = "TaggedAddresses is empty" }), "node:read");
@@ -82,14 +83,14 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
     }
 
     /// <summary>Each server reports about itself, so the age of the responding server's data does not matter.</summary>
-    public async Task<Observed<ClusterReport>> ReadClusterAsync()
+    public async Task<Observed<ClusterOverview>> ReadClusterAsync()
     {
-        Observed<ClusterReport> cluster =
-            await ReadAsync(ClusterReport.Path, flag: "", "operator:read", ClusterReport.Of).ConfigureAwait(false);
+        JsonTypeInfo<ClusterOverview> type = OverviewJsonContext.Default.ClusterOverview;
+        Observed<ClusterOverview> cluster = await ReadAsync(ClusterOverview.Path, flag: "", "operator:read", type).ConfigureAwait(false);
         if (cluster.Value is { IsInDoubt: true })
         {
-            Observed<ClusterReport> second =
-                await ReadAsync(ClusterReport.Path, OverviewEndpoints.Patient, "operator:read", ClusterReport.Of).ConfigureAwait(false);
+            Observed<ClusterOverview> second =
+                await ReadAsync(ClusterOverview.Path, OverviewEndpoints.Patient, "operator:read", type).ConfigureAwait(false);
             cluster = second.HasValue ? second : cluster;
         }
 
@@ -112,16 +113,13 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
     /// <summary>ACLs hide the names in findings but never a finding, so a filtered response is complete.</summary>
     private async Task<Observed<Assessment>> ReadFindingsAsync(string path, string permission)
     {
-        Observed<Assessment> found = await ReadBodyAsync(path, flag: "", permission, ParseFindings).ConfigureAwait(false);
+        Observed<Assessment> found = await ReadAsync(path, flag: "", permission, OutcomeJson.Default.Assessment).ConfigureAwait(false);
         return found switch
         {
             { HasValue: true } => new(found.Value),
             { Gap.Kind: GapKind.Unsupported } => new(null, Gap.BeforeReports),
             _ => found,
         };
-
-        static Assessment ParseFindings(byte[] body) =>
-            JsonSerializer.Deserialize(body, OutcomeJson.Default.Assessment) ?? throw new JsonException("it is null");
     }
 
     private Task<Observed<T>> SendAsync<T>(ConsulRequest<T> request, string permission)
@@ -129,6 +127,10 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
 
     private Task<Observed<T>> ReadAsync<T>(string path, string flag, string permission, Func<GoJsonValue, T> read)
         where T : class => ReadBodyAsync(path, flag, permission, body => read(GoJsonParser.Parse(body)));
+
+    private Task<Observed<T>> ReadAsync<T>(string path, string flag, string permission, JsonTypeInfo<T> type)
+        where T : class =>
+        ReadBodyAsync(path, flag, permission, body => JsonSerializer.Deserialize(body, type) ?? throw new JsonException("it is null"));
 
     private Task<Observed<T>> ReadBodyAsync<T>(string path, string flag, string permission, Func<byte[], T> read)
         where T : class

@@ -1,6 +1,7 @@
+using System.Text.Json;
 using K8sConsul.Agent.Diagnostics;
-using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Overview;
 
 namespace K8sConsul.Cli.Commands.Status;
 
@@ -43,9 +44,9 @@ internal static class StatusJson
         json.EndArray();
         json.Name("Servers"u8);
         json.BeginArray();
-        foreach (ServerStatus server in diagnosis.Observations.Cluster.Value?.Servers ?? [])
+        foreach (OverviewServer server in diagnosis.Observations.Cluster.Value?.Servers ?? [])
         {
-            json.Value(server.Json);
+            json.Value(GoJsonParser.Parse(JsonSerializer.SerializeToUtf8Bytes(server, OverviewJsonContext.Default.OverviewServer)));
         }
 
         json.EndArray();

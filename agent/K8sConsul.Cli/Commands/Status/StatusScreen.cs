@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Cli.Output;
+using K8sConsul.Server.Overview;
 
 namespace K8sConsul.Cli.Commands.Status;
 
@@ -80,10 +81,10 @@ internal static partial class StatusScreen
         return string.Join('\n', lines);
     }
 
-    private static string Servers(ClusterReport cluster, List<MemberReport> members)
+    private static string Servers(ClusterOverview cluster, List<OverviewMember> members)
     {
         List<string[]> table = [["Server", "Role", "Lag", "Disk free", "Memory", "Release"]];
-        foreach (ServerStatus server in cluster.Servers)
+        foreach (OverviewServer server in cluster.Servers)
         {
             string role = !server.Responds ? "NO RESPONSE" : server.IsVoter ? server.Role : "non-voter";
             string disk = server.Disk switch

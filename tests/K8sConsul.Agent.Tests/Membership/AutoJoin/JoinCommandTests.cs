@@ -122,7 +122,7 @@ public sealed class JoinCommandTests
     [InlineData("exec=crypto found no address; Failed to join 127.0.0.1: connection refused", false)]
     [InlineData("exec=servers found no address; Failed to join 127.0.0.1: No installed keys could decrypt the message", true)]
     public void The_error_of_a_lookup_is_not_taken_for_a_wrong_gossip_key(string error, bool expected) =>
-        Assert.Equal(expected, new AgentReport("n1", "dc1", error, string.Empty, IsSyncDenied: false, []).HasWrongGossipKey);
+        Assert.Equal(expected, new AgentReport(JoinError: error).HasWrongGossipKey);
 
     [Fact]
     public async Task An_entry_that_fails_leaves_the_others_and_logs_no_secret()
