@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
-using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.GoJson;
 
 namespace K8sConsul.Agent.Acl;

@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Members;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Server.Catalog;
-using K8sConsul.Server.Leader;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Api;
@@ -20,7 +21,7 @@ internal sealed class LocalRecords(LocalSnapshot local, bool ignoreCase) : ICata
     public IEnumerable<ServiceRecord> Services(string node, string id)
     {
         // The leader registers this ID for servers, without the agent knowing.
-        const string Consul = MemberReconciler.ConsulServiceId;
+        const string Consul = MemberRecords.ConsulServiceId;
         IEnumerable<ServiceRecord> found = Find(local.Services, id).Select(static service => service.Record);
         return IsSameKey(id, Consul) ? found.Append(new ServiceRecord { Node = node, Id = id, Service = Consul }) : found;
     }

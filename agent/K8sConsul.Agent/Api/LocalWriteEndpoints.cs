@@ -3,6 +3,7 @@ using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Catalog;

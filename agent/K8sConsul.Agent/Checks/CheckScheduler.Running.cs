@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Configuration.Definitions;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Checks;
@@ -101,8 +101,6 @@ public sealed partial class CheckScheduler
                     Enqueue(check, Now + check.Definition.Interval);
                 }
 
-                check.Ran?.SetResult();
-                check.Ran = null;
                 RunLane<ScheduledCheck> lane = LaneOf(check.Definition.KindToRun());
                 do
                 {
@@ -146,20 +144,7 @@ public sealed partial class CheckScheduler
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            await aliases.WatchAsync(
-                check.Definition,
-                check.Token,
-                result =>
-                {
-                    lock (_lock)
-                    {
-                        if (!check.Stop.IsCancellationRequested)
-                        {
-                            Publish(check, result.Status, Cut(result.Output, check.OutputMax));
-                        }
-                    }
-                },
-                check.Stop.Token).ConfigureAwait(false);
+            await aliases.WatchAsync(check.Definition, check.Token, Report, check.Stop.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (check.Stop.IsCancellationRequested)
         {
@@ -167,12 +152,25 @@ public sealed partial class CheckScheduler
         }
         catch (Exception e)
         {
+            // Nothing watches any more, so the alias must not keep the status that it has.
             LogProbeBroken(_logger, check.Id, e);
+            Report(CheckResult.Critical(e.Message));
         }
 
         lock (_lock)
         {
             EndRun();
+        }
+
+        void Report(CheckResult result)
+        {
+            lock (_lock)
+            {
+                if (!check.Stop.IsCancellationRequested)
+                {
+                    Publish(check, result.Status, Cut(result.Output, check.OutputMax));
+                }
+            }
         }
     }
 

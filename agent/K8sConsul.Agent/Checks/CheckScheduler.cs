@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using K8sConsul.Agent.Checks.Probes;
-using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -14,7 +14,7 @@ public delegate void CheckResultSink(string checkId, string status, string outpu
 
 /// <summary>
 /// Runs all checks of the agent from one queue ordered by due time: one timer, no thread and no task per waiting check.
-/// The first run comes after a random part of the interval, each further one an interval after the end of the last.
+/// The first run comes after <see cref="LocalState.FirstRunDelay"/>, each further one an interval after the end of the last.
 /// </summary>
 public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
 {
@@ -24,7 +24,7 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
     private readonly IReadOnlyDictionary<CheckKind, IProbe> _probes;
     private readonly CheckResultSink _sink;
     private readonly IRemoteAliasRunner? _remoteAliases;
-    private readonly Stagger _stagger;
+    private readonly Func<TimeSpan, TimeSpan> _firstRunDelay;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly long _start;
@@ -58,7 +58,7 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
         IReadOnlyDictionary<CheckKind, IProbe> probes,
         CheckResultSink sink,
         IRemoteAliasRunner? remoteAliases,
-        Stagger stagger,
+        Func<TimeSpan, TimeSpan> firstRunDelay,
         TimeProvider time,
         ILogger logger)
     {
@@ -67,7 +67,7 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
         _probes = probes;
         _sink = sink;
         _remoteAliases = remoteAliases;
-        _stagger = stagger;
+        _firstRunDelay = firstRunDelay;
         _time = time;
         _logger = logger;
         _start = time.GetTimestamp();
@@ -141,7 +141,7 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
 
                     break;
                 default:
-                    Enqueue(check, Now + _stagger(definition.Interval));
+                    Enqueue(check, Now + _firstRunDelay(definition.Interval));
                     break;
             }
 
@@ -151,16 +151,14 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
         _wake.Wake();
     }
 
-    /// <summary>Moves the next run of a check to the present.</summary>
-    /// <returns>Completes when the check has run, or at once if it has no probe. It may never complete if the check is stopped.</returns>
-    public Task RunNowAsync(string checkId)
+    /// <summary>Moves the next run of a check to the present, unless it has no probe.</summary>
+    public void RunNow(string checkId)
     {
-        Task ran;
         lock (_lock)
         {
             if (!_checks.TryGetValue(checkId, out ScheduledCheck? check) || !_probes.ContainsKey(check.Definition.KindToRun()))
             {
-                return Task.CompletedTask;
+                return;
             }
 
             // Otherwise it is running.
@@ -168,12 +166,9 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
             {
                 Enqueue(check, Now);
             }
-
-            ran = (check.Ran ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
 
         _wake.Wake();
-        return ran;
     }
 
     public void Stop(string checkId)

@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Outcomes;
 using K8sConsul.State.Records;
 

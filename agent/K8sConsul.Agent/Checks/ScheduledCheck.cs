@@ -29,9 +29,6 @@ internal sealed class ScheduledCheck(string id, CheckDefinitionRecord definition
     /// <summary>For a TTL check: the last report, quoted when it expires.</summary>
     public string LastOutput { get; set; } = "";
 
-    /// <summary>Completed after the next run, if somebody waits for it.</summary>
-    public TaskCompletionSource? Ran { get; set; }
-
     /// <summary>The last published status, so that only changes are logged loudly.</summary>
     public string? Published { get; set; }
 }

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Go;
 
 namespace K8sConsul.Agent.Events;

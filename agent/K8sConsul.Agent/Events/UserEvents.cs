@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.Model;
 using Microsoft.Extensions.Logging;
 

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Checks;
-using K8sConsul.Agent.Local;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.Model;
 using K8sConsul.State.Records;
 

@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Local;

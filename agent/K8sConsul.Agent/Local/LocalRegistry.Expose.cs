@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using K8sConsul.Agent.Configuration.Definitions;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging;
 
@@ -95,7 +96,7 @@ public sealed partial class LocalRegistry
                 StopExposing(serviceId);
             }
 
-            _state.WakeWaiters(proxyId);
+            _waiters.Wake(proxyId);
         }
     }
 

@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Local.Storage;
+using K8sConsul.Clustering.Sync;
 
 namespace K8sConsul.Agent.Local;
 
@@ -27,12 +28,14 @@ public sealed partial class LocalRegistry
         lock (_lock)
         {
             HashSet<string> reaped = new(StringComparer.Ordinal);
-            foreach (LocalCheck check in _state.Current.Checks.Values)
+            LocalSnapshot local = _state.Current;
+            foreach (LocalCheck check in local.Checks.Values)
             {
                 if (check.Definition is { DeregisterCriticalServiceAfter: { Ticks: > 0 } limit }
                     && check.ServiceId.Length > 0
                     && check.CriticalSince is { } since
                     && _time.GetElapsedTime(since) > limit
+                    && !KnownHealth.IsWithheld(local, check)
                     && reaped.Add(check.ServiceId))
                 {
                     Reap(check.ServiceId);

@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Configuration.Definitions;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Go;
 using K8sConsul.State.Records;
 
@@ -92,7 +93,7 @@ public sealed partial class LocalRegistry
         LocalService? service = null;
         if (definition.Record.ServiceId.Length > 0 && !_state.Current.Services.TryGetValue(definition.Record.ServiceId, out service))
         {
-            return NoSuchService(definition);
+            return NoSuchService(definition.Record.ServiceId);
         }
 
         LocalCheck check = ToCheck(Effective(definition), service, source, _state.Current);
@@ -101,9 +102,9 @@ public sealed partial class LocalRegistry
             _store?.SaveCheck(check);
         }
 
-        if (_state.PutCheck(check) is { } gone)
+        if (!_state.PutCheck(check))
         {
-            return gone;
+            return NoSuchService(check.ServiceId);
         }
 
         StartCheck(check);
@@ -111,7 +112,7 @@ public sealed partial class LocalRegistry
         return null;
     }
 
-    private static Refusal NoSuchService(CheckDefinition check) => Refusal.Internal($"ServiceID \"{check.Record.ServiceId}\" does not exist");
+    private static Refusal NoSuchService(string id) => Refusal.Internal($"ServiceID \"{id}\" does not exist");
 
     /// <summary>Before anything is changed: what cannot be saved is not registered.</summary>
     private void SaveServices(List<(LocalService Service, List<LocalCheck> Checks)> registrations, RegistrationSource source)
@@ -202,10 +203,12 @@ public sealed partial class LocalRegistry
         string status = definition.Record.Status.Length > 0 ? definition.Record.Status : CheckStatus.Critical;
         string output = "";
         LocalCheck? old = before.Checks.GetValueOrDefault(definition.Id);
-        if (old is null && definition.Run.KindToRun() == CheckKind.Ttl && _store?.LoadState(definition.Id, _time.GetUtcNow()) is { } saved)
+        StatusOrigin origin = StatusOrigin.Initial;
+        if (old is null && definition.Run.KindToRun() == CheckKind.Ttl && SavedResult(definition.Id) is { } saved)
         {
             status = saved.Status;
             output = saved.Output;
+            origin = StatusOrigin.Result;
         }
 
         return new LocalCheck
@@ -225,8 +228,33 @@ public sealed partial class LocalRegistry
                 Definition = null,
             },
             Definition = definition.Run,
+            Origin = origin,
             Token = definition.Token,
             Source = source,
         };
+    }
+
+    /// <summary>What the last report of a TTL check before the restart says about the present, if anything.</summary>
+    private (string Status, string Output)? SavedResult(string checkId)
+    {
+        DateTimeOffset now = _time.GetUtcNow();
+        TimeSpan grace = _state.RestartGrace;
+        if (_store?.LoadState(checkId, expiredBy: now - grace) is not { } saved)
+        {
+            return null;
+        }
+
+        if (now < saved.Expires)
+        {
+            return (saved.Status, saved.Output);
+        }
+
+        // An application cannot report while its agent restarts. That excuses a missing report only for the grace.
+        if (grace > TimeSpan.Zero && now >= saved.Expires + grace)
+        {
+            return (CheckStatus.Critical, "TTL expired");
+        }
+
+        return null;
     }
 }

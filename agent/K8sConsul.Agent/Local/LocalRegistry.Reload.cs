@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Configuration.Definitions;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Local;
@@ -123,16 +124,14 @@ public sealed partial class LocalRegistry
         Refusal? refusal;
         if (check.Definition is { } definition)
         {
-            // Critical until its first result: what was true before the stop need not be now. TTL checks have their own memory.
+            // Its initial status is critical: what was true before the stop need not be now. TTL checks have their own memory.
             CheckRecord record = check.Record with { Status = "", Definition = definition };
             refusal = RegisterCheckLocked(new CheckDefinition(record) { Token = check.Token }, RegistrationSource.Api, restored: true);
         }
         else
         {
-            refusal = _state.PutCheck(check with
-            {
-                Record = Maintenance(check.Id, check.Record.Name, check.Record.Notes) with { ServiceId = check.ServiceId },
-            });
+            CheckRecord record = Maintenance(check.Id, check.Record.Name, check.Record.Notes) with { ServiceId = check.ServiceId };
+            refusal = _state.PutCheck(check with { Record = record }) ? null : NoSuchService(check.ServiceId);
         }
 
         if (refusal is not null)
@@ -159,7 +158,7 @@ public sealed partial class LocalRegistry
         {
             string serviceId = check.Record.ServiceId;
             bool hasService = serviceId.Length == 0 || services.Any(s => s.Id == serviceId || Sidecars.Preview(s)?.Id == serviceId);
-            if ((RefuseOwn(check, RegistrationSource.Config, options) ?? (hasService ? null : NoSuchService(check))) is { } refusal)
+            if ((RefuseOwn(check, RegistrationSource.Config, options) ?? (hasService ? null : NoSuchService(serviceId))) is { } refusal)
             {
                 yield return InFile(check, refusal);
             }

@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Configuration.Definitions;
+using K8sConsul.Clustering.Sync;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Local;

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local.Storage;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging;
 
@@ -16,6 +17,7 @@ public sealed partial class LocalRegistry
     private static readonly TimeSpan _checkIntervalMin = TimeSpan.FromSeconds(1);
 
     private readonly LocalState _state;
+    private readonly ServiceWaiters _waiters;
     private readonly ICheckRunner _runner;
     private readonly ISyncGate _gate;
     private readonly RegistrationStore? _store;
@@ -37,11 +39,16 @@ public sealed partial class LocalRegistry
         _options = options;
         _time = time;
         _logger = logger;
+        _waiters = new ServiceWaiters(state);
+        state.OnServiceChanged(_waiters.Wake);
     }
 
     public LocalState State => _state;
 
     public void Reconfigure(RegistryOptions options) => _options = options;
+
+    /// <inheritdoc cref="ServiceWaiters.NextChange"/>
+    internal Task NextServiceChange(string id) => _waiters.NextChange(id);
 
     /// <summary>
     /// Registers or replaces a service with its checks and its sidecar. Checks that exist keep their status and output, whatever the new
@@ -210,9 +217,9 @@ public sealed partial class LocalRegistry
         _store?.SaveCheck(check);
 
         // Its service was looked up under the same lock, so that it exists.
-        if (_state.PutCheck(check) is { } refusal)
+        if (!_state.PutCheck(check))
         {
-            throw new InvalidOperationException(refusal.Text);
+            throw new InvalidOperationException(NoSuchService(check.ServiceId).Text);
         }
     }
 

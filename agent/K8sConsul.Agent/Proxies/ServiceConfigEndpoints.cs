@@ -4,6 +4,7 @@ using K8sConsul.Agent.Certificates;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Local;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
@@ -71,7 +72,7 @@ internal sealed class ServiceConfigEndpoints(
         using var deadline = new Deadline(LongPoll.WaitOf(request, config().Queries), time, cancellationToken);
         while (true)
         {
-            Task[] registration = request.Argument.Length > 0 ? [registry.State.NextServiceChange(request.Argument)] : [];
+            Task[] registration = request.Argument.Length > 0 ? [registry.NextServiceChange(request.Argument)] : [];
             Result result = await read(request, cancellationToken).ConfigureAwait(false);
             if (result.Hash != request.Query["hash"] || deadline.Token.IsCancellationRequested)
             {

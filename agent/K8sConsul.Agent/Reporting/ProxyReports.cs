@@ -1,5 +1,5 @@
 using System.Text.Json;
-using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Assessments;
 

@@ -1,6 +1,6 @@
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Checks.Probes;
-using K8sConsul.Agent.Configuration.Definitions;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -46,7 +46,7 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
     {
         _scheduler.Veto = id => id == "c" ? "not ready" : null;
         _scheduler.Start("c", Tcp, token: "");
-        _ = _scheduler.RunNowAsync("c");
+        _scheduler.RunNow("c");
         (await _probe.NextRun()).End(CheckResult.Passing("well"));
         Assert.Equal(("c", CheckStatus.Critical, "not ready"), await NextResult());
     }

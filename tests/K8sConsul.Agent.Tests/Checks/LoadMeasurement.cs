@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Checks.Probes;
-using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using K8sConsul.Agent.Tests.Local;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Checks.Probes;
-using K8sConsul.Agent.Configuration.Definitions;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Tests.Checks;

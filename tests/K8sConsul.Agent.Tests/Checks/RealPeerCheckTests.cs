@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Checks.Probes;
-using K8sConsul.Agent.Configuration.Definitions;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using K8sConsul.Go;
 

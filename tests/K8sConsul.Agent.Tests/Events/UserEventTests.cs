@@ -1,6 +1,6 @@
 using K8sConsul.Agent.Events;
-using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Clustering.Sync;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Agent.Tests.Events;

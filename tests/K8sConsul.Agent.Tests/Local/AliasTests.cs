@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Tests.Local;
@@ -99,5 +99,5 @@ public sealed class AliasTests : IDisposable
     private void PutService(string id) => _state.PutService(Define.Service(Define.Record(id)), []);
 
     private void Put(string id, CheckDefinitionRecord? definition = null, string serviceId = "", string status = CheckStatus.Critical) =>
-        Assert.Null(_state.PutCheck(Define.Check(id, serviceId, status) with { Definition = definition }));
+        Assert.True(_state.PutCheck(Define.Check(id, serviceId, status) with { Definition = definition }));
 }

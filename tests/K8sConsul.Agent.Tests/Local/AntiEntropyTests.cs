@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using static K8sConsul.Agent.Tests.Local.Define;
 
@@ -34,10 +35,10 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         };
         await StartAndSettle();
         Assert.Equal(
-            ["read token=agent", "register node token=agent", "deregister service=old token=agent", "register service=web checks=c token=user skip", "deregister check=oldcheck token=agent", "register checks=disk token=user skip"],
+            ["read token=agent", "register node token=agent", "deregister service=old token=agent", "register service=web checks=c token=user skip", "register checks=disk token=user skip", "deregister check=oldcheck token=agent"],
             _catalog.Requests);
         Assert.Equal(
-            ["[Information] Synced node info", "[Information] Deregistered service: service=old", "[Information] Synced service: service=web", "[Information] Deregistered check: check=oldcheck", "[Information] Synced check: check=disk"],
+            ["[Information] Synced node info", "[Information] Deregistered service: service=old", "[Information] Synced service: service=web", "[Information] Synced check: check=disk", "[Information] Deregistered check: check=oldcheck"],
             _logger.Lines);
         Assert.True(_sync.FirstFullSync.IsCompletedSuccessfully);
     }
@@ -396,7 +397,7 @@ public sealed class AntiEntropyTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_a_hold_only_checks_without_a_result_of_unchanged_services_keep_the_status_of_the_catalog()
+    public async Task After_a_hold_only_checks_without_a_result_keep_the_status_of_the_catalog()
     {
         foreach (string id in (string[])["same", "probed", "moved", "gone"])
         {
@@ -407,16 +408,18 @@ public sealed class AntiEntropyTests : IAsyncDisposable
 
         _sync.Hold();
         await StartAndSettle();
-        _state.PutService(Service(Record("same", "same")), [Check("same", "same")]);
-        _state.PutService(Service(Record("probed", "probed")), [Check("probed", "probed")]);
-        _state.PutService(Service(Record("moved", "moved") with { Port = 81 }), [Check("moved", "moved")]);
+        _state.PutService(Service(Record("same", "same")), [Probed("same")]);
+        _state.PutService(Service(Record("probed", "probed")), [Probed("probed")]);
+        _state.PutService(Service(Record("moved", "moved") with { Port = 81 }), [Probed("moved")]);
         _state.UpdateCheck("probed", CheckStatus.Critical, "connection refused");
         await Settled();
         Assert.Empty(_catalog.Requests);
         _sync.Release();
         await Settled();
         Assert.Equal(
-            ["moved critical", "probed critical", "same passing"], _catalog.Node.Checks.Values.Select(c => $"{c.CheckId} {c.Status}"));
+            ["moved passing", "probed critical", "same passing"], _catalog.Node.Checks.Values.Select(c => $"{c.CheckId} {c.Status}"));
+
+        static LocalCheck Probed(string id) => Check(id, id) with { Definition = new CheckDefinitionRecord { Tcp = "127.0.0.1:1" } };
     }
 
     public async ValueTask DisposeAsync()

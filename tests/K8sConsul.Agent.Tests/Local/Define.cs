@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Configuration.Definitions;
-using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Tests.Local;

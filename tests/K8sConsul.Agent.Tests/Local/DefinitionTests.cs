@@ -1,6 +1,7 @@
 using System.Text;
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.State.Records;
 using static K8sConsul.Agent.Tests.Local.Define;

@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Storage;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using static K8sConsul.Agent.Tests.Local.Define;
 
@@ -390,6 +391,40 @@ public sealed class LocalRegistryTests : IDisposable
         Assert.Empty(Directory.EnumerateFiles(Path.Combine(_data, "checks", "state")));
     }
 
+    [Theory]
+    [InlineData(29, StatusOrigin.Result, CheckStatus.Passing)]
+    [InlineData(30, StatusOrigin.Unread, CheckStatus.Critical)]
+    [InlineData(89, StatusOrigin.Unread, CheckStatus.Critical)]
+    [InlineData(90, StatusOrigin.Result, CheckStatus.Critical)]
+    public void A_TTL_report_that_expired_within_the_grace_leaves_the_status_to_the_catalog(int seconds, StatusOrigin origin, string status)
+    {
+        Assert.Null(_registry.RegisterCheck(Defined(new() { Ttl = TimeSpan.FromSeconds(30) }, name: "ttl"), RegistrationSource.Api));
+        Assert.Null(_registry.UpdateTtl("ttl", CheckStatus.Passing, "well"));
+        _time.Advance(TimeSpan.FromSeconds(seconds));
+
+        (_state, _registry) = Restart(grace: TimeSpan.FromSeconds(60));
+        _registry.Restore();
+
+        Assert.Equal((origin, status), (_state.Current.Checks["ttl"].Origin, _state.Current.Checks["ttl"].Status));
+    }
+
+    [Fact]
+    public void A_service_is_not_reaped_for_an_initial_status_that_is_withheld()
+    {
+        (_state, _registry) = Restart(grace: TimeSpan.FromSeconds(30));
+        var ttl = new CheckDefinitionRecord { Ttl = TimeSpan.FromHours(1), DeregisterCriticalServiceAfter = TimeSpan.FromMinutes(1) };
+        Register(new ServiceDefinition(Record("web")));
+        Assert.Null(_registry.RegisterCheck(Defined(ttl, name: "ttl", serviceId: "web"), RegistrationSource.Api));
+        _time.Advance(TimeSpan.FromMinutes(2));
+
+        _registry.ReapCritical();
+        Assert.Equal(["web"], _state.Current.Services.Keys);
+
+        _state.UpdateCheck("ttl", CheckStatus.Critical, "");
+        _registry.ReapCritical();
+        Assert.Empty(_state.Current.Services);
+    }
+
     [Fact]
     public void Files_that_are_damaged_or_half_written_are_skipped_and_the_others_restored()
     {
@@ -558,11 +593,11 @@ public sealed class LocalRegistryTests : IDisposable
 
     private void Register(ServiceDefinition service) => Assert.Null(_registry.RegisterService(service, RegistrationSource.Api));
 
-    private (LocalState State, LocalRegistry Registry) Restart()
+    private (LocalState State, LocalRegistry Registry) Restart(TimeSpan grace = default)
     {
         _state?.Dispose();
         _runner.Running.Clear();
-        LocalState state = new(new LocalStateOptions("n1", TimeSpan.FromMinutes(5)), _time, static max => max);
+        LocalState state = new(new LocalStateOptions("n1", TimeSpan.FromMinutes(5)), _time, static max => max) { RestartGrace = grace };
         return (state, new LocalRegistry(state, _runner, _gate, new RegistrationStore(_data, _logger), new RegistryOptions(), _time, _logger));
     }
 

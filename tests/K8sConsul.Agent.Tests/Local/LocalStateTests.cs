@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using static K8sConsul.Agent.Tests.Local.Define;
 
@@ -46,14 +47,14 @@ public sealed class LocalStateTests : IDisposable
     [Fact]
     public void A_check_of_a_service_that_does_not_exist_is_refused()
     {
-        Assert.Equal(Refusal.Internal("ServiceID \"nope\" does not exist"), _state.PutCheck(Check("c", "nope")));
+        Assert.False(_state.PutCheck(Check("c", "nope")));
     }
 
     [Fact]
     public void A_check_takes_name_and_tags_of_its_service_and_follows_them()
     {
         _state.PutService(Service(Record("www", "web") with { Tags = ["a"] }), []);
-        Assert.Null(_state.PutCheck(Check("c", "web")));
+        Assert.True(_state.PutCheck(Check("c", "web")));
         Assert.Equal("www", _state.Current.Checks["c"].Record.ServiceName);
         _state.PutService(Service(Record("www", "web") with { Tags = ["b"] }), []);
         Assert.Equal(["b"], _state.Current.Checks["c"].Record.ServiceTags);
@@ -84,6 +85,21 @@ public sealed class LocalStateTests : IDisposable
         _state.UpdateCheck("c", CheckStatus.Passing, "newer output");
         Assert.Equal(before + 2, _syncsWanted);
         Assert.False(_state.Current.Checks["c"].InSync);
+    }
+
+    [Fact]
+    public void The_first_result_wants_a_sync_at_once_also_with_the_initial_status()
+    {
+        _state.PutCheck(Check("c") with { Definition = new CheckDefinitionRecord { Tcp = "127.0.0.1:1" } });
+        MarkAllInSync();
+        int before = _syncsWanted;
+
+        _state.UpdateCheck("c", CheckStatus.Critical, "connection refused");
+        Assert.Equal((before + 1, false), (_syncsWanted, _state.Current.Checks["c"].InSync));
+
+        MarkAllInSync();
+        _state.UpdateCheck("c", CheckStatus.Critical, "timeout");
+        Assert.Equal((before + 1, true), (_syncsWanted, _state.Current.Checks["c"].InSync));
     }
 
     [Fact]
@@ -174,17 +190,19 @@ public sealed class LocalStateTests : IDisposable
     [Fact]
     public async Task Waiting_for_a_service_ends_with_its_change_its_removal_and_nothing_else()
     {
+        var waiters = new ServiceWaiters(_state);
+        _state.OnServiceChanged(waiters.Wake);
         _state.PutService(Service(Record("web")), []);
-        Assert.True(_state.NextServiceChange("nope").IsCompleted);
+        Assert.True(waiters.NextChange("nope").IsCompleted);
 
-        Task waiting = _state.NextServiceChange("web");
+        Task waiting = waiters.NextChange("web");
         _state.PutService(Service(Record("web")), [Check("c", "web")]);
         _state.PutService(Service(Record("api")), []);
         Assert.False(waiting.IsCompleted);
         _state.PutService(Service(Record("web") with { Port = 9 }), []);
         await waiting.WaitAsync(Eventually.Timeout);
 
-        Task removed = _state.NextServiceChange("web");
+        Task removed = waiters.NextChange("web");
         Assert.False(removed.IsCompleted);
         _state.RemoveService("web");
         await removed.WaitAsync(Eventually.Timeout);

@@ -3,6 +3,7 @@ using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.Agent.Tests.Checks;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 using static K8sConsul.Agent.Tests.Local.Define;

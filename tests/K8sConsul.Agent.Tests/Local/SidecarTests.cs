@@ -4,6 +4,7 @@ using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.Agent.Tests.Configuration;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -127,7 +128,7 @@ public sealed class SidecarTests : IDisposable
         Assert.Null(Register("web", parent: Checks));
         Assert.Equal(("http://127.0.0.1:21500/up?x=1", "127.0.0.1:21501/s"), (_runner.Running["a"].Http, _runner.Running["b"].Grpc));
 
-        Task reconfigured = _registry.State.NextServiceChange(Sidecar);
+        Task reconfigured = _registry.NextServiceChange(Sidecar);
         _registry.DeregisterCheck("b");
         Assert.True(reconfigured.IsCompleted);
 

@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 
 namespace K8sConsul.Agent.Tests.Local;
 

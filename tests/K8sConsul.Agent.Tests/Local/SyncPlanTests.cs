@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 using static K8sConsul.Agent.Tests.Local.Define;
 
@@ -54,8 +54,8 @@ public sealed class SyncPlanTests
     public void Tags_are_adopted_with_tag_override_only()
     {
         LocalSnapshot local = LocalSnapshot.Empty
-            .WithService(Hashed(Record("x", "open") with { Tags = ["mine"], EnableTagOverride = true }))
-            .WithService(Hashed(Record("x", "own") with { Tags = ["mine"] }));
+            .WithService(Service(Record("x", "open") with { Tags = ["mine"], EnableTagOverride = true }))
+            .WithService(Service(Record("x", "own") with { Tags = ["mine"] }));
         RemoteNode remote = new()
         {
             Info = Node,
@@ -66,7 +66,6 @@ public sealed class SyncPlanTests
         LocalSnapshot marked = SyncComparison.Reconcile(local, Node, remote, deferOutput: true);
         Assert.Equal(["theirs"], marked.Services["open"].Record.Tags);
         Assert.True(marked.Services["open"].InSync);
-        Assert.NotEqual(local.Services["open"].ContentHash, marked.Services["open"].ContentHash);
         Assert.Equal(["mine"], marked.Services["own"].Record.Tags);
         Assert.False(marked.Services["own"].InSync);
     }
@@ -74,7 +73,7 @@ public sealed class SyncPlanTests
     [Fact]
     public void Tagged_addresses_of_the_servers_are_taken_over()
     {
-        LocalSnapshot local = LocalSnapshot.Empty.WithService(Hashed(Record("web", "web")));
+        LocalSnapshot local = LocalSnapshot.Empty.WithService(Service(Record("web", "web")));
         ServiceRecord there = Record("web", "web") with { TaggedAddresses = [new("consul-virtual", "240.0.0.1", 80)] };
         RemoteNode remote = new() { Info = Node, Services = ImmutableSortedDictionary.Create<string, ServiceRecord>(StringComparer.Ordinal).Add("web", there) };
         LocalSnapshot marked = SyncComparison.Reconcile(local, Node, remote, deferOutput: true);
@@ -94,8 +93,6 @@ public sealed class SyncPlanTests
             [new SyncOperation.Service("web", ["same"]), new SyncOperation.Check("other")],
             SyncPlan.Of(local, id => local.Services[id].Token, id => local.Checks[id].Token));
     }
-
-    private static LocalService Hashed(ServiceRecord record) => Service(record) with { ContentHash = ContentHash.Of(record) };
 
     private static void FillRandomly(LocalState state, Random random)
     {

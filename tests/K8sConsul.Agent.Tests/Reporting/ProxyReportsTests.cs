@@ -1,6 +1,6 @@
 using K8sConsul.Acl;
-using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Reporting;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Assessments;
 

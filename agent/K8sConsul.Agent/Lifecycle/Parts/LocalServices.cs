@@ -7,6 +7,7 @@ using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Outcomes;
 using Microsoft.Extensions.Logging;
 
@@ -15,8 +16,6 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// <summary>The agent's own services: their checks run, and the catalog is kept in step with them.</summary>
 internal sealed partial class LocalServices : IAgentPart
 {
-    private static readonly TimeSpan FirstRunTimeout = TimeSpan.FromSeconds(2);
-
     private readonly AgentContext _agent;
     private readonly ILogger _logger;
     private readonly LocalState _state;
@@ -28,17 +27,17 @@ internal sealed partial class LocalServices : IAgentPart
         _agent = agent;
         _logger = agent.Logger;
         RuntimeConfig config = agent.Config;
-        _state = new LocalState(LocalSettings.State(config), agent.Time, AgentContext.Stagger);
+        _state = new LocalState(LocalSettings.State(config), agent.Time, AgentContext.Stagger) { RestartGrace = agent.Restart.Grace };
         _scheduler = new CheckScheduler(
             config.Identity.NodeName,
             LocalSettings.Checks(config),
             CheckScheduler.StandardProbes(new ProbeTls(agent.Tls.CheckClient), agent.Time),
             (id, status, output) => _state.UpdateCheck(id, status, output),
             new RemoteAliasRunner(new RemoteNodeHealthReader(cluster, agent.Source), agent.Time),
-            AgentContext.Stagger,
+            _state.FirstRunDelay,
             agent.Time,
             _logger);
-        ProxyReadiness = new ProxyReadiness(() => _state.Current, id => _ = _scheduler.RunNowAsync(id), agent.Time);
+        ProxyReadiness = new ProxyReadiness(() => _state.Current, _scheduler.RunNow, agent.Time);
         _scheduler.Veto = ProxyReadiness.WhyCheckFails;
         var catalog = new CatalogSync(cluster, () => agent.Source, _logger) { FindRefusalAsync = gossip.Lan.FindIdentityRefusalAsync };
         Sync = new AntiEntropy(_state, catalog, agent.Tokens, AgentContext.Stagger, agent.Time, _logger)
@@ -73,29 +72,14 @@ internal sealed partial class LocalServices : IAgentPart
 
         // What a file defines wins over what the API had registered under the same name.
         Registry.Restore();
-        await RunMeshChecksAsync(cancellationToken).ConfigureAwait(false);
+        foreach (string checkId in _state.KeepHealthOfMesh())
+        {
+            _scheduler.RunNow(checkId);
+        }
+
         await _reaper.StartAsync(cancellationToken).ConfigureAwait(false);
         Sync.Start();
         LogSyncerStarted();
-    }
-
-    /// <summary>
-    /// Checks start as critical. Proxies serve through a restart of their agent, but would lose their callers if that status were synced.
-    /// </summary>
-    private async Task RunMeshChecksAsync(CancellationToken cancellationToken)
-    {
-        LocalSnapshot local = _state.Current;
-        IEnumerable<Task> runs = local.Services.Values
-            .Where(static service => service.Record.Kind.Length > 0 /* a sidecar or a gateway */)
-            .SelectMany(static proxy => new[] { proxy.Id, proxy.Record.Proxy?.DestinationServiceId, string.Empty /* the node */ })
-            .OfType<string>()
-            .Distinct(StringComparer.Ordinal)
-            .SelectMany(id => local.ChecksOf(id))
-            .Select(check => _scheduler.RunNowAsync(check.Id));
-
-        // A slower check stays critical until it has a result.
-        await Task.WhenAll(runs).WaitAsync(FirstRunTimeout, _agent.Time, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Takes over the configuration in force. What is refused keeps the form that it had.</summary>

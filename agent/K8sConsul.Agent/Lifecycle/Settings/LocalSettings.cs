@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Lifecycle.Settings;

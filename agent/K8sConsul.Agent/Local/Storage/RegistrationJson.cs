@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Api.Json;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
 using K8sConsul.State.Records;

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Hosting;
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Logging;
 using K8sConsul.Outcomes;
@@ -86,8 +87,8 @@ public sealed partial class RegistrationStore
 
     internal IEnumerable<LocalCheck> LoadChecks() => LoadAll("check", _checks, RegistrationJson.ReadCheck);
 
-    /// <summary>The last report, unless there is none or it has expired; then its file is removed.</summary>
-    internal PersistedCheckState? LoadState(string checkId, DateTimeOffset now)
+    /// <summary>The last report, or null. Its file is removed if it had expired at <paramref name="expiredBy"/>.</summary>
+    internal PersistedCheckState? LoadState(string checkId, DateTimeOffset expiredBy)
     {
         string? path = Array.Find([Path.Combine(_states, FileName(checkId)), Path.Combine(_states, LaterFileName(checkId))], File.Exists);
         if (path is null || Load("check state", path, RegistrationJson.ReadState) is not { } state)
@@ -95,14 +96,13 @@ public sealed partial class RegistrationStore
             return null;
         }
 
-        if (now < state.Expires)
+        if (state.Expires <= expiredBy)
         {
-            return state;
+            LogStateExpired(_logger, checkId);
+            Try(() => Remove(path));
         }
 
-        LogStateExpired(_logger, checkId);
-        Try(() => Remove(path));
-        return null;
+        return state;
     }
 
     private List<T> LoadAll<T>(string kind, string directory, Func<GoJsonValue, T?> read)

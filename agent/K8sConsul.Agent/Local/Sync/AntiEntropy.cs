@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Sync;
 using K8sConsul.Outcomes;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -13,7 +14,7 @@ public interface ISyncGate
 }
 
 /// <summary>
-/// Keeps the catalog in step with the agent. One loop owns the timing (<see cref="SyncMachine"/>) and all requests to the
+/// Keeps the catalog in step with the agent. One loop owns the timing (<see cref="AgentSync"/>) and all requests to the
 /// catalog; everybody else only wakes it.
 /// </summary>
 public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
@@ -25,24 +26,19 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
     private readonly ISyncTokens _tokens;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly SyncLog _log;
     private readonly WakeSignal _wake = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly long _start;
 
-    // Guards the machine: triggers come from everywhere.
+    // Guards _sync: triggers come from everywhere.
     private readonly Lock _lock = new();
-    private readonly SyncMachine _machine;
+    private readonly AgentSync _sync;
     private readonly TaskCompletionSource _firstFullSync = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _loop = Task.CompletedTask;
 
     // Completed by the next sync that starts; null while nobody waits for one.
     private TaskCompletionSource? _flushed;
-    private bool _isHeld;
-    private bool _wasHeld;
-    private bool _isSuspended;
-
-    // Why ACLs denied a write, until a full sync has shown that they no longer do.
-    private volatile string? _denial;
 
     public AntiEntropy(LocalState state, ICatalogSync catalog, ISyncTokens tokens, Stagger stagger, TimeProvider time, ILogger logger)
     {
@@ -51,8 +47,9 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
         _tokens = tokens;
         _time = time;
         _logger = logger;
+        _log = new SyncLog(logger);
         _start = time.GetTimestamp();
-        _machine = new SyncMachine(stagger, TimeSpan.Zero);
+        _sync = new AgentSync(state, tokens, stagger);
         state.OnSyncNeeded(TriggerChanges);
     }
 
@@ -60,7 +57,7 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
     public Task FirstFullSync => _firstFullSync.Task;
 
     /// <summary>Whether ACLs denied a request since the last full sync that succeeded entirely.</summary>
-    public bool IsDenied => _denial is not null;
+    public bool IsDenied => _sync.Denial is not null;
 
     /// <summary>Counts the outcome of each sync.</summary>
     public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Sync);
@@ -69,21 +66,13 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
     public void Start() => _loop = RunAsync(_stop.Token);
 
     /// <summary>Something local has changed.</summary>
-    public void TriggerChanges() => Tell(static machine => machine.TriggerChanges());
+    public void TriggerChanges() => Tell(static sync => sync.TriggerChanges());
 
     /// <summary>A server has joined: soon there may be somebody to sync with.</summary>
-    public void ServerJoined()
-    {
-        lock (_lock)
-        {
-            _machine.ServerJoined(Now);
-        }
-
-        _wake.Wake();
-    }
+    public void ServerJoined() => Tell(sync => sync.ServerJoined(Now));
 
     /// <summary>Compares with the catalog now: it may have been restored from a snapshot.</summary>
-    public void Resync() => Tell(machine => machine.Resync(Now));
+    public void Resync() => Tell(sync => sync.Resync(Now));
 
     /// <summary>
     /// Waits until the loop has tried to send every change made before the call, for two seconds at most. Does not wait while syncs
@@ -94,12 +83,12 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
         Task flushed;
         lock (_lock)
         {
-            if (_isHeld || _machine.IsFailing || _loop.IsCompleted)
+            if (_sync.IsHeld || _sync.IsFailing || _loop.IsCompleted)
             {
                 return;
             }
 
-            _machine.TriggerChanges();
+            _sync.TriggerChanges();
             flushed = (_flushed ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
 
@@ -108,38 +97,27 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    /// <summary>
-    /// Leaves the catalog alone until <see cref="Release"/>, because the services of the previous run are still being registered again.
-    /// Call once, before <see cref="Start"/>.
-    /// </summary>
-    public void Hold() => Tell(machine =>
-    {
-        _isHeld = _wasHeld = true;
-        machine.Pause();
-    });
+    /// <inheritdoc cref="AgentSync.Hold"/>
+    public void Hold() => Tell(static sync => sync.Hold());
 
-    /// <summary>Ends <see cref="Hold"/>. Call once.</summary>
-    public void Release() => Tell(machine =>
-    {
-        _isHeld = false;
-        machine.Resume();
-    });
+    /// <inheritdoc cref="AgentSync.Release"/>
+    public void Release() => Tell(static sync => sync.Release());
 
     /// <summary>Starts no sync until <see cref="EndSuspension"/>, and waits for the running one as <see cref="FlushAsync"/> does.</summary>
     public Task SuspendAsync(CancellationToken cancellationToken)
     {
-        Tell(_ => _isSuspended = true);
+        Tell(static sync => sync.IsSuspended = true);
         return FlushAsync(cancellationToken);
     }
 
-    public void EndSuspension() => Tell(_ => _isSuspended = false);
+    public void EndSuspension() => Tell(static sync => sync.IsSuspended = false);
 
     /// <summary>How many members the LAN pool has.</summary>
-    public void SetClusterSize(int members) => Tell(machine => machine.Members = Math.Max(1, members));
+    public void SetClusterSize(int members) => Tell(sync => sync.SetClusterSize(members));
 
-    public void Pause() => Tell(static machine => machine.Pause());
+    public void Pause() => Tell(static sync => sync.Pause());
 
-    public void Resume() => Tell(static machine => machine.Resume());
+    public void Resume() => Tell(static sync => sync.Resume());
 
     public async ValueTask DisposeAsync()
     {
@@ -162,27 +140,17 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
 
-    private (string, string, string) Tokens => (_tokens.Agent, _tokens.Default, _tokens.ConfigFileRegistration);
-
     private async Task RunAsync(CancellationToken stop)
     {
-        (string, string, string) lastTokens = Tokens;
         while (!stop.IsCancellationRequested)
         {
             SyncStep step;
-            TimeSpan? until = null;
+            TimeSpan? until;
             TaskCompletionSource? flushed = null;
-            (string, string, string) tokens = Tokens;
             lock (_lock)
             {
-                if (tokens != lastTokens)
-                {
-                    lastTokens = tokens;
-                    _machine.Resync(Now);
-                }
-
-                step = _isSuspended ? SyncStep.Wait : _machine.Next(Now, out until);
-                if (step != SyncStep.Wait || _machine.IsFailing || _isSuspended)
+                step = _sync.Next(Now, out until);
+                if (step != SyncStep.Wait || _sync.IsFailing || _sync.IsSuspended)
                 {
                     (flushed, _flushed) = (_flushed, null);
                 }
@@ -203,12 +171,12 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
 
     private async Task SyncAsync(SyncStep step, CancellationToken stop)
     {
-        var run = new SyncRun(_state, _catalog, _tokens, _logger) { InheritsResults = _wasHeld && !FirstFullSync.IsCompleted };
+        var run = new SyncRun(_state, _catalog, _tokens, _log);
         SyncOutcome outcome = SyncOutcome.Failed;
         using JobWork work = Job.Begin();
         try
         {
-            outcome = await (step == SyncStep.Full ? run.FullAsync(stop) : run.ChangesAsync(stop)).ConfigureAwait(false);
+            outcome = await run.RunAsync(step, stop).ConfigureAwait(false);
         }
         catch (Exception e) when (e is not OperationCanceledException || !stop.IsCancellationRequested)
         {
@@ -216,40 +184,28 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
             LogSyncBroken(_logger, e);
         }
 
+        string error = run.Error ?? "the sync broke off; the log says why";
+        string? denial;
+        bool hasSynced;
         lock (_lock)
         {
-            if (step == SyncStep.Full)
-            {
-                _machine.FullSyncEnded(outcome, Now);
-            }
-            else
-            {
-                _machine.PartialSyncEnded(outcome, Now);
-            }
+            _sync.Ended(step, outcome, error, Now);
+            denial = _sync.Denial;
+            hasSynced = _sync.HasSynced;
         }
 
-        string error = run.Error ?? "the sync broke off; the log says why";
-        if (outcome is SyncOutcome.Denied or SyncOutcome.ReadDenied)
-        {
-            _denial = error;
-        }
-        else if (step == SyncStep.Full && outcome == SyncOutcome.Done)
-        {
-            _denial = null;
-        }
-
-        Job.Record(outcome == SyncOutcome.Failed ? error : _denial);
-        if (step == SyncStep.Full && outcome != SyncOutcome.Failed)
+        Job.Record(outcome == SyncOutcome.Failed ? error : denial);
+        if (hasSynced)
         {
             _firstFullSync.TrySetResult();
         }
     }
 
-    private void Tell(Action<SyncMachine> what)
+    private void Tell(Action<AgentSync> what)
     {
         lock (_lock)
         {
-            what(_machine);
+            what(_sync);
         }
 
         _wake.Wake();

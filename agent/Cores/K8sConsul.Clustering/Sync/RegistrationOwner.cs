@@ -1,4 +1,4 @@
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>Who registered a service or check. It decides which token writes it to the catalog, and may remove it.</summary>
 internal sealed record RegistrationOwner(string Token, RegistrationSource Source)

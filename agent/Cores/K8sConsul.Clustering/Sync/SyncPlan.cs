@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>One request that brings the catalog closer to the agent.</summary>
 internal abstract record SyncOperation
@@ -35,7 +35,8 @@ internal static class SyncPlan
     }
 
     /// <summary>
-    /// Node, then services, then checks, each in byte order. Checks ride with their service only under the same token,
+    /// Node, then services, then checks, each in byte order, without what <see cref="KnownHealth"/> withholds.
+    /// Checks ride with their service only under the same token,
     /// so that none gains the rights of the service's token; the functions give the token of a service id and a check id.
     /// </summary>
     public static IReadOnlyList<SyncOperation> Of(LocalSnapshot local, Func<string, string> serviceToken, Func<string, string> checkToken)
@@ -54,7 +55,7 @@ internal static class SyncPlan
 
         foreach (LocalService service in local.Services.Values)
         {
-            if (service.InSync)
+            if (service.InSync || !KnownHealth.MayWrite(local, service))
             {
                 continue;
             }
@@ -70,20 +71,21 @@ internal static class SyncPlan
             operations.Add(new SyncOperation.Service(service.Id, checks));
         }
 
+        foreach (LocalCheck check in local.Checks.Values)
+        {
+            if (!check.InSync && !riding.Contains(check.Id) && KnownHealth.MayWrite(local, check))
+            {
+                operations.Add(new SyncOperation.Check(check.Id));
+            }
+        }
+
+        // Last, so that a service is never without both a failing check and the one that replaces it.
         foreach ((string id, string serviceId) in local.DeletedChecks)
         {
             // Deregistering the service takes its checks with it.
             if (!local.DeletedServices.Contains(serviceId))
             {
                 operations.Add(new SyncOperation.RemoveCheck(id));
-            }
-        }
-
-        foreach (LocalCheck check in local.Checks.Values)
-        {
-            if (!check.InSync && !riding.Contains(check.Id))
-            {
-                operations.Add(new SyncOperation.Check(check.Id));
             }
         }
 

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using K8sConsul.Agent.Configuration.Definitions;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>The agent's services and checks at one moment. Never changes; readers keep it as long as they like.</summary>
 public sealed record LocalSnapshot
@@ -38,6 +37,9 @@ public sealed record LocalSnapshot
     internal ImmutableDictionary<string, ImmutableSortedSet<string>> CheckIdsByService { get; init; } =
         ImmutableDictionary.Create<string, ImmutableSortedSet<string>>(StringComparer.Ordinal);
 
+    /// <summary>Exactly the ids of those <see cref="Checks"/> that are <see cref="LocalCheck.IsUnknown"/>. Usually empty.</summary>
+    internal ImmutableSortedSet<string> UnknownChecks { get; init; } = NoIds;
+
     /// <summary>Checks of one service, or of the node for the empty id, in order of their ids.</summary>
     public IEnumerable<LocalCheck> ChecksOf(string serviceId)
     {
@@ -48,9 +50,6 @@ public sealed record LocalSnapshot
     }
 
     public bool TryGetService(string id, [NotNullWhen(true)] out LocalService? service) => Services.TryGetValue(id, out service);
-
-    /// <summary>The proxy that was registered as the <c>sidecar_service</c> of a service.</summary>
-    public LocalService? SidecarOf(string id) => Services.GetValueOrDefault(Sidecars.IdOf(id)) is { IsSidecar: true } found ? found : null;
 
     internal LocalSnapshot WithCheck(LocalCheck check)
     {
@@ -70,6 +69,7 @@ public sealed record LocalSnapshot
         {
             Checks = Checks.SetItem(check.Id, check),
             CheckIdsByService = index,
+            UnknownChecks = check.IsUnknown ? UnknownChecks.Add(check.Id) : UnknownChecks.Remove(check.Id),
             DeletedChecks = DeletedChecks.Remove(check.Id),
             DeletedCheckOwners = DeletedCheckOwners.Remove(check.Id),
         };
@@ -80,6 +80,7 @@ public sealed record LocalSnapshot
     {
         Checks = Checks.Remove(check.Id),
         CheckIdsByService = Unindex(CheckIdsByService, check),
+        UnknownChecks = UnknownChecks.Remove(check.Id),
         DeletedChecks = DeletedChecks.SetItem(check.Id, check.ServiceId),
         DeletedCheckOwners = DeletedCheckOwners.SetItem(
             check.Id, new RegistrationOwner(check.Token, check.Source) { RemovalToken = removalToken }),

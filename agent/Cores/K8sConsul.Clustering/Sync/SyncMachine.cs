@@ -1,7 +1,7 @@
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>What anti-entropy should do now.</summary>
-internal enum SyncStep
+public enum SyncStep
 {
     Wait,
     Full,
@@ -9,7 +9,7 @@ internal enum SyncStep
 }
 
 /// <summary>How a sync ended.</summary>
-internal enum SyncOutcome
+public enum SyncOutcome
 {
     Done,
 

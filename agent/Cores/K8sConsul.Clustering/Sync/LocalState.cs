@@ -1,6 +1,6 @@
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>How the state treats the output of checks.</summary>
 /// <param name="NodeName">The name of this node; an alias check may name it.</param>
@@ -25,6 +25,7 @@ public sealed partial class LocalState : IDisposable
     private volatile LocalSnapshot _current = LocalSnapshot.Empty;
     private volatile LocalStateOptions _options;
     private volatile Action _syncNeeded = static () => { };
+    private volatile Action<string> _serviceChanged = static _ => { };
     private long _revision;
     private NodeInfo? _node;
     private bool _disposed;
@@ -34,6 +35,7 @@ public sealed partial class LocalState : IDisposable
         _options = options;
         _time = time;
         _stagger = stagger;
+        _start = time.GetTimestamp();
     }
 
     public LocalSnapshot Current => _current;
@@ -45,6 +47,9 @@ public sealed partial class LocalState : IDisposable
 
     /// <summary>Called, outside the lock, whenever something waits to be synced. Set once, before the first change.</summary>
     public void OnSyncNeeded(Action syncNeeded) => _syncNeeded = syncNeeded;
+
+    /// <summary>Called, outside the lock, with the ID of a service that was changed or removed. Set once, before the first change.</summary>
+    public void OnServiceChanged(Action<string> serviceChanged) => _serviceChanged = serviceChanged;
 
     /// <summary>Takes options that were reloaded; output that is already kept stays.</summary>
     public void Reconfigure(LocalStateOptions options) => _options = options;
@@ -72,7 +77,7 @@ public sealed partial class LocalState : IDisposable
     /// </summary>
     public void PutService(LocalService service, IReadOnlyCollection<LocalCheck> checks)
     {
-        List<TaskCompletionSource>? woken = null;
+        bool isChanged;
         lock (_lock)
         {
             LocalSnapshot next = _current;
@@ -92,22 +97,17 @@ public sealed partial class LocalState : IDisposable
             }
 
             bool isStillDenied = old is { WasDenied: true } && string.Equals(old.Token, service.Token, StringComparison.Ordinal);
-            bool inSync = old is { InSync: true } && old.Record.IsSame(record) && (!old.WasDenied || isStillDenied);
-            string hash = ContentHash.Of(record);
+            isChanged = old is null || !old.Record.IsSame(record);
+            bool inSync = old is { InSync: true } && !isChanged && (!old.WasDenied || isStillDenied);
             next = next.WithService(service with
             {
                 Record = record,
-                ContentHash = hash,
                 RegisteredTags = registeredTags,
                 TagsChanged = !inSync && old is not null && (old.TagsChanged || !sameTags),
                 InSync = inSync,
                 WasDenied = isStillDenied,
                 Revision = ++_revision,
             });
-            if (!string.Equals(old?.ContentHash, hash, StringComparison.Ordinal))
-            {
-                TakeWaiters(service.Id, ref woken);
-            }
 
             // The catalog gives a check its service's name and tags; what stays from before has to say the same.
             foreach (LocalCheck kept in next.ChecksOf(service.Id).ToList())
@@ -123,13 +123,17 @@ public sealed partial class LocalState : IDisposable
             _current = SettleAliases(next, service.Id);
         }
 
-        Wake(woken);
+        if (isChanged)
+        {
+            _serviceChanged(service.Id);
+        }
+
         _syncNeeded();
     }
 
     /// <summary>Adds a check or replaces it.</summary>
-    /// <returns>The reason why not: its service does not exist.</returns>
-    public Refusal? PutCheck(LocalCheck check)
+    /// <returns>False if its service does not exist.</returns>
+    public bool PutCheck(LocalCheck check)
     {
         lock (_lock)
         {
@@ -138,7 +142,7 @@ public sealed partial class LocalState : IDisposable
             {
                 if (!next.Services.TryGetValue(check.ServiceId, out LocalService? service))
                 {
-                    return Refusal.Internal($"ServiceID \"{check.ServiceId}\" does not exist");
+                    return false;
                 }
 
                 check = check with { Record = check.Record with { ServiceName = service.Record.Service, ServiceTags = service.Record.Tags } };
@@ -150,11 +154,11 @@ public sealed partial class LocalState : IDisposable
         }
 
         _syncNeeded();
-        return null;
+        return true;
     }
 
     /// <summary>Changes an existing check, without losing a result that arrives meanwhile.</summary>
-    internal LocalCheck SetExposedPort(string checkId, int port)
+    public LocalCheck SetExposedPort(string checkId, int port)
     {
         LocalCheck check;
         lock (_lock)
@@ -172,7 +176,6 @@ public sealed partial class LocalState : IDisposable
     /// <returns>The removed checks' ids, or null when there is no such service.</returns>
     public IReadOnlyList<string>? RemoveService(string id, string? removalToken = null)
     {
-        List<TaskCompletionSource>? woken = null;
         List<string> removed = [];
         lock (_lock)
         {
@@ -189,11 +192,10 @@ public sealed partial class LocalState : IDisposable
             }
 
             next = next.WithoutService(id, removalToken);
-            TakeWaiters(id, ref woken);
             _current = SettleAliases(next, id);
         }
 
-        Wake(woken);
+        _serviceChanged(id);
         _syncNeeded();
         return removed;
     }
@@ -232,11 +234,20 @@ public sealed partial class LocalState : IDisposable
     private LocalSnapshot Put(LocalSnapshot snapshot, LocalCheck check)
     {
         LocalCheck? old = snapshot.Checks.GetValueOrDefault(check.Id);
-        if (old is not null && check.Definition is not null)
+        if (check.Definition is null)
+        {
+            // Nothing runs it: the status that it is given is all there is to know.
+            check = check with { Origin = StatusOrigin.Result };
+        }
+        else if (old is not null)
         {
             // Whoever registers a check again has measured nothing. This is done under the lock, because a result may arrive while the
             // registration is being saved.
-            check = check with { Record = check.Record with { Status = old.Record.Status, Output = old.Record.Output } };
+            check = check with { Record = check.Record with { Status = old.Record.Status, Output = old.Record.Output }, Origin = old.Origin };
+        }
+        else if (check.Origin == StatusOrigin.Initial && IsRestarting)
+        {
+            check = check with { Origin = StatusOrigin.Unread };
         }
 
         if (_options.DiscardCheckOutput && check.Record.Output.Length > 0)

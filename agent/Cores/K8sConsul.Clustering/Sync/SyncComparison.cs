@@ -1,16 +1,13 @@
-using K8sConsul.Server.Leader;
+using K8sConsul.Clustering.Members;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>
 /// Corrects what the agent believes about the catalog by what the catalog says: the first half of a full sync. Pure.
 /// </summary>
 internal static class SyncComparison
 {
-    /// <summary>The check that the leader keeps from gossip.</summary>
-    public const string SerfHealthCheckId = "serfHealth";
-
     /// <summary>Tagged addresses with this prefix are the servers' own and are taken over.</summary>
     private const string ServerPrefix = "consul-";
 
@@ -47,24 +44,13 @@ internal static class SyncComparison
         {
             // A deletion under way stays until the catalog has confirmed it: the answer may be older than the registration.
             DeletedServices = local.DeletedServices.Union(
-                remote.Services.Keys.Where(id => !local.Services.ContainsKey(id) && !string.Equals(id, MemberReconciler.ConsulServiceId, StringComparison.Ordinal))),
+                remote.Services.Keys.Where(id => !local.Services.ContainsKey(id) && !string.Equals(id, MemberRecords.ConsulServiceId, StringComparison.Ordinal))),
             DeletedChecks = local.DeletedChecks.SetItems(
                 remote.Checks.Values
-                    .Where(check => !local.Checks.ContainsKey(check.CheckId) && !string.Equals(check.CheckId, SerfHealthCheckId, StringComparison.Ordinal))
+                    .Where(check => !local.Checks.ContainsKey(check.CheckId) && !string.Equals(check.CheckId, CheckRecord.SerfHealthId, StringComparison.Ordinal))
                     .Select(static check => KeyValuePair.Create(check.CheckId, check.ServiceId))),
         };
     }
-
-    /// <summary>
-    /// The catalog's results for the checks of unchanged services that have no output here yet. After a restart without data,
-    /// a check's initial status would take a healthy instance out of DNS, or put an unhealthy one in.
-    /// </summary>
-    public static IEnumerable<CheckRecord> InheritedResults(LocalSnapshot local, RemoteNode remote) => remote.Checks.Values.Where(result =>
-        local.Checks.GetValueOrDefault(result.CheckId) is { Record.Output.Length: 0 } check
-        && string.Equals(check.ServiceId, result.ServiceId, StringComparison.Ordinal)
-        && local.Services.TryGetValue(check.ServiceId, out LocalService? service)
-        && remote.Services.TryGetValue(check.ServiceId, out ServiceRecord? registered)
-        && Reconcile(service, registered).InSync);
 
     /// <summary>Takes over the tags that the catalog owns, from a read whose token may not see all services.</summary>
     public static LocalSnapshot AdoptTags(LocalSnapshot local, RemoteNode visible)
@@ -134,7 +120,6 @@ internal static class SyncComparison
         return local with
         {
             Record = adopted,
-            ContentHash = adopted.IsSame(local.Record) ? local.ContentHash : ContentHash.Of(adopted),
             TagsChanged = local.TagsChanged && !same,
             InSync = same,
         };

@@ -1,58 +1,52 @@
 using System.Collections.Immutable;
-using Microsoft.Extensions.Logging;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>One full or partial sync: carries out a plan and marks what the catalog has confirmed.</summary>
-internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens tokens, ILogger logger)
+public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens tokens, ISyncLog log)
 {
     private readonly List<string> _errors = [];
     private string? _denial;
     private string? _readError;
 
-    /// <summary>Before a full sync compares, checks take over <see cref="SyncComparison.InheritedResults"/>.</summary>
-    public bool InheritsResults { get; init; }
-
     /// <summary>Why the run did not end as <see cref="SyncOutcome.Done"/>; null if that is not known.</summary>
     public string? Error => _errors.FirstOrDefault() ?? _denial ?? _readError;
 
+    private string AgentToken => tokens.Agent.Length > 0 ? tokens.Agent : tokens.Default;
+
+    /// <summary>Call it once. Its only asynchronous steps are the calls of the catalog.</summary>
+    /// <remarks>
+    /// A registration writes all of a service, so the tags that the catalog owns are read first: whoever set them there must not lose
+    /// them because the agent changes something else.
+    /// </remarks>
+    public Task<SyncOutcome> RunAsync(SyncStep step, CancellationToken stop) =>
+        step == SyncStep.Full || state.Current.Services.Values.Any(static s => !s.InSync && s.CatalogOwnsTags)
+            ? FullAsync(stop)
+            : SendAsync(SyncStep.Partial, stop);
+
     /// <summary>Compares with the catalog, then syncs.</summary>
-    public async Task<SyncOutcome> FullAsync(CancellationToken stop)
+    private async Task<SyncOutcome> FullAsync(CancellationToken stop)
     {
-        RemoteRead read = await catalog.ReadAsync(AgentToken, stop).ConfigureAwait(false);
+        string token = AgentToken;
+        RemoteRead read = await catalog.ReadAsync(token, stop).ConfigureAwait(false);
         if (read.Answer.IsDenied)
         {
-            LogFullSyncFailed(logger, read.Answer.Error);
+            log.SyncFailed(SyncStep.Full, read.Answer.Error);
             _readError = read.Answer.Error;
             return await SyncWithoutComparisonAsync(stop).ConfigureAwait(false);
         }
 
         if (read.Answer.Outcome != CatalogOutcome.Done || read.Node is null)
         {
-            LogFullSyncFailed(logger, read.Answer.Error);
+            log.SyncFailed(SyncStep.Full, read.Answer.Error);
             _readError = read.Answer.Error;
             return SyncOutcome.Failed;
         }
 
-        if (InheritsResults)
-        {
-            state.InheritResults(read.Node);
-        }
-
+        Inherit(read.Node, token);
         state.Reconcile(read.Node);
-        return await RunAsync(static (l, e) => LogFullSyncFailed(l, e), stop).ConfigureAwait(false);
+        return await SendAsync(SyncStep.Full, stop).ConfigureAwait(false);
     }
-
-    /// <summary>Syncs what is marked.</summary>
-    /// <remarks>
-    /// A registration writes all of a service, so the tags that the catalog owns are read first: whoever set them there must not lose
-    /// them because the agent changes something else.
-    /// </remarks>
-    public Task<SyncOutcome> ChangesAsync(CancellationToken stop) => state.Current.Services.Values.Any(static s => !s.InSync && s.CatalogOwnsTags)
-        ? FullAsync(stop)
-        : RunAsync(static (l, e) => LogChangesFailed(l, e), stop);
-
-    private string AgentToken => tokens.Agent.Length > 0 ? tokens.Agent : tokens.Default;
 
     /// <summary>Only the comparison needs the agent token. What is known to differ is sent with its own token, as always.</summary>
     private async Task<SyncOutcome> SyncWithoutComparisonAsync(CancellationToken stop)
@@ -64,7 +58,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
         // These services take something from the catalog before they are written, so they read it with their own tokens.
         LocalSnapshot local = state.Current;
         IEnumerable<string> readers = local.Services.Values
-            .Where(service => InheritsResults || service is { InSync: false, CatalogOwnsTags: true })
+            .Where(static service => service is { InSync: false, CatalogOwnsTags: true })
             .Select(service => ServiceToken(local, service.Id))
             .Except([denied], StringComparer.Ordinal);
         foreach (string token in readers)
@@ -72,41 +66,47 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
             RemoteRead read = await catalog.ReadAsync(token, stop).ConfigureAwait(false);
             if (read.Node is { } visible)
             {
-                if (InheritsResults)
-                {
-                    state.InheritResults(visible);
-                }
-
                 state.AdoptTags(visible);
             }
             else if (!read.Answer.IsDenied)
             {
-                LogFullSyncFailed(logger, read.Answer.Error);
+                log.SyncFailed(SyncStep.Full, read.Answer.Error);
                 _readError = read.Answer.Error;
                 return SyncOutcome.Failed;
             }
         }
 
-        SyncOutcome outcome = await RunAsync(static (l, e) => LogChangesFailed(l, e), stop).ConfigureAwait(false);
+        SyncOutcome outcome = await SendAsync(SyncStep.Full, stop).ConfigureAwait(false);
         return outcome == SyncOutcome.Failed ? SyncOutcome.Failed : SyncOutcome.ReadDenied;
     }
 
-    private async Task<SyncOutcome> RunAsync(Action<ILogger, string> failed, CancellationToken stop)
+    /// <summary>Sends what is marked as out of sync.</summary>
+    private async Task<SyncOutcome> SendAsync(SyncStep step, CancellationToken stop)
     {
         if (state.Node is null)
         {
             return SyncOutcome.Failed;
         }
 
-        LocalSnapshot plan = state.Current;
-        foreach (SyncOperation operation in SyncPlan.Of(plan, id => ServiceToken(plan, id), id => CheckToken(plan, id)))
+        // If this fails, everything else would fail the same way, or write the node's row besides.
+        if (!state.Current.NodeInfoInSync)
         {
-            stop.ThrowIfCancellationRequested();
-            await ExecuteAsync(operation, stop).ConfigureAwait(false);
-            if (operation is SyncOperation.NodeInfo && _errors.Count > 0)
+            await SyncNodeInfoAsync(stop).ConfigureAwait(false);
+        }
+
+        // The node is in the catalog now, so a read that does not show it was filtered.
+        if (_errors.Count == 0 && !state.Current.UnknownChecks.IsEmpty)
+        {
+            await ReadUnknownChecksAsync(step, stop).ConfigureAwait(false);
+        }
+
+        if (_errors.Count == 0)
+        {
+            LocalSnapshot plan = state.Current;
+            foreach (SyncOperation operation in SyncPlan.Of(plan, id => ServiceToken(plan, id), id => CheckToken(plan, id)))
             {
-                // Everything else would fail the same way, or write the node's row besides.
-                break;
+                stop.ThrowIfCancellationRequested();
+                await ExecuteAsync(operation, stop).ConfigureAwait(false);
             }
         }
 
@@ -115,9 +115,45 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
             return _denial is null ? SyncOutcome.Done : SyncOutcome.Denied;
         }
 
-        failed(logger, string.Join("; ", _errors));
+        log.SyncFailed(step, string.Join("; ", _errors));
         return SyncOutcome.Failed;
     }
+
+    /// <summary>Reads with the agent token, and then with the own token of each check that is still unknown.</summary>
+    /// <remarks>Each report of a TTL check causes a partial sync, so only a full sync repeats the reads that have not helped.</remarks>
+    private async Task ReadUnknownChecksAsync(SyncStep step, CancellationToken stop)
+    {
+        HashSet<string> tried = new(StringComparer.Ordinal);
+        while (NextUnknownCheck(step, tried) is { } check)
+        {
+            string token = tried.Count == 0 ? AgentToken : Token(check.Token, check.Source);
+            tried.Add(token);
+            RemoteRead read = await catalog.ReadAsync(token, stop).ConfigureAwait(false);
+            if (read.Answer.IsDenied)
+            {
+                NoteDenial($"the read of the check {check.Id}", read.Answer);
+            }
+            else if (read.Node is null)
+            {
+                _errors.Add(read.Answer.Error);
+                return;
+            }
+
+            Inherit(read.Node ?? new RemoteNode(), token);
+        }
+    }
+
+    private LocalCheck? NextUnknownCheck(SyncStep step, HashSet<string> tried)
+    {
+        LocalSnapshot local = state.Current;
+        return local.UnknownChecks
+            .Select(id => local.Checks[id])
+            .Where(check => step == SyncStep.Full || check.Origin == StatusOrigin.Unread)
+            .FirstOrDefault(check => !tried.Contains(Token(check.Token, check.Source)));
+    }
+
+    private void Inherit(RemoteNode remote, string token) =>
+        state.Inherit(remote, isOwnRead: check => string.Equals(Token(check.Token, check.Source), token, StringComparison.Ordinal));
 
     private void NoteDenial(string what, CatalogAnswer answer) => _denial ??= $"ACLs deny {what}: {answer.Error}";
 
@@ -140,15 +176,15 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
         {
             case CatalogOutcome.Done:
                 state.MarkNodeInfoInSync(node);
-                LogSyncedNode(logger);
+                log.Written(SyncWrite.Node, node.Id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
                 NoteDenial("the node", answer);
                 state.MarkNodeInfoInSync(node);
-                LogNodeBlocked(logger, node.Id);
+                log.Denied(SyncWrite.Node, node.Id);
                 break;
             default:
-                LogNodeFailed(logger, answer.Error);
+                log.Failed(SyncWrite.Node, node.Id, answer.Error);
                 _errors.Add(answer.Error);
                 break;
         }
@@ -158,7 +194,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
     {
         // What is newest now: the plan may be older than the last change.
         LocalSnapshot now = state.Current;
-        if (!now.Services.TryGetValue(operation.Id, out LocalService? service) || service.InSync)
+        if (!now.Services.TryGetValue(operation.Id, out LocalService? service) || service.InSync || !KnownHealth.MayWrite(now, service))
         {
             return;
         }
@@ -166,11 +202,19 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
         string token = ServiceToken(now, service.Id);
         ImmutableArray<LocalCheck> checks =
         [
-            .. now.ChecksOf(service.Id).Where(check => !check.InSync && string.Equals(CheckToken(now, check.Id), token, StringComparison.Ordinal)),
+            .. now.ChecksOf(service.Id)
+                .Where(check => !check.InSync && string.Equals(CheckToken(now, check.Id), token, StringComparison.Ordinal)),
         ];
         NodeInfo node = state.Node!;
         CatalogAnswer answer = await catalog.RegisterAsync(
-            new CatalogRegistration { Node = node, SkipNodeUpdate = now.NodeInfoInSync, Service = service.Record, Checks = [.. checks.Select(static c => c.Record)], Token = token },
+            new CatalogRegistration
+            {
+                Node = node,
+                SkipNodeUpdate = now.NodeInfoInSync,
+                Service = service.Record,
+                Checks = [.. checks.Select(static c => c.Record)],
+                Token = token,
+            },
             stop).ConfigureAwait(false);
         switch (answer.Outcome)
         {
@@ -178,15 +222,15 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
                 // A registration writes the node's row as well.
                 state.MarkNodeInfoInSync(node);
                 state.MarkInSync(service, checks);
-                LogSyncedService(logger, service.Id);
+                log.Written(SyncWrite.Service, service.Id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
                 NoteDenial($"the service {service.Id}", answer);
                 state.MarkInSync(service, checks, wasDenied: true);
-                LogServiceBlocked(logger, service.Id);
+                log.Denied(SyncWrite.Service, service.Id);
                 break;
             default:
-                LogServiceFailed(logger, service.Id, answer.Error);
+                log.Failed(SyncWrite.Service, service.Id, answer.Error);
                 _errors.Add(answer.Error);
                 break;
         }
@@ -195,7 +239,7 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
     private async Task SyncCheckAsync(string id, CancellationToken stop)
     {
         LocalSnapshot now = state.Current;
-        if (!now.Checks.TryGetValue(id, out LocalCheck? check) || check.InSync)
+        if (!now.Checks.TryGetValue(id, out LocalCheck? check) || check.InSync || !KnownHealth.MayWrite(now, check))
         {
             return;
         }
@@ -219,15 +263,15 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
             case CatalogOutcome.Done:
                 state.MarkNodeInfoInSync(node);
                 state.MarkInSync(service: null, [check]);
-                LogSyncedCheck(logger, id);
+                log.Written(SyncWrite.Check, id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
                 NoteDenial($"the check {id}", answer);
                 state.MarkInSync(service: null, [check], wasDenied: true);
-                LogCheckBlocked(logger, id);
+                log.Denied(SyncWrite.Check, id);
                 break;
             default:
-                LogCheckFailed(logger, id, answer.Error);
+                log.Failed(SyncWrite.Check, id, answer.Error);
                 _errors.Add(answer.Error);
                 break;
         }
@@ -248,16 +292,16 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
         {
             case CatalogOutcome.Done or CatalogOutcome.Unknown:
                 state.ForgetDeletedService(id);
-                LogDeregisteredService(logger, id);
+                log.Written(SyncWrite.ServiceRemoval, id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
                 NoteDenial($"the removal of the service {id}", answer);
                 // Forgotten until the next full sync finds it in the catalog again.
                 state.ForgetDeletedService(id);
-                LogServiceDeregistrationBlocked(logger, id);
+                log.Denied(SyncWrite.ServiceRemoval, id);
                 break;
             default:
-                LogServiceDeregistrationFailed(logger, id, answer.Error);
+                log.Failed(SyncWrite.ServiceRemoval, id, answer.Error);
                 _errors.Add(answer.Error);
                 break;
         }
@@ -278,15 +322,15 @@ internal sealed partial class SyncRun(LocalState state, ICatalogSync catalog, IS
         {
             case CatalogOutcome.Done or CatalogOutcome.Unknown:
                 state.ForgetDeletedCheck(id);
-                LogDeregisteredCheck(logger, id);
+                log.Written(SyncWrite.CheckRemoval, id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
                 NoteDenial($"the removal of the check {id}", answer);
                 state.ForgetDeletedCheck(id);
-                LogCheckDeregistrationBlocked(logger, id);
+                log.Denied(SyncWrite.CheckRemoval, id);
                 break;
             default:
-                LogCheckDeregistrationFailed(logger, id, answer.Error);
+                log.Failed(SyncWrite.CheckRemoval, id, answer.Error);
                 _errors.Add(answer.Error);
                 break;
         }

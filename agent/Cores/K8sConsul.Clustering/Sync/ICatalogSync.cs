@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>
 /// The catalog as anti-entropy needs it: one seam to the servers. Implementations answer refusals and failures of the
@@ -57,6 +57,9 @@ public sealed record RemoteNode
     /// <summary>Null when the catalog does not know the node.</summary>
     public NodeInfo? Info { get; init; }
 
+    /// <summary>ACLs have left something out of the response.</summary>
+    public bool IsFiltered { get; init; }
+
     /// <summary>By id.</summary>
     public ImmutableSortedDictionary<string, ServiceRecord> Services { get; init; } =
         ImmutableSortedDictionary.Create<string, ServiceRecord>(StringComparer.Ordinal);
@@ -78,6 +81,20 @@ public sealed record CatalogRegistration
     public ImmutableArray<CheckRecord> Checks { get; init; } = [];
 
     public required string Token { get; init; }
+
+    public RegisterRequest ToRequest(string datacenter) => new()
+    {
+        Datacenter = datacenter,
+        Id = Node.Id,
+        Node = Node.Name,
+        Address = Node.Address,
+        TaggedAddresses = StringMap.Of(Node.TaggedAddresses),
+        NodeMeta = StringMap.Of(Node.Meta),
+        Locality = Node.Locality,
+        SkipNodeUpdate = SkipNodeUpdate,
+        Service = Service,
+        Checks = Checks,
+    };
 }
 
 /// <summary>Exactly one of the two ids is not empty.</summary>

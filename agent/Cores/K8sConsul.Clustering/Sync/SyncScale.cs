@@ -1,4 +1,4 @@
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>Large clusters sync less often, so that the servers' load grows with the logarithm of the cluster's size.</summary>
 internal static class SyncScale

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>Who registered a service or check. Only what the API registered is saved under the data directory.</summary>
 public enum RegistrationSource
@@ -12,25 +12,6 @@ public enum RegistrationSource
 
 /// <summary>A random time from zero up to, not including, <paramref name="max"/>; spreads work of many agents or checks.</summary>
 public delegate TimeSpan Stagger(TimeSpan max);
-
-/// <summary>A request that cannot be met, with Consul's text.</summary>
-public sealed record Refusal(RefusalKind Kind, string Text)
-{
-    /// <summary>If a service is refused because one of its checks cannot run: the reason alone. Otherwise null.</summary>
-    public string? CheckError { get; init; }
-
-    public static Refusal BadRequest(string text) => new(RefusalKind.BadRequest, text);
-
-    public static Refusal Internal(string text) => new(RefusalKind.Internal, text);
-}
-
-/// <summary>Which HTTP status a refusal gets: Consul answers much of this with 500, and clients know it so.</summary>
-public enum RefusalKind
-{
-    BadRequest,
-    NotFound,
-    Internal,
-}
 
 /// <summary>The node's own row of the catalog.</summary>
 public sealed record NodeInfo
@@ -72,9 +53,6 @@ public sealed record LocalService
     /// <summary>It was registered as the <c>sidecar_service</c> of another service, and is removed with that one.</summary>
     public bool IsSidecar { get; init; }
 
-    /// <summary>Changes whenever anything that the agent's API shows of the service changes; lower-case hex.</summary>
-    public string ContentHash { get; init; } = "";
-
     /// <summary>
     /// The tags as they were last registered. With <see cref="ServiceRecord.EnableTagOverride"/> the record has those of the
     /// catalog instead, which the same registration again does not replace.
@@ -99,6 +77,25 @@ public sealed record LocalService
     public string Id => Record.Id;
 }
 
+/// <summary>Where the status of a check comes from. <see cref="KnownHealth"/> decides which may be written to the catalog.</summary>
+public enum StatusOrigin
+{
+    /// <summary>The check has no result yet, and its initial status is in force.</summary>
+    Initial,
+
+    /// <summary>The check has no result yet, and the catalog may have one from before the restart. It has not been read for it.</summary>
+    Unread,
+
+    /// <summary>As <see cref="Unread"/>, but ACLs have hidden it from the agent token and from the check's own.</summary>
+    Unreadable,
+
+    /// <summary>The check has no result yet, and has the status that the catalog had before the restart.</summary>
+    Catalog,
+
+    /// <summary>A run, a report or the end of a TTL.</summary>
+    Result,
+}
+
 /// <summary>A check of this agent, with its current status.</summary>
 public sealed record LocalCheck
 {
@@ -111,6 +108,8 @@ public sealed record LocalCheck
     public string Token { get; init; } = "";
 
     public required RegistrationSource Source { get; init; }
+
+    public StatusOrigin Origin { get; init; }
 
     /// <summary>When the status became critical, on the monotonic clock of the state; null while it is not.</summary>
     public long? CriticalSince { get; init; }
@@ -131,4 +130,7 @@ public sealed record LocalCheck
     public string ServiceId => Record.ServiceId;
 
     public string Status => Record.Status;
+
+    /// <summary>The catalog may know its status better, and has not shown it.</summary>
+    internal bool IsUnknown => Origin is StatusOrigin.Unread or StatusOrigin.Unreadable;
 }

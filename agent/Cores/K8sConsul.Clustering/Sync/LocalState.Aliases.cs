@@ -1,7 +1,6 @@
-using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>Alias checks of local services: they are settled within the change that moves them, so that no reader sees them lag.</summary>
 public sealed partial class LocalState
@@ -56,7 +55,8 @@ public sealed partial class LocalState
             {
                 LocalCheck alias = snapshot.Checks.GetValueOrDefault(id)!;
                 (string status, string output) = AliasRule.Evaluate(snapshot, alias.Definition!.AliasService, _options.NodeName);
-                (LocalSnapshot next, _) = Update(snapshot, alias, status, output.Length > AliasOutputMax ? output[..AliasOutputMax] : output);
+                string kept = output.Length > AliasOutputMax ? output[..AliasOutputMax] : output;
+                (LocalSnapshot next, _) = Update(snapshot, alias, status, kept, StatusOrigin.Result);
                 if (!ReferenceEquals(next, snapshot))
                 {
                     snapshot = next;

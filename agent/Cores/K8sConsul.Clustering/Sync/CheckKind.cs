@@ -1,6 +1,6 @@
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Configuration.Definitions;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>How a check finds out its status.</summary>
 public enum CheckKind

@@ -1,7 +1,7 @@
 using K8sConsul.Mesh;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 public sealed partial class LocalState
 {
@@ -9,8 +9,8 @@ public sealed partial class LocalState
     private readonly Dictionary<string, ITimer> _deferrals = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Takes a result. A change of status is synced at once; a change of output alone waits, so that a chatty check does
-    /// not write to the catalog with each run.
+    /// Takes a result. The first result and a change of status are synced at once. A change of output alone waits, so that a chatty
+    /// check does not write to the catalog with each run.
     /// </summary>
     /// <returns>False when there is no such check.</returns>
     public bool UpdateCheck(string id, string status, string output)
@@ -23,7 +23,7 @@ public sealed partial class LocalState
                 return false;
             }
 
-            (LocalSnapshot next, dirty) = Update(_current, check, status, output);
+            (LocalSnapshot next, dirty) = Update(_current, check, status, output, StatusOrigin.Result);
             _current = ReferenceEquals(next, _current) ? next : SettleAliases(next, check.ServiceId);
         }
 
@@ -40,25 +40,29 @@ public sealed partial class LocalState
         check.Record.Type == "ttl"
         && snapshot.Services.GetValueOrDefault(check.ServiceId)?.Record.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway;
 
-    private (LocalSnapshot Next, bool Dirty) Update(LocalSnapshot snapshot, LocalCheck check, string status, string output)
+    private (LocalSnapshot Next, bool Dirty) Update(
+        LocalSnapshot snapshot, LocalCheck check, string status, string output, StatusOrigin origin)
     {
         if (_options.DiscardCheckOutput)
         {
             output = "";
         }
 
+        bool isFirst = check.Origin != origin;
         if (check.Status == status && string.Equals(check.Record.Output, output, StringComparison.Ordinal))
         {
-            return (snapshot, false);
+            // The record stays the same, but it may have been withheld from the catalog until now.
+            return isFirst ? (snapshot.WithCheck(check with { Origin = origin }), true) : (snapshot, false);
         }
 
         LocalCheck updated = check with
         {
             Record = check.Record with { Status = status, Output = output },
+            Origin = origin,
             CriticalSince = status != CheckStatus.Critical ? null : check.CriticalSince ?? _time.GetTimestamp(),
             Revision = ++_revision,
         };
-        if (check.Status == status && _options.CheckUpdateInterval > TimeSpan.Zero && !IsGatewayReport(snapshot, check))
+        if (!isFirst && check.Status == status && _options.CheckUpdateInterval > TimeSpan.Zero && !IsGatewayReport(snapshot, check))
         {
             Defer(check.Id);
             return (snapshot.WithCheck(updated with { OutputDeferred = true }), false);

@@ -1,25 +1,21 @@
-using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>The status of an alias: the worst of what it watches, with Consul's texts.</summary>
 public static class AliasRule
 {
     /// <summary>An empty service id watches the node alone; the node's name is for the text about a missing service.</summary>
-    internal static (string Status, string Output) Evaluate(LocalSnapshot snapshot, string serviceId, string nodeName)
-    {
-        IEnumerable<LocalCheck> watched = snapshot.ChecksOf("").Where(static c => c.Definition?.KindToRun() != CheckKind.Alias);
-        if (serviceId.Length > 0)
-        {
-            watched = snapshot.ChecksOf(serviceId).Concat(watched);
-        }
+    internal static (string Status, string Output) Evaluate(LocalSnapshot snapshot, string serviceId, string nodeName) => Evaluate(
+        Watched(snapshot, serviceId).Select(static c => new WatchedCheck(c.Record.Name, c.Status, c.Record.Output)),
+        serviceExists: serviceId.Length == 0 || snapshot.Services.ContainsKey(serviceId),
+        serviceId,
+        nodeName);
 
-        return Evaluate(
-            watched.Select(static c => new WatchedCheck(c.Record.Name, c.Status, c.Record.Output)),
-            serviceExists: serviceId.Length == 0 || snapshot.Services.ContainsKey(serviceId),
-            serviceId,
-            nodeName);
+    internal static IEnumerable<LocalCheck> Watched(LocalSnapshot snapshot, string serviceId)
+    {
+        IEnumerable<LocalCheck> ofNode = snapshot.ChecksOf("").Where(static c => c.Definition?.KindToRun() != CheckKind.Alias);
+        return serviceId.Length > 0 ? snapshot.ChecksOf(serviceId).Concat(ofNode) : ofNode;
     }
 
     /// <summary>A critical check decides at once; of several warnings the last one is named.</summary>

@@ -1,6 +1,6 @@
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Agent.Local;
+namespace K8sConsul.Clustering.Sync;
 
 /// <summary>What anti-entropy does to the state: it corrects marks, and sets them when a request was answered.</summary>
 public sealed partial class LocalState
@@ -20,40 +20,20 @@ public sealed partial class LocalState
 
     private void Correct(Func<LocalSnapshot, LocalSnapshot> correction)
     {
-        List<TaskCompletionSource>? woken = null;
+        LocalSnapshot before;
+        LocalSnapshot after;
         lock (_lock)
         {
-            LocalSnapshot before = _current;
-            LocalSnapshot after = correction(before);
-            foreach ((string id, LocalService service) in after.Services)
-            {
-                if (!string.Equals(service.ContentHash, before.Services[id].ContentHash, StringComparison.Ordinal))
-                {
-                    TakeWaiters(id, ref woken);
-                }
-            }
-
+            before = _current;
+            after = correction(before);
             _current = after;
         }
 
-        Wake(woken);
-    }
-
-    /// <summary>Takes over <see cref="SyncComparison.InheritedResults"/>.</summary>
-    internal void InheritResults(RemoteNode remote)
-    {
-        lock (_lock)
+        foreach ((string id, LocalService service) in after.Services)
         {
-            if (_options.DiscardCheckOutput)
+            if (!service.Record.IsSame(before.Services[id].Record))
             {
-                // Without output, a result cannot be told from an initial status.
-                return;
-            }
-
-            foreach (CheckRecord result in SyncComparison.InheritedResults(_current, remote))
-            {
-                (LocalSnapshot next, _) = Update(_current, _current.Checks[result.CheckId], result.Status, result.Output);
-                _current = SettleAliases(next, result.ServiceId);
+                _serviceChanged(id);
             }
         }
     }
@@ -75,7 +55,9 @@ public sealed partial class LocalState
         lock (_lock)
         {
             LocalSnapshot next = _current;
-            if (service is not null && next.Services.TryGetValue(service.Id, out LocalService? current) && current.Revision == service.Revision)
+            if (service is not null
+                && next.Services.TryGetValue(service.Id, out LocalService? current)
+                && current.Revision == service.Revision)
             {
                 next = next.WithService(current with { InSync = true, WasDenied = wasDenied, TagsChanged = false });
             }

@@ -1,0 +1,67 @@
+namespace K8sConsul.Clustering.Sync;
+
+/// <summary>Which checks <see cref="KnownHealth"/> applies to, and when they first run.</summary>
+public sealed partial class LocalState
+{
+    private readonly long _start;
+    private volatile bool _wasHeld;
+    private volatile bool _hasSynced;
+
+    /// <summary>What this agent announces when it stops. With zero, checks begin with their initial status, as in Consul.</summary>
+    public TimeSpan RestartGrace { get; init; }
+
+    /// <summary>
+    /// Whether the catalog may have the previous run's result of a check that is registered now. The first full sync removes such results,
+    /// but only those that the agent token can see, and applications register themselves later.
+    /// </summary>
+    private bool IsRestarting => _hasSynced ? _time.GetElapsedTime(_start) < RestartGrace : _wasHeld || RestartGrace > TimeSpan.Zero;
+
+    /// <summary>How long a check with this interval waits for its first run, after it was put into the state.</summary>
+    public TimeSpan FirstRunDelay(TimeSpan interval) => IsRestarting ? TimeSpan.Zero : _stagger(interval);
+
+    /// <summary>Applies the rule to <see cref="KnownHealth.ChecksOfMesh"/> also without a grace. Call it before the first sync.</summary>
+    /// <returns>The checks that must now run at once.</returns>
+    public IReadOnlyList<string> KeepHealthOfMesh()
+    {
+        lock (_lock)
+        {
+            List<string> ids = [];
+            foreach (LocalCheck check in KnownHealth.ChecksOfMesh(_current).Where(static check => check.Origin == StatusOrigin.Initial))
+            {
+                _current = _current.WithCheck(check with { Origin = StatusOrigin.Unread });
+                ids.Add(check.Id);
+            }
+
+            return ids;
+        }
+    }
+
+    internal void NoteHold() => _wasHeld = true;
+
+    internal void NoteFullSync() => _hasSynced = true;
+
+    /// <summary>Gives the checks whose status is unknown what a read of the catalog says about them.</summary>
+    /// <param name="isOwnRead">Whether the read was made with the token of a check.</param>
+    internal void Inherit(RemoteNode remote, Func<LocalCheck, bool> isOwnRead)
+    {
+        lock (_lock)
+        {
+            LocalSnapshot next = _current;
+            foreach (string id in _current.UnknownChecks)
+            {
+                LocalCheck check = next.Checks[id];
+                if (KnownHealth.Find(next, check, remote, isOwnRead(check), isFirstSync: !_hasSynced) is { } known)
+                {
+                    (next, _) = Update(next, check, known.Status, known.Output, known.Origin);
+                    next = SettleAliases(next, check.ServiceId);
+                }
+                else if (isOwnRead(check))
+                {
+                    next = next.WithCheck(check with { Origin = StatusOrigin.Unreadable });
+                }
+            }
+
+            _current = next;
+        }
+    }
+}
