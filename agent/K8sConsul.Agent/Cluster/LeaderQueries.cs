@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Server.Rpc;
 
 namespace K8sConsul.Agent.Cluster;
 
@@ -9,11 +10,9 @@ internal static class LeaderQueries
 
     public static async Task<bool> KnowsLeaderAsync(this IClusterApi cluster, ApiSource source, CancellationToken cancellationToken)
     {
-        var request = new ApiRequest { Method = "GET", Path = "/v1/status/leader", Query = ApiQuery.Parse("stale")!, Source = source };
+        ApiRequest request = LeaderRequest.Create(source, ApiQuery.Parse("stale"));
         using ApiResponse response = await cluster.InvokeAsync(request, cancellationToken).ConfigureAwait(false);
-
-        // The body is an address in quotes, which is empty without a leader.
-        return response.Status == 200 && response.Body.Span.Contains((byte)':');
+        return LeaderRequest.NamesLeader(response);
     }
 
     /// <summary>Waits like a delay, but counts only the seconds in which the server responds and knows a leader.</summary>

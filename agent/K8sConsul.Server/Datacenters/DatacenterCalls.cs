@@ -101,28 +101,9 @@ public sealed partial class DatacenterCalls(
     }
 
     /// <returns>Whether a server of another datacenter knows a leader; null if it does not respond.</returns>
-    public async Task<bool?> HasLeaderAsync(ServerParts server, ApiSource source, CancellationToken cancellationToken)
-    {
-        var request = new ApiRequest { Method = "GET", Path = "/v1/status/leader", Query = ApiQuery.Empty, Source = source };
-        try
-        {
-            using ApiResponse response = await _connections.GetOrAdd(server.Datacenter, Connect).Forwarder
-                .SendAsync(server.RpcAddress.ToString(), request, toLeader: false, streamed: false, cancellationToken, _probeTimeout)
-                .ConfigureAwait(false);
-
-            // The body is an address in quotes, which is empty without a leader.
-            return response.Status == 200 && response.Body.Span.Contains((byte)':');
-        }
-        catch (RpcException)
-        {
-            return null;
-        }
-        catch (ApiRefusedException)
-        {
-            // This server lacks the memory for the response, which says nothing about the other one.
-            return false;
-        }
-    }
+    public Task<bool?> HasLeaderAsync(ServerParts server, ApiSource source, CancellationToken cancellationToken) =>
+        _connections.GetOrAdd(server.Datacenter, Connect).Forwarder
+            .HasLeaderAsync(server.RpcAddress.ToString(), source, _probeTimeout, cancellationToken);
 
     public void Dispose()
     {

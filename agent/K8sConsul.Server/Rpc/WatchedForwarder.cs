@@ -51,17 +51,20 @@ public sealed class WatchedForwarder(ApiForwarder forwarder, ApiSource source)
             return false;
         }
 
-        if (_abandonments.TryRemove(address, out CancellationTokenSource? abandonment))
-        {
-            await abandonment.CancelAsync().ConfigureAwait(false);
-        }
-
+        await AbandonAsync(address).ConfigureAwait(false);
         return true;
     }
 
+    /// <summary>Fails the requests that wait for any server but these.</summary>
+    public Task AbandonAllExceptAsync(IEnumerable<string> addresses) =>
+        Task.WhenAll(_abandonments.Keys.Except(addresses, StringComparer.Ordinal).Select(AbandonAsync));
+
+    private Task AbandonAsync(string address) =>
+        _abandonments.TryRemove(address, out CancellationTokenSource? abandonment) ? abandonment.CancelAsync() : Task.CompletedTask;
+
     private async Task<bool> IsSilentAsync(string address, CancellationToken cancellationToken)
     {
-        var probe = new ApiRequest { Method = "GET", Path = "/v1/status/leader", Query = ApiQuery.Empty, Source = source };
+        ApiRequest probe = LeaderRequest.Create(source);
         try
         {
             using ApiResponse response = await forwarder

@@ -27,7 +27,7 @@ internal sealed class PeerProbe(IRpcTls? tls, ApiSource source, TimeProvider tim
 
         try
         {
-            var request = new ApiRequest { Method = "GET", Path = "/v1/status/leader", Query = ApiQuery.Empty, Source = source };
+            ApiRequest request = LeaderRequest.Create(source);
             using ApiResponse response = await new ApiForwarder(_pool, MemoryBudget.OfProcess(time), time)
                 .SendAsync(address, request, toLeader: false, streamed: false, CancellationToken.None, CallTimeout).ConfigureAwait(false);
             string text = Encoding.UTF8.GetString(response.Body.Span).Trim().Trim('"');
