@@ -92,6 +92,9 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         _options = options;
     }
 
+    /// <summary>Drops all entries. Readers that wait for one fetch it anew.</summary>
+    public void Clear() => Evict(() => [.. _entries]);
+
     public ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         if (request.Method != "GET" || !request.Query.Has("cached"))

@@ -1,206 +1,113 @@
-using K8sConsul.Api;
+using K8sConsul.Agent.Membership;
+using K8sConsul.Clustering.Choice;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
-using K8sConsul.Server.Membership;
-using K8sConsul.Storage;
 using K8sConsul.Timing;
-using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Cluster;
 
-/// <summary>The <see cref="ClusterChoice"/> of a client agent, for any thread. It logs each change, and keeps it over a restart.</summary>
-internal sealed partial class ClientCluster
-{
-    /// <summary>A restarted agent hears of the servers one by one, and the first may be another cluster's.</summary>
-    private static readonly TimeSpan _rejoinTime = TimeSpan.FromSeconds(10);
+/// <summary>The results of a <see cref="ClusterChoice"/> at one moment.</summary>
+/// <param name="Addresses">The RPC addresses of the servers to use.</param>
+/// <param name="WhyNoServers">Null unless the only live servers are those of a cluster that this agent does not use.</param>
+internal sealed record ClientChoice(
+    IReadOnlyList<string> Addresses,
+    IReadOnlyList<ServerParts> Questions,
+    ClusterMemory Memory,
+    ClusterId? InUse,
+    IReadOnlyList<ClusterId> Others,
+    string? WhyNoServers);
 
+/// <summary>The <see cref="ClusterChoice"/> of a client agent, for any thread. <see cref="ClientClusterWatch"/> does its I/O.</summary>
+/// <param name="members">The LAN pool as it is now.</param>
+internal sealed class ClientCluster(ClusterMemory stored, string datacenter, Func<MemberList> members, ForeignServers? foreign)
+{
+    /// <summary>The pool is read under the lock too, so that an older list never undoes a choice.</summary>
     private readonly Lock _lock = new();
     private readonly ChangeSignal _changed = new();
-    private readonly string _dataDirectory;
-    private readonly ClusterIdFile? _file;
-    private readonly ClusterId? _remembered;
-    private readonly TimeProvider _time;
-    private readonly long _started;
-    private readonly ILogger _logger;
+    private readonly ClusterChoice _choice = new(stored);
+    private volatile Snapshot? _snapshot;
 
-    private ClusterChoice _choice;
+    /// <summary>What the agent had stored when it started.</summary>
+    public ClusterMemory Stored => stored;
 
-    /// <summary>The version of the member list that <see cref="_chosen"/> was chosen from.</summary>
-    private ulong _version;
-    private IReadOnlyList<ServerParts> _chosen = [];
+    /// <summary>The choice among the present members. It takes no lock while they stay the same.</summary>
+    public ClientChoice Current => _snapshot is { } snapshot && IsCurrent(snapshot) ? snapshot.Choice : Update(change: null);
 
-    /// <summary>Keeps the lock away from ordinary requests.</summary>
-    private volatile bool _awaitsLeader;
-    private volatile string? _whyNoServers;
+    /// <summary>Completes when <see cref="Current"/> has been computed again. A change of the members alone does not cause that.</summary>
+    public Task NextChoice => _changed.Next;
 
-    /// <param name="dataDirectory">Empty if the agent has none.</param>
-    public ClientCluster(string dataDirectory, TimeProvider time, ILogger logger)
-    {
-        _time = time;
-        _started = time.GetTimestamp();
-        _logger = logger;
-        _dataDirectory = dataDirectory;
-        _file = dataDirectory.Length == 0 ? null : new ClusterIdFile(PhysicalFileSystem.Instance, dataDirectory);
-        _remembered = Load();
-        _choice = new ClusterChoice(_remembered);
-    }
+    /// <inheritdoc cref="ClusterChoice.NoteJoinsTried"/>
+    public void NoteJoinsTried() => Update(static choice => choice.NoteJoinsTried());
 
-    /// <summary>Null unless the only live servers are those of a cluster that this agent does not use.</summary>
-    public string? WhyNoServers => _whyNoServers;
+    /// <inheritdoc cref="ClusterChoice.Answer"/>
+    public void Answer(IReadOnlyList<LeaderAnswer> answers) => Update(choice => choice.Answer(answers));
 
-    /// <inheritdoc cref="ClusterChoice.Choose"/>
-    /// <param name="version">Of the member list. A thread with an older list than another's must not undo that one's choice.</param>
-    public IReadOnlyList<ServerParts> Choose(ulong version, IReadOnlyList<ServerParts> known)
+    private bool IsCurrent(Snapshot snapshot) =>
+        ReferenceEquals(snapshot.Members, members()) && ReferenceEquals(snapshot.LastForeign, foreign?.LastFound);
+
+    private ClientChoice Update(Action<ClusterChoice>? change)
     {
         lock (_lock)
         {
-            if (version < _version)
+            if (change is null && _snapshot is { } updated && IsCurrent(updated))
             {
-                return [.. known.Where(server => _chosen.Any(chosen => string.Equals(chosen.Name, server.Name, StringComparison.Ordinal)))];
+                return updated.Choice;
             }
 
-            ClusterId? before = _choice.Cluster;
-            IReadOnlyList<ClusterId> othersBefore = _choice.Others;
-            _version = version;
-            if (HasMovedTooEarly(known))
-            {
-                _choice = new ClusterChoice(_remembered);
-            }
-
-            _chosen = _choice.Choose(known);
-            _awaitsLeader = _choice.AwaitsLeader;
-            _whyNoServers = _chosen.Count == 0 && known.FirstOrDefault(static server => server.Status == MemberStatus.Alive) is { } other
-                ? $"the only live servers belong to another cluster, such as {other.Name}. Restart this agent if it should use them"
-                : null;
-            foreach (ClusterId stranger in _choice.Others.Except(othersBefore))
-            {
-                LogIgnoring(stranger, _choice.Cluster?.ToString() ?? ConsulTags.NoCluster);
-            }
-
-            if (_choice.Cluster != before)
-            {
-                _changed.Set();
-            }
-
-            return _chosen;
+            MemberList list = members();
+            string? lastForeign = foreign?.LastFound;
+            List<ServerParts> known = ServersIn(list);
+            _choice.Choose(known);
+            change?.Invoke(_choice);
+            var current = new ClientChoice(
+                AddressesIn(list), _choice.Questions, _choice.Memory, _choice.InUse, _choice.Others, ExplainNoServers(known));
+            _snapshot = new Snapshot(list, lastForeign, current);
+            _changed.Set();
+            return current;
         }
     }
 
-    /// <summary>Takes a successful write, or a read from a server with a leader, as evidence that the cluster works.</summary>
-    public void NoteResponse(ApiRequest request, ApiResponse response)
+    private List<ServerParts> ServersIn(MemberList list)
     {
-        if (!_awaitsLeader || response.Status != 200)
+        var servers = new List<ServerParts>();
+        foreach (Member member in list.All)
         {
-            return;
-        }
-
-        if (!string.Equals(request.Method, "GET", StringComparison.Ordinal) || HasLeader(response))
-        {
-            lock (_lock)
+            if (ServerParts.TryParse(member, out ServerParts server)
+                && foreign?.IsForeign(member) != true
+                && string.Equals(server.Datacenter, datacenter, StringComparison.Ordinal))
             {
-                _choice.NoteLeader();
-                _awaitsLeader = false;
+                servers.Add(server);
             }
         }
+
+        return servers;
     }
 
-    /// <summary>Stores each change away from the threads of requests.</summary>
-    /// <param name="moved">Called when the agent has changed its cluster, whose catalog may lack the agent's services.</param>
-    public async Task RunAsync(Action moved, CancellationToken cancellationToken)
+    private List<string> AddressesIn(MemberList list)
     {
-        ClusterId? stored = _remembered;
-        while (true)
+        var alive = new List<string>();
+        var stopping = new List<string>();
+        foreach (ServerParts server in _choice.Servers)
         {
-            Task changed = _changed.Next;
-            ClusterId? cluster;
-            lock (_lock)
-            {
-                cluster = _choice.Cluster;
-            }
-
-            if (cluster is not null && cluster != stored)
-            {
-                if (stored is not null)
-                {
-                    LogMoved(stored, cluster);
-                    moved();
-                }
-
-                Store(cluster);
-                stored = cluster;
-            }
-
-            await changed.WaitAsync(cancellationToken).ConfigureAwait(false);
+            (RestartTags.IsStopping(list.Find(server.Name)!) ? stopping : alive).Add(server.RpcAddress.ToString());
         }
+
+        // The address of a stopped pod drops packets, so a request to it would wait for its timeout.
+        return alive.Count > 0 ? alive : stopping;
     }
 
-    private static bool HasLeader(ApiResponse response)
+    private string? ExplainNoServers(List<ServerParts> known)
     {
-        foreach ((string name, string value) in response.Headers)
+        if (_choice.Servers.Count > 0 || known.Find(static server => server.Status == MemberStatus.Alive) is not { } other)
         {
-            if (string.Equals(name, "X-Consul-KnownLeader", StringComparison.OrdinalIgnoreCase))
-            {
-                return string.Equals(value, "true", StringComparison.Ordinal);
-            }
-        }
-
-        return false;
-    }
-
-    private bool HasMovedTooEarly(IReadOnlyList<ServerParts> known) =>
-        _remembered is not null
-        && _choice.Cluster != _remembered
-        && _time.GetElapsedTime(_started) < _rejoinTime
-        && known.Any(server => server.Status == MemberStatus.Alive && ClusterId.Parse(server.Cluster) == _remembered);
-
-    /// <summary>Without the file the agent only chooses as a new one does, so a failure does not stop it.</summary>
-    private ClusterId? Load()
-    {
-        try
-        {
-            return Directory.Exists(_dataDirectory) ? _file?.Read()?.Id : null;
-        }
-        catch (StorageDamagedException)
-        {
-            // The exception's advice is for servers.
-            LogFileDamaged(_file!.Path);
             return null;
         }
-        catch (StorageException failure)
-        {
-            LogFileFailed(failure.Message);
-            return null;
-        }
+
+        const string Cause = "the only live servers belong to another cluster";
+        return _choice.Questions is [var asked, ..]
+            ? $"{Cause}, such as {asked.Name}. This agent will use them when they respond and have a leader"
+            : $"{Cause}, such as {other.Name}. If it should use them, restart this agent without the file cluster-id in its data directory";
     }
 
-    private void Store(ClusterId cluster)
-    {
-        if (_file is null)
-        {
-            return;
-        }
-
-        try
-        {
-            // An agent that is given its node ID may not have written anything yet.
-            PhysicalFileSystem.Instance.CreateDirectory(_dataDirectory);
-            _file.Write(new ClusterIdentity(cluster));
-        }
-        catch (StorageException failure)
-        {
-            LogFileFailed(failure.Message);
-        }
-    }
-
-    [LoggerMessage(3401, LogLevel.Warning, "ignoring the servers of another cluster: its_cluster={Theirs} our_cluster={Ours}")]
-    private partial void LogIgnoring(ClusterId theirs, string ours);
-
-    [LoggerMessage(3402, LogLevel.Warning, "moved to a recovered or rebuilt cluster: from={From} to={To}")]
-    private partial void LogMoved(ClusterId from, ClusterId to);
-
-    [LoggerMessage(3403, LogLevel.Warning, "cannot keep the cluster ID over a restart: error=\"{Error}\"")]
-    private partial void LogFileFailed(string error);
-
-    [LoggerMessage(3405, LogLevel.Warning, "the stored cluster ID is damaged, choosing a cluster as a new agent does: file={File}")]
-    private partial void LogFileDamaged(string file);
+    private sealed record Snapshot(MemberList Members, string? LastForeign, ClientChoice Choice);
 }

@@ -6,7 +6,6 @@ using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
-using K8sConsul.Gossip;
 using K8sConsul.Grpc;
 using K8sConsul.Metrics;
 using K8sConsul.Outcomes;
@@ -42,7 +41,10 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// </summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(400);
 
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(3);
+
     private readonly RpcPool _pool;
+    private readonly ApiForwarder _sender;
     private readonly WatchedForwarder _forwarder;
     private readonly ApiSource _source;
     private readonly Func<RuntimeConfig> _config;
@@ -59,7 +61,6 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     private readonly Counter _exceeded;
     private volatile bool _hasReachedServer;
     private Task _rebalancing = Task.CompletedTask;
-    private volatile ServerList _alive = new(MemberList.Empty, LastForeign: null, []);
 
     public RpcClusterApi(
         ApiSource source,
@@ -79,7 +80,8 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _cluster = cluster;
         _time = time;
         _pool = new RpcPool(tls, source.Datacenter);
-        _forwarder = new WatchedForwarder(new ApiForwarder(_pool, memory, _time), source);
+        _sender = new ApiForwarder(_pool, memory, _time);
+        _forwarder = new WatchedForwarder(_sender, source);
         Router = new ApiRouter(ServerModules.RoutesForClients(routes));
         _rateLimiter = new RateLimiter(_time);
         _calls = metrics.Counter("client.rpc", isHot: true);
@@ -121,7 +123,8 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         {
             // Without a certificate the servers would refuse the connection, and the outcome of a write could be unknown.
             bool mustWait = _tls.AwaitsCertificate;
-            IReadOnlyList<string> servers = mustWait ? [] : Servers();
+            ClientChoice choice = _cluster.Current;
+            IReadOnlyList<string> servers = mustWait ? [] : _order.Arrange(choice.Addresses);
             failure = mustWait ? WhyNoCertificate() : failure;
             foreach (string server in servers)
             {
@@ -133,7 +136,6 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                         _order.MoveToEnd(server);
                     }
 
-                    _cluster.NoteResponse(request, response);
                     NoteReached(work);
                     return response;
                 }
@@ -147,6 +149,18 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                     _failures.Increment();
                     failure = $"rpc error making call: {error.Status.Detail}";
                     _order.MoveToEnd(server);
+                    if (choice.InUse is null || choice.InUse == _cluster.Current.InUse)
+                    {
+                        continue;
+                    }
+
+                    // The index of a blocking query means nothing in another cluster.
+                    if (request.Query.Has("index"))
+                    {
+                        return ApiResponse.Text(500, "rpc error making call: the agent has moved to another cluster");
+                    }
+
+                    break;
                 }
                 catch (RpcException error)
                 {
@@ -160,7 +174,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             TimeSpan wait = backoff.Pause(retries++);
             if ((servers.Count == 0 && !mustWait) || _time.GetElapsedTime(started) + wait > holdTimeout)
             {
-                string? cause = KnownServers == 0 ? _lan.ForeignServers?.LastFound ?? _cluster.WhyNoServers : null;
+                string? cause = KnownServers == 0 ? _lan.ForeignServers?.LastFound ?? _cluster.Current.WhyNoServers : null;
                 return Unreached(cause is null ? failure : $"{failure}: {cause}");
             }
 
@@ -194,6 +208,13 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
         return isSilent;
     }
+
+    /// <summary>Ends the requests that wait for the servers of a cluster that the agent no longer uses.</summary>
+    public Task AbandonFormerServersAsync() => _forwarder.AbandonAllExceptAsync(_cluster.Current.Addresses);
+
+    /// <returns>Whether a server of any cluster knows a leader; null if it does not respond.</returns>
+    public Task<bool?> HasLeaderAsync(string server, CancellationToken cancellationToken) =>
+        _sender.HasLeaderAsync(server, _source, LeaderTimeout, cancellationToken);
 
     /// <summary>The connection to one of <see cref="Servers"/>.</summary>
     public ChannelBase Channel(string server) => _pool.Channel(server);
@@ -262,27 +283,11 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     {
         var subscriber = new Subscriber.SubscriberClient(Channel(server));
         Status? problem = await ServerProbe.FindProblemAsync(subscriber, _time, cancellationToken).ConfigureAwait(false);
+
+        // A server without streaming that is behind passes the requests that need fresh data on.
         return problem is { StatusCode: StatusCode.Unimplemented }
-            ? await NamesLeaderAsync(server, cancellationToken).ConfigureAwait(false)
+            ? await HasLeaderAsync(server, cancellationToken).ConfigureAwait(false) == true
             : problem is null;
-    }
-
-    /// <summary>The test for a server without streaming. If it is behind, it passes the requests that need fresh data on.</summary>
-    private async Task<bool> NamesLeaderAsync(string server, CancellationToken cancellationToken)
-    {
-        var request = new ApiRequest { Method = "GET", Path = "/v1/status/leader", Query = ApiQuery.Empty, Source = _source };
-        try
-        {
-            using ApiResponse response = await _forwarder
-                .SendAsync(server, request, toLeader: false, streamed: false, cancellationToken, ServerProbe.Timeout).ConfigureAwait(false);
-
-            // The body is an address in quotes, which is empty without a leader.
-            return response.Status == 200 && response.Body.Span.Contains((byte)':');
-        }
-        catch (RpcException)
-        {
-            return false;
-        }
     }
 
     /// <summary>
@@ -313,42 +318,5 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     }
 
     /// <summary>The RPC addresses of the live servers, in the order in which they are tried.</summary>
-    public IReadOnlyList<string> Servers()
-    {
-        MemberList members = _lan.Members;
-        ServerList alive = _alive;
-        string? foreign = _lan.ForeignServers?.LastFound;
-        if (!ReferenceEquals(members, alive.Members) || !ReferenceEquals(foreign, alive.LastForeign))
-        {
-            _alive = alive = new ServerList(members, foreign, AddressesIn(members));
-        }
-
-        return _order.Arrange(alive.Addresses);
-    }
-
-    private List<string> AddressesIn(MemberList members)
-    {
-        var servers = new List<ServerParts>();
-        foreach (Member member in members.All)
-        {
-            if (ServerParts.TryParse(member, out ServerParts server)
-                && _lan.ForeignServers?.IsForeign(member) != true
-                && string.Equals(server.Datacenter, _source.Datacenter, StringComparison.Ordinal))
-            {
-                servers.Add(server);
-            }
-        }
-
-        var alive = new List<string>();
-        var stopping = new List<string>();
-        foreach (ServerParts server in _cluster.Choose(members.Version, servers))
-        {
-            (RestartTags.IsStopping(members.Find(server.Name)!) ? stopping : alive).Add(server.RpcAddress.ToString());
-        }
-
-        // The address of a stopped pod drops packets, so a request to it would wait for its timeout.
-        return alive.Count > 0 ? alive : stopping;
-    }
-
-    private sealed record ServerList(MemberList Members, string? LastForeign, IReadOnlyList<string> Addresses);
+    public IReadOnlyList<string> Servers() => _order.Arrange(_cluster.Current.Addresses);
 }

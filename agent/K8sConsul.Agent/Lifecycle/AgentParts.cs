@@ -44,7 +44,10 @@ internal sealed class AgentParts
         RuntimeConfig config = agent.Config;
         Func<RuntimeConfig> currentConfig = () => agent.Config; // For the parts that follow a reload.
         MetricsRegistry metrics = agent.Telemetry.Registry;
-        ClientCluster? chosen = server is null ? new ClientCluster(config.Identity.DataDirectory, agent.Time, agent.Logger) : null;
+        var clusterFiles = new ClusterMemoryFiles(config.Identity.DataDirectory, agent.Logger);
+        ClientCluster? chosen = server is null
+            ? new ClientCluster(clusterFiles.Load(), agent.Source.Datacenter, () => gossip.Lan.Members, gossip.Foreign)
+            : null;
         IClusterApi cluster = server is null
             ? new RpcClusterApi(
                 agent.Source, currentConfig, agent.Tls, gossip.Lan, chosen!, ServerSettings.Routes(agent), agent.Memory, metrics, agent.Time)
@@ -55,6 +58,7 @@ internal sealed class AgentParts
         ClusterTag? clusterTag = server is null ? null : new ClusterTag(server.Raft.History, gossip, agent.Logger);
         var client = cluster as RpcClusterApi;
         _agent = agent;
+        Server = server;
         _local = new LocalServices(agent, cluster, gossip);
         var jobs = new JobRunner(cluster, agent.Source, currentConfig, agent.Tokens, agent.Time, agent.Logger);
         var events = new UserEvents(agent.Source.Node, () => _local.Registry.State.Current, jobs.Receive, agent.Logger);
@@ -69,6 +73,16 @@ internal sealed class AgentParts
             agent.Logs.CreateLogger("agent.cache"));
         IClusterApi cached = config.Http.UseCache ? _cache : cluster;
         ClientViews? views = ClientViews.Create(agent, client);
+        ClusterMoves? moves = client is null ? null : new ClusterMoves(client, _cache, _local.Sync);
+        ClientClusterWatch? clusterWatch = chosen is null ? null : new ClientClusterWatch(
+            chosen, clusterFiles, gossip.Lan.NextMembersAsync, client!.HasLeaderAsync, moves!.MoveAsync, agent.Time, agent.Logger);
+        CertificateRenewal? renewal = client is null || !config.Tls.AutoEncrypt.Tls
+            ? null
+            : new CertificateRenewal(agent, client.Servers, _local.Sync.ServerJoined)
+            {
+                Candidates = () => [.. chosen!.Current.Questions.Select(static candidate => candidate.RpcAddress.ToString())],
+                NextMoveAsync = () => moves!.Next,
+            };
         var certificates = new MeshCertificates(cluster, agent.Source, currentConfig, metrics, agent.Jobs, agent.Time, agent.Logger);
         _dns = dns is null ? null : new DnsPort(agent, server, views?.Store, _cache, dns);
         Departure = new Departure(agent, gossip, server, _local.Sync);
@@ -90,7 +104,7 @@ internal sealed class AgentParts
             .. new AuthorizeEndpoint(currentConfig, proxyInputs).Routes(),
             new ProxyReportEndpoint(proxyReports, _local.ProxyReadiness).Route(),
         ];
-        var joins = new ClusterJoin(agent, gossip, server, client, requests.End);
+        var joins = new ClusterJoin(agent, gossip, server, chosen, requests.End);
         var status = new AgentStatusEndpoint(agent.Source, agent.Tls, () => joins.LanError, _local.Sync, gossip.Lan);
         _http = config.Addresses.Http.Count + config.Addresses.Https.Count == 0 ? null : new HttpPort(
             agent,
@@ -130,7 +144,7 @@ internal sealed class AgentParts
                 ServerMetadata(agent) is { } metadata ? new LoopPart("server metadata", metadata.RunAsync) : null,
                 registrator is null ? null : new LoopPart("registrator", registrator.HoldSyncAsync), // Before the first sync.
                 _local,
-                chosen is null ? null : new LoopPart("cluster choice", stop => chosen.RunAsync(_local.Sync.Resync, stop)),
+                clusterWatch is null ? null : new LoopPart("cluster choice", clusterWatch.RunAsync),
                 _cache,
                 views?.Part,
                 certificates,
@@ -139,9 +153,7 @@ internal sealed class AgentParts
                 _grpc, // After all other listeners, which keep a port that both ask for.
                 jobs,
                 new LoopPart("gossip events", new GossipEvents(gossip, _local.Sync, events, server, silent, flood, agent.Logger).RunAsync),
-                client is null || !config.Tls.AutoEncrypt.Tls
-                    ? null
-                    : new LoopPart("certificate", new CertificateRenewal(agent, client.Servers, _local.Sync.ServerJoined).RunAsync),
+                renewal is null ? null : new LoopPart("certificate", renewal.RunAsync),
                 new LoopPart("coordinates", new CoordinateSender(agent, gossip.Lan, cluster).RunAsync),
                 new LoopPart("reports", reporter.RunAsync),
                 SelfChecks.Tokens(agent, authorizers, _dns),
@@ -160,6 +172,9 @@ internal sealed class AgentParts
     }
 
     public Departure Departure { get; }
+
+    /// <summary>Null on clients.</summary>
+    public ConsulServer? Server { get; }
 
     /// <summary>Opens a server's log, on which all else of a server is built, and makes the parts. Nothing runs yet.</summary>
     /// <exception cref="AgentFailedException">The configuration or the log cannot be used.</exception>

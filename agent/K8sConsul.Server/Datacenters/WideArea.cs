@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Clustering.Choice;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Membership;
@@ -98,26 +99,14 @@ public sealed class WideArea(Func<IReadOnlyList<WideAreaMember>> members, string
         }
     }
 
-    /// <summary>Reports that the servers in <paramref name="asked"/> have a leader, or else that none of them responds.</summary>
-    public void NoteResponse(RemoteDatacenter asked, bool hasLeader)
+    /// <inheritdoc cref="DatacenterChoice.Answer"/>
+    public void Answer(string name, IReadOnlyList<LeaderAnswer> answers, TimeSpan now)
     {
         lock (_lock)
         {
-            List<ServerParts> known = CallableServers(asked.Name, out _);
-            DatacenterChoice choice = ChoiceOf(asked.Name);
-            if (choice.Choose(known).Cluster != asked.Cluster)
-            {
-                return;
-            }
-
-            if (hasLeader)
-            {
-                choice.NoteLeader();
-            }
-            else
-            {
-                choice.NoteSilence(known);
-            }
+            DatacenterChoice choice = ChoiceOf(name);
+            choice.Choose(CallableServers(name, out _));
+            choice.Answer(answers, now);
         }
     }
 

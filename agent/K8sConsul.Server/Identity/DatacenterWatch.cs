@@ -1,4 +1,5 @@
-using System.Collections.Concurrent;
+using K8sConsul.Clustering.Choice;
+using K8sConsul.Clustering.Identity;
 using K8sConsul.Gossip;
 using K8sConsul.Logging;
 using K8sConsul.Raft;
@@ -20,14 +21,7 @@ public sealed partial class DatacenterWatch(
     TimeProvider time,
     ILogger<DatacenterWatch> logger)
 {
-    private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(2);
-
-    /// <summary>A move to another cluster is not undone, so the restart of a server or a short outage must not cause one.</summary>
-    private static readonly TimeSpan _silenceMax = TimeSpan.FromSeconds(30);
-
-    /// <summary>For each datacenter, when only the servers of its other cluster began to respond.</summary>
-    private readonly ConcurrentDictionary<string, long> _silentSince = new(StringComparer.Ordinal);
-
+    private readonly long _started = time.GetTimestamp();
     private Dictionary<string, RemoteDatacenter> _logged = new(StringComparer.Ordinal);
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -37,7 +31,8 @@ public sealed partial class DatacenterWatch(
             Task changed = gossip.NextWanMembersAsync();
             try
             {
-                TimeSpan wait = await ReviewAsync(cancellationToken).ConfigureAwait(false) ? _retryInterval : Timeout.InfiniteTimeSpan;
+                bool hasQuestions = await ReviewAsync(cancellationToken).ConfigureAwait(false);
+                TimeSpan wait = hasQuestions ? ClusterChoice.AskInterval : Timeout.InfiniteTimeSpan;
                 await changed.WaitAsync(wait, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -50,42 +45,21 @@ public sealed partial class DatacenterWatch(
     /// <returns>Whether a datacenter must be asked again.</returns>
     public async Task<bool> ReviewAsync(CancellationToken cancellationToken)
     {
-        List<RemoteDatacenter> undecided = [.. area.Review().Where(static datacenter => datacenter.AwaitsLeader)];
-        foreach (string decided in _silentSince.Keys.Except(undecided.Select(static datacenter => datacenter.Name), StringComparer.Ordinal))
-        {
-            _silentSince.TryRemove(decided, out _);
-        }
-
+        IEnumerable<RemoteDatacenter> undecided = area.Review().Where(static datacenter => datacenter.Questions.Count > 0);
         await Task.WhenAll(undecided.Select(datacenter => AskAsync(datacenter, cancellationToken))).ConfigureAwait(false);
 
         IReadOnlyList<RemoteDatacenter> datacenters = area.Review();
         _logged = datacenters.Select(LogChanges).ToDictionary(static datacenter => datacenter.Name, StringComparer.Ordinal);
-        return datacenters.Any(static datacenter => datacenter.AwaitsLeader);
+        return datacenters.Any(static datacenter => datacenter.Questions.Count > 0);
     }
 
     private async Task AskAsync(RemoteDatacenter datacenter, CancellationToken cancellationToken)
     {
-        bool?[] own = await AskAllAsync(datacenter.Servers).ConfigureAwait(false);
-        if (Array.Exists(own, static leads => leads == true))
-        {
-            area.NoteResponse(datacenter, hasLeader: true);
-        }
+        LeaderAnswer[] answers = await Task.WhenAll(datacenter.Questions.Select(AnswerAsync)).ConfigureAwait(false);
+        area.Answer(datacenter.Name, answers, time.GetElapsedTime(_started));
 
-        // If the other cluster is silent too, the fault may be on this side.
-        bool isSilent = Array.TrueForAll(own, static leads => leads is null)
-            && Array.Exists(await AskAllAsync(datacenter.Ignored).ConfigureAwait(false), static leads => leads == true);
-        if (!isSilent)
-        {
-            _silentSince.TryRemove(datacenter.Name, out _);
-        }
-        else if (time.GetElapsedTime(_silentSince.GetOrAdd(datacenter.Name, time.GetTimestamp())) >= _silenceMax)
-        {
-            _silentSince.TryRemove(datacenter.Name, out _);
-            area.NoteResponse(datacenter, hasLeader: false);
-        }
-
-        Task<bool?[]> AskAllAsync(IEnumerable<ServerParts> servers) =>
-            Task.WhenAll(servers.Select(server => hasLeader(server, cancellationToken)));
+        async Task<LeaderAnswer> AnswerAsync(ServerParts server) =>
+            new(server, await hasLeader(server, cancellationToken).ConfigureAwait(false));
     }
 
     /// <returns>What to compare the next state with.</returns>

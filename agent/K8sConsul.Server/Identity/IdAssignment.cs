@@ -1,18 +1,14 @@
 using System.Security.Cryptography;
-using Grpc.Core;
+using K8sConsul.Clustering.Identity;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
-using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Identity;
 
-/// <summary>
-/// The leader's duty to give a cluster without an ID one. The ID goes through the log, so that all servers agree on it. Snapshots do not
-/// hold it, so the leader waits until every member can store it. Otherwise an upgraded member could later assign a second one.
-/// </summary>
+/// <summary>The leader's duty to give a cluster without an ID one, by the <see cref="IdAssignmentRule"/>.</summary>
 /// <param name="directory">With the servers of other clusters.</param>
 public sealed class IdAssignment(
     RaftHost raft, ServerId self, GossipServerDirectory directory, ServerGossip gossip, PeerQuery ask, TimeProvider time)
@@ -37,51 +33,23 @@ public sealed class IdAssignment(
     private async Task TryAsync(CancellationToken cancellationToken)
     {
         RaftConfiguration configuration = raft.Configuration;
-        List<ServerParts> members = [.. directory.Members.Where(server => configuration.Find(new ServerId(server.Id)) is not null)];
+        IReadOnlyList<ServerParts> known = directory.Members;
 
-        // After a rollback and a second upgrade, only some members may still have the ID.
-        foreach (ServerParts member in members)
+        // Autopilot reports a member that does not respond.
+        IReadOnlyList<ServerParts> asked = IdAssignmentRule.ServersToAsk(configuration, known);
+        Dictionary<string, PeerReport> reports =
+            await PeerReports.CollectAsync(ask, asked, static (_, _) => { }, cancellationToken).ConfigureAwait(false);
+        IdDecision decision = IdAssignmentRule.Decide(self, configuration, known, reports);
+        if (decision.Step == IdStep.Adopt)
         {
-            if (ClusterId.Parse(member.Cluster) is not { } kept)
-            {
-                continue;
-            }
-
-            switch (await HasThisServerAsync(member, cancellationToken).ConfigureAwait(false))
-            {
-                case true:
-                    raft.History.Adopt(kept);
-                    return;
-                case null:
-                    return;
-                default:
-                    // That server has left this history, for example by a recovery.
-                    break;
-            }
+            raft.History.Adopt(decision.Kept!);
         }
-
-        bool CanStoreId(RaftServer server) => members.Exists(member => new ServerId(member.Id) == server.Id && member.Cluster.Length > 0);
-        if (configuration.Servers.All(CanStoreId))
+        else if (decision.Step == IdStep.Propose)
         {
             // A refused proposal leaves the server without an ID, so the next round repeats it.
             var id = new ClusterId(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
             await raft.CallAsync(node => node.ProposeClusterId(id)).ConfigureAwait(false);
             await raft.BarrierAsync().ConfigureAwait(false);
-        }
-    }
-
-    /// <returns>Whether the member's configuration has this server; null if it does not respond.</returns>
-    private async Task<bool?> HasThisServerAsync(ServerParts member, CancellationToken cancellationToken)
-    {
-        try
-        {
-            PeersReply peers = await ask(member, cancellationToken).ConfigureAwait(false);
-            return peers.Ids.Contains(self.ToString());
-        }
-        catch (RpcException)
-        {
-            // Autopilot reports the member, and removes it if it stays away.
-            return null;
         }
     }
 }

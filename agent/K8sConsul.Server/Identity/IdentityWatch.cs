@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Identity;
 using K8sConsul.Gossip;
 using K8sConsul.Logging;
 using K8sConsul.Raft;

@@ -1,11 +1,10 @@
 using Grpc.Core;
-using K8sConsul.Gossip;
+using K8sConsul.Clustering.Identity;
 using K8sConsul.Logging;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc;
-using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -67,19 +66,11 @@ public sealed partial class RaftAdmission(
 
     /// <summary>A stray leader of a release before 2.2 adds every server in the pool, and may be the first to reach a new one.</summary>
     private bool MayBeStray(ServerId sender, SenderHistory history) =>
-        history.Cluster is null && raft.History.IsJoining && !raft.History.IsOrWasMember(sender) && ServersToJoin().Count > 0;
+        history.Cluster is null
+        && raft.History.IsJoining
+        && !raft.History.IsOrWasMember(sender)
+        && VouchingRule.ServersToJoin(raft.History.Self, directory.Members).Count > 0;
 
-    /// <summary>The servers of the cluster that an empty server should join; none unless that cluster has an ID.</summary>
-    private List<ServerParts> ServersToJoin() =>
-        [.. ClusterRanking.Preferred(OtherLiveServers()).Where(static server => ClusterId.Parse(server.Cluster) is not null)];
-
-    private List<ServerParts> OtherLiveServers() =>
-        [.. directory.Members.Where(server => server.Status == MemberStatus.Alive && new ServerId(server.Id) != raft.History.Self)];
-
-    /// <summary>
-    /// A server that was added while this one was away is in the configuration of the members that this one knows. One of them is not
-    /// enough against the others, because a stray leader may have filled the log of a new or wiped member.
-    /// </summary>
     private async Task<bool> IsVouchedForAsync(ServerId sender, CancellationToken cancellationToken)
     {
         // A leader has the newest configuration itself.
@@ -88,50 +79,15 @@ public sealed partial class RaftAdmission(
             return false;
         }
 
-        List<ServerParts> members = OtherLiveServers().FindAll(server => raft.History.IsOrWasMember(new ServerId(server.Id)));
-        if (members.Count == 0 && raft.History.IsJoining)
+        LogHistory history = raft.History;
+        if (VouchingRule.ServersToAsk(history.Self, history.IsJoining, history.IsOrWasMember, directory.Members) is not { } members)
         {
-            // This server knows no leader yet, or has lost the only one that it knew.
-            members = ServersToJoin();
-            if (members.Count == 0)
-            {
-                return true;
-            }
+            return true;
         }
 
-        bool?[] responses = await Task.WhenAll(members.Select(member => VouchesAsync(member, sender, cancellationToken)))
-            .ConfigureAwait(false);
-        return responses.Count(static vouches => vouches == true) > responses.Count(static vouches => vouches == false);
-    }
-
-    /// <returns>Null if the member does not respond, or has an empty log.</returns>
-    private async Task<bool?> VouchesAsync(ServerParts member, ServerId sender, CancellationToken cancellationToken)
-    {
-        PeersReply peers;
-        try
-        {
-            peers = await ask(member, cancellationToken).ConfigureAwait(false);
-        }
-        catch (RpcException failure)
-        {
-            LogNoResponse(member.Name, failure.Status.Detail);
-            return null;
-        }
-
-        if (peers.Addresses.Count == 0)
-        {
-            return null;
-        }
-
-        if (peers.Ids.Count > 0)
-        {
-            return peers.Ids.Contains(sender.ToString());
-        }
-
-        // A release before 2.2 names only addresses, and a stranger may have taken over the address of a member that we know.
-        return directory.FindById(sender.ToString()) is { RpcAddress: var address }
-            && peers.Addresses.Contains(address)
-            && !raft.Configuration.Servers.Any(server => string.Equals(server.Address, address, StringComparison.Ordinal));
+        Dictionary<string, PeerReport> reports =
+            await PeerReports.CollectAsync(ask, members, LogNoResponse, cancellationToken).ConfigureAwait(false);
+        return VouchingRule.IsVouchedFor(sender, directory.FindById(sender.ToString())?.RpcAddress, raft.Configuration, reports.Values);
     }
 
     private string Explain(Admission admission, SenderHistory sender)

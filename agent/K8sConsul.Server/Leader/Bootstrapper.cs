@@ -1,9 +1,10 @@
-using Grpc.Core;
+using K8sConsul.Clustering.Bootstrap;
+using K8sConsul.Clustering.Identity;
 using K8sConsul.Gossip;
-using K8sConsul.Grpc;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Identity;
+using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Settings;
 using K8sConsul.Timing;
@@ -11,26 +12,28 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Leader;
 
-/// <summary>
-/// Forms a new cluster once the expected number of servers have found each other by gossip. Each server writes the initial Raft
-/// configuration itself, which is safe because all write the same list. No server does so if any of them already belongs to a cluster. A
-/// server that arrives after others have written the list, but before any leader was elected, copies their list. Until a majority has the
-/// list, an election needs the votes of all servers (see VoteRule in K8sConsul.Raft).
-/// </summary>
+/// <summary>Forms a new cluster by the <see cref="BootstrapRule"/>, once the expected servers have found each other by gossip.</summary>
 public sealed partial class Bootstrapper(
-    ConsulServerOptions options, RaftHost raft, RpcPool pool, Func<MemberList> members, TimeProvider time, ILogger<Bootstrapper> logger) : IAsyncDisposable
+    ConsulServerOptions options,
+    RaftHost raft,
+    GossipServerDirectory directory,
+    PeerQuery ask,
+    TimeProvider time,
+    ILogger<Bootstrapper> logger) : IAsyncDisposable
 {
-    private const int PeerAttemptsMax = 6;
-
-    private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(5);
     private static readonly ExponentialBackoff PeerBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(32));
 
+    /// <summary>Makes a decision and a report exclude each other, as <see cref="BootstrapRule"/> requires.</summary>
+    private readonly Lock _lock = new();
     private readonly CancellationTokenSource _stopping = new();
 
     private readonly WakeSignal _changed = new();
     private Task _running = Task.CompletedTask;
     private long _changeCount;
     private long _processedCount;
+
+    /// <summary>The configuration that this server has decided to write.</summary>
+    private RaftConfiguration? _forming;
 
     /// <summary>There is nothing left to do: a cluster was formed or found, or the server stops.</summary>
     internal bool HasEnded => _running.IsCompleted;
@@ -53,6 +56,18 @@ public sealed partial class Bootstrapper(
         _changed.Wake();
     }
 
+    /// <summary>Adds the decided configuration to a response that says that the log is still empty.</summary>
+    public void AddReport(PeersReply reply)
+    {
+        lock (_lock)
+        {
+            if (_forming is not null)
+            {
+                reply.MergeFrom(PeerReports.ToReply(PeerReport.Of(_forming, RaftBootstrap.Last)));
+            }
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
@@ -64,17 +79,20 @@ public sealed partial class Bootstrapper(
     {
         try
         {
-            Notify();
-            while (true)
+            int failures = 0;
+            while (raft.Applied.Last.Index.Value == 0 && raft.View.Configuration.IsEmpty)
             {
-                await _changed.WaitAsync(limit: null, time, cancellationToken).ConfigureAwait(false);
                 long changeCount = Volatile.Read(ref _changeCount);
-                if (raft.Applied.Last.Index.Value > 0 || !raft.View.Configuration.IsEmpty || await TryAsync(cancellationToken).ConfigureAwait(false))
+                BootstrapStep step = await TryAsync(cancellationToken).ConfigureAwait(false);
+                if (step is BootstrapStep.Form or BootstrapStep.Join)
                 {
                     return;
                 }
 
                 Volatile.Write(ref _processedCount, changeCount);
+                failures = step == BootstrapStep.Ask ? failures + 1 : 0;
+                TimeSpan? pause = failures > 0 ? PeerBackoff.Pause(failures - 1) : null;
+                await _changed.WaitAsync(pause, time, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -87,108 +105,59 @@ public sealed partial class Bootstrapper(
         }
     }
 
-    /// <returns>True when there is nothing left to do: the cluster was formed, or one exists.</returns>
-    private async Task<bool> TryAsync(CancellationToken cancellationToken)
+    private async Task<BootstrapStep> TryAsync(CancellationToken cancellationToken)
     {
-        var servers = new List<ServerParts>();
-        foreach (Member member in members().All)
+        BootstrapDecision decision = Decide(new Dictionary<string, PeerReport>(StringComparer.Ordinal));
+        if (decision.Step == BootstrapStep.Ask)
         {
-            if (!ServerParts.TryParse(member, out ServerParts server)
-                || !string.Equals(server.Datacenter, options.Datacenter, StringComparison.Ordinal)
-                || member.Status != MemberStatus.Alive)
-            {
-                continue;
-            }
-
-            if (server.Expect != 0 && server.Expect != options.BootstrapExpect)
-            {
-                LogExpectConflict(server.Name, server.Expect);
-                return false;
-            }
-
-            if (server.Bootstrap)
-            {
-                LogBootstrapPeer(server.Name);
-                return false;
-            }
-
-            servers.Add(server);
+            IReadOnlyList<ServerParts> others = BootstrapRule.ServersToAsk(options.Raft.Self, directory.Members);
+            decision = Decide(await PeerReports.CollectAsync(ask, others, LogPeerUnreachable, cancellationToken).ConfigureAwait(false));
         }
 
-        if (servers.Count(s => !s.NonVoter) < options.BootstrapExpect)
+        switch (decision.Step)
         {
-            return false;
+            case BootstrapStep.ConflictingExpect:
+                LogExpectConflict(decision.Cause!.Name, decision.Cause.Expect);
+                break;
+            case BootstrapStep.OtherFounder:
+                LogBootstrapPeer(decision.Cause!.Name);
+                break;
+            case BootstrapStep.Indistinct:
+                LogAlike();
+                break;
+            case BootstrapStep.Join:
+                LogExistingCluster(decision.Cause!.Name);
+                break;
+            case BootstrapStep.Form:
+                await FormAsync(decision.Configuration!).ConfigureAwait(false);
+                break;
+            default:
+                break;
         }
 
-        if (servers.Select(s => s.Id).Distinct(StringComparer.Ordinal).Count() < servers.Count
-            || servers.Select(s => s.RpcAddress).Distinct().Count() < servers.Count
-            || servers.Exists(s => s.Id.Length == 0))
-        {
-            LogAlike();
-            return false;
-        }
-
-        RaftConfiguration? forming = null;
-        foreach (ServerParts server in servers.Where(s => !string.Equals(s.Id, options.NodeId, StringComparison.Ordinal)))
-        {
-            PeersReply? peers = await FetchPeersAsync(server, cancellationToken).ConfigureAwait(false);
-            if (peers is null)
-            {
-                // The unreachable server may already belong to a cluster, so the only safe choice is to ask again.
-                Notify();
-                return false;
-            }
-
-            // A development agent is in bootstrap mode without having the tag.
-            if (peers.Looking || peers.Founding)
-            {
-                LogBootstrapPeer(server.Name);
-                return false;
-            }
-
-            if (peers.Addresses.Count == 0)
-            {
-                continue;
-            }
-
-            if (!RaftConfiguration.TryDecode(peers.Forming.Memory, out RaftConfiguration? theirs, out _) || !theirs.IsVoter(options.Raft.Self))
-            {
-                LogExistingCluster(server.Name);
-                return true;
-            }
-
-            forming ??= theirs;
-        }
-
-        // All servers must write the same list, but each may have seen different read replicas. So the list has only voters, and the leader
-        // adds the replicas later.
-        RaftConfiguration configuration = forming ?? new RaftConfiguration(servers
-            .Where(server => !server.NonVoter)
-            .Select(server => new RaftServer(new ServerId(server.Id), server.RpcAddress.ToString())));
-        LogBootstrapping(string.Join(',', configuration.Servers.Select(s => s.Address)));
-        await raft.BootstrapAsync(configuration).ConfigureAwait(false);
-        return true;
+        return decision.Step;
     }
 
-    /// <returns>Null when the server cannot be reached.</returns>
-    private async Task<PeersReply?> FetchPeersAsync(ServerParts server, CancellationToken cancellationToken)
+    private BootstrapDecision Decide(Dictionary<string, PeerReport> reports)
     {
-        for (int attempt = 0; attempt < PeerAttemptsMax; attempt++)
+        lock (_lock)
         {
-            try
+            BootstrapDecision decision = BootstrapRule.Decide(options.Raft.Self, options.BootstrapExpect, directory.Members, reports);
+            _forming = decision.Configuration;
+            return decision;
+        }
+    }
+
+    private async Task FormAsync(RaftConfiguration configuration)
+    {
+        LogBootstrapping(string.Join(',', configuration.Servers.Select(static server => server.Address)));
+        if (!await raft.BootstrapAsync(configuration).ConfigureAwait(false))
+        {
+            lock (_lock)
             {
-                return await pool.Client(server.RpcAddress.ToString())
-                    .PeersAsync(new PeersRequest(), deadline: DateTime.UtcNow + PeerTimeout, cancellationToken: cancellationToken)
-                    .AnswerAsync(cancellationToken).ConfigureAwait(false);
-            }
-            catch (RpcException failure)
-            {
-                LogPeerUnreachable(server.Name, failure.Status.Detail);
-                await Task.Delay(PeerBackoff.Pause(attempt), time, cancellationToken).ConfigureAwait(false);
+                _forming = null;
             }
         }
-
-        return null;
     }
 
     [LoggerMessage(1301, LogLevel.Information, "found expected number of peers, attempting bootstrap: peers={Peers}")]

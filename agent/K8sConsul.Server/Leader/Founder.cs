@@ -1,4 +1,5 @@
-using Grpc.Core;
+using K8sConsul.Clustering.Bootstrap;
+using K8sConsul.Clustering.Identity;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -157,41 +158,9 @@ public sealed partial class Founder(
     {
         List<ServerParts> others = LiveServers();
         others.RemoveAll(server => string.Equals(server.Name, options.NodeName, StringComparison.Ordinal));
-        FoundingReport?[] answers = await Task.WhenAll(others.Select(server => AskAsync(server, cancellationToken))).ConfigureAwait(false);
-        var reports = new Dictionary<string, FoundingReport>(StringComparer.Ordinal);
-        foreach ((ServerParts server, FoundingReport? report) in others.Zip(answers))
-        {
-            if (report is not null)
-            {
-                reports[server.Name] = report;
-            }
-        }
-
-        return reports;
-    }
-
-    /// <returns>Null if the server does not respond.</returns>
-    private async Task<FoundingReport?> AskAsync(ServerParts server, CancellationToken cancellationToken)
-    {
-        PeersReply reply;
-        try
-        {
-            reply = await ask(server, cancellationToken).ConfigureAwait(false);
-        }
-        catch (RpcException failure)
-        {
-            LogNoResponse(server.Name, failure.Status.Detail);
-            return null;
-        }
-
-        if (reply.Addresses.Count > 0 || reply.Founding)
-        {
-            return new FoundingReport(FoundingState.HasCluster, KnownServers: null);
-        }
-
-        // A server that reports its view is in that view itself.
-        IReadOnlyList<string>? known = reply.KnownServers.Count > 0 ? reply.KnownServers : null;
-        return new FoundingReport(reply.Looking ? FoundingState.Looking : FoundingState.Empty, known);
+        Dictionary<string, PeerReport> reports =
+            await PeerReports.CollectAsync(ask, others, LogNoResponse, cancellationToken).ConfigureAwait(false);
+        return reports.ToDictionary(static report => report.Key, static report => FoundingReport.Of(report.Value), StringComparer.Ordinal);
     }
 
     private List<ServerParts> LiveServers() => [.. _directory.Members.Where(static server => server.Status == MemberStatus.Alive)];

@@ -30,19 +30,38 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
     private readonly ILogger _logger = agent.Logger;
     private readonly Job _job = agent.Jobs.Job(JobKinds.AgentCertificate);
 
+    /// <summary>The RPC addresses of the servers that the agent may use once they have told it that they have a leader.</summary>
+    public Func<IReadOnlyList<string>> Candidates { get; init; } = static () => [];
+
+    /// <summary>Completes when the agent moves to another cluster, which may have another CA.</summary>
+    public Func<Task> NextMoveAsync { get; init; } = static () => new TaskCompletionSource().Task;
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         int failures = 0;
+        bool isTentative = false;
         while (true)
         {
+            Task moved = NextMoveAsync();
             IReadOnlyList<string> known = servers();
+
+            // The agent uses a new cluster only after it has asked for its leader, and it needs a certificate to ask. That one is replaced
+            // as soon as the agent has servers, because it may choose others.
+            bool hasServers = known.Count > 0;
+            if (!hasServers && !isTentative)
+            {
+                known = Candidates();
+            }
+
             TimeSpan pause = ServerPollInterval;
             if (known.Count > 0 && await RequestAsync(known, cancellationToken).ConfigureAwait(false) is var (certificate, chain))
             {
                 failures = 0;
                 Use(certificate, chain);
                 _job.Succeeded();
-                pause = RenewalAfter(certificate.NotAfter.ToUniversalTime() - agent.Time.GetUtcNow().UtcDateTime, Random.Shared.NextDouble());
+                isTentative = !hasServers;
+                TimeSpan left = certificate.NotAfter.ToUniversalTime() - agent.Time.GetUtcNow().UtcDateTime;
+                pause = isTentative ? ServerPollInterval : RenewalAfter(left, Random.Shared.NextDouble());
             }
             else if (known.Count > 0)
             {
@@ -50,7 +69,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
                 pause += AgentContext.Stagger(pause);
             }
 
-            await Task.Delay(pause, agent.Time, cancellationToken).ConfigureAwait(false);
+            await FirstTask.WaitAsync([moved], pause, agent.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 

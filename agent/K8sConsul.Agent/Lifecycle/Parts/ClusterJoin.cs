@@ -14,7 +14,7 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// <param name="client">Null on servers.</param>
 /// <param name="end">Ends the agent, where it may not run alone.</param>
 internal sealed partial class ClusterJoin(
-    AgentContext agent, GossipPools gossip, ConsulServer? server, RpcClusterApi? client, Action<AgentEnd> end)
+    AgentContext agent, GossipPools gossip, ConsulServer? server, ClientCluster? client, Action<AgentEnd> end)
 {
     private static readonly TimeSpan _rejoinIntervalMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _rejoinIntervalMax = TimeSpan.FromDays(1);
@@ -39,13 +39,23 @@ internal sealed partial class ClusterJoin(
             plans.Add(new(wan, "WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan));
         }
 
-        return Task.WhenAll(plans.Where(static plan => plan.Addresses.Count > 0).Select(plan => FollowAsync(plan, cancellationToken)));
+        plans.RemoveAll(static plan => plan.Addresses.Count == 0);
+        List<Task<string?>> firstAttempts = plans.ConvertAll(plan => AttemptAsync(plan, cancellationToken));
+        return Task.WhenAll(
+            plans.Zip(firstAttempts, (plan, first) => FollowAsync(plan, first, cancellationToken)).Append(ReportTriedAsync(firstAttempts)));
     }
 
-    private async Task FollowAsync(JoinPlan plan, CancellationToken cancellationToken)
+    private async Task ReportTriedAsync(List<Task<string?>> firstAttempts)
+    {
+        await Task.WhenAll(firstAttempts).ConfigureAwait(false);
+        client?.NoteJoinsTried();
+    }
+
+    private async Task FollowAsync(JoinPlan plan, Task<string?> firstAttempt, CancellationToken cancellationToken)
     {
         string self = plan.Pool.LocalMember.Name;
-        for (int attempt = 1; await AttemptAsync(plan, cancellationToken).ConfigureAwait(false) is { } reason; attempt++)
+        string? reason = await firstAttempt.ConfigureAwait(false);
+        for (int attempt = 1; reason is not null; attempt++)
         {
             if (plan.RetriesMax > 0 && attempt > plan.RetriesMax)
             {
@@ -56,6 +66,7 @@ internal sealed partial class ClusterJoin(
 
             LogFailed(plan.Cluster, plan.Interval.TotalSeconds.ToString(CultureInfo.InvariantCulture) + "s", reason);
             await Task.Delay(plan.Interval, agent.Time, cancellationToken).ConfigureAwait(false);
+            reason = await AttemptAsync(plan, cancellationToken).ConfigureAwait(false);
         }
 
         await RejoinAsync(plan, self, cancellationToken).ConfigureAwait(false);
@@ -97,7 +108,7 @@ internal sealed partial class ClusterJoin(
     {
         if (server is null)
         {
-            return client is { KnownServers: 0 };
+            return client is { Current.Addresses.Count: 0 };
         }
 
         return pool == gossip.Lan

@@ -1,5 +1,5 @@
-using Google.Protobuf;
 using Grpc.Core;
+using K8sConsul.Clustering.Identity;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Identity;
@@ -153,11 +153,17 @@ public sealed class IdentityTests
         return parts;
     }
 
+    private static PeersReply Forming(params string[] ids)
+    {
+        var configuration = new RaftConfiguration(ids.Select(static id => new RaftServer(new ServerId(id), id + ":8300")));
+        return PeerReports.ToReply(PeerReport.Of(configuration, RaftBootstrap.Last));
+    }
+
     private static Task<PeersReply> Respond(string log) => log switch
     {
         "empty" => Task.FromResult(new PeersReply()),
-        "forming" => Task.FromResult(new PeersReply { Addresses = { "new:8300", "s9:8300" }, Forming = ByteString.CopyFrom(1) }),
-        "founded" => Task.FromResult(new PeersReply { Addresses = { "new:8300" }, Forming = ByteString.CopyFrom(1) }),
+        "forming" => Task.FromResult(Forming("new", "s9")),
+        "founded" => Task.FromResult(Forming("new")),
         "founding" => Task.FromResult(new PeersReply { Founding = true }),
         "data" => Task.FromResult(new PeersReply { Addresses = { "new:8300" }, Ids = { "new" } }),
         "names s1" => Task.FromResult(new PeersReply { Addresses = { "s1:8300" }, Ids = { "s1" } }),

@@ -2,7 +2,10 @@ using System.Net;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Identity;
 using K8sConsul.Server.Leader;
+using K8sConsul.Server.Membership;
+using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Tests.Support;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -125,10 +128,9 @@ public sealed class BootstrapperTests : IAsyncLifetime
     [Fact]
     public async Task While_one_cannot_be_asked_they_wait_and_ask_again()
     {
-        Bootstrapper first = Start(_servers[0]);
         Member real = Of(_servers[2]);
         _members = Members.List(Of(_servers[0]), Of(_servers[1]), Of(_servers[2], port: 1));
-        first.Notify();
+        Start(_servers[0]);
         for (int attempt = 0; attempt < 6; attempt++)
         {
             await Eventually.TrueAsync(() => _time.Armed == 1, "it waits to ask again");
@@ -142,6 +144,38 @@ public sealed class BootstrapperTests : IAsyncLifetime
         }
 
         await Eventually.TrueAsync(() => !_servers[0].Raft.Configuration.IsEmpty, "the cluster is formed when all can be asked");
+    }
+
+    /// <summary>That server has been told that all three are empty, and founds a cluster alone.</summary>
+    [Fact]
+    public async Task They_do_not_when_a_server_in_bootstrap_mode_joins_while_they_ask()
+    {
+        Member[] three = [.. _servers.Select(s => Of(s))];
+        _members = Members.List(three);
+        Bootstrapper first = Start(_servers[0], (_, _) =>
+        {
+            _members = Members.List([.. three, Members.Server("founder", "127.0.0.1", bootstrap: true)]);
+            return Task.FromResult(new PeersReply());
+        });
+        first.Notify();
+
+        await Eventually.TrueAsync(() => first.IsIdle || first.HasEnded, "the members were looked at");
+        Assert.False(first.HasEnded);
+        Assert.True(_servers[0].Raft.Configuration.IsEmpty);
+    }
+
+    [Fact]
+    public async Task A_report_that_began_with_an_empty_log_has_the_decided_configuration()
+    {
+        Bootstrapper first = Start(_servers[0]);
+        See([.. _servers]);
+        await Eventually.TrueAsync(() => first.HasEnded, "the cluster is formed");
+
+        var reply = new PeersReply();
+        first.AddReport(reply);
+
+        Assert.Equal(["s1", "s2", "s3"], reply.Ids);
+        Assert.False(reply.Forming.IsEmpty);
     }
 
     [Fact]
@@ -162,7 +196,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
         _bootstrappers.ForEach(b => b.Notify());
     }
 
-    private Bootstrapper Start(TestServer server)
+    private Bootstrapper Start(TestServer server, PeerQuery? ask = null)
     {
         var bootstrapper = new Bootstrapper(
             new ConsulServerOptions
@@ -176,8 +210,8 @@ public sealed class BootstrapperTests : IAsyncLifetime
                 BootstrapExpect = 3,
             },
             server.Raft,
-            server.Pool,
-            () => _members,
+            new GossipServerDirectory(() => _members, "dc1"),
+            ask ?? new PeerQueries(server.Pool).AskAsync,
             _time,
             NullLogger<Bootstrapper>.Instance);
         _bootstrappers.Add(bootstrapper);

@@ -1,4 +1,6 @@
-namespace K8sConsul.Gossip;
+using K8sConsul.Clustering.Identity;
+
+namespace K8sConsul.Clustering.Bootstrap;
 
 /// <summary>What a server can tell an empty server that would found a cluster alone.</summary>
 public enum FoundingState
@@ -14,7 +16,20 @@ public enum FoundingState
 }
 
 /// <param name="KnownServers">The live servers in its view of the pool. Null if it does not say, as releases before 2.3 do not.</param>
-public sealed record FoundingReport(FoundingState State, IReadOnlyList<string>? KnownServers);
+public sealed record FoundingReport(FoundingState State, IReadOnlyList<string>? KnownServers)
+{
+    public static FoundingReport Of(PeerReport peer)
+    {
+        if (peer.Addresses.Count > 0 || peer.IsFounding)
+        {
+            return new FoundingReport(FoundingState.HasCluster, KnownServers: null);
+        }
+
+        // A server that reports its view is in that view itself.
+        IReadOnlyList<string>? known = peer.KnownServers.Count > 0 ? peer.KnownServers : null;
+        return new FoundingReport(peer.IsLooking ? FoundingState.Looking : FoundingState.Empty, known);
+    }
+}
 
 public enum FoundingStep
 {

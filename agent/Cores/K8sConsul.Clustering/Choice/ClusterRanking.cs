@@ -1,7 +1,7 @@
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 
-namespace K8sConsul.Server.Membership;
+namespace K8sConsul.Clustering.Choice;
 
 /// <summary>
 /// Ranks the clusters among the live servers of one datacenter, for an agent that belongs to none of them. A recovered cluster comes

@@ -1,4 +1,7 @@
-namespace K8sConsul.Gossip.Tests.Consul;
+using K8sConsul.Clustering.Bootstrap;
+using K8sConsul.Gossip;
+
+namespace K8sConsul.Clustering.Tests.Bootstrap;
 
 /// <summary>Whether an empty server founds a cluster alone: by table, and for servers that meet in seeded orders.</summary>
 public sealed class FoundingRuleTests

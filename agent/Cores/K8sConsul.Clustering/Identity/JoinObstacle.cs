@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Identity;
+namespace K8sConsul.Clustering.Identity;
 
 /// <summary>Why the leader does not add a server to Raft.</summary>
 /// <param name="RetryAfter">When to ask again, if the obstacle can end without a change in that server's gossip.</param>

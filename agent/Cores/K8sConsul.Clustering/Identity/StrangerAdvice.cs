@@ -1,4 +1,4 @@
-namespace K8sConsul.Server.Identity;
+namespace K8sConsul.Clustering.Identity;
 
 /// <summary>What logs and errors tell an operator whose clusters have met.</summary>
 public static class StrangerAdvice
