@@ -76,7 +76,9 @@ public static class ServerModules
         modules.Add((server, cluster) => new FindingModule(server, cluster));
         modules.Add((server, cluster) => new MeshCatalogModule(server));
         modules.Add((server, cluster) => new SummaryModule(
-            server, new FailureTimes(server.Store, () => cluster.Raft.Freshness, server.Time)));
+            server,
+            new FailureTimes(server.Store, () => cluster.Raft.Freshness, server.Time),
+            new StartingServices(server.Store, () => cluster.Raft.Freshness, server.Time)));
         modules.Add((server, cluster) => new SubscriptionModule(server, cluster, modules.Get<MeshCatalogModule>().ProxyInputs));
     }
 

@@ -1,3 +1,4 @@
+using K8sConsul.Contracts.Model;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 
@@ -7,6 +8,12 @@ namespace K8sConsul.Server.Summaries;
 /// <param name="Name">The name of the service or check; null for the totals of all nodes.</param>
 internal sealed record HealthTotals(string? Name, int Total, int Passing, int Warning, int Critical)
 {
+    /// <summary>Whether each instance of a service is in maintenance, or else its node or the instance whose sidecar it is.</summary>
+    public bool IsInMaintenance { get; init; }
+
+    /// <summary>Whether a service is one of the <see cref="StartingServices"/>.</summary>
+    public bool IsStarting { get; init; }
+
     /// <summary>The totals of all nodes. A node's status is the worst status of its node-level checks.</summary>
     public static HealthTotals OfNodes(StateSnapshot state) => FromFailures(
         null,
@@ -18,12 +25,28 @@ internal sealed record HealthTotals(string? Name, int Total, int Passing, int Wa
     {
         ILookup<string, string> failures = WorstStatuses(state, InstancesOf)
             .ToLookup(static failed => failed.Key.Service, static failed => failed.Value, StringComparer.Ordinal);
-        return [.. state.ServiceNames.Select(service => FromFailures(service.Value, service.Count, failures[service.Value]))];
+        Dictionary<string, int> inMaintenance = state.ChecksInState(CheckStatus.Critical).Checks
+            .Where(IsMaintenance)
+            .SelectMany(check => InstancesOf(check).Concat(SidecarsOf(check)))
+            .Distinct<ServiceRecord>(ReferenceEqualityComparer.Instance)
+            .CountBy(static instance => instance.Service, StringComparer.Ordinal)
+            .ToDictionary(StringComparer.Ordinal);
+        return
+        [
+            .. state.ServiceNames.Select(service => FromFailures(service.Value, service.Count, failures[service.Value]) with
+            {
+                IsInMaintenance = inMaintenance.GetValueOrDefault(service.Value) == service.Count,
+            }),
+        ];
 
         IEnumerable<ServiceRecord> InstancesOf(CheckRecord check) =>
             check.ServiceId.Length == 0 ? state.ServicesOfNode(check.Node)
             : state.Service(check.Node, check.ServiceId) is { } instance ? [instance]
             : [];
+
+        // A sidecar's alias check is critical while its instance is in maintenance.
+        IEnumerable<ServiceRecord> SidecarsOf(CheckRecord check) =>
+            state.ServicesOfNode(check.Node).Where(service => service.Proxy?.DestinationServiceId == check.ServiceId);
     }
 
     /// <summary>The totals for each check name.</summary>
@@ -37,6 +60,9 @@ internal sealed record HealthTotals(string? Name, int Total, int Passing, int Wa
             int In(string status) => named.FirstOrDefault(checks => checks.Value.Status == status)?.Count ?? 0;
         }),
     ];
+
+    private static bool IsMaintenance(CheckRecord check) => check.CheckId == HealthCheck.NodeMaintenanceId
+        || check.CheckId.StartsWith(HealthCheck.ServiceMaintenancePrefix, StringComparison.Ordinal);
 
     /// <summary>The status of each record that has a failing check. Passing checks are not visited.</summary>
     private static Dictionary<T, string> WorstStatuses<T>(StateSnapshot state, Func<CheckRecord, IEnumerable<T>> subjectsOf)

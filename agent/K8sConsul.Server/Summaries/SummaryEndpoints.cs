@@ -12,7 +12,8 @@ namespace K8sConsul.Server.Summaries;
 /// Summaries of the whole catalog for the web UI. <c>/v1/internal/ui/services</c> returns one row for each service.
 /// <c>/v1/internal/ui/catalog-overview</c> returns how many nodes, instances and checks are healthy.
 /// </summary>
-public sealed class SummaryEndpoints(StateReader reader)
+/// <param name="starting">See <see cref="StartingServices.Read"/>.</param>
+public sealed class SummaryEndpoints(StateReader reader, Func<IReadOnlySet<string>> starting)
 {
     /// <summary>
     /// The query parameter that limits the number of services, and puts the unhealthy ones first. The web UI shows these while the full
@@ -66,12 +67,15 @@ public sealed class SummaryEndpoints(StateReader reader)
 
     internal ValueTask<ApiResponse> OverviewAsync(ApiRequest request, CancellationToken cancellationToken) => reader.ReadSharedAsync(
         request,
-        static (view, watches) =>
+        (view, watches) =>
         {
             StateSnapshot state = view.Whole;
+            IReadOnlySet<string> young = starting();
+            HealthTotals[] services =
+                [.. HealthTotals.OfServices(state).Select(one => one with { IsStarting = young.Contains(one.Name!) })];
             var totals = (
                 Nodes: HealthTotals.OfNodes(state),
-                Services: Redact(HealthTotals.OfServices(state), view.SeesService),
+                Services: Redact(services, view.SeesService),
                 Checks: Redact(HealthTotals.OfChecks(state), _ => view.SeesWholeCatalog));
             return (state.HealthIndex(watches), totals);
         },
@@ -117,6 +121,8 @@ public sealed class SummaryEndpoints(StateReader reader)
         json.Number(totals.Warning);
         json.Name("Critical"u8);
         json.Number(totals.Critical);
+        WriteIfTrue(json, "Maintenance"u8, totals.IsInMaintenance);
+        WriteIfTrue(json, "Starting"u8, totals.IsStarting);
         json.EndObject();
     }
 

@@ -5,17 +5,16 @@ using K8sConsul.Server.Modules;
 namespace K8sConsul.Server.Summaries;
 
 /// <summary>The summaries of services, nodes and mesh topology that the web UI shows.</summary>
-internal sealed class SummaryModule(ServerContext server, FailureTimes failures) : IServerModule<SummaryModule>
+internal sealed class SummaryModule(ServerContext server, FailureTimes failures, StartingServices starting) : IServerModule<SummaryModule>
 {
+    private readonly FailureTimes _failures = failures;
+    private readonly StartingServices _starting = starting;
     private readonly FailingChecksEndpoint _failing = new(server.Reader, failures);
     private readonly ServiceSearchEndpoint _search = new(server.Reader);
-    private readonly SummaryEndpoints _summaries = new(server.Reader);
+    private readonly SummaryEndpoints _summaries = new(server.Reader, starting.Read);
     private readonly ServiceFeedEndpoint _feed = new(server.Reader);
     private readonly NodeDumpEndpoints _nodes = new(server.Reader);
     private readonly TopologyEndpoints _topology = new(server.Reader, server.Options.Datacenter, server.Options.Mesh);
-
-    /// <summary>Its loop runs on every server, whether it leads or not.</summary>
-    public FailureTimes Failures { get; } = failures;
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<SummaryModule> bind)
     {
@@ -35,6 +34,10 @@ internal sealed class SummaryModule(ServerContext server, FailureTimes failures)
             new("/v1/internal/ui/gateway-intentions/", bind.Get(ApiScope.Read, read, static m => m._topology.GatewayIntentionsAsync)),
         ];
     }
+
+    /// <summary>Notes the times that the state lacks. It runs on every server, whether it leads or not.</summary>
+    public Task RunAsync(CancellationToken cancellationToken) =>
+        Task.WhenAll(_failures.RunAsync(cancellationToken), _starting.RunAsync(cancellationToken));
 
     private ValueTask<ApiResponse> ServicesAsync(ApiRequest request, CancellationToken cancellationToken) =>
         request.Query.Has(ServiceFeedEndpoint.Since)

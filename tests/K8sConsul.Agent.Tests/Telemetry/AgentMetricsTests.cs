@@ -114,7 +114,7 @@ public sealed class AgentMetricsTests
     [Fact]
     public async Task A_problem_of_the_status_has_a_series_and_every_metric_has_a_description()
     {
-        await using OurAgent agent = await OurAgent.StartAsync(WithPrometheus + """ service { name = "web" check { ttl = "1h" } }""");
+        await using OurAgent agent = await OurAgent.StartAsync(WithPrometheus + """ check { name = "disk" ttl = "1h" }""");
         const string Problem = """consul_status_problems{kind="service-down",part="services",severity="degraded"} 1""";
         string text = string.Empty;
         await agent.UntilAsync("the service that is down has a series", async () =>

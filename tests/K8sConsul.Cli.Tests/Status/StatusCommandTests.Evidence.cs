@@ -195,6 +195,22 @@ public sealed partial class StatusCommandTests
         await ExpectAsync(1, text);
     }
 
+    [Theory]
+    [InlineData("web", "Starting", "db", 0, "Notice: 1 service is starting: web (0 of 1).")]
+    [InlineData("web", "Maintenance", "db", 0, "Notice: 1 service is in maintenance: web (0 of 1).")]
+    [InlineData("", "Maintenance", "db", 0, "in maintenance: a hidden service (0 of 1).")]
+    [InlineData("web", "Starting", "WEB", 1, "Problem: 1 service has no healthy instance: web (0 of 1).")]
+    [InlineData("web", "Maintenance", "web", 1, "Problem: 1 service has no healthy instance: web (0 of 1).")]
+    [InlineData("", "Maintenance", "web", 1, "the token lacks service:read for web")]
+    public async Task A_new_service_or_one_in_maintenance_is_a_notice_unless_it_is_asked_for(
+        string name, string excuse, string asked, int exitCode, string text)
+    {
+        _responses[Overview] = (200, $$"""
+            {"Services":[{"Name":"db","Total":1},{"Name":"{{name}}","Total":1,"Critical":1,"{{excuse}}":true}]}
+            """);
+        await ExpectAsync(exitCode, text, "-service=" + asked);
+    }
+
     [Fact]
     public async Task A_service_that_may_be_hidden_is_not_called_absent()
     {

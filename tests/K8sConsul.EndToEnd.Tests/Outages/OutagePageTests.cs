@@ -146,7 +146,9 @@ public sealed class OutagePageTests : IAsyncDisposable
         await _site.UntilWellAsync(server);
         await _site.UntilAsync(server, "consul status -service=web", Degraded, "Problem: 1 service has no instance at all: web.");
         await server.PutAsync("agent/service/register", """{"Name":"web","Check":{"TTL":"1h"}}""");
+        await _site.UntilAsync(server, "consul status", exitCode: 0, "Notice: 1 service is starting: web (0 of 1).");
         await server.PutAsync("agent/check/update/service:web", """{"Status":"warning"}""");
+        await _site.UntilAsync(server, "consul status -service=web", exitCode: 0);
         await server.PutAsync("agent/check/update/service:web", """{"Status":"critical","Output":"connection refused"}""");
         _site.StandIns["systemctl restart web"] = () => server.PutAsync("agent/check/pass/service:web", string.Empty);
 

@@ -22,7 +22,8 @@ public sealed partial class DashboardTests
         await server.StartWithLeaderAsync();
         await client.StartWithLeaderAsync();
         (int http, int tcp) = await StartMeshAsync(server, client, sidecars);
-        await client.PutAsync("agent/service/register", """{"Name": "down", "Check": {"TTL": "1h"}}""");
+        await server.PutAsync(
+            "catalog/register", """{"Node": "far", "Address": "192.0.2.1", "Service": {"Service": "down"}, "Check": {"Name": "disk"}}""");
         (string Path, string Address)[] targets =
         [
             .. new[] { server, client }.Select(static agent => ("/v1/agent/metrics", agent.Http.BaseAddress!.Authority)),

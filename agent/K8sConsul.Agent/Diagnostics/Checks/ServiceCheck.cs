@@ -9,6 +9,8 @@ internal static class ServiceCheck
 {
     private const string Down = "service-down";
 
+    private const string Maintenance = "service-maintenance";
+
     /// <summary>Each service with a failing check of its own is a problem of its own, up to this number.</summary>
     private const int CausesMax = 5;
 
@@ -21,7 +23,8 @@ internal static class ServiceCheck
 
         List<ServiceTotals> services = seen.Services.Value;
         ServiceTotals[] down = [.. services.Where(static service => service.Critical >= service.Instances)];
-        List<Problem> problems = [.. Describe(down, seen.CriticalChecks)];
+        ILookup<bool, ServiceTotals> excused = down.ToLookup(service => IsExcused(service, seen));
+        List<Problem> problems = [.. Describe([.. excused[false]], seen.CriticalChecks), .. Notices([.. excused[true]])];
         Gap? gap = seen.Services.Gap;
         string[] absent =
             [.. seen.ExpectedServices.Except(services.Select(static service => service.Name), StringComparer.OrdinalIgnoreCase)];
@@ -47,6 +50,37 @@ internal static class ServiceCheck
         int rank = FindingNames.RankOf(JobKinds.Delivery.Name);
         return new PartStatus(summary, [.. problems.Select(problem => problem with { Rank = rank })], gap);
     }
+
+    /// <summary>Whoever names a service with <c>-service</c> needs a healthy instance of it now.</summary>
+    private static bool IsExcused(ServiceTotals service, Observations seen) =>
+        (service.IsInMaintenance || service.IsStarting) && !seen.ExpectedServices.Contains(service.Name, StringComparer.OrdinalIgnoreCase);
+
+    private static IEnumerable<Problem> Notices(ServiceTotals[] excused)
+    {
+        if (Array.FindAll(excused, static service => service.IsInMaintenance) is { Length: > 0 } paused)
+        {
+            yield return new Problem(
+                Maintenance,
+                Severity.Notice,
+                $"{Phrases.Count(paused.Length, "service is", "services are")} in maintenance: {NamesOf(paused)}.",
+                "All instances are in maintenance, or their nodes are.",
+                "To end it, run \"consul maint -disable\" on each node, with -service=ID for an instance.");
+        }
+
+        if (Array.FindAll(excused, static service => !service.IsInMaintenance) is { Length: > 0 } starting)
+        {
+            yield return new Problem(
+                "service-starting",
+                Severity.Notice,
+                $"{Phrases.Count(starting.Length, "service is", "services are")} starting: {NamesOf(starting)}.",
+                "The service is new, and has not had a healthy instance yet.",
+                "Wait for its checks to pass. It becomes a problem two minutes after its registration.");
+        }
+    }
+
+    private static string NamesOf(ServiceTotals[] services) => Phrases.List(Array.ConvertAll(
+        services,
+        static service => $"{(service.IsHidden ? "a hidden service" : service.Name)} (0 of {Phrases.Number(service.Instances)})"));
 
     /// <summary>Failures come before planned maintenance.</summary>
     private static IEnumerable<Problem> Describe(ServiceTotals[] down, Observed<List<HealthCheck>> critical)
@@ -82,20 +116,17 @@ internal static class ServiceCheck
         if (named.Except(failing).Where(service => checks.Contains(service.Name)).ToArray() is [var first, ..] paused)
         {
             HealthCheck check = checks[first.Name].First();
-            yield return ProblemOf("service-maintenance", paused, $"{first.Name} is in maintenance on {check.Node}: {check.Notes}");
+            string kind = Array.TrueForAll(paused, static service => service.IsInMaintenance) ? Maintenance : Down;
+            yield return ProblemOf(kind, paused, $"{first.Name} is in maintenance on {check.Node}: {check.Notes}");
         }
     }
 
-    private static Problem ProblemOf(string kind, ServiceTotals[] services, string cause)
-    {
-        string names = Phrases.List([.. services.Select(static service => $"{service.Name} (0 of {Phrases.Number(service.Instances)})")]);
-        return new Problem(
-            kind,
-            Severity.Degraded,
-            $"{Phrases.Count(services.Length, "service has", "services have")} no healthy instance: {names}.",
-            cause,
-            $"Run \"consul health {services[0].Name}\" to see each instance and its failing checks.");
-    }
+    private static Problem ProblemOf(string kind, ServiceTotals[] services, string cause) => new(
+        kind,
+        Severity.Degraded,
+        $"{Phrases.Count(services.Length, "service has", "services have")} no healthy instance: {NamesOf(services)}.",
+        cause,
+        $"Run \"consul health {services[0].Name}\" to see each instance and its failing checks.");
 
     /// <param name="checks">The critical checks of all nodes. Which of these nodes have the services is not known.</param>
     private static string NodeCause(HealthCheck[] checks, bool isComplete)
