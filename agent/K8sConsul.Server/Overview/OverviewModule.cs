@@ -32,7 +32,11 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
         var roles = new RoleHistory(id => cluster.Directory.FindById(id.Value!)?.Name ?? id.ToString(), raft.Tick, server.Time);
         cluster.Raft.OnStateChange = roles.Add;
         var vitals = new VitalsReader(
-            server.Options, cluster.Raft, () => acl.ReplicationErrors().Concat(entries.ReplicationErrors()), () => ca.VaultProblem);
+            server.Options,
+            cluster.Raft,
+            () => acl.ReplicationErrors().Concat(entries.ReplicationErrors()),
+            () => ca.VaultProblem,
+            server.Time);
         Reporter = new ServerReporter(cluster.Raft, roles, ReadVitals);
         var reports = new ReportFetcher(Reporter, raft.Self, cluster.Pool, server.Time);
         _notes = new OperatorNotes(server.Time);

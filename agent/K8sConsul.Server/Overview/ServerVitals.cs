@@ -39,6 +39,11 @@ public record ServerVitals
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FeatureReport? Replicas { get; init; }
 
+    /// <summary>It has no vote, and is so new that it need not have caught up yet. Servers before 2.3 do not report it.</summary>
+    [JsonPropertyName("Joining")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsJoining { get; init; }
+
     /// <summary>The right to read <c>operator</c> includes <c>peering</c> and <c>mesh</c>, unless a rule denies them.</summary>
     internal static T VisibleTo<T>(T vitals, Authorizer authorizer)
         where T : ServerVitals => vitals with
@@ -72,6 +77,7 @@ public record ServerVitals
             Peerings = Peerings?.ToWire(),
             Gateways = Gateways?.ToWire(),
             Replicas = Replicas?.ToWire(),
+            Joining = IsJoining,
             Memory = Memory is null ? null : new ReportedMemory
             {
                 LimitBytes = Memory.LimitBytes,
@@ -111,6 +117,7 @@ public record ServerVitals
             Peerings = FeatureReport.FromWire(wire.Peerings),
             Gateways = FeatureReport.FromWire(wire.Gateways),
             Replicas = FeatureReport.FromWire(wire.Replicas),
+            IsJoining = wire.Joining,
         };
     }
 

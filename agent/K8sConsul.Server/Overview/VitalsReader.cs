@@ -10,8 +10,12 @@ namespace K8sConsul.Server.Overview;
 
 /// <summary>Measures this server's <see cref="ServerVitals"/>.</summary>
 internal sealed class VitalsReader(
-    ConsulServerOptions options, RaftHost raft, Func<IEnumerable<string>> replicationErrors, Func<string?> vaultProblem)
+    ConsulServerOptions options, RaftHost raft, Func<IEnumerable<string>> replicationErrors, Func<string?> vaultProblem, TimeProvider time)
 {
+    private static readonly TimeSpan _catchUpTime = TimeSpan.FromMinutes(2);
+
+    private readonly long _started = time.GetTimestamp();
+
     public ServerVitals Read() => new()
     {
         Disk = ReadDisk(),
@@ -19,6 +23,8 @@ internal sealed class VitalsReader(
         Certificates = options.Certificates(),
         ReplicationErrors = [.. replicationErrors()],
         VaultProblem = vaultProblem(),
+        IsJoining = time.GetElapsedTime(_started) < _catchUpTime
+            && raft.View.Configuration.Find(options.Raft.Self) is not { IsVoter: true },
     };
 
     /// <summary>The active root and its newest intermediate. Unlike the endpoint of the roots, this never creates the CA.</summary>

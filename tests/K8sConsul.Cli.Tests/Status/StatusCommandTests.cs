@@ -196,6 +196,19 @@ public sealed partial class StatusCommandTests
     }
 
     [Theory]
+    [InlineData("""{"Voter":false,"Joining":true}""", 0, "Notice: Server s4 is joining, and has no vote yet.")]
+    [InlineData("""{"Voter":false}""", 1, "Problem: Server s4 is behind the leader.")]
+    [InlineData("""{"Joining":true}""", 1, "Problem: Server s4 is behind the leader.")] // It has lost its data, but not its vote.
+    [InlineData("""{"Voter":false,"Joining":true,"Role":"unknown"}""", 1, "Problem: Server s4 does not respond.")]
+    public async Task A_new_server_has_time_to_catch_up(string fields, int exitCode, string text)
+    {
+        _cluster["Servers"]!.AsArray().Add(JsonNode.Parse(Server("s4")));
+        Change("s4", """{"Healthy":false,"Lag":900}""");
+        Change("s4", fields);
+        await ExpectAsync(exitCode, text);
+    }
+
+    [Theory]
     [InlineData("alive", "alive", false, "Gossip reports s2, s3 as alive, so run \"consul status\" there.")]
     [InlineData("failed", "alive", false, "Start the other missing servers.")]
     [InlineData("failed", "failed", true, "Start the missing servers with their data")]
@@ -414,7 +427,7 @@ public sealed partial class StatusCommandTests
     {
         foreach ((string name, JsonNode? value) in JsonNode.Parse(fields)!.AsObject())
         {
-            _cluster["Servers"]![Array.IndexOf(_servers, server)]![name] = value?.DeepClone();
+            _cluster["Servers"]!.AsArray().Single(one => (string?)one!["ID"] == server)![name] = value?.DeepClone();
         }
     }
 

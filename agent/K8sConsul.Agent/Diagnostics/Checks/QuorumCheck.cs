@@ -226,17 +226,31 @@ internal static class QuorumCheck
             }
             else if (hasLeaderReport && IsBehind(server))
             {
-                string lag = server.Lag > 0 ? $"It lacks {Phrases.Count(server.Lag, "log entry", "log entries")}. " : string.Empty;
-                string age =
-                    server.LastContact.Length == 0 ? "It has not caught up since it started." : $"Its data is {server.LastContact} old.";
-                yield return new Problem(
-                    "server-behind",
-                    Severity.Degraded,
-                    $"Server {server.Name} is behind the leader.",
-                    lag + age,
-                    "After a restart, wait for it to catch up. Otherwise check its CPU, its disk and its network.");
+                yield return Behind(server);
             }
         }
+    }
+
+    private static Problem Behind(OverviewServer server)
+    {
+        string lag = server.Lag > 0 ? $"It lacks {Phrases.Count(server.Lag, "log entry", "log entries")}. " : string.Empty;
+        string age = server.LastContact.Length == 0 ? "It has not caught up since it started." : $"Its data is {server.LastContact} old.";
+        if (server is { IsJoining: true, IsVoter: false })
+        {
+            return new Problem(
+                "server-joining",
+                Severity.Notice,
+                $"Server {server.Name} is joining, and has no vote yet.",
+                lag + age,
+                "Wait for it to catch up. It becomes a problem two minutes after its start.");
+        }
+
+        return new Problem(
+            "server-behind",
+            Severity.Degraded,
+            $"Server {server.Name} is behind the leader.",
+            lag + age,
+            "After a restart, wait for it to catch up. Otherwise check its CPU, its disk and its network.");
     }
 
     /// <summary>Autopilot's threshold of 200 ms decides about promotions. A busy server misses it often, which must page nobody.</summary>
