@@ -304,6 +304,8 @@ public sealed partial class StatusCommandTests
     [Theory]
     [InlineData("", -100, 1, 1, "Problem: 1 token expires within 7 days.")]
     [InlineData("", -1, 1, 0, "Notice: 1 token expires within 7 days.")]
+    [InlineData("", -1, 0.01, 0, "Notice: 1 token expires within 7 days.")]
+    [InlineData("", -8, 0.01, 1, "Problem: 1 token expires within 7 days.")]
     [InlineData("", -100, 8, 0, "none expires")]
     [InlineData("jwt", -100, 1, 0, "none expires")]
     public async Task A_token_is_judged_by_its_lifetime(string method, double from, double to, int exitCode, string text)

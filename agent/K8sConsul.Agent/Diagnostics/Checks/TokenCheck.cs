@@ -19,7 +19,7 @@ internal static class TokenCheck
         foreach (AclToken token in seen.Tokens.Value.Where(static token => string.IsNullOrEmpty(token.AuthMethod)))
         {
             if (JsonFields.TimeOf(token.ExpirationTime) is { Year: > 1 } end
-                && Expiry.Of(JsonFields.TimeOf(token.CreateTime) ?? default, end, seen.Now, _horizon) is not Severity.Well and var severity)
+                && SeverityOf(JsonFields.TimeOf(token.CreateTime) ?? default, end, seen.Now) is not Severity.Well and var severity)
             {
                 expiring.Add((token, end, severity));
             }
@@ -41,4 +41,8 @@ internal static class TokenCheck
             "If the token is still in use, create a new one and give it to its holder. \"consul acl token list\" shows all.");
         return new PartStatus($"{count} within 7 days", [problem], seen.Tokens.Gap);
     }
+
+    /// <summary>A token that was created to last for a few days is meant to expire. If an agent still needs it, its jobs fail.</summary>
+    private static Severity SeverityOf(DateTimeOffset start, DateTimeOffset end, DateTimeOffset now) =>
+        end - start <= _horizon && end - now < _horizon ? Severity.Notice : Expiry.Of(start, end, now, _horizon);
 }
