@@ -2,6 +2,7 @@ using K8sConsul.Go;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Autopilot;
+using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Server.Overview;
@@ -40,7 +41,7 @@ public static class OverviewBuilder
         var known = new OverviewServer(report?.Vitals ?? new ServerVitals())
         {
             Id = id,
-            Name = member?.Name ?? stranger?.Name ?? id,
+            Name = member?.Name ?? stranger?.Name ?? NameInCatalog(id, sources) ?? id,
             Address = member?.RpcAddress.ToString() ?? peer?.Address ?? string.Empty,
             Role = TextOf(report?.Role ?? ServerRole.Unknown),
             IsVoter = peer is { IsVoter: true },
@@ -50,6 +51,10 @@ public static class OverviewBuilder
         };
         return report is null ? known : WithProgress(known, report, sources);
     }
+
+    /// <summary>Gossip forgets a failed server when the others restart. If a member has its name, that is its replacement.</summary>
+    private static string? NameInCatalog(string id, OverviewSources sources) =>
+        sources.NodeNameOf(id) is { } name && sources.Members.Find(name) is null ? name : null;
 
     private static OverviewServer WithProgress(OverviewServer server, ServerReport report, OverviewSources sources)
     {

@@ -105,6 +105,7 @@ public sealed class OverviewEndpoints(
             Members = gossip.Lan(),
             Suspects = gossip.Suspects(),
             Autopilot = store.Current.Autopilot ?? new AutopilotRecord(),
+            NodeNameOf = id => store.Current.NodeServices(id).Node?.Node,
             Strangers = Strangers.All,
             IsOutsider = id => raft.History.IsOrWasMember(raft.History.Self) && !raft.History.IsOrWasMember(new ServerId(id)),
             Datacenters = WideArea.Review(),

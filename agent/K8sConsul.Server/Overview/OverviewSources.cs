@@ -32,6 +32,9 @@ public sealed record OverviewSources
 
     public IReadOnlyList<RemoteDatacenter> Datacenters { get; init; } = [];
 
+    /// <summary>The name of the catalog's node with this ID, or null.</summary>
+    public Func<string, string?> NodeNameOf { get; init; } = static _ => null;
+
     /// <summary>What counts as healthy.</summary>
     public required AutopilotRecord Autopilot { get; init; }
 }

@@ -167,6 +167,42 @@ public sealed partial class StatusCommandTests
         await ExpectAsync(2, text);
     }
 
+    [Theory]
+    [InlineData("2.3.0", "2.3.0", "run \"consul force-leave billing\".")]
+    [InlineData("2.3.0", "2.2.0", "run \"consul force-leave billing\" on the leader.")]
+    [InlineData("2.2.0", "2.3.0", "wait until the leader has removed its node.")]
+    public async Task A_failed_agent_that_only_the_catalog_knows_is_named(string servers, string agent, string advice)
+    {
+        SetReleases(servers, agent);
+        _responses["health/state/critical"] =
+            (200, """[{"Node":"billing","CheckID":"serfHealth"},{"Node":"external","CheckID":"ping"}]""");
+
+        string screen = await ExpectAsync(1, "Problem: 1 agent has failed: billing.");
+
+        Assert.Contains(advice, screen, StringComparison.Ordinal);
+        Assert.Contains("4 alive, 1 failed", screen, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("2.2.0", "2.2.0", "s3", true, "consul force-leave s3")]
+    [InlineData("2.3.0", "2.3.0", "s3", false, "consul force-leave s3")]
+    [InlineData("2.3.0", "2.3.0", "id-3", false, "consul operator raft remove-peer -id=id-3")]
+    [InlineData("2.2.0", "2.3.0", "s3", false, "consul operator raft remove-peer -id=id-3")]
+    [InlineData("2.3.0", "2.2.0", "s3", false, "consul operator raft remove-peer -id=id-3")]
+    public async Task A_dead_voter_gets_a_command_that_works(string servers, string agent, string name, bool isMember, string command)
+    {
+        SetReleases(servers, agent);
+        Change("s3", $$"""{"Role":"unknown","Name":"{{name}}","ID":"id-3"}""");
+        _responses["health/state/critical"] = (200, name == "s3" ? """[{"Node":"s3","CheckID":"serfHealth"}]""" : "[]");
+        _cluster["Members"]![2]!["Status"] = "failed";
+        if (!isMember)
+        {
+            _cluster["Members"]!.AsArray().RemoveAt(2);
+        }
+
+        Assert.Contains("has 1 problem.", await ExpectAsync(1, $"run \"{command}\" and add a new server."), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_suspected_agent_is_no_problem_yet()
     {
@@ -237,6 +273,15 @@ public sealed partial class StatusCommandTests
         string json = (await RunAsync("-format=json")).Output;
         Assert.StartsWith("{", json, StringComparison.Ordinal);
         Assert.DoesNotContain('\e', json);
+    }
+
+    private void SetReleases(string servers, string agent)
+    {
+        _responses["agent/status"] = (200, $$"""{"NodeName":"c1","Datacenter":"dc1","Release":"{{agent}}"}""");
+        foreach (string name in _servers)
+        {
+            Change(name, $$"""{"Release":"{{servers}}"}""");
+        }
     }
 
     private static (int Status, string Body) Findings(string area, bool degrades, int count, string cases) => (200, $$"""

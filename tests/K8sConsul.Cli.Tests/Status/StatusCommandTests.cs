@@ -427,9 +427,10 @@ public sealed partial class StatusCommandTests
 
     private void Change(string server, string fields)
     {
+        JsonNode changed = _cluster["Servers"]!.AsArray().Single(one => (string?)one!["ID"] == server)!;
         foreach ((string name, JsonNode? value) in JsonNode.Parse(fields)!.AsObject())
         {
-            _cluster["Servers"]!.AsArray().Single(one => (string?)one!["ID"] == server)![name] = value?.DeepClone();
+            changed[name] = value?.DeepClone();
         }
     }
 

@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Overview;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
 
@@ -13,14 +14,23 @@ internal static class AgentCheck
     public static PartStatus Run(Observations seen)
     {
         Observed<List<OverviewMember>> observed = seen.Members();
-        List<OverviewMember> members = observed.Value ?? [];
+        List<OverviewMember> members = observed.HasValue ? [.. observed.Value, .. FailedOutsideGossip(seen, observed.Value)] : [];
         int failed = members.Count(static member => member.HasFailed);
         string summary = members.Count == 0
             ? string.Empty
             : $"{Phrases.Number(members.Count(static member => member.IsAlive))} alive, {Phrases.Number(failed)} failed";
         Gap? gap = observed.Gap ?? DenialGap(seen, members) ?? seen.LeaderFindings.Gap;
+        gap ??= seen.CriticalChecks.HasValue ? null : seen.CriticalChecks.Gap;
         return new PartStatus(summary, [.. Failures(seen, members), .. Denials(seen, members)], gap);
     }
+
+    /// <summary>Gossip forgets a failed member when the servers restart, but the catalog does not.</summary>
+    private static IEnumerable<OverviewMember> FailedOutsideGossip(Observations seen, List<OverviewMember> members) =>
+        (seen.CriticalChecks.Value ?? [])
+            .Where(static check => check.CheckID == CheckRecord.SerfHealthId)
+            .Select(static check => check.Node)
+            .Except(members.Select(static member => member.Name), StringComparer.OrdinalIgnoreCase)
+            .Select(static name => new OverviewMember(name, Status: "failed"));
 
     private static IEnumerable<Problem> Failures(Observations seen, List<OverviewMember> members)
     {
@@ -45,7 +55,7 @@ internal static class AgentCheck
                 Severity.Degraded,
                 $"{Phrases.Count(failed.Length, "agent has", "agents have")} failed: {Phrases.List(failed)}.",
                 "The agent has stopped, or its machine is unreachable. Its services count as critical.",
-                $"Start the agent again. If its machine is gone for good, run \"consul force-leave {failed[0]}\".");
+                $"Start the agent again. If its machine is gone for good, {RemovalAdvice.ForAgent(failed[0], seen)}.");
         }
 
         string[] suspects =

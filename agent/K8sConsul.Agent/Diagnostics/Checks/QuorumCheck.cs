@@ -62,7 +62,7 @@ internal static class QuorumCheck
             0 => "tolerates no failure",
             _ => $"tolerates {Phrases.Count(spare, "failure")}",
         };
-        Problem[] problems = [.. ServerProblems(cluster, tolerance), .. SizeProblems(cluster, seen)];
+        Problem[] problems = [.. ServerProblems(cluster, seen, tolerance), .. SizeProblems(cluster, seen)];
         return new PartStatus($"{leader.Name} leads, {voters}, {tolerance}", problems, Gap: null);
     }
 
@@ -215,14 +215,14 @@ internal static class QuorumCheck
             $"Gossip reports {Phrases.List(alive)} as alive, so run \"consul status\" there. {CheckSilentServer}{start}");
     }
 
-    private static IEnumerable<Problem> ServerProblems(ClusterOverview cluster, string tolerance)
+    private static IEnumerable<Problem> ServerProblems(ClusterOverview cluster, Observations seen, string tolerance)
     {
         bool hasLeaderReport = cluster.Servers.Exists(static server => server.IsLeader);
         foreach (OverviewServer server in cluster.Servers)
         {
             if (!server.Responds)
             {
-                yield return Silent(server, cluster, tolerance);
+                yield return Silent(server, cluster, seen, tolerance);
             }
             else if (hasLeaderReport && IsBehind(server))
             {
@@ -342,7 +342,7 @@ internal static class QuorumCheck
         return $"Another cluster ID is in use on {names}. Usually, a recovery was run on only some of the servers.";
     }
 
-    private static Problem Silent(OverviewServer server, ClusterOverview cluster, string tolerance)
+    private static Problem Silent(OverviewServer server, ClusterOverview cluster, Observations seen, string tolerance)
     {
         if (cluster.OtherClusterOf(server) is not null)
         {
@@ -371,6 +371,6 @@ internal static class QuorumCheck
             Severity.Degraded,
             symptom,
             "Its process has stopped, or its machine is unreachable.",
-            $"Start it again. If it is lost for good, run \"consul force-leave {server.Name}\" and add a new server.");
+            $"Start it again. If it is lost for good, {RemovalAdvice.ForServer(server, seen)} and add a new server.");
     }
 }

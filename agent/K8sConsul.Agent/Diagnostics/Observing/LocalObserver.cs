@@ -11,6 +11,7 @@ using K8sConsul.Outcomes;
 using K8sConsul.Server;
 using K8sConsul.Server.Overview;
 using K8sConsul.State;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Diagnostics.Observing;
 
@@ -91,9 +92,11 @@ internal sealed class LocalObserver(
     private static List<HealthCheck> CriticalChecksOf(StateSnapshot state) =>
     [
         .. state.ChecksInState(HealthCheck.Critical).Checks
-            .DistinctBy(static check => (check.ServiceName, IsMaintenance(check.CheckId)))
+            .DistinctBy(static check => (check.ServiceName, IsMaintenance(check.CheckId), FailedNodeOf(check)))
             .Select(static check => new HealthCheck { Node = check.Node, CheckID = check.CheckId, ServiceName = check.ServiceName }),
     ];
+
+    private static string? FailedNodeOf(CheckRecord check) => check.CheckId == CheckRecord.SerfHealthId ? check.Node : null;
 
     private static bool IsMaintenance(string checkId) => checkId.StartsWith(HealthCheck.ServiceMaintenancePrefix, StringComparison.Ordinal);
 

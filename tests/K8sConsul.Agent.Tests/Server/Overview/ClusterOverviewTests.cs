@@ -66,6 +66,18 @@ public sealed class ClusterOverviewTests
         Assert.Equal([new Finding(Finding.ServerOfAnotherCluster, "b", "x")], overview.OtherClusters.Findings);
     }
 
+    [Theory]
+    [InlineData("old", "old")]
+    [InlineData("d", "id-c")] // Its replacement has the name now.
+    [InlineData(null, "id-c")]
+    public void A_peer_that_gossip_does_not_know_has_the_name_of_its_node(string? node, string expected)
+    {
+        OverviewSources sources = Sources(("a", Report(ServerRole.Leader, 9, contact: 0)));
+        ClusterOverview overview = OverviewBuilder.Build(sources with { Gossip = [.. sources.Gossip.Take(2)], NodeNameOf = _ => node });
+
+        Assert.Equal(expected, overview.Servers.Single(static server => server.Id == "id-c").Name);
+    }
+
     [Fact]
     public void Without_a_leader_nobody_is_healthy()
     {
