@@ -38,6 +38,37 @@ public sealed class MemberList
 
     public Member? Find(string name) => _byName.GetValueOrDefault(name);
 
+    /// <summary>The members that are new or have changed since an earlier list, and as they were there, those that are gone.</summary>
+    public IEnumerable<Member> ChangesSince(MemberList earlier)
+    {
+        if (ReferenceEquals(this, earlier))
+        {
+            yield break;
+        }
+
+        // Both are sorted, and they share the members that have not changed.
+        ImmutableArray<Member> before = earlier.All;
+        int next = 0;
+        foreach (Member member in All)
+        {
+            while (next < before.Length && string.CompareOrdinal(before[next].Name, member.Name) < 0)
+            {
+                yield return before[next++];
+            }
+
+            Member? former = next < before.Length && before[next].Name == member.Name ? before[next++] : null;
+            if (!ReferenceEquals(former, member))
+            {
+                yield return member;
+            }
+        }
+
+        while (next < before.Length)
+        {
+            yield return before[next++];
+        }
+    }
+
     /// <summary>The same moment without some members.</summary>
     public MemberList Without(IEnumerable<string> names) => new(Version, _byName.RemoveRange(names));
 }
