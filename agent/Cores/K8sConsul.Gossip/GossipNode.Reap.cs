@@ -1,13 +1,8 @@
-using K8sConsul.Go;
-
 namespace K8sConsul.Gossip;
 
 /// <summary>Slow housekeeping: forgetting the gone, trying to reach the failed, keeping the queues short.</summary>
 public sealed partial class GossipNode
 {
-    /// <summary>Tag by which a member says how long it wants to be remembered after failing. Consul: <c>advertise_reconnect_timeout</c>.</summary>
-    private const string ReconnectTimeoutTag = "rc_tm";
-
     private void StartReaping()
     {
         _context.After(_options.ReapInterval, ReapTick);
@@ -30,8 +25,7 @@ public sealed partial class GossipNode
     {
         foreach (SerfMember member in gone.ToList())
         {
-            bool ownTimeout = GoDuration.TryParse(member.Member.Tag(ReconnectTimeoutTag), out TimeSpan announced, out _) && announced > TimeSpan.Zero;
-            if (_context.Now - member.LeaveTime > (ownTimeout ? announced : timeout))
+            if (_context.Now - member.LeaveTime > (ConsulTags.ReconnectTimeoutOf(member.Member) ?? timeout))
             {
                 _context.Info($"serf: EventMemberReap: {member.Member.Name}");
                 Erase(member);

@@ -28,6 +28,8 @@ public sealed record ConsulTags
     /// <summary>The value of <see cref="ClusterTag"/> for a server that can store an ID, and has none yet.</summary>
     public const string NoCluster = "none";
 
+    private const string ReconnectTimeoutTag = "rc_tm";
+
     public required string Datacenter { get; init; }
 
     /// <summary>Node ID, a UUID.</summary>
@@ -51,13 +53,25 @@ public sealed record ConsulTags
     /// <summary>See <see cref="RestartTags.Registrator"/>.</summary>
     public bool HasRegistrator { get; init; }
 
+    /// <summary>See <see cref="RestartTags.AdvertisedGrace"/>. Zero omits the tag.</summary>
+    public TimeSpan RestartGrace { get; init; }
+
+    /// <summary>The <see cref="ReconnectTimeout"/> that a member has announced; null without a valid one.</summary>
+    public static TimeSpan? ReconnectTimeoutOf(Member member) =>
+        GoDuration.TryParse(member.Tag(ReconnectTimeoutTag), out TimeSpan timeout, out _) && timeout > TimeSpan.Zero ? timeout : null;
+
     /// <summary>Tags of a client agent.</summary>
     public ImmutableSortedDictionary<string, string> ForClient()
     {
         ImmutableSortedDictionary<string, string>.Builder tags = Common(ClientRole);
         if (ReconnectTimeout is { } timeout)
         {
-            tags["rc_tm"] = GoDuration.Format(timeout);
+            tags[ReconnectTimeoutTag] = GoDuration.Format(timeout);
+        }
+
+        if (RestartGrace > TimeSpan.Zero)
+        {
+            tags[RestartTags.Grace] = GoDuration.Format(RestartGrace);
         }
 
         return tags.ToImmutable();

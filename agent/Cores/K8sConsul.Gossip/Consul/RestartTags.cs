@@ -13,7 +13,7 @@ public static class RestartTags
     /// <summary>When the agent began to shut down. The value only tells one shutdown from the next: clocks may differ.</summary>
     public const string Stopping = "stopping";
 
-    private const string Grace = "restart_grace";
+    internal const string Grace = "restart_grace";
 
     /// <summary>The longest time for which the catalog keeps an absent agent's node healthy, whatever the agent asks for.</summary>
     public static readonly TimeSpan GraceMax = TimeSpan.FromMinutes(5);
@@ -26,10 +26,14 @@ public static class RestartTags
     public static bool IsStopping(Member member) => member.Tags.ContainsKey(Stopping);
 
     /// <summary>How long the member asks to stay in the catalog. Zero for servers, and without a valid announcement.</summary>
-    public static TimeSpan GraceOf(Member member) =>
-        IsStopping(member)
-        && member.Tag("role") == ConsulTags.ClientRole
-        && GoDuration.TryParse(member.Tag(Grace), out TimeSpan grace, out _)
+    public static TimeSpan GraceOf(Member member) => IsStopping(member) ? AdvertisedGrace(member) : TimeSpan.Zero;
+
+    /// <summary>
+    /// The grace that the member asks for when it stops. From 2.3 on, an agent has this tag from its start, because no server may be
+    /// running when it stops.
+    /// </summary>
+    public static TimeSpan AdvertisedGrace(Member member) =>
+        member.Tag("role") == ConsulTags.ClientRole && GoDuration.TryParse(member.Tag(Grace), out TimeSpan grace, out _)
             ? TimeSpan.FromTicks(Math.Clamp(grace.Ticks, 0, GraceMax.Ticks))
             : TimeSpan.Zero;
 

@@ -29,7 +29,7 @@ internal sealed partial class GossipPools : IAgentPart
             static (server, timeout) => HashiCorpRpc.ProbeAsync(server.RpcAddress.ToEndPoint(), server.UseTls, timeout),
             agent.Time,
             _logger);
-        Lan = Pool(GossipSettings.Lan(agent.Config, agent.NodeId, agent.Restart.HasRegistrator) with
+        Lan = Pool(GossipSettings.Lan(agent.Config, agent.NodeId, agent.Restart) with
         {
             ForeignServers = Foreign,
             PeerRefused = agent.Config.Server.Enabled ? WatchRefusals().Take : null,

@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Gossip;
 
@@ -7,7 +8,7 @@ namespace K8sConsul.Agent.Lifecycle.Settings;
 /// <summary>What the configuration means for the gossip pools.</summary>
 internal static class GossipSettings
 {
-    public static GossipPoolOptions Lan(RuntimeConfig config, string nodeId, bool hasRegistrator = false)
+    public static GossipPoolOptions Lan(RuntimeConfig config, string nodeId, RestartSettings? restart = null)
     {
         string data = config.Identity.DataDirectory;
         return new GossipPoolOptions
@@ -20,7 +21,7 @@ internal static class GossipSettings
             AdvertisePort = config.Ports.SerfLan == PortConfig.AnyFree ? null : (ushort)config.Addresses.SerfLanAdvertise.Port,
 
             // Servers of this datacenter reach each other without what forwards ports from outside.
-            Tags = Tags(config, nodeId, config.Addresses.RpcAdvertise, config.Addresses.SerfWanBind?.Port ?? 0, hasRegistrator),
+            Tags = Tags(config, nodeId, config.Addresses.RpcAdvertise, config.Addresses.SerfWanBind?.Port ?? 0, restart),
             Gossip = Timing(GossipOptions.Lan, config.Gossip.Lan, config.Gossip) with { ReconnectTimeout = config.Gossip.ReconnectTimeoutLan },
             EncryptKey = config.Gossip.EncryptKey,
             KeyringFile = data.Length == 0 || config.Gossip.DisableKeyringFile ? null : Path.Combine(data, "serf", "local.keyring"),
@@ -48,7 +49,7 @@ internal static class GossipSettings
             BindPort = (ushort)bind.Port,
             AdvertiseAddress = config.Addresses.SerfWanAdvertise!.Value.Address,
             AdvertisePort = (ushort)config.Addresses.SerfWanAdvertise.Value.Port,
-            Tags = Tags(config, nodeId, config.Addresses.RpcWanAdvertise, wanPort: 0, hasRegistrator: false),
+            Tags = Tags(config, nodeId, config.Addresses.RpcWanAdvertise, wanPort: 0, restart: null),
             Gossip = Timing(GossipOptions.Wan, config.Gossip.Wan, config.Gossip) with { ReconnectTimeout = config.Gossip.ReconnectTimeoutWan },
             EncryptKey = config.Gossip.EncryptKey,
             KeyringFile = data.Length == 0 || config.Gossip.DisableKeyringFile ? null : Path.Combine(data, "serf", "remote.keyring"),
@@ -75,7 +76,7 @@ internal static class GossipSettings
     /// <param name="rpc">Where the members of the pool call this agent, if it is a server.</param>
     /// <param name="wanPort">Which the members of the LAN pool are told; 0 for none.</param>
     private static IReadOnlyDictionary<string, string> Tags(
-        RuntimeConfig config, string nodeId, ClusterEndpoint rpc, int wanPort, bool hasRegistrator)
+        RuntimeConfig config, string nodeId, ClusterEndpoint rpc, int wanPort, RestartSettings? restart)
     {
         var tags = new ConsulTags
         {
@@ -84,7 +85,8 @@ internal static class GossipSettings
             Build = ProductVersion.Compatible + ":",
             Release = Contracts.ConsulVersion.Product,
             Acls = config.Acl.Enabled ? "1" : "0",
-            HasRegistrator = hasRegistrator,
+            HasRegistrator = restart?.HasRegistrator ?? false,
+            RestartGrace = restart?.Grace ?? TimeSpan.Zero,
             ReconnectTimeout = config.Gossip.AdvertiseReconnectTimeout > TimeSpan.Zero ? config.Gossip.AdvertiseReconnectTimeout : null,
         };
         return config.Server.Enabled

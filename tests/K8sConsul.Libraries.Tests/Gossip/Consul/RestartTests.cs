@@ -22,6 +22,14 @@ public sealed class RestartTests
     }
 
     [Fact]
+    public void A_grace_that_is_advertised_counts_only_once_the_member_is_stopping()
+    {
+        var tags = new ConsulTags { Datacenter = "dc1", NodeId = "id", Build = "1.8.7:", RestartGrace = Grace };
+        Member member = Client("a") with { Tags = tags.ForClient() };
+        Assert.Equal((Grace, TimeSpan.Zero), (RestartTags.AdvertisedGrace(member), RestartTags.GraceOf(member)));
+    }
+
+    [Fact]
     public void Each_announcement_gets_its_grace_once()
     {
         var tracker = new RestartTracker();
