@@ -1,6 +1,7 @@
 using System.Globalization;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
+using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Gossip;

@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Metrics;
 
 namespace K8sConsul.Server.Autopilot;

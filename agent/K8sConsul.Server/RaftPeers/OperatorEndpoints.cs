@@ -1,7 +1,7 @@
 using K8sConsul.Api;
+using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Go;
 using K8sConsul.Raft;
-using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Membership;

@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Autopilot;

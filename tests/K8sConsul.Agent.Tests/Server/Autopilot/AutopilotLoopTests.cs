@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Gossip;
 using K8sConsul.Metrics;
 using K8sConsul.Raft;

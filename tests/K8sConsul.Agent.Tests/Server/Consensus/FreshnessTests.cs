@@ -1,6 +1,7 @@
 using Grpc.Core;
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Raft;
 using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Consensus;

@@ -1,6 +1,4 @@
-using K8sConsul.Raft;
-
-namespace K8sConsul.Server.Consensus;
+namespace K8sConsul.Raft;
 
 /// <summary>Where a server stands in the consensus, by its own word.</summary>
 /// <param name="LastContact">The age of its state; null when that has not been current since the server started.</param>

@@ -1,10 +1,9 @@
 using K8sConsul.Gossip;
 using K8sConsul.Go;
 using K8sConsul.Raft;
-using K8sConsul.Server.Consensus;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Server.Autopilot;
+namespace K8sConsul.Clustering.Autopilot;
 
 /// <summary>The autopilot rules of Consul 1.8: which servers are healthy, which become voters, and which are removed.</summary>
 /// <remarks>Unlike Consul, it keeps three voters unless <c>min_quorum</c> is set.</remarks>

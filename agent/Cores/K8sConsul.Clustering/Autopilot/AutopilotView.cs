@@ -1,9 +1,8 @@
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
-using K8sConsul.Server.Consensus;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Server.Autopilot;
+namespace K8sConsul.Clustering.Autopilot;
 
 /// <summary>All inputs of one autopilot decision, as the leader sees them at one moment.</summary>
 public sealed record AutopilotView
