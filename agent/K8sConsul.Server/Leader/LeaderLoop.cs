@@ -1,44 +1,22 @@
-using System.Threading.Channels;
-using K8sConsul.Gossip;
 using K8sConsul.Logging;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Telemetry;
-using K8sConsul.State;
-using K8sConsul.State.Watching;
-using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Leader;
-
-/// <summary>A member that changed, to be reconciled by the leader.</summary>
-public readonly record struct MemberChange(Member Member, bool IsGone);
 
 /// <summary>
 /// What a server does while it leads: first catch up with the log, then run every duty until leadership ends. Each term of
 /// leadership starts all duties anew.
 /// </summary>
-public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconciler, IReadOnlyList<Func<CancellationToken, Task>> duties, LeaderLoopOptions options, TimeProvider time, ILogger<LeaderLoop> logger, LeaderMetrics metrics)
+public sealed partial class LeaderLoop(
+    RaftHost raft,
+    MemberReconciler reconciler,
+    IReadOnlyList<Func<CancellationToken, Task>> duties,
+    LeaderLoopOptions options,
+    TimeProvider time,
+    ILogger<LeaderLoop> logger)
 {
-    /// <summary>Changes that wait; what overflows is healed by the periodic reconcile.</summary>
-    private const int ChangesMax = 256;
-
-    private static readonly TimeSpan ReconcileInterval = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
-
-    private readonly Channel<MemberChange> _changes = Channel.CreateBounded<MemberChange>(
-        new BoundedChannelOptions(ChangesMax) { FullMode = BoundedChannelFullMode.DropWrite });
-
-    /// <summary><see cref="StateSnapshot.Restores"/> at the last announcement.</summary>
-    private int _announcedRestores;
-
-    /// <summary>Tells the leader that a member changed; ignored on other servers, whose successor looks at all members.</summary>
-    public void Notify(MemberChange change)
-    {
-        if (raft.View.IsLeader)
-        {
-            _changes.Writer.TryWrite(change);
-        }
-    }
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -98,23 +76,18 @@ public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconcile
 
     private async Task LeadAsync(CancellationToken cancellationToken)
     {
-        await KeepAsync(AnnounceAsync, cancellationToken).ConfigureAwait(false);
+        // Agents of every release respond to the announcement with a full sync. The reconciler repeats it after a restore.
+        int restores = raft.State.Restores;
+        await KeepAsync(options.OnElectedAsync, cancellationToken).ConfigureAwait(false);
 
         // Duties start once everything that earlier leaders committed is applied here.
         await KeepAsync(_ => raft.BarrierAsync().AsTask(), cancellationToken).ConfigureAwait(false);
         if (!cancellationToken.IsCancellationRequested)
         {
-            Func<CancellationToken, Task>[] all = [raft.DropOrphanedRestoreAsync, .. duties, ReconcileAsync];
+            Func<CancellationToken, Task> reconcile = raft.Quarantine.Suspending(token => reconciler.RunAsync(restores, token));
+            Func<CancellationToken, Task>[] all = [raft.DropOrphanedRestoreAsync, .. duties, reconcile];
             await Task.WhenAll(all.Select(duty => KeepAsync(duty, cancellationToken))).ConfigureAwait(false);
         }
-    }
-
-    /// <summary>Agents of every release respond to the announcement with a full sync.</summary>
-    private async Task AnnounceAsync(CancellationToken cancellationToken)
-    {
-        int restores = raft.State.Restores;
-        await options.OnElectedAsync(cancellationToken).ConfigureAwait(false);
-        _announcedRestores = restores;
     }
 
     /// <summary>
@@ -164,66 +137,6 @@ public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconcile
     private bool IsEndOfTerm(ConsensusException failure, CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested || failure.Failure == ConsensusFailure.Stopping || !raft.View.IsLeader;
 
-    /// <summary>Returns only the count: a state that is kept until the next round would keep deleted data in memory.</summary>
-    private int WatchRestores(WatchSet watches)
-    {
-        StateSnapshot state = raft.State;
-        state.WatchRestore(watches);
-        return state.Restores;
-    }
-
-    private async Task ReconcileAsync(CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            using var restore = new WatchSet();
-            int restores = WatchRestores(restore);
-            long started = time.GetTimestamp();
-            await raft.BarrierAsync().ConfigureAwait(false);
-            metrics.Barrier.Since(started);
-            started = time.GetTimestamp();
-            await reconciler.ReconcileAllAsync(cancellationToken).ConfigureAwait(false);
-            metrics.Reconcile.Since(started);
-            if (restores != _announcedRestores)
-            {
-                // After the reconcile, which frees the names that the snapshot has under former node IDs.
-                await AnnounceAsync(cancellationToken).ConfigureAwait(false);
-            }
-
-            using var round = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            Task following = FollowChangesAsync(round, cancellationToken);
-            await FirstTask.WaitAsync([following, restore.Signalled], CancellationToken.None).ConfigureAwait(false);
-            await round.CancelAsync().ConfigureAwait(false);
-            await following.ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Reconciles single members until the round ends: after a minute, or with the grace of a restart.</summary>
-    private async Task FollowChangesAsync(CancellationTokenSource round, CancellationToken cancellationToken)
-    {
-        await using ITimer periodic = time.CreateTimer(EndRound, round, ReconcileInterval, Timeout.InfiniteTimeSpan);
-        await using ITimer grace = time.CreateTimer(EndRound, round, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        try
-        {
-            while (true)
-            {
-                if (reconciler.UntilGraceEnds is { } left)
-                {
-                    grace.Change(left > TimeSpan.Zero ? left : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
-                }
-
-                MemberChange change = await _changes.Reader.ReadAsync(round.Token).ConfigureAwait(false);
-                await reconciler.ReconcileAsync(change, cancellationToken).ConfigureAwait(false);
-            }
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            // The caller reconciles all members next.
-        }
-
-        static void EndRound(object? round) => ((CancellationTokenSource)round!).Cancel();
-    }
-
     [LoggerMessage(1231, LogLevel.Information, "cluster leadership acquired")]
     private partial void LogAcquired();
 
@@ -239,5 +152,5 @@ public sealed partial class LeaderLoop(RaftHost raft, MemberReconciler reconcile
 
 /// <summary>What the loop tells the agent around it.</summary>
 /// <param name="OnLeader">Some server is known to lead.</param>
-/// <param name="OnElectedAsync">This one was elected, or has restored a snapshot; it tells the others by gossip.</param>
+/// <param name="OnElectedAsync">This one was elected; it tells the others by gossip.</param>
 public sealed record LeaderLoopOptions(Action<ConsensusView> OnLeader, Func<CancellationToken, Task> OnElectedAsync);

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using K8sConsul.Acl;
+using K8sConsul.Clustering.Members;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Leader;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
 
@@ -55,9 +55,9 @@ internal sealed class PeerGrants
         }
 
         // Whoever exports all services does not mean the servers themselves.
-        if (!names.Contains(MemberReconciler.ConsulServiceId, StringComparer.Ordinal))
+        if (!names.Contains(MemberRecords.ConsulServiceId, StringComparer.Ordinal))
         {
-            yield return AclRule.One(AclResource.Service, MemberReconciler.ConsulServiceId, AclAccess.Deny);
+            yield return AclRule.One(AclResource.Service, MemberRecords.ConsulServiceId, AclAccess.Deny);
         }
     }
 

@@ -47,6 +47,9 @@ public sealed record ConsulServerOptions
     /// <summary>Servers to wait for before the first election; 0 waits to be added to a cluster.</summary>
     public int BootstrapExpect { get; init; }
 
+    /// <summary>How long a failed node stays in the catalog, unless it has asked for another time.</summary>
+    public TimeSpan ReconnectTimeout { get; init; } = TimeSpan.FromHours(72);
+
     /// <summary>How long requests wait for a leader (<c>performance.rpc_hold_timeout</c>).</summary>
     public TimeSpan RpcHoldTimeout { get; init; } = TimeSpan.FromSeconds(7);
 

@@ -5,7 +5,6 @@ using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Gossip;
 using K8sConsul.Server;
-using K8sConsul.Server.Leader;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
@@ -39,7 +38,7 @@ internal sealed partial class GossipEvents(
             {
                 case MemberChanged { Kind: var kind, Member: var member }:
                     sync.SetClusterSize(pool.Members.Count);
-                    server?.NotifyMember(new MemberChange(member, kind == MemberEventKind.Reap));
+                    server?.NotifyMember(kind, member);
                     if (kind == MemberEventKind.Join && ServerParts.TryParse(member, out _))
                     {
                         sync.ServerJoined();

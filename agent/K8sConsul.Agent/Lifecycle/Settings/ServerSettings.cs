@@ -46,6 +46,7 @@ internal static class ServerSettings
             Bootstrap = config.Server.Bootstrap || config.DevMode,
             HasJoinAddresses = config.Join.StartLan.Count + config.Join.RetryLan.Count > 0,
             BootstrapExpect = config.Server.ReadReplica ? 0 : config.Server.BootstrapExpect,
+            ReconnectTimeout = config.Gossip.ReconnectTimeoutLan,
             RpcHoldTimeout = config.Server.RpcHoldTimeout,
             RpcHandshakeTimeout = config.Limits.RpcHandshakeTimeout,
             RpcConnectionsPerClientMax = () => agent.Config.Limits.RpcConnectionsPerClientMax,

@@ -1,10 +1,14 @@
 using System.Collections.Concurrent;
+using K8sConsul.Clustering.Identity;
+using K8sConsul.Clustering.Members;
 using K8sConsul.Gossip;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Leader;
+using K8sConsul.Server.Membership;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Snapshots;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Leader;
@@ -12,10 +16,12 @@ namespace K8sConsul.Server.Tests.Leader;
 /// <summary>spec/cluster.md, section 6: what begins with leadership, goes on with it and ends with it.</summary>
 public sealed class LeaderLoopTests
 {
+    private static readonly Member _self = Members.Client("s1", "10.0.0.1");
+
     private readonly ManualTime _time = new();
     private readonly ConcurrentQueue<string> _events = new();
-    private MemberList _members = Members.List(Members.Server("s1", "10.0.0.1"));
-    private int _rounds;
+    private readonly ChangeSignal _membersChanged = new();
+    private volatile MemberList _members = Members.List(_self);
 
     [Fact]
     public async Task The_election_is_announced_then_the_log_caught_up_with_then_the_duties_begin()
@@ -94,21 +100,15 @@ public sealed class LeaderLoopTests
     {
         await using TestPeer peer = await TestPeer.AloneAsync();
         using var stop = new CancellationTokenSource();
-        LeaderLoop loop = Loop(peer);
-        Task running = loop.RunAsync(stop.Token);
-        await Eventually.TrueAsync(() => peer.Store.Current.Node("s1") is not null && _time.Armed == 1, "the first round is over");
-        Member joined = Members.Client("c1", "10.0.1.1");
-        _members = Members.List(Members.Server("s1", "10.0.0.1"), joined);
-        Assert.Null(peer.Store.Current.Node("c1"));
-        loop.Notify(new MemberChange(joined, IsGone: false));
+        Task running = Loop(peer).RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => peer.Store.Current.Node("s1") is not null, "the first round is over");
+        See(_self, Members.Client("c1", "10.0.1.1"));
         await Eventually.TrueAsync(() => peer.Store.Current.Node("c1") is not null, "the change is reconciled");
 
-        // This one nobody tells: the channel was full, or the event was lost.
-        _members = Members.List(Members.Server("s1", "10.0.0.1"), joined, Members.Client("c2", "10.0.1.2"));
-        _time.Advance(TimeSpan.FromSeconds(59));
-        Assert.Null(peer.Store.Current.Node("c2"));
-        _time.Advance(TimeSpan.FromSeconds(1));
-        await Eventually.TrueAsync(() => peer.Store.Current.Node("c2") is not null, "the next round finds it");
+        await peer.Host.ApplyAsync(new DeregisterCommand("c1", string.Empty, string.Empty));
+        await Eventually.TrueAsync(() => _time.Armed == 1, "the reconciler waits");
+        _time.Advance(MemberReconciliation.RoundInterval);
+        await Eventually.TrueAsync(() => peer.Store.Current.Node("c1") is not null, "the next round finds the missing node");
         await stop.EndAsync(running);
     }
 
@@ -136,13 +136,11 @@ public sealed class LeaderLoopTests
         using var stop = new CancellationTokenSource();
         Member client = Members.Client("c1", "10.0.1.1");
         _members = Members.List(client);
-        LeaderLoop loop = Loop(peer);
-        Task running = loop.RunAsync(stop.Token);
-        await Eventually.TrueAsync(() => _time.Armed == 1, "the first round is over");
+        Task running = Loop(peer).RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => Health() == "passing", "the first round is over");
 
         TimeSpan grace = TimeSpan.FromSeconds(30);
-        _members = Members.List(client with { Status = status, Tags = RestartTags.Announce(client, grace, _time.GetUtcNow()) });
-        loop.Notify(new MemberChange(client, IsGone: false));
+        See(client with { Status = status, Tags = RestartTags.Announce(client, grace, _time.GetUtcNow()) });
         await Eventually.TrueAsync(() => _time.NextDue == grace, "the grace has begun");
         Assert.Equal("passing", Health());
         _time.Advance(grace);
@@ -157,7 +155,7 @@ public sealed class LeaderLoopTests
         using var empty = new MemoryStream([.. SnapshotWriter.Write(peer.Store.Current).SelectMany(piece => piece.ToArray())]);
         using var stop = new CancellationTokenSource();
         Task running = Loop(peer).RunAsync(stop.Token);
-        await Eventually.TrueAsync(() => _time.Armed == 1, "the first round is over");
+        await Eventually.TrueAsync(() => peer.Store.Current.Node("s1") is not null, "the first round is over");
         await peer.Host.RestoreAsync(empty, stop.Token).InTimeAsync();
         await Eventually.TrueAsync(() => _events.Count(e => e == "elected") == 2, "the leader announces itself again");
         Assert.NotNull(peer.Store.Current.Node("s1"));
@@ -175,19 +173,31 @@ public sealed class LeaderLoopTests
 
     private LeaderLoop Loop(TestPeer peer, LeaderLoopOptions options, params Func<TestPeer, CancellationToken, Task>[] duties)
     {
+        ServerGossip gossip = Members.Gossip(_members) with
+        {
+            Lan = () => _members,
+            NextMembersAsync = () => _membersChanged.Next,
+            AnnounceLeadershipAsync = options.OnElectedAsync,
+        };
         var reconciler = new MemberReconciler(
-            peer.Store,
+            new ReconcilerOptions("s1", "dc1", TimeSpan.FromHours(72)),
             peer.Host,
-            new FakeMembership(peer.Server),
-            () =>
-            {
-                Interlocked.Increment(ref _rounds);
-                return _members;
-            },
-            new ReconcilerIdentity("s1", "id-s1", "dc1"),
-            NullLogger<MemberReconciler>.Instance, _time, TestMetrics.New().Leader);
+            gossip,
+            _time,
+            NullLogger<MemberReconciler>.Instance,
+            TestMetrics.New().Leader)
+        {
+            RespondsAsync = static (_, _) => Task.FromResult(false),
+            FindObstacleAsync = static (_, _) => Task.FromResult<JoinObstacle?>(null),
+        };
         return new LeaderLoop(
-            peer.Host, reconciler, [.. duties.Select(duty => (Func<CancellationToken, Task>)(token => duty(peer, token)))], options, _time, NullLogger<LeaderLoop>.Instance, TestMetrics.New().Leader);
+            peer.Host, reconciler, [.. duties.Select(duty => (Func<CancellationToken, Task>)(token => duty(peer, token)))], options, _time, NullLogger<LeaderLoop>.Instance);
+    }
+
+    private void See(params Member[] members)
+    {
+        _members = Members.List(members);
+        _membersChanged.Set();
     }
 
     private async Task Record(TestPeer peer, string name, CancellationToken cancellationToken)

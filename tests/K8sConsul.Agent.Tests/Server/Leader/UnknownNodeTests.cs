@@ -1,102 +1,167 @@
+using K8sConsul.Clustering.Members;
 using K8sConsul.Gossip;
-using K8sConsul.Raft;
-using K8sConsul.Server.Leader;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
-using Microsoft.Extensions.Logging.Abstractions;
+using static K8sConsul.Server.Tests.Leader.InstantLeader;
 
 namespace K8sConsul.Server.Tests.Leader;
 
-/// <summary>What a leader does with the nodes of its catalog that gossip does not know.</summary>
+/// <summary>What a leader does with the nodes of its catalog that gossip does not know, as after a restart of the servers.</summary>
 public sealed class UnknownNodeTests
 {
     private static readonly TimeSpan _grace = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _moment = TimeSpan.FromMilliseconds(1);
     private static readonly Member _self = Members.Server("s1", "10.0.0.1");
     private static readonly Member _client = Members.Client("c1", "10.0.1.1");
+    private static readonly Member _third = Members.Server("s3", "10.0.0.3");
 
-    private readonly ManualTime _time = new();
     private readonly StoreLog _log = new();
-    private MemberList _members = Members.List(_self);
 
-    private string? HealthOfClient => _log.Store.Current.Check("c1", "serfHealth")?.Status;
+    [Theory]
+    [InlineData(null, 30)]
+    [InlineData("10s", 30)]
+    [InlineData("2m", 120)]
+    [InlineData("1000h", 300)]
+    public void A_node_keeps_its_health_and_locks_for_its_grace_after_the_start_and_then_fails(string? advertised, int seconds)
+    {
+        Start().See(_self, advertised is null ? _client : With("restart_grace", advertised));
+        _log.Apply(new SessionCommand(Destroy: false, new SessionRecord { Id = "lock", Node = "c1", NodeChecks = ["serfHealth"] }));
+        InstantLeader restarted = Restart();
+
+        restarted.AdvanceTo(TimeSpan.FromSeconds(seconds) - _moment);
+        Assert.NotNull(_log.Store.Current.SessionGet("lock").Session);
+        Assert.Equal(TimeSpan.FromSeconds(seconds), restarted.Due);
+
+        restarted.AdvanceTo(restarted.Due);
+        Assert.Equal("critical", HealthOf("c1"));
+    }
+
+    [Theory]
+    [InlineData(null, 72 * 60)]
+    [InlineData("10m", 10)]
+    public void A_failed_node_outlives_a_restart_and_goes_after_its_reconnect_timeout(string? advertised, int minutes)
+    {
+        Member client = advertised is null ? _client : With("rc_tm", advertised);
+        InstantLeader first = Start();
+        first.See(_self, client);
+        first.See(_self, client with { Status = MemberStatus.Failed });
+        InstantLeader restarted = Restart();
+
+        restarted.AdvanceTo(TimeSpan.FromMinutes(minutes) - _moment);
+        Assert.Equal("critical", HealthOf("c1"));
+
+        restarted.AdvanceTo(TimeSpan.FromMinutes(minutes));
+        Assert.Null(_log.Store.Current.Node("c1"));
+    }
 
     [Fact]
-    public async Task A_node_that_gossip_has_forgotten_is_deregistered_and_one_from_outside_is_not()
+    public void A_leader_that_has_run_for_long_does_not_erase_a_node_that_it_has_not_heard_of_yet()
     {
-        MemberReconciler server = StartServer();
-        await ReconcileAsync(server, Members.Client("Gone", "10.0.1.1"), Members.Client("kept", "10.0.1.2"));
+        Start().See(_self, _client);
+        InstantLeader old = Start();
+
+        old.AdvanceTo(2 * ReconnectTimeout);
+
+        Assert.Equal("critical", HealthOf("c1"));
+    }
+
+    [Fact]
+    public void A_node_from_outside_and_one_whose_member_differs_in_case_are_not_unknown()
+    {
+        Start().See(_self, _client);
         _log.Apply(new RegisterCommand { Node = new NodeRecord { Node = "outside", Address = "192.0.2.1" } });
-        _time.Advance(_grace);
+        InstantLeader restarted = Start();
+        restarted.See(_self, Members.Client("C1", "10.0.1.1", id: "id-c1"));
 
-        await ReconcileAsync(server, Members.Client("KEPT", "10.0.1.2", id: "id-kept2"));
+        restarted.AdvanceTo(_grace);
+        restarted.AdvanceTo(2 * ReconnectTimeout);
 
-        Assert.Null(_log.Store.Current.Node("Gone"));
-        Assert.NotNull(_log.Store.Current.Node("kept"));
+        Assert.Equal("passing", HealthOf("c1"));
         Assert.NotNull(_log.Store.Current.Node("outside"));
     }
 
-    [Theory]
-    [InlineData(true, "passing")]
-    [InlineData(false, null)]
-    public async Task A_client_that_stopped_while_the_server_was_down_stays_for_30_seconds_after_its_start(bool returns, string? afterwards)
+    [Fact]
+    public void A_dead_voter_fails_like_any_node_and_keeps_its_vote_beyond_the_timeout()
     {
-        await ReconcileAsync(StartServer(), _client);
-        MemberReconciler restarted = StartServer();
-        _time.Advance(TimeSpan.FromSeconds(10));
+        Start().See(_self, _third);
+        InstantLeader restarted = Restart();
 
-        await ReconcileAsync(restarted);
-        Assert.Equal("passing", HealthOfClient);
-        Assert.Equal(TimeSpan.FromSeconds(20), restarted.UntilGraceEnds);
+        restarted.AdvanceTo(_grace);
+        Assert.Equal("critical", HealthOf("s3"));
 
-        _time.Advance(TimeSpan.FromSeconds(20));
-        await ReconcileAsync(restarted, returns ? [_client] : []);
-        Assert.Equal(afterwards, HealthOfClient);
-        Assert.Null(restarted.UntilGraceEnds);
+        restarted.AdvanceTo(_grace + ReconnectTimeout);
+        Assert.Null(HealthOf("s3"));
+        Assert.Equal(3, restarted.Configuration.VoterCount);
     }
 
     [Fact]
-    public async Task An_unknown_server_gets_no_grace()
+    public void A_server_that_is_no_peer_any_more_goes_at_once()
     {
-        await ReconcileAsync(StartServer(), Members.Server("s2", "10.0.0.2"));
-        Assert.NotNull(_log.Store.Current.Node("s2"));
+        Start().See(_self, _third);
 
-        await ReconcileAsync(StartServer());
+        new InstantLeader(_log, Peer("s1", "10.0.0.1")).See(_self);
 
-        Assert.Null(_log.Store.Current.Node("s2"));
+        Assert.Null(HealthOf("s3"));
     }
 
     [Theory]
     [InlineData(true, "passing")]
     [InlineData(false, null)]
-    public async Task A_restore_ends_the_grace_unless_it_was_part_of_the_start(bool isPartOfStart, string? health)
+    public void A_restore_removes_unknown_nodes_unless_it_was_part_of_the_start(bool isPartOfStart, string? health)
     {
-        await ReconcileAsync(StartServer(), _client);
-        MemberReconciler restarted = StartServer();
-        if (!isPartOfStart)
-        {
-            await ReconcileAsync(restarted);
-        }
+        Start().See(_self, _client);
+        InstantLeader restarted = isPartOfStart ? Start() : Restart();
 
-        _log.Store.Replace(_log.Store.Current, _log.Store.Current.AppliedIndex);
-        await ReconcileAsync(restarted);
+        _log.Replace(_log.Store.Current);
+        restarted.See(_self);
 
-        Assert.Equal(health, HealthOfClient);
+        Assert.Equal(health, HealthOf("c1"));
+        Assert.IsType<AnnounceLeader>(restarted.Steps[^1]);
     }
 
-    private MemberReconciler StartServer() => new(
-        _log.Store,
-        _log,
-        new FakeMembership(new RaftServer(new ServerId("id-s1"), "10.0.0.1:8300")),
-        () => _members,
-        new ReconcilerIdentity("s1", "id-s1", "dc1"),
-        NullLogger<MemberReconciler>.Instance,
-        _time,
-        TestMetrics.New().Leader);
-
-    private Task ReconcileAsync(MemberReconciler server, params Member[] others)
+    [Theory]
+    [InlineData("c1", "s1 s3", 3)]
+    [InlineData("S3", "c1 s1", 2)]
+    [InlineData("s1", "c1 s1 s3", 3)]
+    [InlineData("nobody", "c1 s1 s3", 3)]
+    public void A_force_leave_removes_an_unknown_node_and_its_vote(string name, string remaining, int voters)
     {
-        _members = Members.List([_self, .. others]);
-        return server.ReconcileAllAsync(TestContext.Current.CancellationToken);
+        Start().See(_self, _client, _third);
+        InstantLeader restarted = Restart();
+
+        foreach (ReconcileStep step in UnknownNodes.PlanRemoval(name, restarted.View))
+        {
+            restarted.Apply(step);
+        }
+
+        Assert.Equal(remaining, string.Join(' ', _log.Store.Current.NodeList().Nodes.Select(node => node.Node)));
+        Assert.Equal(voters, restarted.Configuration.VoterCount);
+    }
+
+    [Theory]
+    [InlineData("", 30, null)]
+    [InlineData("restart_grace=soon reconnect_timeout=-1s written by somebody", 30, null)]
+    [InlineData("restart_grace=9999h reconnect_timeout=1m0s", 300, 60)]
+    public void Notes_that_others_have_written_stay_within_the_limits(string notes, int grace, int? timeout)
+    {
+        var terms = AbsenceTerms.FromNotes(notes);
+
+        Assert.Equal((grace, timeout), ((int)terms.Grace.TotalSeconds, (int?)terms.ReconnectTimeout?.TotalSeconds));
+        Assert.Equal(terms, AbsenceTerms.FromNotes(terms.ToNotes()));
+    }
+
+    private static Member With(string tag, string value) => _client with { Tags = _client.Tags.SetItem(tag, value) };
+
+    private string? HealthOf(string node) => _log.Store.Current.Check(node, "serfHealth")?.Status;
+
+    private InstantLeader Start() => new(_log, Peer("s1", "10.0.0.1"), Peer("s2", "10.0.0.2"), Peer("s3", "10.0.0.3"));
+
+    /// <summary>A leader that has just started, and knows only itself.</summary>
+    private InstantLeader Restart()
+    {
+        InstantLeader leader = Start();
+        leader.See(_self);
+        return leader;
     }
 }

@@ -1,0 +1,126 @@
+using System.Globalization;
+using K8sConsul.Gossip;
+using K8sConsul.State;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Clustering.Members;
+
+/// <summary>What the leader keeps in the catalog for a member: its node, the check serfHealth, and for a server one service.</summary>
+public static class MemberRecords
+{
+    /// <summary>The name and the ID of the service that stands for a server.</summary>
+    public const string ConsulServiceId = "consul";
+
+    private const string SerfHealthName = "Serf Health Status";
+    private const string AliveOutput = "Agent alive and reachable";
+    private const string FailedOutput = "Agent not live or unreachable";
+
+    /// <summary>The next write that a live member needs; null if the catalog is right.</summary>
+    /// <param name="server">Null for a client agent.</param>
+    internal static WriteNode? ForAlive(Member member, ServerParts? server, StateSnapshot state)
+    {
+        // Gossip gives a name to one live member, so a node with this name and another ID has ended, perhaps while nobody led.
+        // The catalog passes a name on only when its node is dead.
+        string id = member.Tag(ConsulTags.Identity);
+        if (id.Length > 0
+            && state.Node(member.Name) is { Id.Length: > 0 } former
+            && !string.Equals(former.Id, id, StringComparison.OrdinalIgnoreCase)
+            && state.Check(member.Name, CheckRecord.SerfHealthId) is { Status: not CheckStatus.Critical } check)
+        {
+            return new WriteNode(member.Name, NodeChange.Replaced, Failure(former, check.Notes));
+        }
+
+        StateCommand? command = Registration(member, server is null ? null : ConsulService(member, server), state);
+        return command is null ? null : new WriteNode(member.Name, NodeChange.Joined, command);
+    }
+
+    /// <summary>The write that marks a node as failed; null if it is marked so, or is not in the catalog.</summary>
+    internal static WriteNode? ForFailed(string name, StateSnapshot state)
+    {
+        CheckRecord? check = state.Check(name, CheckRecord.SerfHealthId);
+        if (state.Node(name) is not { } node || check is { Status: CheckStatus.Critical })
+        {
+            return null;
+        }
+
+        return new WriteNode(name, NodeChange.Failed, Failure(node, check?.Notes ?? string.Empty));
+    }
+
+    /// <summary>The write that removes a node with all that it has; null if it is not in the catalog.</summary>
+    internal static WriteNode? ForGone(string name, NodeChange reason, StateSnapshot state) =>
+        state.Node(name) is null ? null : new WriteNode(name, reason, new DeregisterCommand(name, string.Empty, string.Empty));
+
+    private static StateCommand? Registration(Member member, ServiceRecord? service, StateSnapshot state)
+    {
+        string address = member.Ip.ToString();
+        string id = member.Tag(ConsulTags.Identity);
+        string notes = AbsenceTerms.Of(member).ToNotes();
+        NodeRecord? node = state.Node(member.Name);
+        bool isAtAddress = node is not null && string.Equals(node.Address, address, StringComparison.Ordinal);
+        bool hasService = service is null || state.Service(member.Name, ConsulServiceId)?.IsSame(service) == true;
+        bool hasCheck = state.Check(member.Name, CheckRecord.SerfHealthId) is { Status: CheckStatus.Passing } present
+            && string.Equals(present.Notes, notes, StringComparison.Ordinal);
+        if (isAtAddress && hasService && hasCheck)
+        {
+            return null;
+        }
+
+        CheckRecord check = SerfHealth(member.Name, CheckStatus.Passing, AliveOutput, notes);
+        bool hasId = id.Length == 0 || string.Equals(node?.Id, id, StringComparison.OrdinalIgnoreCase);
+        if (node is null || (isAtAddress && hasId))
+        {
+            return new RegisterCommand
+            {
+                Node = new NodeRecord { Id = id, Node = member.Name, Address = address, Datacenter = member.Tag("dc") },
+
+                // The agent updates its own node by anti-entropy, and may do so before this command is applied.
+                SkipNodeUpdate = true,
+                Service = service,
+                Checks = [check],
+            };
+        }
+
+        // The node itself must change, and whatever else its agent has stored there must stay. So the write is conditional.
+        NodeRecord changed = node with { Id = id.Length == 0 ? node.Id : id, Node = member.Name, Address = address };
+        List<TxnOperation> operations = [new TxnNodeOperation(CatalogVerb.Cas, changed), new TxnCheckOperation(CatalogVerb.Set, check)];
+        if (service is not null)
+        {
+            operations.Add(new TxnServiceOperation(CatalogVerb.Set, service));
+        }
+
+        return new TxnCommand(operations);
+    }
+
+    private static RegisterCommand Failure(NodeRecord node, string notes) => new()
+    {
+        Node = node,
+        SkipNodeUpdate = true,
+        Checks = [SerfHealth(node.Node, CheckStatus.Critical, FailedOutput, notes)],
+    };
+
+    private static CheckRecord SerfHealth(string node, string status, string output, string notes) => new()
+    {
+        Node = node,
+        CheckId = CheckRecord.SerfHealthId,
+        Name = SerfHealthName,
+        Status = status,
+        Output = output,
+        Notes = notes,
+    };
+
+    private static ServiceRecord ConsulService(Member member, ServerParts server) => new()
+    {
+        Node = member.Name,
+        Id = ConsulServiceId,
+        Service = ConsulServiceId,
+        Port = server.RpcAddress.Port,
+        Meta = StringMap.Of(
+            ("non_voter", server.NonVoter ? "true" : "false"),
+            ("raft_version", server.RaftVersion.ToString(CultureInfo.InvariantCulture)),
+            ("serf_protocol_current", member.ProtocolCur.ToString(CultureInfo.InvariantCulture)),
+            ("serf_protocol_min", member.ProtocolMin.ToString(CultureInfo.InvariantCulture)),
+            ("serf_protocol_max", member.ProtocolMax.ToString(CultureInfo.InvariantCulture)),
+            ("version", server.Build.ToString())),
+    };
+}
