@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Agent.Api;
 
 /// <summary>The agent as a whole: <c>/v1/agent/self</c>, version, members, join, leave, reload, monitor.</summary>
-internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
+internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs, ApiHandler forceLeave)
 {
     public IEnumerable<ApiRoute> Routes()
     {
@@ -26,7 +26,7 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
         yield return LocalServiceEndpoints.Route("/v1/agent/members", "GET", Permission.Filtered(AclResource.Node), Members);
         yield return new ApiRoute("/v1/agent/join/", new ApiOperation("PUT", ApiScope.Agent, writes, JoinAsync));
         yield return new ApiRoute("/v1/agent/leave", new ApiOperation("PUT", ApiScope.Agent, writes, LeaveAsync));
-        yield return new ApiRoute("/v1/agent/force-leave/", new ApiOperation("PUT", ApiScope.Agent, Permission.To(AclAccess.Write, AclResource.Operator), ForceLeaveAsync));
+        yield return new ApiRoute("/v1/agent/force-leave/", new ApiOperation("PUT", ApiScope.Agent, Permission.To(AclAccess.Write, AclResource.Operator), forceLeave));
         yield return new ApiRoute("/v1/agent/reload", new ApiOperation("PUT", ApiScope.Agent, writes, ReloadAsync));
         yield return LocalServiceEndpoints.Route("/v1/agent/monitor", "GET", reads, Monitor);
         yield return LocalServiceEndpoints.Route("/v1/agent/host", "GET", Permission.To(AclAccess.Read, AclResource.Operator), HostInformation.Answer);
@@ -171,24 +171,6 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs)
     private sealed class StopWhenAnswered(IAgentControl agent) : IDisposable
     {
         public void Dispose() => agent.Stop();
-    }
-
-    private async ValueTask<ApiResponse> ForceLeaveAsync(ApiRequest request, CancellationToken cancellationToken)
-    {
-        string node = request.Argument;
-        bool prune = request.Query.Has("prune");
-        bool wanOnly = request.Query.Has("wan");
-        GossipPool pool = wanOnly ? agent.Wan ?? throw ApiRefusedException.Failed("Must be a server to remove a WAN member") : agent.Lan;
-        string? warning = pool.Members.Find(node) is { Status: MemberStatus.Alive }
-            ? "The member is still listed as alive. If it is running, it will join again; \"consul leave\" on its machine stops it."
-            : null;
-        bool known = await pool.ForceLeaveAsync(node, prune, cancellationToken).ConfigureAwait(false);
-        if (!wanOnly && agent.Wan is { } wan)
-        {
-            await wan.ForceLeaveAsync($"{node}.{agent.Self.Datacenter}", prune, cancellationToken).ConfigureAwait(false);
-        }
-
-        return known ? ApiResponse.Empty().WithWarnings(warning) : ApiResponse.Text(500, $"agent: No node found with name '{node}'");
     }
 
     private async ValueTask<ApiResponse> ReloadAsync(ApiRequest request, CancellationToken cancellationToken) =>

@@ -20,7 +20,8 @@ internal sealed class ForceLeaveCommand : ClientCommand
         Usage: consul force-leave [options] name
 
           Marks a failed member as "left", so that the other agents stop trying to
-          reach it. A member that is still running joins again.
+          reach it, and its node leaves the catalog. A member that is still running
+          joins again.
 
               $ consul force-leave -prune app-3
 

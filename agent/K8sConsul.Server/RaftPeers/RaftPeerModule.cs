@@ -10,6 +10,7 @@ internal sealed class RaftPeerModule(ClusterParts cluster, AutopilotModule autop
 {
     private readonly StatusEndpoints _status = new(cluster.Raft, cluster.Directory);
     private readonly OperatorEndpoints _peers = new(cluster.Raft, cluster.Directory, cluster.Gate) { Health = () => autopilot.Loop.Health };
+    private readonly ForceLeaveEndpoint _forceLeave = new(cluster.Raft, cluster.Gossip);
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<RaftPeerModule> bind)
     {
@@ -19,9 +20,17 @@ internal sealed class RaftPeerModule(ClusterParts cluster, AutopilotModule autop
         [
             new("/v1/status/leader", bind.Get(ApiScope.Server, Permission.Open, static m => m._status.LeaderAsync)),
             new("/v1/status/peers", bind.Get(ApiScope.Server, Permission.Open, static m => m._status.PeersAsync)),
-            new("/v1/operator/raft/configuration", bind.Get(ApiScope.Server, read, static m => m._peers.ConfigurationAsync)),
-            new("/v1/operator/raft/peer", bind.Delete(ApiScope.Leader, write, static m => m._peers.RemovePeerAsync)),
-            new("/v1/operator/raft/transfer-leader", bind.Post(ApiScope.Leader, write, static m => m._peers.TransferAsync)),
+            new(
+                "/v1/operator/raft/configuration",
+                bind.Get(ApiScope.Server, read, static m => m._peers.ConfigurationAsync) with
+                {
+                    WorksInQuarantine = static request => request.Query.Has("stale"),
+                }),
+            Repair("/v1/operator/raft/peer", bind.Delete(ApiScope.Leader, write, static m => m._peers.RemovePeerAsync)),
+            Repair("/v1/operator/raft/transfer-leader", bind.Post(ApiScope.Leader, write, static m => m._peers.TransferAsync)),
+            new(ForceLeaveEndpoint.Path, bind.Put(ApiScope.Leader, write, static m => m._forceLeave.RemoveAsync)) { IsInternal = true },
         ];
+
+        static ApiRoute Repair(string path, ApiOperation operation) => new(path, operation with { WorksInQuarantine = static _ => true });
     }
 }
