@@ -116,7 +116,11 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
                 AutopilotConfiguration autopilot = await AskAsync(client, OperatorApi.Autopilot(), cancellation).ConfigureAwait(false);
                 List<AgentMember>? members = await AskAsync(client, AgentApi.Members(string.Empty, wan: false), cancellation).ConfigureAwait(false);
                 string version = health.Servers.Find(server => server.Leader)?.Version ?? "";
-                return (new ConsensusView(address, View(raft, health, autopilot, members ?? []), version), false);
+                Consensus consensus = View(raft, health, autopilot, members ?? []) with
+                {
+                    FailedAgents = await FailedAgentsAsync(client, members ?? [], cancellation).ConfigureAwait(false),
+                };
+                return (new ConsensusView(address, consensus, version), false);
             }
             catch (ConsulException failure)
             {
@@ -294,6 +298,20 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
         }
     }
 
+    /// <summary>A server that has restarted knows the agents that failed before only from the catalog.</summary>
+    private async Task<IReadOnlyList<string>> FailedAgentsAsync(
+        ConsulClient client, List<AgentMember> members, CancellationToken cancellationToken)
+    {
+        var options = new QueryOptions { Filter = "CheckID == serfHealth" };
+        List<HealthCheck> checks = await AskAsync(client, HealthApi.State("critical", options), cancellationToken).ConfigureAwait(false);
+        return
+        [
+            .. members.Where(member => member.Status == (int)MemberStatus.Failed && member.Tags.GetValueOrDefault("role") == "node")
+                .Select(member => member.Name),
+            .. checks.Select(check => check.Node).Except(members.Select(member => member.Name), StringComparer.OrdinalIgnoreCase),
+        ];
+    }
+
     private static Consensus View(RaftConfiguration raft, AutopilotHealth health, AutopilotConfiguration autopilot, List<AgentMember> members) => new()
     {
         FailureTolerance = health.FailureTolerance,
@@ -303,11 +321,6 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
             .. members
                 .Where(member => member.Status is (int)MemberStatus.Failed or (int)MemberStatus.Left && member.Tags.GetValueOrDefault("role") == "consul")
                 .Select(member => member.Name).Order(StringComparer.Ordinal),
-        ],
-        FailedAgents =
-        [
-            .. members.Where(member => member.Status == (int)MemberStatus.Failed && member.Tags.GetValueOrDefault("role") == "node")
-                .Select(member => member.Name),
         ],
         ServersWithoutRelease =
         [
