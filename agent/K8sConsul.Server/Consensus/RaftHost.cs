@@ -204,8 +204,7 @@ public sealed partial class RaftHost : ICommandLog, IRaftMembership, IRaftShell,
         ConsensusView view = _view;
         foreach (StateChange change in ready.StateChanges)
         {
-            bool hasLostQuorum = change is { From: RaftRole.Leader, To: RaftRole.Follower, Leader.IsNone: true }
-                && view.Term == change.Term.Value && Node.Configuration.IsVoter(_options.Self);
+            bool hasLostQuorum = change.Reason.Kind == RoleReasonKind.QuorumLost;
             _metrics.Changed(change, hasLostQuorum);
             view = view with { Role = change.To, Term = change.Term.Value, Leader = change.Leader, Reason = change.Reason.ToString() };
             LogRole(change.From, change.To, change.Term.Value, change.Leader.ToString(), change.Reason.ToString());

@@ -83,6 +83,7 @@ public sealed class RoleHistory(Func<ServerId, string> nameOf, TimeSpan tick, Ti
         RoleReasonKind.LeadershipTransferred => $"the leader {nameOf(reason.Peer)} transferred its leadership to it",
         RoleReasonKind.QuorumLost => $"heard nothing from a majority of the servers for {Time(reason)}",
         RoleReasonKind.Removed => "was removed from the voters",
+        RoleReasonKind.GaveWay => $"could not serve writes, and stepped down in favour of {nameOf(reason.Peer)}",
         _ => throw new UnreachableException(),
     };
 

@@ -25,6 +25,7 @@ public sealed class RoleReasonTests
         { RoleReasonKind.LeadershipTransferred, "s2", 0 },
         { RoleReasonKind.QuorumLost, string.Empty, 0 },
         { RoleReasonKind.Removed, string.Empty, 0 },
+        { RoleReasonKind.GaveWay, "s2", 0 },
     };
 
     [Theory]
@@ -96,6 +97,15 @@ public sealed class RoleReasonTests
                 break;
             case RoleReasonKind.QuorumLost:
                 node.LeadAndCommit().Tick(Options.LeaderLeaseTicks + 1);
+                break;
+            case RoleReasonKind.GaveWay:
+                node.LeadAndCommit().Node.IsOutOfSpace = true;
+                for (int i = 0; i <= Options.ElectionTimeoutTicks; i++)
+                {
+                    node.Tick();
+                    node.AnswerHeartbeats(A, B);
+                }
+
                 break;
             case RoleReasonKind.Removed:
                 node.LeadAndCommit();

@@ -18,9 +18,6 @@ public sealed partial class RaftLoop
     private volatile bool _isOutOfSpace;
     private volatile bool _isDiskStalled;
 
-    /// <summary>When leadership is offered to somebody else next.</summary>
-    private long _nextHandOver;
-
     /// <summary>The log waits for room on its disk, and proposals are refused. Any thread may read it.</summary>
     public bool IsOutOfSpace => _isOutOfSpace;
 
@@ -82,6 +79,7 @@ public sealed partial class RaftLoop
     {
         bool wasOutOfSpace = _isOutOfSpace;
         _isOutOfSpace = shell.IsOutOfSpace;
+        _node.IsOutOfSpace = _isOutOfSpace;
         if (_isOutOfSpace && !wasOutOfSpace)
         {
             FailPlaced(ProposalFailure.OutOfSpaceAfterProposal);
@@ -93,17 +91,5 @@ public sealed partial class RaftLoop
         }
 
         _isDiskStalled = DiskWaitTicks > StallTimeouts * _node.Options.ElectionTimeoutTicks;
-        if (CannotAppend && Ticks >= _nextHandOver && _node.Role == RaftRole.Leader && CanOthersElect())
-        {
-            _nextHandOver = Ticks + (2 * _node.Options.ElectionTimeoutTicks);
-            _node.TransferLeadership();
-        }
-    }
-
-    /// <summary>Without this server's vote, which could not be written.</summary>
-    private bool CanOthersElect()
-    {
-        int others = _node.Peers().Count(peer => peer.Server.IsVoter && peer.LastContactTicks <= _node.Options.LeaderLeaseTicks);
-        return others > _node.Configuration.VoterCount / 2;
     }
 }

@@ -211,6 +211,12 @@ public sealed partial class RaftNode
 
     private void OnVoteReply(VoteReply reply)
     {
+        if (_role == RaftRole.Leader)
+        {
+            OnArrivalReply(reply);
+            return;
+        }
+
         RaftRole asked = reply.IsPreVote ? RaftRole.PreCandidate : RaftRole.Candidate;
         bool isOfThisElection = !reply.IsPreVote || !reply.IsGranted || reply.Term == _hard.Term.Next;
         if (_role == asked && isOfThisElection && _configurations.Latest.IsVoter(reply.From))

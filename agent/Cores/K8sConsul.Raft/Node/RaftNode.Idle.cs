@@ -10,7 +10,7 @@ public sealed partial class RaftNode
     {
         RaftRole.Leader when _peers.Length == 0 => long.MaxValue,
         RaftRole.Leader when _transfer is null => _heartbeatTick + _options.HeartbeatIntervalTicks - _now,
-        RaftRole.Follower when _readRounds.Count == 0 => _timerStart + _timeoutTicks - _now,
+        RaftRole.Follower when _readRounds.Count == 0 => _timerStart + _timeoutTicks + HoldBackTicks - _now,
         _ => 1,
     });
 }

@@ -18,6 +18,7 @@ public sealed partial class RaftNode
         _heartbeatTick = _now;
         _isLeaseForfeited = false;
         _transfer = null;
+        BeginWatchingWrites();
         _peers = [.. OtherServers().Select(server => new PeerProgress(server, _reignStart, _now, _options))];
         // Only an entry of the own term commits by counting (Raft paper §5.4.2), so one is needed to commit what predecessors left.
         AppendOwn(EntryType.Noop, ReadOnlyMemory<byte>.Empty);
@@ -26,6 +27,7 @@ public sealed partial class RaftNode
     private void EndReign()
     {
         _peers = [];
+        _disks = null;
         EndTransfer(failure: null);
     }
 
@@ -59,6 +61,7 @@ public sealed partial class RaftNode
         {
             _heartbeatTick = _now;
             BroadcastHeartbeat();
+            AskWhetherEntriesArrive();
         }
 
         // 3. Give up what takes too long.
@@ -66,6 +69,12 @@ public sealed partial class RaftNode
         foreach (PeerProgress peer in _peers)
         {
             RetryChunk(peer);
+        }
+
+        // 4. Give way if the others would serve writes better. A failed transfer may have ended the reign already.
+        if (_disks is { } disks)
+        {
+            TickGivingWay(disks);
         }
     }
 

@@ -91,6 +91,8 @@ public sealed partial class RaftNode
         if (isNews)
         {
             peer.ProgressTick = _now;
+            peer.MatchTick = _now;
+            peer.LacksEntriesSince = null;
             peer.CatchUpTick = peer.CatchUpTick is null ? null : _now;
         }
 

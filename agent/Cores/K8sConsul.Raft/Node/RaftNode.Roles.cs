@@ -96,7 +96,7 @@ public sealed partial class RaftNode
     private void TickFollower()
     {
         TickFollowerReads();
-        if (_now - _timerStart < _timeoutTicks)
+        if (_now - _timerStart < _timeoutTicks + HoldBackTicks)
         {
             RepeatVoteRequests();
             return;

@@ -32,10 +32,15 @@ public sealed partial class RaftNode
             return ProposeResult.Refused(Refusal.InvalidTarget, _leader, detail);
         }
 
-        Trace(TraceLevel.Information, $"transferring leadership to {peer.Id}");
-        _transfer = new PendingTransfer(peer.Id, _now + _options.ElectionTimeoutTicks);
-        MaybeHandOver();
+        BeginTransfer(peer.Id, isGivingWay: false);
         return new ProposeResult(_log.Last, Refusal.None, peer.Id);
+    }
+
+    private void BeginTransfer(ServerId target, bool isGivingWay)
+    {
+        Trace(TraceLevel.Information, $"transferring leadership to {target}");
+        _transfer = new PendingTransfer(target, _now + _options.ElectionTimeoutTicks) { IsGivingWay = isGivingWay };
+        MaybeHandOver();
     }
 
     private PeerProgress? MostCaughtUpVoter() =>
@@ -58,6 +63,10 @@ public sealed partial class RaftNode
         if (_transfer is { } transfer && _now >= transfer.Deadline)
         {
             EndTransfer($"{transfer.Target} did not take over within {_options.ElectionTimeoutTicks} ticks");
+            if (transfer.IsGivingWay)
+            {
+                StepDownAfterFailedTransfer();
+            }
         }
     }
 
@@ -76,6 +85,9 @@ public sealed partial class RaftNode
         public ServerId Target { get; } = target;
 
         public long Deadline { get; } = deadline;
+
+        /// <summary>The leader has begun it because of a fault of its own.</summary>
+        public bool IsGivingWay { get; init; }
 
         public bool IsSent { get; set; }
     }

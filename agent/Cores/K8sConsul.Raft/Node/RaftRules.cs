@@ -43,6 +43,9 @@ internal class RaftRules
     /// </summary>
     public virtual bool MayChangeMembers(bool isLatestCommitted, bool hasCommittedInTerm) => isLatestCommitted && hasCommittedInTerm;
 
+    /// <summary>Safety does not need this one, but progress does: heartbeats alone would keep a faulty leader for ever.</summary>
+    public virtual bool GivesWay(LeaderFault fault) => fault != LeaderFault.None;
+
     /// <summary>Accepted is not committed: an entry of another term at a proposal's index has replaced that proposal.</summary>
     public virtual bool IsEntryOf(EntryId place, EntryId committed) => place == committed;
 

@@ -50,6 +50,9 @@ public enum RoleReasonKind
 
     /// <summary>The leader has lost its vote by a change that is committed.</summary>
     Removed,
+
+    /// <summary>The leader could not serve writes, and its transfer failed. It asks <see cref="RoleReason.Peer"/> to campaign.</summary>
+    GaveWay,
 }
 
 /// <summary>Why a peer changed its role, term or leader. Fields that the kind does not mention have no meaning.</summary>
@@ -73,6 +76,7 @@ public readonly record struct RoleReason(RoleReasonKind Kind, ServerId Peer = de
         RoleReasonKind.LeadershipTransferred => $"{Peer} hands over leadership",
         RoleReasonKind.QuorumLost => Text($"no quorum was heard for {Ticks} ticks"),
         RoleReasonKind.Removed => "no longer a voter: the change is committed",
+        RoleReasonKind.GaveWay => $"cannot serve writes, and {Peer} did not take over in time",
         _ => throw new UnreachableException(),
     };
 

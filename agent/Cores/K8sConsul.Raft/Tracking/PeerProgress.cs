@@ -32,6 +32,12 @@ internal sealed class PeerProgress(RaftServer server, LogIndex next, long now, R
     /// <summary>When its match last moved or an append was last sent to it after a pause.</summary>
     public long ProgressTick { get; set; } = now;
 
+    /// <summary>When its match last moved.</summary>
+    public long MatchTick { get; set; }
+
+    /// <summary>Since when it has kept saying that it holds no entry which it has not acknowledged. Null once its match moves.</summary>
+    public long? LacksEntriesSince { get; set; }
+
     /// <summary>Newest read round it has answered.</summary>
     public ulong AckedRound { get; set; }
 

@@ -26,6 +26,7 @@ public sealed class RoleHistoryTests
         { new(RoleReasonKind.LeadershipTransferred, _peer), "the leader consul-server-2 transferred its leadership to it" },
         { new(RoleReasonKind.QuorumLost, Ticks: 10), "heard nothing from a majority of the servers for 500ms" },
         { new(RoleReasonKind.Removed), "was removed from the voters" },
+        { new(RoleReasonKind.GaveWay, _peer), "could not serve writes, and stepped down in favour of consul-server-2" },
     };
 
     [Theory]
