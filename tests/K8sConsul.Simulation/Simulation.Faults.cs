@@ -85,6 +85,10 @@ internal sealed partial class Simulation
             case Fault.SlowLink:
                 _network.Slow(victim.Id, dice.Next(6 * SimulatedTime.Tick));
                 return victim.Id.ToString();
+            case Fault.LoseLargeMessages:
+                int bytesMax = 100 + dice.Next(300);
+                _network.LargeMessages.Begin(victim.Id, bytesMax);
+                return $"{victim.Id} above {bytesMax} bytes";
             case Fault.Partition:
                 return Divide(dice);
             case Fault.IsolateLeader when Leader() is { } leader:

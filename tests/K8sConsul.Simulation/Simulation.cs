@@ -97,6 +97,7 @@ internal sealed partial class Simulation : IWorld
         }
 
         Finish();
+        MaybeBreakLeader();
         FinishNeighbour();
     }
 

@@ -23,6 +23,7 @@ public sealed class BugTests
     [InlineData(Bug.VoteDespiteLease, 1)]
     [InlineData(Bug.LeaseTooLong, 1700)]
     [InlineData(Bug.ChangeMembersTwiceAtOnce, 100)]
+    [InlineData(Bug.LeaderNeverGivesWay, 1)]
     [InlineData(Bug.SkipTheFlush, 1)]
     [InlineData(Bug.AcknowledgeBeforeSaving, 1)]
     [InlineData(Bug.LoseVoteOnRestart, 700)]

@@ -24,12 +24,14 @@ public sealed class SimulationTests
         "handing over failed",
         "leader elected",
         "leader stepped down",
+        "leader stepped down: gave way",
         "leader stepped down: no quorum",
         "leadership handed over",
         "log compacted",
         "message cut off",
         "message doubled",
         "message lost",
+        "message lost behind a large one",
         "pre-vote ended without an election",
         "proposal of unknown outcome",
         "read refused: leadership moved",
@@ -47,6 +49,8 @@ public sealed class SimulationTests
         "torn tail cut",
         "two servers took the same snapshot",
         "write waits for room on a full disk",
+        "writes recovered from a leader that has a slow disk",
+        "writes recovered from a leader that loses large messages",
     ];
 
     [Fact]

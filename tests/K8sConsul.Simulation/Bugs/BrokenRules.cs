@@ -42,6 +42,8 @@ internal sealed class BrokenRules(Bug bug) : RaftRules
     public override bool MayChangeMembers(bool isLatestCommitted, bool hasCommittedInTerm) =>
         bug == Bug.ChangeMembersTwiceAtOnce || base.MayChangeMembers(isLatestCommitted, hasCommittedInTerm);
 
+    public override bool GivesWay(LeaderFault fault) => bug != Bug.LeaderNeverGivesWay && base.GivesWay(fault);
+
     public override bool IsEntryOf(EntryId place, EntryId committed) =>
         bug == Bug.IgnoreTermOfProposal ? place.Index == committed.Index : base.IsEntryOf(place, committed);
 

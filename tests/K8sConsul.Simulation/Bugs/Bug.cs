@@ -37,6 +37,9 @@ internal enum Bug
     /// <summary>A change of members is accepted while another one is not committed.</summary>
     ChangeMembersTwiceAtOnce,
 
+    /// <summary>A leader stays although its disk is slow or its entries are lost. The program had this one itself.</summary>
+    LeaderNeverGivesWay,
+
     // Of the storage.
 
     /// <summary>Flushes do nothing.</summary>

@@ -59,4 +59,7 @@ internal enum Fault
 
     /// <summary>A write goes to another place of the file.</summary>
     MisdirectedWrite,
+
+    /// <summary>The large messages of one server are lost, and block the entries that follow them. Its heartbeats arrive.</summary>
+    LoseLargeMessages,
 }

@@ -34,6 +34,9 @@ internal sealed record FaultProfile
         [Fault.ConnectionReset, Fault.OneWayCut, Fault.Kill],
         [Fault.CutOneOff, Fault.IsolateLeaderAndRestartOthers, Fault.Lull],
 
+        // Leaders that give way, and heirs that lack their last entries.
+        [Fault.LoseLargeMessages, Fault.SlowDisk],
+
         // Quorums of which two configurations differ.
         [Fault.AddServer, Fault.Promote, Fault.Demote, Fault.RemoveServer, Fault.IsolateLeader],
         [Fault.AddServer, Fault.Promote, Fault.RemoveServer, Fault.Partition],

@@ -9,6 +9,9 @@ internal sealed partial class SimulatedHost
 {
     private readonly Queue<(Ready Ready, Task Durable)> _saves = new();
     private readonly Queue<object> _snapshotWork = new();
+
+    /// <summary>How many saves the running flush ends. A save that comes during a slow flush waits for the next one.</summary>
+    private int _savesInFlush;
     private IIncomingSnapshot? _incoming;
     private SnapshotMeta? _incomingMeta;
 
@@ -35,7 +38,7 @@ internal sealed partial class SimulatedHost
         }
 
         Task durable = _log.AppendAsync(LogWrite.From(ready));
-        bool isDurable = durable.IsCompletedSuccessfully || _options.Bug == Bug.AcknowledgeBeforeSaving;
+        bool isDurable = (durable.IsCompletedSuccessfully && _saves.Count == 0) || _options.Bug == Bug.AcknowledgeBeforeSaving;
         if (!isDurable)
         {
             _saves.Enqueue((ready, durable));
@@ -70,10 +73,14 @@ internal sealed partial class SimulatedHost
 
     private void BeginFlush()
     {
-        if (!_flush.IsUnderWay)
+        if (_flush.IsUnderWay)
         {
-            _flush.Begin(_world.DurationOf(HostWork.Flush) + (SlowDisk.Until > _world.Now ? SlowDisk.Extra : 0));
+            return;
         }
+
+        bool isSlow = SlowDisk.Until > _world.Now;
+        _savesInFlush = isSlow ? _saves.Count : int.MaxValue;
+        _flush.Begin(_world.DurationOf(HostWork.Flush) + (isSlow ? SlowDisk.Extra : 0));
     }
 
     private void Flush()
@@ -85,14 +92,14 @@ internal sealed partial class SimulatedHost
             _observer.OnOutOfSpace();
         }
 
-        while (_saves.TryPeek(out (Ready Ready, Task Durable) save) && save.Durable.IsCompleted)
+        for (int i = 0; i < _savesInFlush && _saves.TryPeek(out (Ready Ready, Task Durable) save) && save.Durable.IsCompleted; i++)
         {
             save.Durable.GetAwaiter().GetResult();
             _saves.Dequeue();
             _loop!.OnDurable(save.Ready);
         }
 
-        // Writes that queued behind one that waited for room need a flush of their own.
+        // Writes that queued behind a slow flush, or behind one that waited for room, need a flush of their own.
         if (_log.IsOutOfSpace || _saves.Count > 0)
         {
             BeginFlush();

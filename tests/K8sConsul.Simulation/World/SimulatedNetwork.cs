@@ -13,10 +13,18 @@ internal sealed class SimulatedNetwork(RaftRandom random, FaultProfile profile, 
     private readonly ArrayBufferWriter<byte> _bytes = new();
     private bool _isHealed;
 
+    public LargeMessageLoss LargeMessages { get; } = new();
+
     /// <summary>Delays of the copies that will arrive, in thousandths of a tick; mostly one.</summary>
     public void Send(RaftMessage message, List<int> delays)
     {
         delays.Clear();
+        if (LargeMessages.Drops(message))
+        {
+            coverage.Hit("message lost behind a large one");
+            return;
+        }
+
         bool isSound = isCalm || _isHealed;
         if (!isSound && random.Next(1000) < profile.LossPerMille)
         {
@@ -46,7 +54,7 @@ internal sealed class SimulatedNetwork(RaftRandom random, FaultProfile profile, 
         return isCut;
     }
 
-    public bool IsDisturbed => _cut.Count + _slow.Count > 0;
+    public bool IsDisturbed => _cut.Count + _slow.Count > 0 || LargeMessages.IsActive;
 
     public void Cut(ServerId from, ServerId to) => _cut.Add((from, to));
 
@@ -54,6 +62,7 @@ internal sealed class SimulatedNetwork(RaftRandom random, FaultProfile profile, 
     {
         _cut.Clear();
         _slow.Clear();
+        LargeMessages.Heal();
     }
 
     /// <summary>From now on nothing goes wrong.</summary>

@@ -67,8 +67,12 @@ internal sealed class SimulatedServer : HostObserver
         }
         else if (change.From == RaftRole.Leader)
         {
-            bool hasLostQuorum = change.Reason.Kind == RoleReasonKind.QuorumLost;
-            _world.Coverage.Hit(hasLostQuorum ? "leader stepped down: no quorum" : "leader stepped down");
+            _world.Coverage.Hit(change.Reason.Kind switch
+            {
+                RoleReasonKind.QuorumLost => "leader stepped down: no quorum",
+                RoleReasonKind.GaveWay => "leader stepped down: gave way",
+                _ => "leader stepped down",
+            });
         }
         else if (change is { From: RaftRole.PreCandidate, To: RaftRole.Follower })
         {

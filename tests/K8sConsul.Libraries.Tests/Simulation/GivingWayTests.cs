@@ -1,0 +1,208 @@
+using K8sConsul.Raft;
+using K8sConsul.Simulation.World;
+using static K8sConsul.Simulation.Tests.CalmCluster;
+
+namespace K8sConsul.Simulation.Tests;
+
+/// <summary>When a leader gives way, and when it must not. All times are simulated.</summary>
+public sealed class GivingWayTests
+{
+    private const int PacketBytes = 1400;
+
+    [Theory]
+    [InlineData(3, 1200)]
+    [InlineData(3, 3000)]
+    [InlineData(5, 3000)]
+    [InlineData(3, 1_000_000)]
+    public void A_leader_with_a_slow_disk_hands_over_once(int servers, int flushMs)
+    {
+        var cluster = new CalmCluster(servers);
+        Slow(flushMs, cluster.Leader);
+        Assert.InRange(cluster.KeepWriting(120 * Second), 9 * Second, 15 * Second);
+        Assert.Equal(1, cluster.Elections);
+    }
+
+    [Fact]
+    public void Rare_writes_add_up_to_evidence_of_a_slow_disk()
+    {
+        var cluster = new CalmCluster();
+        Slow(3000, cluster.Leader);
+        cluster.KeepWriting(100 * Second, interval: 20 * Second);
+        Assert.Equal(1, cluster.Elections);
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void A_leader_whose_large_messages_are_lost_steps_down_when_its_transfer_fails(int servers)
+    {
+        var cluster = new CalmCluster(servers);
+        cluster.LargeMessages.Begin(cluster.Leader.Id, PacketBytes);
+        Assert.InRange(cluster.KeepWriting(120 * Second), 14 * Second, 17 * Second);
+        Assert.Equal(1, cluster.Elections);
+    }
+
+    /// <summary>The leader's log is the longest, so it would win any election that it began first.</summary>
+    [Fact]
+    public void The_others_elect_one_of_them_even_if_no_request_to_campaign_arrives()
+    {
+        var cluster = new CalmCluster { Drops = static message => message is TimeoutNow };
+        cluster.LargeMessages.Begin(cluster.Leader.Id, PacketBytes);
+        Assert.InRange(cluster.KeepWriting(120 * Second), 19 * Second, 30 * Second);
+        Assert.Equal(1, cluster.Elections);
+    }
+
+    [Fact]
+    public void A_server_that_gave_way_lets_the_others_campaign_first()
+    {
+        var cluster = new CalmCluster(servers: 5);
+        SimulatedHost slow = cluster.Leader;
+        Slow(3000, slow);
+        cluster.KeepWriting(20 * Second);
+        slow.SlowDisk = default;
+        for (int i = 0; i < 10; i++)
+        {
+            cluster.Run(5 * Second);
+            SimulatedHost killed = cluster.Leader;
+            Assert.NotSame(slow, killed);
+            killed.Kill();
+            cluster.Run(20 * Second);
+            killed.Start();
+        }
+    }
+
+    [Fact]
+    public void A_leader_with_a_full_disk_hands_over_at_once()
+    {
+        var cluster = new CalmCluster();
+        cluster.Leader.Disk.IsFull = true;
+        cluster.Write(100_000, static result => Assert.Equal(ProposalFailure.OutOfSpaceAfterProposal, result.Failure));
+        Assert.InRange(cluster.KeepWriting(60 * Second), 0, Second);
+        Assert.Equal(1, cluster.Elections);
+    }
+
+    [Fact]
+    public void An_idle_leader_stays()
+    {
+        var cluster = new CalmCluster();
+        cluster.LargeMessages.Begin(cluster.Leader.Id, PacketBytes);
+        Slow(3000, cluster.Leader);
+        cluster.Write(10, static result => Assert.True(result.IsApplied));
+        cluster.Run(120 * Second);
+        Assert.Equal(0, cluster.Elections);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_faulty_leader_stays_while_it_is_needed_for_a_quorum(bool isDiskSlow)
+    {
+        var cluster = new CalmCluster();
+        SimulatedHost leader = cluster.Leader;
+        cluster.Followers[0].Kill();
+        if (isDiskSlow)
+        {
+            Slow(3000, leader);
+        }
+        else
+        {
+            cluster.LargeMessages.Begin(leader.Id, PacketBytes);
+        }
+
+        cluster.KeepWriting(120 * Second);
+        AssertStays(cluster, leader);
+    }
+
+    [Theory]
+    [InlineData(3000, 3000, 3000)]
+    [InlineData(3000, 2000, 2500)]
+    [InlineData(3000, 3000, 0)]
+    [InlineData(15_000, 15_000, 15_000)]
+    [InlineData(1_000_000, 1_000_000, 1_000_000)]
+    [InlineData(0, 1_000_000, 1_000_000)]
+    [InlineData(0, 3000, 0)]
+    [InlineData(400, 0, 0)]
+    public void A_leader_stays_unless_a_quorum_of_the_others_has_much_faster_disks(int leaderMs, int firstMs, int secondMs)
+    {
+        var cluster = new CalmCluster();
+        SimulatedHost leader = cluster.Leader;
+        Slow(leaderMs, leader);
+        Slow(firstMs, cluster.Followers[0]);
+        Slow(secondMs, cluster.Followers[1]);
+        cluster.KeepWriting(120 * Second);
+        AssertStays(cluster, leader);
+    }
+
+    [Fact]
+    public void A_leader_stays_when_all_disks_are_full()
+    {
+        var cluster = new CalmCluster();
+        SimulatedHost leader = cluster.Leader;
+        cluster.Hosts.ForEach(static host => host.Disk.IsFull = true);
+        cluster.Write(100_000, static result => Assert.False(result.IsApplied));
+        cluster.Run(30 * Second);
+        AssertStays(cluster, leader);
+    }
+
+    [Fact]
+    public void Short_stalls_of_the_leaders_disk_do_not_add_up()
+    {
+        var cluster = new CalmCluster();
+        SimulatedHost leader = cluster.Leader;
+        for (int i = 0; i < 10; i++)
+        {
+            leader.SlowDisk = (8 * Second, cluster.Now + 1);
+            cluster.KeepWriting(10 * Second);
+        }
+
+        AssertStays(cluster, leader);
+    }
+
+    [Fact]
+    public void One_large_write_on_slow_links_commits_under_its_leader()
+    {
+        var cluster = new CalmCluster { BytesPerSecond = 200_000 };
+        SimulatedHost leader = cluster.Leader;
+        bool isApplied = false;
+        cluster.Write(4_000_000, result => isApplied = result.IsApplied);
+        Assert.InRange(cluster.KeepWriting(60 * Second), 20 * Second, 25 * Second);
+        Assert.True(isApplied);
+        AssertStays(cluster, leader);
+    }
+
+    /// <summary>Each leader has evidence against itself, so only the growing patience ends the circling.</summary>
+    [Fact]
+    public void Hand_overs_become_rare_when_every_server_loses_large_messages()
+    {
+        var cluster = new CalmCluster();
+        cluster.Hosts.ForEach(host => cluster.LargeMessages.Begin(host.Id, PacketBytes));
+        cluster.KeepWriting(600 * Second, interval: Second);
+        int before = cluster.Elections;
+        cluster.KeepWriting(300 * Second, interval: Second);
+        Assert.InRange(cluster.Elections - before, 0, 2);
+    }
+
+    [Fact]
+    public void A_server_that_has_led_well_again_gives_way_as_early_as_the_first_time()
+    {
+        var cluster = new CalmCluster();
+        SimulatedHost first = cluster.Leader;
+        for (int i = 0; i < 3; i++)
+        {
+            Slow(3000, first);
+            Assert.InRange(cluster.KeepWriting(30 * Second), 9 * Second, 15 * Second);
+            first.SlowDisk = default;
+            cluster.Run(10 * Second);
+            cluster.Leader.TransferLeadership(first.Id, static failure => Assert.Null(failure));
+            cluster.KeepWriting(12 * Second);
+        }
+    }
+
+    private static void Slow(int flushMs, SimulatedHost host) => host.SlowDisk = (flushMs, long.MaxValue);
+
+    private static void AssertStays(CalmCluster cluster, SimulatedHost leader)
+    {
+        Assert.Equal(0, cluster.Elections);
+        Assert.True(leader.HoldsLease(out _));
+    }
+}
