@@ -31,8 +31,6 @@ internal static class ConfigDefaults
         raft_trailing_logs = 10240
         reconnect_timeout = "72h"
         reconnect_timeout_wan = "72h"
-        retry_interval = "30s"
-        retry_interval_wan = "30s"
         retry_max = 0
         retry_max_wan = 0
         server = false

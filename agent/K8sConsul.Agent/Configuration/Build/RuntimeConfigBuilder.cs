@@ -16,6 +16,9 @@ internal sealed partial class RuntimeConfigBuilder
     private static readonly TimeSpan _raftTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _raftLease = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Not among the <see cref="ConfigDefaults"/>, because setting even this value turns the short pauses off.</summary>
+    private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(30);
+
     private const int RaftMultiplierMax = 10;
 
     private readonly Settings _settings;
@@ -182,11 +185,15 @@ internal sealed partial class RuntimeConfigBuilder
             StartWan = _values.JoinEntries("start_join_wan", _settings.Texts("start_join_wan")),
             RetryLan = _values.JoinEntries("retry_join", _settings.Texts("retry_join")),
             RetryWan = _values.JoinEntries("retry_join_wan", _settings.Texts("retry_join_wan")),
-            RetryIntervalLan = Duration("retry_interval"),
-            RetryIntervalWan = Duration("retry_interval_wan"),
+            RetryIntervalLan = IsSet("retry_interval") ? Duration("retry_interval") : _retryInterval,
+            RetryIntervalWan = IsSet("retry_interval_wan") ? Duration("retry_interval_wan") : _retryInterval,
             RetryMaxLan = Integer(_settings, "retry_max"),
             RetryMaxWan = Integer(_settings, "retry_max_wan"),
+            ShortPausesLan = !IsSet("retry_interval") && Integer(_settings, "retry_max") <= 0,
+            ShortPausesWan = !IsSet("retry_interval_wan") && Integer(_settings, "retry_max_wan") <= 0,
         };
+
+        bool IsSet(string key) => _settings.Text(key) is not null;
     }
 
     private GossipConfig Gossip()

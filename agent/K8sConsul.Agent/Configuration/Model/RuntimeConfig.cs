@@ -164,6 +164,11 @@ public sealed record JoinConfig
     public required int RetryMaxLan { get; init; }
 
     public required int RetryMaxWan { get; init; }
+
+    /// <summary>The first pauses are shorter than the interval. Anyone who sets the interval or a limit relies on exact pauses.</summary>
+    public required bool ShortPausesLan { get; init; }
+
+    public required bool ShortPausesWan { get; init; }
 }
 
 /// <summary>Not for users to set: Consul's own periods, with other values in development mode.</summary>

@@ -3,6 +3,7 @@ using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Membership.AutoJoin;
+using K8sConsul.Clustering.Joining;
 using K8sConsul.Gossip;
 using K8sConsul.Server;
 using Microsoft.Extensions.Logging;
@@ -20,7 +21,6 @@ internal sealed partial class ClusterJoin(
     private static readonly TimeSpan _rejoinIntervalMax = TimeSpan.FromDays(1);
 
     private readonly ILogger _logger = agent.Logger;
-    private readonly JoinTargets _targets = new(agent.Time, agent.Logger);
 
     /// <summary>Why the last attempt to join the LAN pool failed; empty if it succeeded, or none was made.</summary>
     public string LanError { get; private set; } = string.Empty;
@@ -30,17 +30,17 @@ internal sealed partial class ClusterJoin(
         JoinConfig join = agent.Config.Join;
         List<JoinPlan> plans =
         [
-            new(gossip.Lan, "LAN", join.StartLan, join.RetryIntervalLan, join.RetryMaxLan),
-            new(gossip.Lan, "LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan),
+            new(gossip.Lan, "LAN", join.StartLan, join.RetryIntervalLan, join.RetryMaxLan, join.ShortPausesLan),
+            new(gossip.Lan, "LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan, join.ShortPausesLan),
         ];
         if (gossip.Wan is { } wan)
         {
-            plans.Add(new(wan, "WAN", join.StartWan, join.RetryIntervalWan, join.RetryMaxWan));
-            plans.Add(new(wan, "WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan));
+            plans.Add(new(wan, "WAN", join.StartWan, join.RetryIntervalWan, join.RetryMaxWan, join.ShortPausesWan));
+            plans.Add(new(wan, "WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan, join.ShortPausesWan));
         }
 
         plans.RemoveAll(static plan => plan.Addresses.Count == 0);
-        List<Task<string?>> firstAttempts = plans.ConvertAll(plan => AttemptAsync(plan, cancellationToken));
+        List<Task<string?>> firstAttempts = plans.ConvertAll(plan => AttemptAsync(plan, _logger, cancellationToken));
         return Task.WhenAll(
             plans.Zip(firstAttempts, (plan, first) => FollowAsync(plan, first, cancellationToken)).Append(ReportTriedAsync(firstAttempts)));
     }
@@ -54,6 +54,8 @@ internal sealed partial class ClusterJoin(
     private async Task FollowAsync(JoinPlan plan, Task<string?> firstAttempt, CancellationToken cancellationToken)
     {
         string self = plan.Pool.LocalMember.Name;
+        var pace = new JoinPace(plan.Pauses, agent.Time, _logger);
+        ILogger logger = _logger;
         string? reason = await firstAttempt.ConfigureAwait(false);
         for (int attempt = 1; reason is not null; attempt++)
         {
@@ -64,29 +66,31 @@ internal sealed partial class ClusterJoin(
                 return;
             }
 
-            LogFailed(plan.Cluster, plan.Interval.TotalSeconds.ToString(CultureInfo.InvariantCulture) + "s", reason);
-            await Task.Delay(plan.Interval, agent.Time, cancellationToken).ConfigureAwait(false);
-            reason = await AttemptAsync(plan, cancellationToken).ConfigureAwait(false);
+            LogFailed(logger, plan.Cluster, pace.Pause.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture) + "s", reason);
+            await Task.Delay(pace.Pause, agent.Time, cancellationToken).ConfigureAwait(false);
+            logger = pace.BeginAttempt();
+            reason = await AttemptAsync(plan, logger, cancellationToken).ConfigureAwait(false);
         }
 
-        await RejoinAsync(plan, self, cancellationToken).ConfigureAwait(false);
+        await RejoinAsync(plan, pace, self, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary><c>retry_max</c> does not apply here, because an outage of the servers would then end every agent.</summary>
-    private async Task RejoinAsync(JoinPlan plan, string self, CancellationToken cancellationToken)
+    private async Task RejoinAsync(JoinPlan plan, JoinPace pace, string self, CancellationToken cancellationToken)
     {
-        var interval = TimeSpan.FromTicks(Math.Clamp(plan.Interval.Ticks, _rejoinIntervalMin.Ticks, _rejoinIntervalMax.Ticks));
         var loss = new ServerLoss(self, agent.Source.Datacenter);
         long attempted = agent.Time.GetTimestamp();
         while (true)
         {
             Task changed = plan.Pool.NextMembersAsync();
+            var interval = TimeSpan.FromTicks(Math.Clamp(pace.Pause.Ticks, _rejoinIntervalMin.Ticks, _rejoinIntervalMax.Ticks));
             TimeSpan wait = interval;
 
             // An agent that is leaving must not announce itself again.
             if (!HasLostServers(plan.Pool, loss) || plan.Pool.Members.Find(self) is not { Status: MemberStatus.Alive })
             {
                 NoteOutcome(plan, failure: null);
+                pace.EndShortPauses();
             }
             else if (agent.Time.GetElapsedTime(attempted) is var since && since < interval)
             {
@@ -94,8 +98,9 @@ internal sealed partial class ClusterJoin(
             }
             else
             {
-                LogLost(plan.Cluster);
-                await AttemptAsync(plan, cancellationToken).ConfigureAwait(false);
+                ILogger logger = pace.BeginAttempt();
+                LogLost(logger, plan.Cluster);
+                await AttemptAsync(plan, logger, cancellationToken).ConfigureAwait(false);
                 attempted = agent.Time.GetTimestamp();
             }
 
@@ -117,18 +122,19 @@ internal sealed partial class ClusterJoin(
     }
 
     /// <summary>Queries the providers and resolves the names anew, and joins what they give.</summary>
+    /// <param name="logger">For all but a success.</param>
     /// <returns>Why the attempt failed, or null.</returns>
-    private async Task<string?> AttemptAsync(JoinPlan plan, CancellationToken cancellationToken)
+    private async Task<string?> AttemptAsync(JoinPlan plan, ILogger logger, CancellationToken cancellationToken)
     {
-        LogJoining(plan.Cluster);
+        LogJoining(logger, plan.Cluster);
         (IReadOnlyList<string> targets, IReadOnlyList<string> errors) =
-            await _targets.FindAsync(plan.Cluster, plan.Addresses, cancellationToken).ConfigureAwait(false);
+            await new JoinTargets(agent.Time, logger).FindAsync(plan.Cluster, plan.Addresses, cancellationToken).ConfigureAwait(false);
         string? failure = null;
         if (targets.Count == 0)
         {
             failure = "No servers to join: " + string.Join("; ", errors);
         }
-        else if (await JoinOnceAsync(plan.Pool, plan.Cluster, targets, cancellationToken).ConfigureAwait(false) is { } unreachable)
+        else if (await JoinOnceAsync(plan, targets, logger, cancellationToken).ConfigureAwait(false) is { } unreachable)
         {
             failure = string.Join("; ", errors.Append(unreachable));
         }
@@ -146,38 +152,43 @@ internal sealed partial class ClusterJoin(
     }
 
     /// <returns>Null when somebody answered, or else why nobody did.</returns>
-    private async Task<string?> JoinOnceAsync(GossipPool pool, string cluster, IReadOnlyList<string> addresses, CancellationToken cancellationToken)
+    private async Task<string?> JoinOnceAsync(
+        JoinPlan plan, IReadOnlyList<string> addresses, ILogger logger, CancellationToken cancellationToken)
     {
-        JoinResult result = await pool.JoinAsync(addresses, ignoreOldEvents: true, cancellationToken).ConfigureAwait(false);
+        JoinResult result = await plan.Pool.JoinAsync(addresses, ignoreOldEvents: true, cancellationToken).ConfigureAwait(false);
         if (result.Succeeded)
         {
-            LogJoined(cluster, result.Contacted);
+            LogJoined(plan.Cluster, result.Contacted);
             return null;
         }
 
         string reason = result.ErrorText.Trim();
-        LogCannotJoin(cluster, result.Contacted, reason);
+        LogCannotJoin(logger, plan.Cluster, result.Contacted, reason);
         return reason;
     }
 
     [LoggerMessage(3004, LogLevel.Information, "Joining cluster...: cluster={Cluster}")]
-    private partial void LogJoining(string cluster);
+    private static partial void LogJoining(ILogger logger, string cluster);
 
     [LoggerMessage(3005, LogLevel.Information, "Join cluster completed. Synced with initial agents: cluster={Cluster} num_agents={Agents}")]
     private partial void LogJoined(string cluster, int agents);
 
     [LoggerMessage(3006, LogLevel.Warning, "Join cluster failed, will retry: cluster={Cluster} retry_interval={Interval} error={Error}")]
-    private partial void LogFailed(string cluster, string interval, string error);
+    private static partial void LogFailed(ILogger logger, string cluster, string interval, string error);
 
     [LoggerMessage(3031, LogLevel.Error, "Retry join failed: error={Error}")]
     private partial void LogRetriesExhausted(string error);
 
     [LoggerMessage(3032, LogLevel.Warning, "({Cluster}) couldn't join: number_of_nodes={Count} error={Error}")]
-    private partial void LogCannotJoin(string cluster, int count, string error);
+    private static partial void LogCannotJoin(ILogger logger, string cluster, int count, string error);
 
     [LoggerMessage(3045, LogLevel.Warning, "Lost contact with the servers, joining again: cluster={Cluster}")]
-    private partial void LogLost(string cluster);
+    private static partial void LogLost(ILogger logger, string cluster);
 
     /// <param name="RetriesMax">0 is no limit.</param>
-    private sealed record JoinPlan(GossipPool Pool, string Cluster, IReadOnlyList<string> Addresses, TimeSpan Interval, int RetriesMax);
+    private sealed record JoinPlan(
+        GossipPool Pool, string Cluster, IReadOnlyList<string> Addresses, TimeSpan Interval, int RetriesMax, bool BeginsShort)
+    {
+        public JoinPauses Pauses => new(Interval, BeginsShort, HasLookups: !Addresses.All(JoinEntry.IsAddress));
+    }
 }
