@@ -26,6 +26,9 @@ public sealed partial class StateSnapshot
     /// <summary>How often the whole state had been replaced: indexes of versions that differ here have nothing to do with each other.</summary>
     public int Restores => CurrentEpoch.Restores;
 
+    /// <summary>The log index at which a restore or a loaded snapshot last replaced the whole state; 0 if none has.</summary>
+    public ulong ReplacedAt => CurrentEpoch.BeganAt;
+
     internal Tables Tables => _tables;
 
     internal Epoch CurrentEpoch { get; }
@@ -53,6 +56,8 @@ public sealed partial class StateSnapshot
     internal sealed class Epoch(int restores)
     {
         public int Restores => restores;
+
+        public ulong BeganAt { get; init; }
 
         internal WatchSlot AbandonedSlot;
 

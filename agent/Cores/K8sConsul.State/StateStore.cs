@@ -95,7 +95,8 @@ public sealed partial class StateStore
         _tables = restored.Tables;
         _appliedIndex = appliedIndex;
         _indexLead = Math.Max(_indexLead, restored.AppliedIndex > appliedIndex ? restored.AppliedIndex - appliedIndex : 0);
-        _current = new StateSnapshot(_tables, _appliedIndex + _indexLead, new StateSnapshot.Epoch(abandoned.Restores + 1));
+        var epoch = new StateSnapshot.Epoch(abandoned.Restores + 1) { BeganAt = appliedIndex };
+        _current = new StateSnapshot(_tables, _appliedIndex + _indexLead, epoch);
         abandoned.Abandon();
     }
 

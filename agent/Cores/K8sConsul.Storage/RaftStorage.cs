@@ -7,6 +7,8 @@ namespace K8sConsul.Storage;
 /// <code>
 /// raft/lock        held while open
 /// raft/cluster-id  see ClusterIdFile
+/// raft/quarantine  see QuarantineFile
+/// raft/formats     see FormatsFile
 /// raft/wal/        segments, see WalFormat
 /// raft/snapshots/  see SnapshotFormat
 /// </code>
@@ -30,6 +32,15 @@ public sealed class RaftStorage : IAsyncDisposable
     public IRaftLogStore Log { get; }
 
     public ISnapshotStore Snapshots { get; }
+
+    /// <summary>Exists while the state is known to differ from that of the majority. Null for a storage in memory.</summary>
+    public LineFile? QuarantineFile { get; private init; }
+
+    /// <summary>The oldest format version that each server has run. Null for a storage in memory.</summary>
+    public LineFile? FormatsFile { get; private init; }
+
+    /// <summary>Where the snapshot ends that the host loads at its start; 0 without one.</summary>
+    public LogIndex InitialSnapshotIndex => _newest?.Last.Index ?? default;
 
     /// <summary>No entry, no snapshot, no term: a peer that may be bootstrapped.</summary>
     public bool IsPristine => Log.Last == default && Log.HardState.Term == default(Term) && Snapshots.List().Count == 0;
@@ -69,7 +80,11 @@ public sealed class RaftStorage : IAsyncDisposable
                 await ReconcileAsync(log, newest.Last).ConfigureAwait(false);
             }
 
-            return new RaftStorage(log, snapshots, chosen, dataLock, new ClusterIdFile(files, directory));
+            return new RaftStorage(log, snapshots, chosen, dataLock, new ClusterIdFile(files, directory))
+            {
+                QuarantineFile = new LineFile(files, directory, "quarantine", "a log index and tables"),
+                FormatsFile = new LineFile(files, directory, "formats", "a list of format versions"),
+            };
         }
         catch
         {

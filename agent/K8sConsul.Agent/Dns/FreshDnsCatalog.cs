@@ -9,7 +9,7 @@ namespace K8sConsul.Agent.Dns;
 /// </summary>
 /// <param name="store">The local state.</param>
 /// <param name="cluster">Asks through the API, which forwards to the leader.</param>
-/// <param name="isBehind">Whether this server hears its leader but cannot keep up with it.</param>
+/// <param name="isBehind">Whether this server hears its leader but cannot keep up with it, or is quarantined.</param>
 /// <param name="enterRead">Waits until the local state is fresh enough for a consistency mode; false if it does not become so.</param>
 internal sealed class FreshDnsCatalog(
     IDnsCatalog store, IDnsCatalog cluster, Func<bool> isBehind, Func<Consistency, CancellationToken, ValueTask<bool>> enterRead)

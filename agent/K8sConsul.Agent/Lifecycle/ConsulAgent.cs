@@ -2,6 +2,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Agent.Watches;
+using K8sConsul.Server;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle;
@@ -26,6 +27,9 @@ public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
     public string NodeId => _agent.NodeId;
 
     public Task<AgentEnd> Completed => _completed.Task;
+
+    /// <summary>Null on clients.</summary>
+    internal ConsulServer? Server => Parts.Server;
 
     private AgentParts Parts => _parts ?? throw new InvalidOperationException("the agent has not been started");
 

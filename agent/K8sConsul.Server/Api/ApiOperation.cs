@@ -14,6 +14,12 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
     /// <summary>Whether the response depends on the caller's token. An open operation whose handler consults it must say so.</summary>
     public bool UsesToken { get; init; } = Permission != Permission.Open;
 
+    /// <summary>
+    /// Selects the requests that a quarantined server still handles, with the tokens of its own state. Operators need them to inspect and
+    /// repair a cluster that may have no other leader.
+    /// </summary>
+    public Func<ApiRequest, bool> WorksInQuarantine { get; init; } = static _ => false;
+
     /// <summary>Checks the permission and runs the handler. <see cref="ApiRequest.Authorizer"/> must already be set.</summary>
     /// <exception cref="ApiRefusedException">403: the token does not grant the permission.</exception>
     public ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)

@@ -282,6 +282,9 @@ public static partial class ClusterRecovery
 
         await storage.Log.AppendAsync(new LogWrite(last, hardState, default)).ConfigureAwait(false);
         storage.SaveIdentity(identity);
+
+        // The operator has declared this server's data to be the cluster's.
+        storage.QuarantineFile?.Delete();
     }
 
     /// <summary>A survivor may have the ID only in its log: it had not applied or stored it yet, or it ran a release before 2.2.</summary>

@@ -28,7 +28,7 @@ public enum ConsensusFailure
     /// <summary>This server's disk became full after the log had accepted the request: it may yet take effect.</summary>
     OutOfSpaceAfterProposal,
 
-    /// <summary>This follower cannot keep up with its leader, so the leader must serve the read.</summary>
+    /// <summary>This server cannot keep up with its leader, or is quarantined, so another one must serve the read.</summary>
     Behind,
 
     /// <summary>The server is stopping.</summary>

@@ -53,12 +53,12 @@ public sealed partial class RaftHost
                 age = TimeSpan.Zero;
             }
 
-            return new ReadFreshness(!_view.Leader.IsNone, age) { IsBehind = _isBehind };
+            return new ReadFreshness(!_view.Leader.IsNone, age) { IsBehind = IsBehind, IsQuarantined = Quarantine.IsActive };
         }
     }
 
     /// <summary>The same as <see cref="ReadFreshness.IsBehind"/>, without reading the clock.</summary>
-    public bool IsBehind => _isBehind;
+    public bool IsBehind => _isBehind || Quarantine.IsActive;
 
     /// <summary>
     /// Cancelled the next time that this server falls behind its leader, and at intervals while its state is very old. A wait for a change
@@ -98,7 +98,7 @@ public sealed partial class RaftHost
         bool becomesReady = (_currentAt == Never && currentAt != Never) || (servesStoredState && !_servesStoredState);
 
         // Blocking queries keep arriving at a server that is cut off, so the signal is repeated.
-        bool becomesOutdated = (isBehind && !_isBehind) || (isOld && IsOlder(_outdatedAt, OutdatedAge));
+        bool becomesOutdated = HasQuarantineBegun() || (isBehind && !_isBehind) || (isOld && IsOlder(_outdatedAt, OutdatedAge));
         if (isBehind && !_isBehind)
         {
             LogBehind(AppliedIndex);

@@ -121,6 +121,13 @@ public sealed partial class RaftHost
 
     private void ReadChunk(OutgoingSnapshot file, SnapshotReadRequest request)
     {
+        if (Quarantine.IsActive)
+        {
+            LogSnapshotSendFailed(request.Peer.ToString(), QuarantinedSnapshot);
+            Report(node => node.SnapshotChunkReadFailed(request, QuarantinedSnapshot));
+            return;
+        }
+
         try
         {
             byte[] data = new byte[request.Length];

@@ -15,12 +15,20 @@ public readonly record struct ReadFreshness(bool KnownLeader, TimeSpan LastConta
     /// </summary>
     public static readonly TimeSpan StoredAge = TimeSpan.FromDays(9 * 365);
 
-    /// <summary>Whether stale reads may use the state. Otherwise it may be empty, and nothing may read it.</summary>
-    public bool IsReady => LastContact < UnknownAge;
+    /// <summary>Whether stale reads may use the state. Otherwise it may be empty or wrong, and nothing may read it.</summary>
+    public bool IsReady => IsLoaded && !IsQuarantined;
+
+    /// <summary>Whether the state has been current, or holds all that the server had stored at its start.</summary>
+    public bool IsLoaded => LastContact < UnknownAge;
 
     /// <summary>Whether the state has been current once since the server started, so that its age is a measured one.</summary>
     public bool HasBeenCurrent => LastContact < StoredAge;
 
-    /// <summary>Whether this follower hears its leader but cannot keep up with it, so that the leader has better data.</summary>
+    /// <summary>
+    /// Whether a leader has better data: this follower hears its leader but cannot keep up with it, or this server is quarantined.
+    /// </summary>
     public bool IsBehind { get; init; }
+
+    /// <inheritdoc cref="Quarantine"/>
+    public bool IsQuarantined { get; init; }
 }

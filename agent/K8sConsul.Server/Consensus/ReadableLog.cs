@@ -29,7 +29,7 @@ public sealed class ReadableLog(
         }
     }
 
-    /// <summary>False also if a server does not respond.</summary>
+    /// <summary>False also if a server does not respond, and may have run a release that cannot read the version.</summary>
     public async ValueTask<bool> AllServersReadAsync(FormatVersion version, CancellationToken cancellationToken) =>
         await FindObstacleAsync(version, cancellationToken).ConfigureAwait(false) is null;
 

@@ -65,7 +65,22 @@ public sealed class ConsistencyGate(
     /// because a new token may not have been replicated yet.
     /// </summary>
     /// <returns>Null when there is no such token.</returns>
-    public async ValueTask<Authorizer?> FindAuthorizerAsync(string token, CancellationToken cancellationToken) =>
+    /// <exception cref="ApiRefusedException">500: this server is quarantined.</exception>
+    public ValueTask<Authorizer?> FindAuthorizerAsync(string token, CancellationToken cancellationToken) => raft.Quarantine.IsActive
+        ? throw ApiRefusedException.Failed("this server is quarantined, because its data differs from that of most servers")
+        : ResolveAsync(token, cancellationToken);
+
+    /// <summary>Waits as a stale read does, for an operation that reads the state of a quarantined server on purpose.</summary>
+    internal async ValueTask EnterQuarantinedReadAsync(CancellationToken cancellationToken)
+    {
+        LeaderHold hold = Hold();
+        for (Task changed = raft.NextViewAsync(); !raft.Freshness.IsLoaded; changed = raft.NextViewAsync())
+        {
+            await hold.WaitAsync(changed, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<Authorizer?> ResolveAsync(string token, CancellationToken cancellationToken) =>
         authorizers.FindCurrent(token)
         ?? (token.Length > 0 && await TryBecomeFreshAsync(cancellationToken).ConfigureAwait(false) ? authorizers.FindCurrent(token) : null)
         ?? await authorizers.FindAtPrimaryAsync(token, cancellationToken).ConfigureAwait(false);
@@ -92,7 +107,7 @@ public sealed class ConsistencyGate(
         // the leader yet, so the token may still be on its way to this server.
         request.Authorizer = (operation.Permission == Permission.Open ? authorizers.Find(string.Empty) : null)
             ?? (operation.Scope is ApiScope.Server or ApiScope.Agent
-                ? await FindAuthorizerAsync(request.Token, cancellationToken).ConfigureAwait(false)
+                ? await ResolveAsync(request.Token, cancellationToken).ConfigureAwait(false)
                 : await authorizers.FindAtPrimaryAsync(request.Token, cancellationToken).ConfigureAwait(false))
             ?? throw authorizers.UnknownToken();
         return await RevocationGuard.RunAsync(operation, request, authorizers, cancellationToken).ConfigureAwait(false);
@@ -104,6 +119,11 @@ public sealed class ConsistencyGate(
     /// </summary>
     internal bool MustLeaderServe(ApiRequest request, ApiOperation operation)
     {
+        if (raft.Quarantine.IsActive)
+        {
+            return IsBarredByQuarantine(request, operation);
+        }
+
         if (!raft.IsBehind || operation.Scope == ApiScope.Agent)
         {
             return false;
@@ -112,6 +132,17 @@ public sealed class ConsistencyGate(
         bool isBlockingRead = operation.Scope == ApiScope.Read && request.MayBlock;
         return isBlockingRead || (authorizers.IsEnabled && operation.UsesToken);
     }
+
+    /// <summary>A quarantined server handles only what needs neither its data nor its tokens, and what repairs the cluster.</summary>
+    private bool IsBarredByQuarantine(ApiRequest request, ApiOperation operation) =>
+        raft.Quarantine.IsActive && !operation.WorksInQuarantine(request) && operation.Scope switch
+        {
+            ApiScope.Agent => authorizers.IsEnabled && operation.UsesToken,
+
+            // The open operations of this scope report on Raft and gossip, and read no state.
+            ApiScope.Server => operation.UsesToken,
+            _ => true,
+        };
 
     /// <summary>
     /// Runs a blocking query. If the local state stops following the cluster, the wait ends and the read is made at once.
@@ -143,6 +174,13 @@ public sealed class ConsistencyGate(
         var reading = ReadOptions.Parse(request);
         await EnterReadAsync(request, reading, cancellationToken).ConfigureAwait(false);
         ApiResponse response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
+        if (raft.Quarantine.IsActive)
+        {
+            // The quarantine began while the read waited.
+            response.Dispose();
+            throw ConsensusException.Of(ConsensusFailure.Behind);
+        }
+
         if (reading.Allows(response.LastContact))
         {
             return response;
@@ -171,7 +209,7 @@ public sealed class ConsistencyGate(
         }
 
         // A leader that holds its lease can serve a default read as soon as it has applied the committed entries.
-        return options.Consistency == Consistency.Default && raft.HoldsLease(out ulong committed)
+        return options.Consistency == Consistency.Default && !raft.IsBehind && raft.HoldsLease(out ulong committed)
             ? CountReadAsync(raft.WaitAppliedAsync(committed, cancellationToken), cancellationToken)
             : AwaitLeaderAsync(options, cancellationToken);
     }
@@ -252,7 +290,8 @@ public sealed class ConsistencyGate(
             ConsensusView view = raft.View;
             try
             {
-                if (view.IsLeader)
+                // A quarantined leader is about to hand over, so the request waits for its successor.
+                if (view.IsLeader && !IsBarredByQuarantine(request, operation))
                 {
                     if (operation.Scope == ApiScope.Read)
                     {
@@ -270,14 +309,16 @@ public sealed class ConsistencyGate(
                     return response;
                 }
 
-                if (!request.Forwarded && !view.Leader.IsNone && options.RpcAddressOf(view.Leader, view) is { } address)
+                if (!request.Forwarded && !view.IsLeader && !view.Leader.IsNone
+                    && options.RpcAddressOf(view.Leader, view) is { } address)
                 {
                     request.IsPermissionCheckDue = false; // The leader runs the handler again, and checks.
                     return await forwarder.SendAsync(address, request, toLeader: true, route is { StreamsBody: true }, cancellationToken)
                         .ConfigureAwait(false);
                 }
             }
-            catch (ConsensusException failure) when (failure.Failure is ConsensusFailure.NoLeader or ConsensusFailure.NotLeader)
+            catch (ConsensusException failure)
+                when (failure.Failure is ConsensusFailure.NoLeader or ConsensusFailure.NotLeader or ConsensusFailure.Behind)
             {
                 // Nothing was written. Another server is the leader, or will be, so retry.
             }

@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.Outcomes;
 using K8sConsul.Raft;
 using K8sConsul.Server.Authorization;
@@ -27,9 +28,11 @@ internal sealed class ClusterParts : IAsyncDisposable
     private readonly RaftTransport _transport;
     private readonly DatacenterCalls _datacenters;
 
+    /// <param name="creator">The format version of the release that created the storage.</param>
     public ClusterParts(
         ConsulServerOptions options,
         RaftStorage storage,
+        FormatVersion creator,
         ServerGossip gossip,
         TimeProvider time,
         ILoggerFactory loggers,
@@ -55,6 +58,10 @@ internal sealed class ClusterParts : IAsyncDisposable
             History = () => Raft!.History.Describe(),
         };
         Raft = new RaftHost(options.Raft, storage, store, _transport, time, loggers.CreateLogger<RaftHost>(), metrics);
+
+        Storage = storage;
+        Formats = new KnownFormats(Raft, storage, creator, loggers.CreateLogger<KnownFormats>());
+        FormatExchange = new FormatExchange(Raft, Formats, AllServers, gossip, new StatsQueries(Pool), time);
 
         _datacenters = new DatacenterCalls(
             WideArea.ServersOf,
@@ -92,11 +99,12 @@ internal sealed class ClusterParts : IAsyncDisposable
 
         var budgeted = new BudgetedLog(Raft.ApplyAsync, store, options.Memory.Data);
         var clocks = new ClockFetcher(Raft, options.Raft.Self, Pool, RpcAddressOf);
+        var readers = new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf, time) { Known = Formats };
         Context = new ServerContext(
             options,
             store,
             new StateReader(store, options.ReadLimits, time, longest => longest * random.NextDouble(), () => Raft.Freshness, metrics.Rpc),
-            new ReadableLog(budgeted, store, new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf, time).FindObstacleAsync),
+            new ReadableLog(budgeted, store, readers.FindObstacleAsync),
             (request, cancellationToken) => _datacenters.AskAsync(options.Acl.PrimaryDatacenter, request, cancellationToken),
             time,
             new ClockGuard(clocks.FetchAsync, time, loggers.CreateLogger<ClockGuard>()),
@@ -111,6 +119,13 @@ internal sealed class ClusterParts : IAsyncDisposable
 
     /// <summary>Modules propose commands through <see cref="ServerContext.Log"/>, which checks that all servers can read them.</summary>
     public RaftHost Raft { get; }
+
+    /// <summary>For the files beside the log. The log and the snapshots belong to <see cref="Raft"/>.</summary>
+    public RaftStorage Storage { get; }
+
+    public KnownFormats Formats { get; }
+
+    public FormatExchange FormatExchange { get; }
 
     public ConsistencyGate Gate { get; }
 

@@ -9,6 +9,9 @@ internal interface IServerModule
     /// The loops that run while this server leads. The method is called once; each loop starts again in every term of leadership.
     /// </summary>
     IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [];
+
+    /// <summary>Whether the duties go on while this server is quarantined. Duties that act on the state must not.</summary>
+    bool LeadsInQuarantine => false;
 }
 
 /// <summary>A module with its route table. The table is static, because client agents need it too, and create no modules.</summary>

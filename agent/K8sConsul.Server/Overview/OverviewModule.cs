@@ -68,8 +68,12 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
         Permission write = Permission.To(AclAccess.Write, AclResource.Operator);
         return
         [
-            new("/v1/operator/cluster", bind.Get(ApiScope.Server, read, static m => m._overview.ReadAsync)),
-            new("/v1/operator/cluster/kubernetes", bind.Put(ApiScope.Server, write, static m => m._notes.WriteAsync))
+            new(
+                "/v1/operator/cluster",
+                bind.Get(ApiScope.Server, read, static m => m._overview.ReadAsync) with { WorksInQuarantine = static _ => true }),
+            new(
+                "/v1/operator/cluster/kubernetes",
+                bind.Put(ApiScope.Server, write, static m => m._notes.WriteAsync) with { WorksInQuarantine = static _ => true })
             {
                 BodyBytesMax = OperatorNotes.BytesMax,
             },

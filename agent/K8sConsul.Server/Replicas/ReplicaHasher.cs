@@ -31,6 +31,10 @@ internal sealed class ReplicaHasher(RaftHost raft, ServerId self, DataGauge data
 
     private readonly Sample _duration = metrics.Sample("state.hash");
     private int _isBusy;
+    private volatile ReplicaHash? _latest;
+
+    /// <summary>The hashes that this server sent last; null if it has sent none since its start.</summary>
+    public ReplicaHash? Latest => _latest;
 
     /// <summary>Only servers for which this is equal are sure to encode a record in the same way.</summary>
     public string Release { get; init; } = $"{ConsulVersion.Product}/{FormatVersions.Current.ToNumber()}";
@@ -60,7 +64,9 @@ internal sealed class ReplicaHasher(RaftHost raft, ServerId self, DataGauge data
             Task<(EntryId, StateSnapshot)> reached = raft.StateAtBarrierAsync(request.AfterIndex, BarrierTimeout, cancellationToken);
             await Task.WhenAll(reached, onWaiting()).ConfigureAwait(false);
             (EntryId barrier, StateSnapshot state) = await reached.ConfigureAwait(false);
-            return new ReplicaHash(self, barrier, await HashTablesAsync(state, cancellationToken).ConfigureAwait(false));
+            var hash = new ReplicaHash(self, barrier, await HashTablesAsync(state, cancellationToken).ConfigureAwait(false));
+            _latest = hash;
+            return hash;
         }
         catch (TimeoutException)
         {

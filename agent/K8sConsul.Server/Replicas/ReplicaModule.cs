@@ -6,36 +6,45 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Replicas;
 
-/// <summary>The comparison of the servers' states. Its results are part of the overview, so it has no routes.</summary>
+/// <summary>
+/// The comparison of the servers' states, and the quarantine of a server that differs. Its results are part of the overview, so it has no
+/// routes.
+/// </summary>
 internal sealed class ReplicaModule : IServerModule<ReplicaModule>
 {
+    private readonly QuarantineHandOver _handOver;
+
     public ReplicaModule(ServerContext server, ClusterParts cluster)
     {
         ServerId self = server.Options.Raft.Self;
+        ILoggerFactory loggers = server.Loggers;
         var addresses = new PeerAddresses(cluster.Directory, cluster.Gossip);
         Hasher = new ReplicaHasher(cluster.Raft, self, server.Options.Memory.Data, server.Time, server.Metrics.Registry);
-        var collector = new HashCollector(
-            cluster.Raft,
-            self,
-            Hasher,
-            cluster.Pool,
-            id => addresses.Of(id, cluster.Raft.View.Configuration),
-            server.Time,
-            server.Loggers.CreateLogger<HashCollector>());
+        Keeper = new QuarantineKeeper(cluster.Raft, cluster.Storage, Hasher, loggers.CreateLogger<QuarantineKeeper>());
+        var calls = new QuarantineCalls(cluster.Raft, self, Keeper, cluster.Pool, AddressOf, loggers.CreateLogger<QuarantineCalls>());
+        _handOver = new QuarantineHandOver(cluster.Raft, calls, server.Time, loggers.CreateLogger<QuarantineHandOver>());
         Monitor = new ReplicaMonitor(
             cluster.Raft,
-            collector,
+            new HashCollector(cluster.Raft, self, Hasher, cluster.Pool, AddressOf, server.Time, loggers.CreateLogger<HashCollector>()),
+            calls,
             id => cluster.Directory.FindById(id.Value!)?.Name ?? id.ToString(),
             server.Time,
-            server.Loggers.CreateLogger<ReplicaMonitor>(),
+            loggers.CreateLogger<ReplicaMonitor>(),
             server.Metrics.Registry);
+
+        string? AddressOf(ServerId id) => addresses.Of(id, cluster.Raft.View.Configuration);
     }
 
     public ReplicaHasher Hasher { get; }
 
+    public QuarantineKeeper Keeper { get; }
+
     public ReplicaMonitor Monitor { get; }
+
+    /// <summary>A comparison can end the quarantine of a leader that has no successor.</summary>
+    public bool LeadsInQuarantine => true;
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<ReplicaModule> bind) => [];
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [Monitor.RunAsync];
+    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [Monitor.RunAsync, _handOver.RunAsync];
 }

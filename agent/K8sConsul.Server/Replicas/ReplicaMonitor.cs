@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Replicas;
 using K8sConsul.Metrics;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -6,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Replicas;
 
-/// <summary>The leader duty that compares the states of the servers. It reports a difference, and changes nothing.</summary>
+/// <summary>The leader duty that compares the states of the servers. It reports a difference, and tells each server its result.</summary>
 internal sealed partial class ReplicaMonitor
 {
     /// <summary>After an election, servers are often still starting or catching up.</summary>
@@ -16,16 +17,18 @@ internal sealed partial class ReplicaMonitor
 
     private readonly RaftHost _raft;
     private readonly HashCollector _collector;
+    private readonly IQuarantineCalls _calls;
     private readonly Func<ServerId, string> _nameOf;
     private readonly TimeProvider _time;
     private readonly ILogger<ReplicaMonitor> _logger;
 
-    /// <summary>Null unless this server leads, and has tried a comparison in this term.</summary>
-    private volatile ReplicaVerdict? _verdict;
+    /// <summary>Null unless this server leads, and has tried a comparison or found a quarantined server in this term.</summary>
+    private volatile DatedVerdict? _latest;
 
     public ReplicaMonitor(
         RaftHost raft,
         HashCollector collector,
+        IQuarantineCalls calls,
         Func<ServerId, string> nameOf,
         TimeProvider time,
         ILogger<ReplicaMonitor> logger,
@@ -33,17 +36,22 @@ internal sealed partial class ReplicaMonitor
     {
         _raft = raft;
         _collector = collector;
+        _calls = calls;
         _nameOf = nameOf;
         _time = time;
         _logger = logger;
-        metrics.Gauge("state.replicas.compared", () => _verdict?.Compared);
-        metrics.Gauge("state.replicas.differing", () => _verdict is { } verdict ? OfMembers(verdict).Count() : null);
+        metrics.Gauge("state.replicas.compared", () => Verdict?.Compared);
+        metrics.Gauge("state.replicas.differing", () => Verdict is { } verdict ? OfMembers(verdict).Count() : null);
     }
+
+    /// <summary>A restore gives all servers the same state, so nothing that was found before it counts.</summary>
+    private ReplicaVerdict? Verdict => _latest is { } latest && latest.Restores == _raft.State.Restores ? latest.Verdict : null;
 
     /// <summary>The number of servers in the last comparison, and the servers that differ.</summary>
     public FeatureReport Report()
     {
-        ReplicaVerdict verdict = _verdict ?? ReplicaVerdict.None;
+        // Without a quorum that has caught up, this leader's duties have not begun.
+        ReplicaVerdict verdict = WithOwnQuarantine(Verdict ?? ReplicaVerdict.None);
         IEnumerable<Finding> findings = OfMembers(verdict).Select(found => new Finding(
             found.Value.IsFromMajority ? Finding.ReplicaDiffers : Finding.ReplicasDisagree, _nameOf(found.Key), found.Value.Tables));
         return FeatureReport.Of(verdict.Compared, findings.OrderBy(static finding => finding.Subject, StringComparer.Ordinal));
@@ -53,11 +61,12 @@ internal sealed partial class ReplicaMonitor
     {
         try
         {
+            await LearnQuarantinesAsync(cancellationToken).ConfigureAwait(false);
             await Task.Delay(FirstDelay, _time, cancellationToken).ConfigureAwait(false);
             while (true)
             {
-                await CompareAsync(cancellationToken).ConfigureAwait(false);
-                await Task.Delay(Interval, _time, cancellationToken).ConfigureAwait(false);
+                bool areAllTold = await CompareAsync(cancellationToken).ConfigureAwait(false);
+                await Task.Delay(areAllTold ? Interval : FirstDelay, _time, cancellationToken).ConfigureAwait(false);
             }
         }
         finally
@@ -65,19 +74,52 @@ internal sealed partial class ReplicaMonitor
             // After a failure the duty starts again in the same term, and what it has found must stay.
             if (cancellationToken.IsCancellationRequested)
             {
-                _verdict = null;
+                _latest = null;
             }
         }
     }
 
+    /// <returns>False if a server did not get its result.</returns>
     /// <exception cref="ConsensusException">This server no longer leads, or is overloaded.</exception>
-    public async Task CompareAsync(CancellationToken cancellationToken)
+    public async Task<bool> CompareAsync(CancellationToken cancellationToken)
     {
+        await LearnQuarantinesAsync(cancellationToken).ConfigureAwait(false);
+        int restores = _raft.State.Restores;
         ServerId[] servers = [.. _raft.View.Configuration.Servers.Select(static server => server.Id)];
         IReadOnlyList<ReplicaHash> hashes = await _collector.CollectAsync(servers, cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
-        ReplicaVerdict verdict = (_verdict ?? ReplicaVerdict.None).After(hashes, servers);
-        _verdict = verdict;
+        ReplicaVerdict verdict = (Verdict ?? ReplicaVerdict.None).After(hashes, servers);
+        _latest = new DatedVerdict(verdict, restores);
+        Log(verdict);
+        bool[] areTold = await Task.WhenAll(verdict.Judgements.Select(_calls.TellAsync)).ConfigureAwait(false);
+        return Array.TrueForAll(areTold, static isTold => isTold);
+    }
+
+    /// <summary>An election forgets the verdict, but each server remembers its own quarantine.</summary>
+    private async Task LearnQuarantinesAsync(CancellationToken cancellationToken)
+    {
+        int restores = _raft.State.Restores;
+        IReadOnlyList<PeerStanding> peers = await _calls.AskAsync(cancellationToken).ConfigureAwait(false);
+        ReplicaVerdict verdict = WithOwnQuarantine(Verdict ?? ReplicaVerdict.None);
+        foreach (PeerStanding peer in peers)
+        {
+            if (peer.Quarantine is { } mark)
+            {
+                verdict = verdict.WithQuarantined(peer.Server.Id, mark);
+            }
+        }
+
+        if (verdict.Differences.Count > 0)
+        {
+            _latest = new DatedVerdict(verdict, restores);
+        }
+    }
+
+    private ReplicaVerdict WithOwnQuarantine(ReplicaVerdict verdict) =>
+        _raft.Quarantine.Mark is { } mark ? verdict.WithQuarantined(_raft.History.Self, mark) : verdict;
+
+    private void Log(ReplicaVerdict verdict)
+    {
         LogCompared(verdict.Compared, verdict.Differences.Count);
         foreach ((ServerId server, ReplicaDifference difference) in verdict.Differences)
         {
@@ -111,4 +153,7 @@ internal sealed partial class ReplicaMonitor
         "the state of a server differs from another, and no majority agrees; run \"consul status\": "
         + "server={Server} tables=\"{Tables}\" index={Index}")]
     private partial void LogDisagrees(string server, string tables, ulong index);
+
+    /// <param name="Restores">How often this server's state had been replaced when the verdict was reached.</param>
+    private sealed record DatedVerdict(ReplicaVerdict Verdict, int Restores);
 }

@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Replicas;
 using K8sConsul.Raft;
 
 namespace K8sConsul.Server.Replicas;
@@ -7,6 +8,17 @@ namespace K8sConsul.Server.Replicas;
 internal sealed record ReplicaVerdict(int Compared, IReadOnlyDictionary<ServerId, ReplicaDifference> Differences)
 {
     public static ReplicaVerdict None { get; } = new(0, new Dictionary<ServerId, ReplicaDifference>());
+
+    /// <summary>What to tell the servers of the last comparison. It is empty unless a majority agreed.</summary>
+    public IReadOnlyList<ReplicaJudgement> Judgements { get; init; } = [];
+
+    /// <summary>Adds what a server has stored about itself, which an earlier leader may have found.</summary>
+    public ReplicaVerdict WithQuarantined(ServerId server, QuarantineMark mark)
+    {
+        Dictionary<ServerId, ReplicaDifference> differences = Differences.ToDictionary();
+        differences[server] = new ReplicaDifference(IsFromMajority: true, mark.Tables, mark.Index);
+        return this with { Differences = differences };
+    }
 
     /// <summary>
     /// Adds a comparison. The leader's hash counts like any other. A server's difference is forgotten only when it agrees with a majority
@@ -24,6 +36,7 @@ internal sealed record ReplicaVerdict(int Compared, IReadOnlyDictionary<ServerId
         }
 
         ReplicaHash? majority = Array.Find(compared, one => compared.Count(other => !one.DifferencesFrom(other).Any()) > servers.Count / 2);
+        List<ReplicaJudgement> judgements = [];
         foreach (ReplicaHash hash in compared)
         {
             ReplicaHash[] references = majority is null ? compared : [majority];
@@ -38,8 +51,13 @@ internal sealed record ReplicaVerdict(int Compared, IReadOnlyDictionary<ServerId
             {
                 differences.Remove(hash.Server);
             }
+
+            if (majority is not null)
+            {
+                judgements.Add(new ReplicaJudgement(hash.Server, hash.Barrier, tables));
+            }
         }
 
-        return new ReplicaVerdict(compared.Length, differences);
+        return new ReplicaVerdict(compared.Length, differences) { Judgements = judgements };
     }
 }

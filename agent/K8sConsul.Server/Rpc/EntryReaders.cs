@@ -1,4 +1,5 @@
 using Grpc.Core;
+using K8sConsul.Clustering.Releases;
 using K8sConsul.Grpc;
 using K8sConsul.Mesh;
 using K8sConsul.Raft;
@@ -8,7 +9,10 @@ using K8sConsul.State.Commands;
 
 namespace K8sConsul.Server.Rpc;
 
-/// <summary>Asks the other servers which format version they read.</summary>
+/// <summary>
+/// Asks the other servers which format version they read. A silent one may return with any release that it has run in this cluster, so it
+/// counts as reading the version of the oldest.
+/// </summary>
 /// <param name="addressOf">The RPC address of a server; null if it is not known.</param>
 public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Func<ServerId, ConsensusView, string?> addressOf, TimeProvider time)
 {
@@ -25,14 +29,20 @@ public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Fun
         (CommandType.MeshRecords, FormatVersion.ServiceMesh),
     ];
 
-    /// <returns>Which server cannot read the version, or has not said that it can; null when all can.</returns>
+    /// <summary>Without them, the past of every silent server is unknown.</summary>
+    internal KnownFormats? Known { get; init; }
+
+    /// <returns>Which server cannot read the version, or is not known to; null when all can.</returns>
     public async ValueTask<string?> FindObstacleAsync(FormatVersion version, CancellationToken cancellationToken)
     {
         ConsensusView view = raft.View;
-        string?[] obstacles = await Task.WhenAll(view.Configuration.Servers
+        Obstacle?[] obstacles = await Task.WhenAll(view.Configuration.Servers
             .Where(server => server.Id != self)
             .Select(server => AskAsync(server.Id, version, view, cancellationToken))).ConfigureAwait(false);
-        return Array.Find(obstacles, static obstacle => obstacle is not null);
+
+        // The ledger now includes all that the responding servers have observed.
+        FormatLedger ledger = Known?.Ledger ?? FormatLedger.Empty;
+        return obstacles.OfType<Obstacle>().FirstOrDefault(found => !found.IsSilent || ledger.AssumedFor(found.Server) < version)?.Text;
     }
 
     internal static FormatVersion VersionOf(StatsReply reply) => reply.FormatVersion > 0
@@ -41,11 +51,11 @@ public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Fun
             .Select(static marker => marker.Version)
             .LastOrDefault(FormatVersion.Initial);
 
-    private async Task<string?> AskAsync(ServerId id, FormatVersion version, ConsensusView view, CancellationToken cancellationToken)
+    private async Task<Obstacle?> AskAsync(ServerId id, FormatVersion version, ConsensusView view, CancellationToken cancellationToken)
     {
         if (addressOf(id, view) is not { } address)
         {
-            return $"server {id} is not known, and may be of an older release";
+            return new Obstacle(id, IsSilent: true, $"server {id} is not known, and may be of an older release");
         }
 
         try
@@ -53,11 +63,21 @@ public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Fun
             StatsReply reply = await pool.Client(address)
                 .StatsAsync(new StatsRequest(), deadline: time.GetUtcNow().UtcDateTime + AnswerTimeout, cancellationToken: cancellationToken)
                 .AnswerAsync(cancellationToken).ConfigureAwait(false);
-            return VersionOf(reply) >= version ? null : $"server {address} is of an older release; upgrade all servers first";
+            if (new ServerId(reply.ServerId) == id)
+            {
+                Known?.Add(FormatExchange.FromWire(reply));
+            }
+
+            return VersionOf(reply) >= version
+                ? null
+                : new Obstacle(id, IsSilent: false, $"server {address} is of an older release; upgrade all servers first");
         }
         catch (RpcException failure)
         {
-            return $"server {address} does not answer, and may be of an older release: {failure.Status.Detail}";
+            string text = $"server {address} does not answer, and may be of an older release: {failure.Status.Detail}";
+            return new Obstacle(id, IsSilent: true, text);
         }
     }
+
+    private sealed record Obstacle(ServerId Server, bool IsSilent, string Text);
 }

@@ -36,6 +36,7 @@ internal sealed partial class RpcAuthorization(RpcHostOptions options, ILogger<R
         [Internal + "Stats"] = RpcCaller.LocalServer,
         [Internal + "Report"] = RpcCaller.LocalServer,
         [Internal + "HashState"] = RpcCaller.LocalServer,
+        [Internal + "DeliverVerdict"] = RpcCaller.LocalServer,
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     /// <summary>Runs after routing. A path that matches no gRPC method is passed on, and gets the status Unimplemented.</summary>

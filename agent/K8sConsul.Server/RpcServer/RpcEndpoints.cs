@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
+using K8sConsul.Clustering.Identity;
 using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -35,6 +36,12 @@ public sealed partial class RpcEndpoints(
 
     /// <summary>Without one, the port lacks <see cref="HashState"/>, as those of releases before 2.2 do.</summary>
     internal ReplicaHasher? Hasher { get; init; }
+
+    /// <summary>Without one, the port lacks <see cref="DeliverVerdict"/>, as those of releases before 2.3 do.</summary>
+    internal QuarantineKeeper? Keeper { get; init; }
+
+    /// <summary>Without them, the response to <see cref="Stats"/> has no ledger, as in releases before 2.3.</summary>
+    internal KnownFormats? Formats { get; init; }
 
     /// <summary>Completes the response to <see cref="Peers"/> of a server without a configuration. Releases before 2.3 add nothing.</summary>
     public Action<PeersReply>? AddFoundingReport { get; init; }
@@ -179,17 +186,10 @@ public sealed partial class RpcEndpoints(
 
         // Raft's loop responds only once the log is loaded. The view is empty until then, and callers would take the log for empty.
         RaftStats stats = await OrUnavailableAsync(raft.CallAsync(static node => node.Stats())).ConfigureAwait(false);
-        RaftConfiguration configuration = stats.Configuration;
-        var reply = new PeersReply();
-        reply.Addresses.AddRange(configuration.Servers.Select(server => server.Address));
-        reply.Ids.AddRange(configuration.Servers.Select(server => server.Id.ToString()));
-        if (configuration.IsEmpty)
+        PeersReply reply = PeerReports.ToReply(PeerReport.Of(stats.Configuration, stats.LastEntry));
+        if (stats.Configuration.IsEmpty)
         {
             AddFoundingReport?.Invoke(reply);
-        }
-        else if (stats.LastEntry == RaftBootstrap.Last)
-        {
-            reply.Forming = UnsafeByteOperations.UnsafeWrap(configuration.Encode());
         }
 
         return reply;
@@ -202,6 +202,9 @@ public sealed partial class RpcEndpoints(
         reply.Commands.AddRange(Enum.GetValues<CommandType>().Select(static type => (uint)type));
         reply.FormatVersion = (int)FormatVersions.Current;
         reply.UnixMs = Time.GetUtcNow().ToUnixTimeMilliseconds();
+        reply.ServerId = raft.History.Self.ToString();
+        reply.Quarantine = raft.Quarantine.Mark is { } mark ? new ReportedQuarantine { Index = mark.Index, Tables = mark.Tables } : null;
+        reply.Formats.AddRange(Formats?.Ledger.Entries.Select(FormatExchange.ToWire) ?? []);
         return reply;
     }
 
@@ -220,6 +223,14 @@ public sealed partial class RpcEndpoints(
             .HashAsync(request, () => responseStream.WriteAsync(new HashReply(), cancellationToken), cancellationToken)
             .ConfigureAwait(false);
         await responseStream.WriteAsync(hash.ToWire(), cancellationToken).ConfigureAwait(false);
+    }
+
+    public override Task<VerdictReply> DeliverVerdict(VerdictRequest request, ServerCallContext context)
+    {
+        metrics.Request.Increment();
+        QuarantineKeeper keeper = Keeper ?? throw new RpcException(new Status(StatusCode.Unimplemented, string.Empty));
+        keeper.Receive(ReplicaJudgement.FromWire(request));
+        return Task.FromResult(new VerdictReply());
     }
 
     private Task<ServerStats> RaftStatsAsync() => OrUnavailableAsync(raft.StatsAsync());

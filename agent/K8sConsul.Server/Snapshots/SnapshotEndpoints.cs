@@ -16,7 +16,7 @@ namespace K8sConsul.Server.Snapshots;
 
 /// <summary><c>/v1/snapshot</c>: saves and restores the whole state as an archive.</summary>
 internal sealed class SnapshotEndpoints(
-    RaftHost raft, ReadableLog log, ArchiveImport import, IConsistencyGate gate, DataGauge data, TimeProvider time, RaftMetrics metrics)
+    RaftHost raft, ReadableLog log, ArchiveImport import, ConsistencyGate gate, DataGauge data, TimeProvider time, RaftMetrics metrics)
     : IDisposable
 {
     /// <summary>The maximum size of an uploaded archive, and of the state that it unpacks to.</summary>
@@ -28,15 +28,23 @@ internal sealed class SnapshotEndpoints(
 
     /// <summary>
     /// GET: an archive that includes every write acknowledged before the request. With <c>?stale</c>, an archive of this server's current
-    /// state.
+    /// state, even if that is quarantined.
     /// </summary>
     internal async ValueTask<ApiResponse> SaveAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         ReadOptions options = default(ReadOptions) with
         {
-            Consistency = request.Query.Has("stale") ? Consistency.Stale : Consistency.Consistent,
+            Consistency = IsStale(request) ? Consistency.Stale : Consistency.Consistent,
         };
-        await gate.EnterReadAsync(request, options, cancellationToken).ConfigureAwait(false);
+        if (IsStale(request) && raft.Quarantine.IsActive)
+        {
+            await gate.EnterQuarantinedReadAsync(cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            await gate.EnterReadAsync(request, options, cancellationToken).ConfigureAwait(false);
+        }
+
         ReadFreshness now = options.Consistency == Consistency.Stale ? raft.Freshness : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
         AppliedPoint point = raft.Applied;
         SnapshotMeta meta = await LongWork.RunAsync(() => Describe(point), cancellationToken).ConfigureAwait(false);
@@ -50,6 +58,8 @@ internal sealed class SnapshotEndpoints(
             },
         }.WithMeta(new ReadMeta(point.Last.Index.Value, now.KnownLeader, now.LastContact, Consistency: null));
     }
+
+    internal static bool IsStale(ApiRequest request) => request.Query.Has("stale");
 
     private SnapshotMeta Describe(AppliedPoint point)
     {

@@ -25,8 +25,11 @@ internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster)
         [
             new(
                 "/v1/snapshot",
-                bind.Get(ApiScope.Server, manage, static m => m._snapshots.SaveAsync),
-                bind.Put(ApiScope.Leader, manage, static m => m._snapshots.RestoreAsync))
+                bind.Get(ApiScope.Server, manage, static m => m._snapshots.SaveAsync) with
+                {
+                    WorksInQuarantine = SnapshotEndpoints.IsStale,
+                },
+                bind.Put(ApiScope.Leader, manage, static m => m._snapshots.RestoreAsync) with { WorksInQuarantine = static _ => true })
             {
                 BodyBytesMax = SnapshotEndpoints.StateBytesMax,
                 StreamsBody = true,

@@ -84,9 +84,10 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
     /// <summary>Ending the stream makes agents of every release move to another server.</summary>
     private void RefuseIfBehind()
     {
-        if (hub.Freshness.IsBehind)
+        if (hub.Freshness is { IsBehind: true } freshness)
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, "the server is behind its leader"));
+            string reason = freshness.IsQuarantined ? "the server is quarantined" : "the server is behind its leader";
+            throw new RpcException(new Status(StatusCode.Unavailable, reason));
         }
     }
 }

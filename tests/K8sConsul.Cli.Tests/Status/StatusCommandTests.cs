@@ -121,7 +121,7 @@ public sealed partial class StatusCommandTests
     [InlineData("Gateways", "local-mode-without-gateway", 1, "The mesh gateway mode local is set by east.")]
     [InlineData("Gateways", "remote-mode-without-gateway", 0, "The mesh gateway mode remote is set by east.")]
     [InlineData("Gateways", "entry-without-gateway", 0, "Notice: No gateway of this datacenter serves east.")]
-    [InlineData("Replicas", "replica-differs", 1, "Before it becomes the leader, replace east by a server with an empty data directory.")]
+    [InlineData("Replicas", "replica-differs", 1, "Replace east by a server with an empty data directory.")]
     [InlineData("Replicas", "replicas-disagree", 1, "no majority shows which is right. Cause: These tables differ at the same log index")]
     [InlineData("Replicas", "later", 1, "The leader reports later for east.")]
     [InlineData("Gateways", "later", 1, "The leader reports later for east.")]

@@ -76,20 +76,20 @@ internal static class ReplicationCheck
 
     private static Problem DescribeOddServer(Finding found, string leader)
     {
-        string replace = $"replace {found.Subject} by a server with an empty data directory. See {Guide}.";
+        string replace = $"Replace {found.Subject} by a server with an empty data directory. See {Guide}.";
         return string.Equals(found.Subject, leader, StringComparison.Ordinal)
             ? new Problem(
                 found.Kind,
                 Severity.Degraded,
-                $"The leader {found.Subject} has different data than most servers, so any read may be wrong.",
+                $"The leader {found.Subject} has different data than most servers, and has not handed over its leadership.",
                 CauseOf(found),
-                $"Run \"consul operator raft transfer-leader\" now. Then {replace}")
+                $"Start the other voters, and run \"consul operator raft transfer-leader\". {replace}")
             : new Problem(
                 found.Kind,
                 Severity.Degraded,
-                $"Server {found.Subject} has different data than most servers, so its stale reads may be wrong.",
+                $"Server {found.Subject} has different data than most servers. From release 2.3 on, it answers no reads itself.",
                 CauseOf(found),
-                $"Before it becomes the leader, {replace}");
+                replace);
     }
 
     private static string CauseOf(Finding found) => $"These tables differ at the same log index: {found.Detail}.";

@@ -1,6 +1,7 @@
 using System.Text;
 using Grpc.Core;
 using K8sConsul.Api.Memory;
+using K8sConsul.Clustering.Replicas;
 using K8sConsul.Metrics;
 using K8sConsul.Raft;
 using K8sConsul.Server.Replicas;
@@ -18,6 +19,7 @@ public sealed class ReplicaComparisonTests : IAsyncDisposable
     private readonly ManualTime _time = new();
     private readonly CollectingLogger<ReplicaMonitor> _log = new();
     private readonly CollectingLogger<HashCollector> _collectorLog = new();
+    private readonly FakeCalls _calls = new();
     private List<TestServer> _servers = [];
     private TestServer _leader = null!;
     private ReplicaMonitor _monitor = null!;
@@ -151,6 +153,20 @@ public sealed class ReplicaComparisonTests : IAsyncDisposable
         Assert.Equal("0 compared", Describe());
     }
 
+    [Fact]
+    public async Task The_leader_compares_again_soon_if_a_server_did_not_get_its_result()
+    {
+        await StartAsync();
+        _calls.Accepts = false;
+        using var term = new CancellationTokenSource();
+        Task running = _monitor.RunAsync(term.Token);
+        _time.Advance(ReplicaMonitor.FirstDelay);
+
+        await Eventually.TrueAsync(
+            () => Describe() == "3 compared" && _time.NextDue == ReplicaMonitor.FirstDelay, "the next comparison is due in a minute");
+        await term.EndAsync(running);
+    }
+
     private static ReplicaHasher HasherOf(TestServer server) =>
         new(server.Raft, server.Id, server.Memory.Data, TimeProvider.System, MetricsRegistry.Unread());
 
@@ -172,7 +188,7 @@ public sealed class ReplicaComparisonTests : IAsyncDisposable
             id => _servers.Find(server => server.Id == id)?.Address,
             new ManualTime(),
             _collectorLog);
-        _monitor = new ReplicaMonitor(_leader.Raft, collector, static id => id.ToString(), _time, _log, MetricsRegistry.Unread());
+        _monitor = new ReplicaMonitor(_leader.Raft, collector, _calls, static id => id.ToString(), _time, _log, MetricsRegistry.Unread());
     }
 
     /// <summary>Changes one value in the state of an idle server, as damaged memory would.</summary>
@@ -195,5 +211,16 @@ public sealed class ReplicaComparisonTests : IAsyncDisposable
     {
         FeatureReport report = _monitor.Report();
         return $"{report.Count} compared" + string.Concat(report.Findings.Select(static it => $"; {it.Kind} {it.Subject} {it.Detail}"));
+    }
+
+    /// <summary>Quarantines no server. <see cref="QuarantineTests"/> has the effects of a difference.</summary>
+    private sealed class FakeCalls : IQuarantineCalls
+    {
+        public bool Accepts { get; set; } = true;
+
+        public Task<IReadOnlyList<PeerStanding>> AskAsync(CancellationToken cancellationToken) =>
+            Task.FromResult<IReadOnlyList<PeerStanding>>([]);
+
+        public Task<bool> TellAsync(ReplicaJudgement judgement) => Task.FromResult(Accepts);
     }
 }

@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Replicas;
 using K8sConsul.Raft;
 using K8sConsul.Server.Replicas;
 
@@ -48,6 +49,34 @@ public sealed class ReplicaVerdictTests
             null => '.',
             { IsFromMajority: true } => '!',
             _ => '?',
+        };
+    }
+
+    /// <summary>In the result, ! is a server that is told that it differs, = that it agrees, and a dash one that is not told.</summary>
+    [Theory]
+    [InlineData("aaa", "===")]
+    [InlineData("baa", "!==")]
+    [InlineData("aa-", "==-")]
+    [InlineData("aaB", "==-")]
+    [InlineData("ab-", "---")]
+    [InlineData("abc", "---")]
+    [InlineData("aab--", "-----")]
+    [InlineData("a", "-")]
+    public void Only_a_majority_begins_or_ends_a_quarantine(string comparison, string expected)
+    {
+        ServerId[] servers = [.. Enumerable.Range(0, comparison.Length).Select(IdOf)];
+        ReplicaVerdict verdict = ReplicaVerdict.None
+            .WithQuarantined(servers[0], new QuarantineMark(3, "kvs"))
+            .After(comparison.Select(HashOf).OfType<ReplicaHash>(), servers);
+
+        Assert.Equal(expected, string.Concat(servers.Select(MarkOf)));
+        Assert.Equal(expected[0] != '=', verdict.Differences.GetValueOrDefault(servers[0]) is { IsFromMajority: true });
+
+        char MarkOf(ServerId server) => verdict.Judgements.SingleOrDefault(judgement => judgement.Server == server) switch
+        {
+            null => '-',
+            { Tables: "" } => '=',
+            _ => '!',
         };
     }
 

@@ -1,0 +1,30 @@
+using Grpc.Core;
+using K8sConsul.Grpc;
+using K8sConsul.Raft;
+using K8sConsul.Server.Rpc.Wire;
+
+namespace K8sConsul.Server.Rpc;
+
+/// <summary>Asks a server for its stats, for callers that go on without a server that is silent. Autopilot reports such a server.</summary>
+internal sealed class StatsQueries(RpcPool pool)
+{
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(2);
+
+    /// <returns>Null if the server does not respond, or if another one has taken over its address.</returns>
+    public async Task<StatsReply?> AskAsync(ServerId server, string address, CancellationToken cancellationToken)
+    {
+        try
+        {
+            StatsReply reply = await pool.Client(address)
+                .StatsAsync(new StatsRequest(), deadline: DateTime.UtcNow + _timeout, cancellationToken: cancellationToken)
+                .AnswerAsync(cancellationToken).ConfigureAwait(false);
+
+            // Releases before 2.3 do not name themselves.
+            return reply.ServerId.Length == 0 || new ServerId(reply.ServerId) == server ? reply : null;
+        }
+        catch (RpcException)
+        {
+            return null;
+        }
+    }
+}
