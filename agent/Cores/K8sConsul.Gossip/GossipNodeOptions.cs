@@ -44,6 +44,12 @@ public sealed record GossipNodeOptions
     /// <summary>The snapshot stays useful after a graceful leave.</summary>
     public bool RejoinAfterLeave { get; init; }
 
+    /// <summary>
+    /// By the wall clock. Incarnations count from its Unix time, so that old news of an earlier run cannot override this one. With null, or
+    /// a clock that has gone back, the member must first hear that news and refute it, as in memberlist.
+    /// </summary>
+    public DateTimeOffset? StartedAt { get; init; }
+
     /// <summary>Of everything random in this core.</summary>
     public required ulong Seed { get; init; }
 }

@@ -92,6 +92,12 @@ public sealed record GossipOptions
     /// <summary>4. The Serf protocol announced; Consul speaks 4, the serf agent 5. Serf: <c>ProtocolVersion</c>.</summary>
     public byte SerfProtocol { get; init; } = 4;
 
+    /// <summary>
+    /// 2 s. The least time from our first doubt of a member until we believe a report of its death. A member that was cut off declares
+    /// healthy ones dead after its return, and they need this time to refute that. memberlist believes such a report at once.
+    /// </summary>
+    public TimeSpan RefutationTime { get; init; } = TimeSpan.FromSeconds(2);
+
     /// <summary>5 s. The longest wait for a leave, force-leave or change of tags to be handed to the network. Serf: <c>BroadcastTimeout</c>.</summary>
     public TimeSpan BroadcastTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -205,6 +205,7 @@ public sealed partial class GossipPool : IAsyncDisposable
                 AllowedCidrs = _options.AllowedCidrs,
                 Snapshot = _snapshot is not null,
                 RejoinAfterLeave = _options.RejoinAfterLeave,
+                StartedAt = _time.GetUtcNow(),
                 Seed = (ulong)Random.Shared.NextInt64(),
             },
             FillNonce);

@@ -70,7 +70,7 @@ internal sealed partial class Memberlist
             case MessageType.Nack: HandleNack(Nack.Decode(body)); break;
             case MessageType.Suspect: ApplySuspect(Suspect.Decode(body)); break;
             case MessageType.Alive: HandleAlive(Alive.Decode(body), origin); break;
-            case MessageType.Dead: ApplyDead(Dead.Decode(body)); break;
+            case MessageType.Dead: HearDead(Dead.Decode(body)); break;
             case MessageType.User: _delegate.HandleUserMessage(body); break;
             case MessageType.Compound: HandleCompound(message[1..], origin, budget, depth); break;
             case MessageType.Compress:

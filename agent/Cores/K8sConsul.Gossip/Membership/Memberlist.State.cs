@@ -123,6 +123,30 @@ internal sealed partial class Memberlist
         StartSuspicion(node, suspect.From);
     }
 
+    /// <summary>Tells a member that we have not suspected for long of its reported death, and gives it time to refute that.</summary>
+    private void HearDead(Dead dead)
+    {
+        if (dead.IsLeave || Find(dead.Node) is not { IsDeadOrLeft: false } node || node == _local || dead.Incarnation < node.Incarnation)
+        {
+            ApplyDead(dead);
+            return;
+        }
+
+        TimeSpan suspected = node.State == NodeState.Suspect ? _context.Now - node.StateChange : TimeSpan.Zero;
+        if (suspected >= _options.RefutationTime)
+        {
+            ApplyDead(dead);
+            return;
+        }
+
+        SendPacket(node.Address, dead.Encode(), node.ProtocolMax >= CrcProtocol);
+        node.ReportedDeath ??= _context.After(_options.RefutationTime - suspected, () =>
+        {
+            node.ReportedDeath = null;
+            ApplyDead(dead);
+        });
+    }
+
     private void ApplyDead(Dead dead, Action? finished = null)
     {
         if (!_byName.TryGetValue(dead.Node, out NodeRecord? node) || dead.Incarnation < node.Incarnation)
@@ -161,8 +185,8 @@ internal sealed partial class Memberlist
     }
 
     /// <summary>
-    /// Says that we are alive, above whatever number was held against us. This is also how a restarted member, which counts
-    /// from one again, gets past what its pool remembers of its former life.
+    /// Says that we are alive, above whatever number was held against us. This is also how a restarted member whose count
+    /// begins too low gets past what its pool remembers of its former life.
     /// </summary>
     private void Refute(NodeRecord node, uint accusedIncarnation)
     {
@@ -290,6 +314,8 @@ internal sealed partial class Memberlist
         Suspects = Suspects.Remove(node.Name);
         node.Suspicion?.Cancel();
         node.Suspicion = null;
+        node.ReportedDeath?.Cancel();
+        node.ReportedDeath = null;
     }
 
     private void ChangeState(NodeRecord node, NodeState state)

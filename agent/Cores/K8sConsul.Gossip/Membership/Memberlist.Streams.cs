@@ -217,7 +217,7 @@ internal sealed partial class Memberlist
                     ApplyAlive(new Alive(node.Incarnation, node.Name, node.Addr, PortOf(node), node.Meta, node.Vsn));
                     break;
                 case NodeState.Left when HasMovedFrom(node):
-                    // The restarted member counts its incarnations from one again, so this old news would declare it dead.
+                    // A restarted member may count its incarnations from one again, and this old news would then declare it dead.
                     break;
                 case NodeState.Left:
                     ApplyDead(new Dead(node.Incarnation, node.Name, node.Name));

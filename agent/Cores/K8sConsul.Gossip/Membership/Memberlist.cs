@@ -27,6 +27,9 @@ internal sealed partial class Memberlist
     private readonly byte[] _advertiseAddr;
     private readonly byte[] _versions;
 
+    /// <summary>Leaves room for refutations, whatever the clock says.</summary>
+    private const long FirstIncarnationMax = uint.MaxValue - (1L << 28);
+
     // Every known member once in each; the list's order is the probing order.
     private readonly Dictionary<string, NodeRecord> _byName = new(StringComparer.Ordinal);
     private readonly List<NodeRecord> _nodes = [];
@@ -46,6 +49,7 @@ internal sealed partial class Memberlist
         _codec = new PacketCodec(self.Gossip, self.Keyring, nonces);
         _broadcasts = new TransmitQueue(self.Gossip.RetransmitMult, () => _nodes.Count);
         _awareness = new Awareness(self.Gossip.AwarenessMaxMultiplier);
+        _incarnation = (uint)Math.Clamp(self.StartedAt?.ToUnixTimeSeconds() ?? 0, 0, FirstIncarnationMax);
         _advertiseAddr = self.Advertise.Ip.GetAddressBytes();
         _versions = [ProtocolMin, ProtocolMax, ProtocolCurrent, SerfProtocolMin, SerfProtocolMax, _options.SerfProtocol];
     }

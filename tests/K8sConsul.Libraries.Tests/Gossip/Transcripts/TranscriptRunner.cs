@@ -8,7 +8,7 @@ namespace K8sConsul.Gossip.Tests.Transcripts;
 
 /// <summary>
 /// Plays a script to one node and writes down what it does. The node is n1; nX lives at 10.0.0.X:8301. Gossip rounds, push/pull
-/// and reconnecting happen only where a script turns them on, so that what is shown is what the script asked for.
+/// and reconnecting happen only where a script turns them on, as does the wait for a refutation, so that what is shown is what the script asked for.
 /// </summary>
 internal sealed class TranscriptRunner
 {
@@ -108,6 +108,7 @@ internal sealed class TranscriptRunner
                 Advertise = Address("n1"),
                 BindPort = 8301,
                 Seed = 1,
+                StartedAt = DateTimeOffset.UnixEpoch + Duration("at", "0s"),
                 Tags = TagsOf(text("tags", string.Empty)),
                 IdentityTag = text("identity", string.Empty),
                 Gossip = GossipOptions.Lan with
@@ -118,6 +119,7 @@ internal sealed class TranscriptRunner
                     ProbeInterval = Duration("probe", "1s"),
                     ReconnectInterval = Duration("reconnect", "1000h"),
                     ReconnectTimeout = Duration("reconnect-timeout", "72h"),
+                    RefutationTime = Duration("refutation", "0s"),
                 },
             },
             _ => { });
