@@ -27,10 +27,10 @@ public sealed partial class Bootstrapper(
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _stopping = new();
 
-    private readonly WakeSignal _changed = new();
     private Task _running = Task.CompletedTask;
-    private long _changeCount;
-    private long _processedCount;
+
+    /// <summary>The first change of the members after the last decision.</summary>
+    private volatile Task _undecided = Task.CompletedTask;
 
     /// <summary>The configuration that this server has decided to write.</summary>
     private RaftConfiguration? _forming;
@@ -39,21 +39,15 @@ public sealed partial class Bootstrapper(
     internal bool HasEnded => _running.IsCompleted;
 
     /// <summary>Whether all changes so far have been processed.</summary>
-    internal bool IsIdle => Volatile.Read(ref _processedCount) == Volatile.Read(ref _changeCount);
+    internal bool IsIdle => !_undecided.IsCompleted;
 
-    public void Start()
+    /// <param name="nextMembersAsync">Completes when the LAN pool changes next.</param>
+    public void Start(Func<Task> nextMembersAsync)
     {
         if (options.BootstrapExpect > 0)
         {
-            _running = RunAsync(_stopping.Token);
+            _running = RunAsync(nextMembersAsync, _stopping.Token);
         }
-    }
-
-    /// <summary>Signals that a gossip member has changed, so all expected servers may now be present.</summary>
-    public void Notify()
-    {
-        Interlocked.Increment(ref _changeCount);
-        _changed.Wake();
     }
 
     /// <summary>Adds the decided configuration to a response that says that the log is still empty.</summary>
@@ -75,24 +69,24 @@ public sealed partial class Bootstrapper(
         _stopping.Dispose();
     }
 
-    private async Task RunAsync(CancellationToken cancellationToken)
+    private async Task RunAsync(Func<Task> nextMembersAsync, CancellationToken cancellationToken)
     {
         try
         {
             int failures = 0;
             while (raft.Applied.Last.Index.Value == 0 && raft.View.Configuration.IsEmpty)
             {
-                long changeCount = Volatile.Read(ref _changeCount);
+                Task changed = nextMembersAsync();
                 BootstrapStep step = await TryAsync(cancellationToken).ConfigureAwait(false);
                 if (step is BootstrapStep.Form or BootstrapStep.Join)
                 {
                     return;
                 }
 
-                Volatile.Write(ref _processedCount, changeCount);
+                _undecided = changed;
                 failures = step == BootstrapStep.Ask ? failures + 1 : 0;
-                TimeSpan? pause = failures > 0 ? PeerBackoff.Pause(failures - 1) : null;
-                await _changed.WaitAsync(pause, time, cancellationToken).ConfigureAwait(false);
+                TimeSpan pause = failures > 0 ? PeerBackoff.Pause(failures - 1) : Timeout.InfiniteTimeSpan;
+                await FirstTask.WaitAsync([changed], pause, time, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)

@@ -38,7 +38,6 @@ internal sealed partial class GossipEvents(
             {
                 case MemberChanged { Kind: var kind, Member: var member }:
                     sync.SetClusterSize(pool.Members.Count);
-                    server?.NotifyMember(kind, member);
                     if (kind == MemberEventKind.Join && ServerParts.TryParse(member, out _))
                     {
                         sync.ServerJoined();
@@ -47,6 +46,10 @@ internal sealed partial class GossipEvents(
                     else if (kind == MemberEventKind.Failed)
                     {
                         silent?.NoteFailed(member);
+                    }
+                    else if (kind == MemberEventKind.Reap)
+                    {
+                        server?.NoteForgotten(member);
                     }
 
                     break;

@@ -8,6 +8,7 @@ using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Leader;
@@ -18,6 +19,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
     private readonly ManualTime _time = new();
     private readonly List<TestServer> _servers = [];
     private readonly List<Bootstrapper> _bootstrappers = [];
+    private readonly Dictionary<Bootstrapper, ChangeSignal> _changes = [];
     private MemberList _members = MemberList.Empty;
 
     public async ValueTask InitializeAsync()
@@ -79,7 +81,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
         };
         _servers[2].AddFoundingReport = reply => reply.Looking = fault.Contains("looks for", StringComparison.Ordinal);
         _members = Members.List(Of(_servers[0]), Of(_servers[1]), third);
-        first.Notify();
+        _changes[first].Set();
 
         // The next change finds everything in order: that it is acted on shows that the fault was looked at and did not end the waiting.
         await Eventually.TrueAsync(() => first.IsIdle, "the members were looked at");
@@ -157,7 +159,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
             _members = Members.List([.. three, Members.Server("founder", "127.0.0.1", bootstrap: true)]);
             return Task.FromResult(new PeersReply());
         });
-        first.Notify();
+        _changes[first].Set();
 
         await Eventually.TrueAsync(() => first.IsIdle || first.HasEnded, "the members were looked at");
         Assert.False(first.HasEnded);
@@ -184,7 +186,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
         Bootstrapper first = Start(_servers[0]);
         await first.DisposeAsync();
         _bootstrappers.Remove(first);
-        first.Notify();
+        _changes[first].Set();
         Assert.True(first.HasEnded);
     }
 
@@ -193,7 +195,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
     private void See(params TestServer[] servers)
     {
         _members = Members.List([.. servers.Select(s => Of(s))]);
-        _bootstrappers.ForEach(b => b.Notify());
+        _bootstrappers.ForEach(b => _changes[b].Set());
     }
 
     private Bootstrapper Start(TestServer server, PeerQuery? ask = null)
@@ -215,7 +217,8 @@ public sealed class BootstrapperTests : IAsyncLifetime
             _time,
             NullLogger<Bootstrapper>.Instance);
         _bootstrappers.Add(bootstrapper);
-        bootstrapper.Start();
+        var changes = _changes[bootstrapper] = new ChangeSignal();
+        bootstrapper.Start(() => changes.Next);
         return bootstrapper;
     }
 
