@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Membership.AutoJoin;
+using K8sConsul.Clustering.Joining;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Tests.Support;

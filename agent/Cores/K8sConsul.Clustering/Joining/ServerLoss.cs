@@ -1,10 +1,10 @@
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 
-namespace K8sConsul.Agent.Membership.AutoJoin;
+namespace K8sConsul.Clustering.Joining;
 
 /// <summary>Decides when a server must join again. Gossip only tries the old addresses, and the other servers may have new ones.</summary>
-internal sealed class ServerLoss(string name, string datacenter)
+public sealed class ServerLoss(string name, string datacenter)
 {
     private bool _wasFederated;
 
