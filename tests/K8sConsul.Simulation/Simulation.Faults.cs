@@ -1,3 +1,4 @@
+using System.Globalization;
 using K8sConsul.Raft;
 using K8sConsul.Simulation.Checking;
 using K8sConsul.Simulation.Faults;
@@ -40,7 +41,8 @@ internal sealed partial class Simulation
                 if (what is not null)
                 {
                     Coverage.Hit("fault: " + fault);
-                    Faults.Add((number, Now, fault, what));
+                    string at = string.Create(CultureInfo.InvariantCulture, $"{(double)Now / SimulatedTime.Tick:0.000} ticks");
+                    Faults.Add(new HappenedFault(number, at, $"{fault} {what}"));
                 }
             }
         }

@@ -11,7 +11,7 @@ namespace K8sConsul.Simulation;
 /// One run: servers, network, clients and faults from one seed, as a queue of events on one simulated clock. Checkers look at every step; a
 /// broken promise is an exception.
 /// </summary>
-internal sealed partial class Simulation : IWorld
+internal sealed partial class Simulation : ISimulation, IWorld
 {
     private const int ClientTimeout = 60 * SimulatedTime.Tick;
     private const int SnapshotEvery = 40;
@@ -79,7 +79,7 @@ internal sealed partial class Simulation : IWorld
     public IReadOnlyList<Call> History => _history;
 
     /// <summary>Faults that took place, by their numbers.</summary>
-    public List<(int Number, long At, Fault Fault, string What)> Faults { get; } = [];
+    public List<HappenedFault> Faults { get; } = [];
 
     /// <summary>Runs to the end: faults and load, then everything heals, then all must agree.</summary>
     public void Run()

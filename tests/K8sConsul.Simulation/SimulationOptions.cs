@@ -17,13 +17,24 @@ internal sealed record SimulationOptions(
 {
     public const int EventsDefault = 10_000;
 
+    /// <summary>Runs servers and client agents with gossip, in place of Raft alone. Such a run ends by itself.</summary>
+    public bool IsDatacenter { get; init; }
+
+    /// <summary>Gets a datacenter's events, line by line.</summary>
+    public TextWriter? Trace { get; init; }
+
+    /// <summary>Some bugs exist only there.</summary>
+    public bool RunsDatacenter =>
+        IsDatacenter || Bug is Bug.SyncInitialStatus or Bug.EraseUnknownNodes or Bug.FollowOnlyEvents or Bug.ForgetOtherClusters;
+
     /// <summary>What to type to see the run again.</summary>
     public string Command
     {
         get
         {
             string keep = Keep is null ? "" : " --keep " + (Keep.Count == 0 ? "none" : string.Join(',', Keep.Order()));
-            return $"dotnet run --project tests/K8sConsul.Simulation -c Release -- --seed {Seed} --events {Events}"
+            return $"dotnet run --project tests/K8sConsul.Simulation -c Release -- --seed {Seed}"
+                + (RunsDatacenter ? " --datacenter" : $" --events {Events}")
                 + (Servers == 0 ? "" : $" --servers {Servers}") + (Bug == Bug.None ? "" : $" --bug {Bug}") + keep + (IsNetworkCalm ? " --calm" : "") + (IsFoundedByOne ? " --founder" : "")
                 + (MeetsAnother ? " --meet" : "");
         }

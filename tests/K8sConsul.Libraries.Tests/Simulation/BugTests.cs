@@ -37,6 +37,10 @@ public sealed class BugTests
     [InlineData(Bug.IgnoreTermOfProposal, 1)]
     [InlineData(Bug.SnapshotClaimsTooMuch, 1)]
     [InlineData(Bug.AdmitStrangers, 1)]
+    [InlineData(Bug.SyncInitialStatus, 1)]
+    [InlineData(Bug.EraseUnknownNodes, 1)]
+    [InlineData(Bug.FollowOnlyEvents, 1)]
+    [InlineData(Bug.ForgetOtherClusters, 1)]
     public void A_deliberate_bug_is_found(object bug, int first)
     {
         var runner = new SeedRunner(Environment.ProcessorCount);

@@ -85,4 +85,18 @@ internal enum Bug
 
     /// <summary>Raft sees the messages of another cluster. With this bug, two clusters always meet.</summary>
     AdmitStrangers,
+
+    // Of the rules between the cores. With these bugs, a datacenter is simulated.
+
+    /// <summary>After a restart with a grace, the initial status of a check is synced.</summary>
+    SyncInitialStatus,
+
+    /// <summary>A node that the leader's gossip does not know is deregistered at the end of its grace.</summary>
+    EraseUnknownNodes,
+
+    /// <summary>The leader learns of a member only from its events, and in the periodic round.</summary>
+    FollowOnlyEvents,
+
+    /// <summary>An agent does not store which clusters have run beside its own.</summary>
+    ForgetOtherClusters,
 }

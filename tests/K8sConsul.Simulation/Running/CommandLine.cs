@@ -21,11 +21,13 @@ internal sealed class CommandLine
           --servers N      voters at the beginning (default: 3 or 5, by the seed)
           --founder        only the first of them founds the cluster; the others come later with empty disks
           --meet           two clusters, each of which gets many of the other's messages
+          --datacenter     servers and client agents with gossip, sync and the leader's duties, in place of Raft alone
 
         One seed again, as a failure prints it:
           --seed N         runs that one, and tells what happened
           --keep A,B,…     only these of its scheduled faults take place; "none" for none of them
           --calm           no message is lost, doubled or late
+          --trace          tells all that happens in a datacenter
           --shrink N       of a failure, tries N smaller runs and shows the smallest that fails (default 300; 0: none)
 
         The simulator itself:
@@ -43,6 +45,8 @@ internal sealed class CommandLine
     private bool _isCalm;
     private bool _isFoundedByOne;
     private bool _meetsAnother;
+    private bool _isDatacenter;
+    private bool _isTraced;
     private Bug _bug;
     private IReadOnlyList<Bug> _find = [];
     private HashSet<int>? _keep;
@@ -86,6 +90,18 @@ internal sealed class CommandLine
             if (name == "--meet")
             {
                 _meetsAnother = true;
+                continue;
+            }
+
+            if (name == "--datacenter")
+            {
+                _isDatacenter = true;
+                continue;
+            }
+
+            if (name == "--trace")
+            {
+                _isTraced = true;
                 continue;
             }
 
@@ -172,11 +188,12 @@ internal sealed class CommandLine
         return bugs;
     }
 
-    private SimulationOptions Options(ulong seed, Bug bug) => new(seed, _events, _servers, bug, _keep, _isCalm, _isFoundedByOne, _meetsAnother);
+    private SimulationOptions Options(ulong seed, Bug bug) =>
+        new(seed, _events, _servers, bug, _keep, _isCalm, _isFoundedByOne, _meetsAnother) { IsDatacenter = _isDatacenter };
 
     private int RunOne(ulong seed, TextWriter output)
     {
-        SeedResult result = SeedResult.Of(Options(seed, _bug));
+        SeedResult result = SeedResult.Of(Options(seed, _bug) with { Trace = _isTraced ? output : null });
         if (result.Violation is null)
         {
             Report.Coverage(output, result.Coverage, 1);

@@ -11,9 +11,9 @@ internal static class Report
         output.WriteLine();
         output.WriteLine($"seed {result.Options.Seed}: {result.Violation!.GetType().Name}");
         output.WriteLine("  " + result.Violation.Message);
-        foreach ((int number, long at, Faults.Fault fault, string what) in result.Faults)
+        foreach (HappenedFault fault in result.Faults)
         {
-            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  fault {number,4} at {at / 1000.0,9:0.000} ticks: {fault} {what}"));
+            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  fault {fault.Number,4} at {fault.At,15}: {fault.What}"));
         }
 
         if (result.Violation is not SimulationViolationException)

@@ -1,5 +1,5 @@
 using K8sConsul.Simulation.Checking;
-using K8sConsul.Simulation.Faults;
+using K8sConsul.Simulation.Datacenter;
 
 namespace K8sConsul.Simulation.Running;
 
@@ -10,11 +10,11 @@ namespace K8sConsul.Simulation.Running;
 /// <param name="Events">Until the end, the healing included.</param>
 /// <param name="Faults">That took place.</param>
 internal sealed record SeedResult(
-    SimulationOptions Options, Exception? Violation, Coverage Coverage, int Events, IReadOnlyList<(int Number, long At, Fault Fault, string What)> Faults)
+    SimulationOptions Options, Exception? Violation, Coverage Coverage, int Events, IReadOnlyList<HappenedFault> Faults)
 {
     public static SeedResult Of(SimulationOptions options)
     {
-        var simulation = new Simulation(options);
+        ISimulation simulation = options.RunsDatacenter ? new DatacenterSimulation(options) : new Simulation(options);
         Exception? violation = null;
         try
         {

@@ -17,7 +17,7 @@ internal static class Shrinker
                 return false;
             }
 
-            SeedResult result = SeedResult.Of(options);
+            SeedResult result = SeedResult.Of(options with { Trace = null });
             if (result.Violation is null)
             {
                 return false;
