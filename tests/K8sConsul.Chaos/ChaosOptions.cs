@@ -11,10 +11,11 @@ internal sealed record ChaosOptions
         Starts real servers and client agents, each in a network namespace of its own, and injects faults on a schedule drawn
         from a seed. Meanwhile callers use keys, transactions, the catalog, blocking queries and sessions. At the end everything
         is healed, and the recorded histories are checked; tests/README.md lists the checks. It needs root,
-        iproute2 and iptables, and libfaketime for the faults of the clock.
+        iproute2 and iptables, libfaketime for the faults of the clock, and strace for a slow disk.
 
           --servers N      servers; default 3
           --agents N       client agents; default 2
+          --multiplier N   the servers' raft_multiplier; default 1, for quick elections. A server's own default is 5
           --minutes M      how long faults go on, such as 0.5 or 30; default 3
           --seed N         of the schedule and of what clients do; default 1. The same seed gives the same faults in the same
                            order; what exactly they meet is up to the machine
@@ -33,6 +34,8 @@ internal sealed record ChaosOptions
     public int Servers { get; init; } = 3;
 
     public int Agents { get; init; } = 2;
+
+    public int Multiplier { get; init; } = 1;
 
     public double Minutes { get; init; } = 3;
 
@@ -63,6 +66,7 @@ internal sealed record ChaosOptions
                 CultureInfo.InvariantCulture,
                 $"--servers {Servers} --agents {Agents} --minutes {Minutes} --seed {Seed} --clients {Clients} --rate {Rate}");
             return "dotnet run --project tests/K8sConsul.Chaos -c Release -- " + numbers
+                + Option("--multiplier", Multiplier == 1 ? null : Multiplier.ToString(CultureInfo.InvariantCulture))
                 + Option("--only", string.Join(',', Only)) + Option("--skip", string.Join(',', Skip))
                 + Option("--program", ProgramPath) + Option("--previous", PreviousPath);
         }
@@ -91,6 +95,7 @@ internal sealed record ChaosOptions
     {
         "--servers" => Whole(value, 1, 9) is { } n ? this with { Servers = n } : null,
         "--agents" => Whole(value, 0, 9) is { } n ? this with { Agents = n } : null,
+        "--multiplier" => Whole(value, 1, 10) is { } n ? this with { Multiplier = n } : null,
         "--minutes" => double.TryParse(value, CultureInfo.InvariantCulture, out double n) && n is > 0 and < 10_000 ? this with { Minutes = n } : null,
         "--seed" => Whole(value, 0, int.MaxValue) is { } n ? this with { Seed = n } : null,
         "--only" => this with { Only = Names(value) },

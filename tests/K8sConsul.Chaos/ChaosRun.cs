@@ -73,6 +73,7 @@ internal static class ChaosRun
     private static Facilities FacilitiesOf(AgentCluster cluster) =>
         (cluster.Network.HasNetem ? Facilities.Netem : Facilities.None)
         | (WallClock.Library is not null ? Facilities.Faketime : Facilities.None)
+        | (Command.IsInstalled("strace") ? Facilities.Strace : Facilities.None)
         | (cluster.PreviousProgram is not null ? Facilities.PreviousRelease : Facilities.None)
         | (cluster.Clients.Length > 0 ? Facilities.ClientAgents : Facilities.None);
 

@@ -28,7 +28,7 @@ internal sealed class AgentCluster : IAsyncDisposable
         AgentProcess Create(int number, string name, int expectedServers)
         {
             string[] join = [.. Enumerable.Range(0, options.Servers).Where(n => n != number).Select(network.Address)];
-            var setup = new AgentSetup(Program, name, join) { ExpectedServers = expectedServers };
+            var setup = new AgentSetup(Program, name, join) { ExpectedServers = expectedServers, RaftMultiplier = options.Multiplier };
             WallClock? clock = shiftsClocks ? new WallClock(Path.Combine(reportPath, "data", name + ".clock")) : null;
             return new AgentProcess(number, name, setup, network, reportPath) { Clock = clock };
         }

@@ -69,6 +69,15 @@ internal sealed class AgentProcess(int number, string name, AgentSetup setup, Ne
 
     public void Resume() => Signals.Send(_process!.Id, Signals.Continue);
 
+    /// <summary>Delays each flush until the result is disposed. strace does that, and logs the calls beside the agent's log.</summary>
+    public IDisposable SlowDownFlushes(TimeSpan delay) => new LoggedProcess(
+        Path.Combine(reportPath, name + "-flushes.log"),
+        [
+            "strace", "-f", "-qq", "-e", "trace=fsync,fdatasync", "-e", "signal=none",
+            "-e", FormattableString.Invariant($"inject=fsync,fdatasync:delay_enter={(long)delay.TotalMicroseconds}"),
+            "-p", FormattableString.Invariant($"{_process!.Id}"),
+        ]);
+
     /// <summary>From now until its next start, it may exit.</summary>
     public void Release()
     {

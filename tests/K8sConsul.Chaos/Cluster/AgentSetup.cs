@@ -10,7 +10,7 @@ internal sealed record AgentSetup(string Program, string Node, IReadOnlyList<str
 
     // Logs are short, so that a server that was away gets a snapshot. ACLs allow everything; they are on so that tokens can expire.
     private const string Configuration = $$"""
-        performance { raft_multiplier = 1 leave_drain_time = "1s" }
+        performance { leave_drain_time = "1s" }
         raft_snapshot_interval = "5s" raft_snapshot_threshold = 500 raft_trailing_logs = 200
         acl { enabled = true default_policy = "allow" tokens { initial_management = "{{ManagementToken}}" } }
         session_ttl_min = "1s" disable_update_check = true
@@ -18,6 +18,8 @@ internal sealed record AgentSetup(string Program, string Node, IReadOnlyList<str
 
     /// <summary>The value of <c>-bootstrap-expect</c>; 0 for a client agent.</summary>
     public int ExpectedServers { get; init; }
+
+    public int RaftMultiplier { get; init; } = 1;
 
     public bool IsServer => ExpectedServers > 0;
 
@@ -27,6 +29,7 @@ internal sealed record AgentSetup(string Program, string Node, IReadOnlyList<str
         return
         [
             Program, "agent", .. role, "-node=" + Node, "-bind=" + address, "-client=" + address, "-data-dir=" + dataPath,
+            FormattableString.Invariant($"-hcl=performance {{ raft_multiplier = {RaftMultiplier} }}"),
             "-retry-interval=1s", "-hcl=" + Configuration, .. Join.Select(other => "-retry-join=" + other),
         ];
     }

@@ -5,6 +5,9 @@ namespace K8sConsul.Chaos.Cluster;
 /// <summary>A program of the system that is run to its end.</summary>
 internal static class Command
 {
+    public static bool IsInstalled(string program) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? string.Empty).Split(':').Any(folder => File.Exists(Path.Combine(folder, program)));
+
     public static async Task RunAsync(string program, params string[] arguments)
     {
         (int code, string text) = await TryAsync(program, arguments);

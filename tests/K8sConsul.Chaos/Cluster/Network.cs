@@ -35,7 +35,7 @@ internal sealed class Network : IAsyncDisposable
             return "network namespaces need root";
         }
 
-        string? missing = Array.Find(["ip", "iptables", "tc"], program => !IsInstalled(program));
+        string? missing = Array.Find(["ip", "iptables", "tc"], program => !Command.IsInstalled(program));
         return missing is null ? null : "network namespaces need iproute2 and iptables: there is no " + missing;
     }
 
@@ -97,6 +97,10 @@ internal sealed class Network : IAsyncDisposable
             to, "-A", "INPUT", "-s", Address(from), "-m", "statistic", "--mode", "random", "--probability",
             share.ToString("0.00", CultureInfo.InvariantCulture), "-j", "DROP");
 
+    /// <summary>Only the packets up to a size arrive, and the sender is not told, as behind a tunnel with a wrong MTU.</summary>
+    public Task DropLargeAsync(int from, int to, int bytesMax) => IptablesAsync(
+        to, "-A", "INPUT", "-s", Address(from), "-m", "length", "--length", FormattableString.Invariant($"{bytesMax + 1}:"), "-j", "DROP");
+
     public Task ShapeAsync(int machine, params string[] netem) =>
         Command.RunAsync("ip", ["netns", "exec", Space(machine), "tc", "qdisc", "replace", "dev", "eth0", "root", "netem", .. netem]);
 
@@ -149,7 +153,4 @@ internal sealed class Network : IAsyncDisposable
 
     /// <summary>Short, since interfaces have names of up to 15 characters; by process, so that runs do not meet.</summary>
     private static string Name(string part) => string.Create(CultureInfo.InvariantCulture, $"kc{Environment.ProcessId}{part}");
-
-    private static bool IsInstalled(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? string.Empty).Split(':').Any(folder => File.Exists(Path.Combine(folder, program)));
 }

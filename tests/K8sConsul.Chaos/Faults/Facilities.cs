@@ -11,4 +11,5 @@ internal enum Facilities
     Faketime = 2,
     PreviousRelease = 4,
     ClientAgents = 8,
+    Strace = 16,
 }

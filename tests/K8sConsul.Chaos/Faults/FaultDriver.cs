@@ -46,8 +46,9 @@ internal sealed class FaultDriver(AgentCluster cluster, Schedule schedule, Func<
         lock (_gate)
         {
             _happened.Add((fault.Name, from, now()));
-            log.WriteLine(FormattableString.Invariant(
+            log.Write(FormattableString.Invariant(
                 $"{from.TotalSeconds,9:0.000} .. {now().TotalSeconds,9:0.000}  {fault.Name}, drawn {scene.Draw % scene.Count}, {leader} led{outdated}"));
+            log.WriteLine(scene.Remark);
             log.Flush();
         }
     }

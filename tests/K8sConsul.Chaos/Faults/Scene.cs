@@ -12,6 +12,9 @@ internal sealed record Scene(AgentCluster Cluster, TimeSpan Duration, int Draw)
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Appended to the fault's line in the log.</summary>
+    public string Remark { get; set; } = string.Empty;
+
     public int Count => Cluster.Servers.Length;
 
     public Network Network => Cluster.Network;

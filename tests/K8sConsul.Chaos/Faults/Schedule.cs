@@ -19,7 +19,10 @@ internal sealed class Schedule(ChaosOptions options, Facilities available)
     public static IEnumerable<Fault> Wanted(ChaosOptions options)
     {
         IEnumerable<Fault> all =
-            [.. NetworkFaults.All, .. ProcessFaults.All, .. StrayFaults.All, .. CloneFaults.All, .. ClockFaults.All, .. ReleaseFaults.All];
+        [
+            .. NetworkFaults.All, .. ProcessFaults.All, .. StrayFaults.All, .. CloneFaults.All, .. ClockFaults.All, .. ReleaseFaults.All,
+            .. GivingWayFaults.All,
+        ];
         return all.Where(f => (options.Only.Count == 0 || IsNamed(f, options.Only)) && !IsNamed(f, options.Skip));
     }
 
@@ -49,6 +52,7 @@ internal sealed class Schedule(ChaosOptions options, Facilities available)
         Facilities.None => fault.WhyNot(servers),
         Facilities missing when missing.HasFlag(Facilities.Netem) => "this kernel has no netem",
         Facilities missing when missing.HasFlag(Facilities.Faketime) => "libfaketime is not installed",
+        Facilities missing when missing.HasFlag(Facilities.Strace) => "strace is not installed",
         Facilities missing when missing.HasFlag(Facilities.PreviousRelease) => "--previous is not given",
         _ => "there is no client agent",
     };

@@ -15,9 +15,10 @@ public sealed class ChaosOptionsTests
     [Fact]
     public void The_command_names_the_agents_the_skipped_faults_and_both_programs()
     {
-        string[] given = ["--agents", "0", "--skip", "stray,clock", "--program", "/new", "--previous", "/old"];
+        string[] given = ["--agents", "0", "--multiplier", "5", "--skip", "stray,clock", "--program", "/new", "--previous", "/old"];
         ChaosOptions again = ChaosOptions.TryParse(ChaosOptions.TryParse(given, out _)!.Command.Split(" -- ")[1].Split(' '), out _)!;
         Assert.Equal((0, "/new", "/old"), (again.Agents, again.ProgramPath, again.PreviousPath));
+        Assert.Equal(5, again.Multiplier);
         Assert.Equal(["stray", "clock"], again.Skip);
     }
 

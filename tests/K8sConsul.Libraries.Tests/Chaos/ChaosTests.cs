@@ -25,6 +25,26 @@ public sealed class ChaosTests(ITestOutputHelper output)
             Minutes = Setting("K8SCONSUL_CHAOS_MINUTES", shown.Minutes), Seed = seed.Value, ReportPath = null,
             PreviousPath = Release.Previous.Program,
         };
+        await AssertKeptAsync(options, seed);
+    }
+
+    /// <summary>The run ends after its first fault, which checks the time.</summary>
+    [Theory]
+    [InlineData("slow-disk-leader")]
+    [InlineData("large-packets-lost-leader")]
+    public async Task Writes_recover_from_a_faulty_leader_with_the_default_timing(string fault)
+    {
+        if (!Command.IsInstalled("strace"))
+        {
+            Testbed.Absent("strace is not installed");
+        }
+
+        FreshSeed seed = FreshSeed.Take(fallback: 1);
+        await AssertKeptAsync(new ChaosOptions { Only = [fault], Multiplier = 5, Minutes = 0.2, Seed = seed.Value }, seed);
+    }
+
+    private async Task AssertKeptAsync(ChaosOptions options, FreshSeed seed)
+    {
         if ((Network.WhyAbsent() ?? await Network.WhyRefusedAsync() ?? ProgramFile.WhyAbsent(options)) is { } reason)
         {
             Testbed.Absent(reason);

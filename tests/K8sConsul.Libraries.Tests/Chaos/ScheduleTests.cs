@@ -4,7 +4,8 @@ namespace K8sConsul.Chaos.Tests;
 
 public sealed class ScheduleTests
 {
-    private const Facilities Everything = Facilities.Netem | Facilities.Faketime | Facilities.PreviousRelease | Facilities.ClientAgents;
+    private const Facilities Everything =
+        Facilities.Netem | Facilities.Faketime | Facilities.PreviousRelease | Facilities.ClientAgents | Facilities.Strace;
 
     [Fact]
     public void One_seed_is_one_schedule()
@@ -40,6 +41,7 @@ public sealed class ScheduleTests
     [Theory]
     [InlineData("clock-ahead-leader", "libfaketime is not installed")]
     [InlineData("stray-previous-lower-term", "--previous is not given")]
+    [InlineData("slow-disk-leader", "strace is not installed")]
     [InlineData("clone-client", "there is no client agent")]
     public void A_fault_names_what_it_lacks(string name, string why) =>
         Assert.Contains((name, why), new Schedule(new ChaosOptions(), Facilities.None).LeftOut);
