@@ -4,8 +4,8 @@ using K8sConsul.Chaos.Cluster;
 namespace K8sConsul.Chaos.Tests;
 
 /// <summary>
-/// The promises of the command in tests/README.md, on real servers whose network and processes are broken. Goal: no violation; method: the same options, for three
-/// minutes or as many as K8SCONSUL_CHAOS_MINUTES says, with a <see cref="FreshSeed"/>.
+/// The promises of the command in tests/README.md, on real servers whose network and processes are broken. Goal: no violation; method:
+/// the same options, for three minutes or as many as K8SCONSUL_CHAOS_MINUTES says, with a <see cref="FreshSeed"/>.
 /// </summary>
 [FullTier(Part.Faults)]
 [CollectionDefinition(nameof(ChaosTests), DisableParallelization = true)]
@@ -13,7 +13,8 @@ namespace K8sConsul.Chaos.Tests;
 public sealed class ChaosTests(ITestOutputHelper output)
 {
     /// <summary>As tests/README.md has it.</summary>
-    private const string Documented = "dotnet run --project tests/K8sConsul.Chaos -c Release -- --servers 3 --minutes 3 --seed 1 --report chaos";
+    private const string Documented =
+        "dotnet run --project tests/K8sConsul.Chaos -c Release -- --servers 3 --minutes 3 --seed 1 --report chaos";
 
     [Fact]
     public async Task Every_promise_is_kept_while_network_and_processes_break()
