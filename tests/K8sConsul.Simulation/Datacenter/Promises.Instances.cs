@@ -9,8 +9,8 @@ namespace K8sConsul.Simulation.Datacenter;
 internal sealed partial class Promises
 {
     /// <summary>
-    /// Until the leader's gossip knows that an agent runs or does not, and until an agent uses its own cluster. Gossip tries a failed member
-    /// every 30 seconds, and doubts a lone suspicion for 24.
+    /// Until the leader's gossip knows that an agent runs or does not, and until an agent uses its own cluster. Gossip tries a failed
+    /// member every 30 seconds, and doubts a lone suspicion for 24.
     /// </summary>
     private static readonly TimeSpan _gossipBound = TimeSpan.FromSeconds(60);
 

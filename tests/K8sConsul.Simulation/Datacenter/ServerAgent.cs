@@ -44,7 +44,8 @@ internal sealed partial class ServerAgent(Machine machine, Network network) : Si
     {
         var random = new RaftRandom(Network.Random.NextUInt64());
         var options = new HostOptions(_raft, _tick.Ticks, Network.Bug);
-        Machine.Host ??= new SimulatedHost(Network, new ServerId(Machine.NodeId), options, random, new Observer(Machine)) { HasGate = true };
+        var id = new ServerId(Machine.NodeId);
+        Machine.Host ??= new SimulatedHost(Network, id, options, random, new Observer(Machine)) { HasGate = true };
         Host.Start();
         base.Start();
         Spawn(BootstrapAsync());

@@ -232,7 +232,8 @@ public sealed class MemberReconciliationTests
     public void A_new_server_is_added_without_a_vote()
     {
         Reconcile(_self, Members.Server("s4", "10.0.0.4"));
-        Assert.Equal(new RaftServer(new ServerId("id-s4"), "10.0.0.4:8300", Suffrage.Nonvoter), _leader.Configuration.Find(new ServerId("id-s4")));
+        var id = new ServerId("id-s4");
+        Assert.Equal(new RaftServer(id, "10.0.0.4:8300", Suffrage.Nonvoter), _leader.Configuration.Find(id));
     }
 
     [Fact]
