@@ -15,7 +15,7 @@ internal sealed partial class DatacenterSimulation : ISimulation
     private const int FaultsPerEpisodeMax = 3;
 
     private static readonly DatacenterFault[] _faults = Enum.GetValues<DatacenterFault>();
-    private static readonly TimeSpan _recoveryMax = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan _recoveryMax = TimeSpan.FromMinutes(5);
 
     private readonly SimulationOptions _options;
     private readonly Timeline _timeline;
@@ -147,7 +147,7 @@ internal sealed partial class DatacenterSimulation : ISimulation
         TimeSpan end = _timeline.Now + _recoveryMax;
         while (!_promises.IsAllWell)
         {
-            SimulationViolationException.Require(_timeline.Now < end, $"the datacenter is not well three minutes after the last repair");
+            SimulationViolationException.Require(_timeline.Now < end, $"the datacenter is not well five minutes after the last repair");
             await _timeline.SleepAsync(TimeSpan.FromSeconds(1));
         }
 

@@ -83,6 +83,13 @@ internal sealed partial class Promises
     private void Check(Instance instance)
     {
         Machine client = instance.Machine;
+        if (KnowsOnlyFormerAddresses(client))
+        {
+            network.Coverage.Hit("seconds in which an agent knew only former addresses");
+            NoteHarm(client);
+            NoteChange(client);
+        }
+
         if (!IsWorking || client.Agent is { IsStopping: true })
         {
             instance.KnownSince = null;
@@ -112,10 +119,7 @@ internal sealed partial class Promises
         Machine client = instance.Machine;
         bool isHealthy = client.IsReachable && client.IsApplicationWell;
         TimeSpan grace = client.Grace > AbsenceTerms.GraceMin ? client.Grace : AbsenceTerms.GraceMin;
-        bool hasGrace = !client.IsReachable
-            && network.Leader?.Agent!.Gossip.Members.Find(client.Name) is var member
-            && (member is null || RestartTags.IsStopping(member));
-        if (age > _catalogBound + (hasGrace ? grace : TimeSpan.Zero))
+        if (age > _catalogBound + (MayBeRestarting(client, age) ? grace : TimeSpan.Zero))
         {
             Require(!isHealthy || IsListed(client), $"the instance on {client.Name} has not come back: {Describe(client)}");
             Require(isHealthy || !IsInDns(client), $"the failed instance on {client.Name} is still in discovery");
@@ -127,6 +131,30 @@ internal sealed partial class Promises
             instance.Session = client.LockHolderIn(_state);
         }
     }
+
+    /// <summary>
+    /// Whether an agent still takes servers for alive, although no member is where it expects it. Nobody confirms its suspicions, so it
+    /// needs up to minutes to give them up and go to its join addresses.
+    /// </summary>
+    private bool KnowsOnlyFormerAddresses(Machine client)
+    {
+        if (client.Agent is not ClientAgent { Cluster: not null } agent)
+        {
+            return false;
+        }
+
+        List<Member> others = [.. agent.Gossip.Members.All.Where(other => other.Status == MemberStatus.Alive && other.Name != client.Name)];
+        return !others.Exists(member => network.Machines.Exists(machine => machine.Agent is not null && machine.Ip.Equals(member.Ip)))
+            && others.Exists(member => !network.Machines.Exists(machine => machine.Ip.Equals(member.Ip)));
+    }
+
+    /// <summary>Whether the leader has heard an announcement of the absent agent, or cannot know that there was none.</summary>
+    private bool MayBeRestarting(Machine client, TimeSpan age) =>
+        !client.IsReachable
+        && (network.Leader?.Agent is not { } leader
+            || leader.Gossip.Members.Find(client.Name) is not { } member
+            || RestartTags.IsStopping(member)
+            || (client.Grace > TimeSpan.Zero && leader.Process.Now - age <= AbsenceTerms.GraceMin + TimeSpan.FromSeconds(2)));
 
     private bool IsInDns(Machine client) =>
         _state.Service(client.Name, ClientAgent.Service) is not null

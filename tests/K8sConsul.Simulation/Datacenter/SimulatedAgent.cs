@@ -102,6 +102,9 @@ internal abstract class SimulatedAgent(Machine machine, Network network)
     }
 
     /// <summary>The join addresses are those of the datacenter's own servers, as a provider would list them now.</summary>
-    private Task<bool> TryJoinAsync() =>
-        Gossip.JoinAsync([.. network.Servers.Select(static server => server.GossipAddress)], ignoreOldEvents: true);
+    private Task<bool> TryJoinAsync()
+    {
+        Note($"tries its join addresses");
+        return Gossip.JoinAsync([.. network.Servers.Select(static server => server.GossipAddress)], ignoreOldEvents: true);
+    }
 }

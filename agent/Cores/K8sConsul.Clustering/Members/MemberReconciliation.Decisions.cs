@@ -37,7 +37,7 @@ public sealed partial class MemberReconciliation
     private Decision DecideMember(Member member, Progress progress, Situation situation)
     {
         ReconcileView view = situation.View;
-        TimeSpan? graceEnd = restarts.GraceEnd(member, situation.Now);
+        TimeSpan? graceEnd = restarts.GraceEnd(member, situation.Now) ?? AssumedGraceEnd(member, progress, situation);
         switch (member.Status)
         {
             case MemberStatus.Left or MemberStatus.Failed when graceEnd is { } end:
@@ -54,6 +54,24 @@ public sealed partial class MemberReconciliation
                 // A member that is leaving still runs, and may yet refute that.
                 return default;
         }
+    }
+
+    /// <summary>
+    /// An agent that stops while the servers restart may announce that to none of them. So a server that has just started gives the
+    /// advertised grace to an agent that it finds absent, if that agent was healthy before this term.
+    /// </summary>
+    private TimeSpan? AssumedGraceEnd(Member member, Progress progress, Situation situation)
+    {
+        if (situation.Now < AbsenceTerms.GraceMin
+            && member.Status is MemberStatus.Left or MemberStatus.Failed
+            && !RestartTags.IsStopping(member)
+            && situation.View.State.Check(member.Name, CheckRecord.SerfHealthId) is { Status: CheckStatus.Passing } check
+            && check.ModifyIndex <= _firstIndex)
+        {
+            progress.AssumedGraceEnd ??= situation.Now + RestartTags.AdvertisedGrace(member);
+        }
+
+        return situation.Now < progress.AssumedGraceEnd ? progress.AssumedGraceEnd : null;
     }
 
     private Decision DecideServer(Member member, ServerParts server, Progress progress, Situation situation)

@@ -42,6 +42,8 @@ public sealed partial class MemberReconciliation(ReconcilerOptions options, Rest
     private RaftConfiguration? _peers;
     private int? _restores;
 
+    /// <summary>The index of the state at the first plan.</summary>
+    private ulong? _firstIndex;
     private TimeSpan _nextRound;
     private int _announcedRestores = announcedRestores;
     private int _running;
@@ -64,6 +66,7 @@ public sealed partial class MemberReconciliation(ReconcilerOptions options, Rest
     /// <param name="view">At the first call, its state has all that earlier leaders have committed.</param>
     public ReconcilePlan Plan(ReconcileView view, TimeSpan now)
     {
+        _firstIndex ??= view.State.AppliedIndex;
         Compare(view, now);
         while (_waits.TryPeek(out string? name, out TimeSpan due) && due <= now)
         {
@@ -270,6 +273,8 @@ public sealed partial class MemberReconciliation(ReconcilerOptions options, Rest
 
         /// <summary>When this leader found an unknown node to have failed; zero if it had failed before.</summary>
         public TimeSpan FailedAt { get; set; }
+
+        public TimeSpan? AssumedGraceEnd { get; set; }
 
         public void ForgetVerdict()
         {

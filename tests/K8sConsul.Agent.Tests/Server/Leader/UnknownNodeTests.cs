@@ -55,6 +55,26 @@ public sealed class UnknownNodeTests
         Assert.Null(_log.Store.Current.Node("c1"));
     }
 
+    [Theory]
+    [InlineData("60s", 29, "passing")]
+    [InlineData("60s", 30, "critical")]
+    [InlineData("0s", 10, "critical")]
+    public void A_server_that_has_just_started_assumes_that_it_has_missed_an_announcement(string advertised, int second, string health)
+    {
+        Member client = With("restart_grace", advertised);
+        Start().See(_self, client);
+        InstantLeader restarted = Start();
+        restarted.See(_self, client);
+        restarted.AdvanceTo(TimeSpan.FromSeconds(second));
+
+        restarted.See(_self, client with { Status = MemberStatus.Failed });
+        restarted.AdvanceTo(TimeSpan.FromSeconds(second + 60) - _moment);
+        Assert.Equal(health, HealthOf("c1"));
+
+        restarted.AdvanceTo(TimeSpan.FromSeconds(second + 60));
+        Assert.Equal("critical", HealthOf("c1"));
+    }
+
     [Fact]
     public void A_leader_that_has_run_for_long_does_not_erase_a_node_that_it_has_not_heard_of_yet()
     {
