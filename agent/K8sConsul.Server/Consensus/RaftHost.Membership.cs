@@ -5,6 +5,7 @@ namespace K8sConsul.Server.Consensus;
 /// <summary>Changes of the membership, and handing over leadership.</summary>
 public sealed partial class RaftHost
 {
+    /// <summary>In force here: the newest that the log holds.</summary>
     public RaftConfiguration Configuration => _view.Configuration;
 
     /// <summary>Proposes a change of one server and waits until it is committed here.</summary>

@@ -16,7 +16,7 @@ namespace K8sConsul.Server.Consensus;
 /// <remarks>
 /// Any thread may call any public member. A failed disk or a broken invariant ends the loop: see <see cref="Completed"/>.
 /// </remarks>
-public sealed partial class RaftHost : ICommandLog, IRaftMembership, IRaftShell, IAsyncDisposable
+public sealed partial class RaftHost : ICommandLog, IRaftShell, IAsyncDisposable
 {
     private readonly RaftHostOptions _options;
     private readonly RaftStorage _storage;
