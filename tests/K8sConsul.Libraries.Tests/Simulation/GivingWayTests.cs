@@ -31,6 +31,53 @@ public sealed class GivingWayTests
         Assert.Equal(1, cluster.Elections);
     }
 
+    [Fact]
+    public void A_quick_flush_between_slow_ones_does_not_clear_the_evidence()
+    {
+        var cluster = new CalmCluster();
+        SimulatedHost slow = cluster.Leader;
+        for (int i = 0; i < 8; i++)
+        {
+            slow.SlowDisk = (3 * Second, cluster.Now + 1);
+            cluster.KeepWriting(3600);
+        }
+
+        Assert.Equal(1, cluster.Elections);
+    }
+
+    [Fact]
+    public void A_leader_with_a_hanging_disk_gives_way_soon_after_a_long_outage_of_a_follower()
+    {
+        var cluster = new CalmCluster();
+        SimulatedHost absent = cluster.Followers[0];
+        absent.Kill();
+        Slow(10_000_000, cluster.Leader);
+        cluster.KeepWriting(120 * Second);
+        absent.Start();
+        Assert.InRange(cluster.KeepWriting(60 * Second), 9 * Second, 15 * Second);
+        Assert.Equal(1, cluster.Elections);
+    }
+
+    [Fact]
+    public void A_leader_with_a_hanging_disk_gives_way_to_slow_disks()
+    {
+        var cluster = new CalmCluster();
+        cluster.Hosts.ForEach(static host => Slow(1500, host));
+        Slow(10_000_000, cluster.Leader);
+        cluster.KeepWriting(60 * Second);
+        Assert.Equal(1, cluster.Elections);
+    }
+
+    [Fact]
+    public void A_leader_stays_if_its_disk_is_the_last_to_recover_from_a_shared_stall()
+    {
+        var cluster = new CalmCluster();
+        SimulatedHost leader = cluster.Leader;
+        cluster.Hosts.ForEach(host => host.SlowDisk = ((host == leader ? 35 : 30) * Second, cluster.Now + 100));
+        cluster.KeepWriting(60 * Second);
+        AssertStays(cluster, leader);
+    }
+
     [Theory]
     [InlineData(3)]
     [InlineData(5)]

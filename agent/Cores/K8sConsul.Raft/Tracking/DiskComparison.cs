@@ -15,10 +15,13 @@ internal sealed class DiskComparison(long normalTicksMax)
     private Sample? _newest;
     private LogIndex _last;
 
+    /// <summary>The last tick at which <see cref="IsSlower"/> was true.</summary>
+    private long _slowerTick;
+
     /// <summary>Whether the leader's disk has taken much longer than the others for the entry that is followed.</summary>
     public bool IsSlower { get; private set; }
 
-    /// <summary>For how long entries have waited for the leader's disk since it last saved one in time. Idle ticks do not count.</summary>
+    /// <summary>For how long entries have waited for the leader's disk since it last worked well. Idle ticks do not count.</summary>
     public long WaitedTicks { get; private set; }
 
     /// <summary>Call once in each tick.</summary>
@@ -45,13 +48,15 @@ internal sealed class DiskComparison(long normalTicksMax)
         _newest = _newest?.Observe(now, others);
         long ownTicks = now - sample.CreatedTick;
         IsSlower = ownTicks > normalTicksMax && sample.OthersTicks is { } othersTicks && ownTicks > SlowerFactor * othersTicks;
+        _slowerTick = IsSlower ? now : _slowerTick;
         WaitedTicks++;
         if (own < sample.Index)
         {
             return;
         }
 
-        if (!IsSlower)
+        // A throttled disk lets a flush through quickly now and then, so one quick save right after a slow one proves nothing.
+        if (now - _slowerTick > normalTicksMax)
         {
             WaitedTicks = 0;
         }
@@ -66,6 +71,14 @@ internal sealed class DiskComparison(long normalTicksMax)
         {
             _followed = sample;
         }
+        else if (!IsSlower && _followed is { IsSecondTry: false } followed && followed.OthersTicks > normalTicksMax)
+        {
+            // The others were slow too, perhaps because one of them was down. Judged by that entry, a leader whose disk hangs would stay
+            // for several times that outage. The second try is followed to its end, because the others may always take that long.
+            WaitedTicks = Math.Max(0, WaitedTicks - (sample.CreatedTick - followed.CreatedTick));
+            _followed = sample with { IsSecondTry = true };
+            _newest = null;
+        }
         else
         {
             _newest = sample;
@@ -73,7 +86,7 @@ internal sealed class DiskComparison(long normalTicksMax)
     }
 
     /// <summary>An entry, and how long the others took for it. That is null until they have it.</summary>
-    private readonly record struct Sample(LogIndex Index, long CreatedTick, long? OthersTicks = null)
+    private readonly record struct Sample(LogIndex Index, long CreatedTick, long? OthersTicks = null, bool IsSecondTry = false)
     {
         public Sample Observe(long now, LogIndex others) =>
             OthersTicks is null && others >= Index ? this with { OthersTicks = now - CreatedTick } : this;
