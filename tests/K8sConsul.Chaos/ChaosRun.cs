@@ -38,6 +38,7 @@ internal static class ChaosRun
         Task watching = leaders.RunAsync(end.Token);
         await PrepareAsync(cluster);
 
+        recorder.BeginLoad();
         await using var load = new Workload(options, cluster, recorder);
         var verification = new Verification(cluster, recorder, load);
         Task telling = TellAsync(recorder, leaders, output, end.Token);

@@ -32,6 +32,9 @@ internal sealed class Recorder
 
     public IEnumerable<Operation> Reads(ReadMode mode) => _operations.Where(o => o.Mode == mode).Select(o => o.Operation);
 
+    /// <summary>Call before the first client starts, so that the start-up of the cluster is no gap between writes.</summary>
+    public void BeginLoad() => _lastWrite = Now;
+
     public void Count(string kind, Outcome outcome, bool isWrite)
     {
         TimeSpan now = Now;
