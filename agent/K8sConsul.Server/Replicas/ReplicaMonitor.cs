@@ -85,8 +85,9 @@ internal sealed partial class ReplicaMonitor
     {
         await LearnQuarantinesAsync(cancellationToken).ConfigureAwait(false);
         int restores = _raft.State.Restores;
-        ServerId[] servers = [.. _raft.View.Configuration.Servers.Select(static server => server.Id)];
-        IReadOnlyList<ReplicaHash> hashes = await _collector.CollectAsync(servers, cancellationToken).ConfigureAwait(false);
+        RaftServer[] servers = [.. _raft.View.Configuration.Servers];
+        ServerId[] ids = [.. servers.Select(static server => server.Id)];
+        IReadOnlyList<ReplicaHash> hashes = await _collector.CollectAsync(ids, cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         ReplicaVerdict verdict = (Verdict ?? ReplicaVerdict.None).After(hashes, servers);
         _latest = new DatedVerdict(verdict, restores);

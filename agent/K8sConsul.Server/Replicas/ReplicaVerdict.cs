@@ -25,17 +25,18 @@ internal sealed record ReplicaVerdict(int Compared, IReadOnlyDictionary<ServerId
     /// or has left the cluster, so a comparison that it misses hides nothing.
     /// </summary>
     /// <param name="servers">All servers of the cluster, including those that sent no hash.</param>
-    public ReplicaVerdict After(IEnumerable<ReplicaHash> hashes, IReadOnlyCollection<ServerId> servers)
+    public ReplicaVerdict After(IEnumerable<ReplicaHash> hashes, IReadOnlyCollection<RaftServer> servers)
     {
         // A server stops at another barrier if one was appended while the leader's requests were on their way.
         ReplicaHash[] compared = hashes.GroupBy(static hash => hash.Barrier).MaxBy(static group => group.Count())?.ToArray() ?? [];
-        Dictionary<ServerId, ReplicaDifference> differences = Differences.Where(known => servers.Contains(known.Key)).ToDictionary();
+        Dictionary<ServerId, ReplicaDifference> differences =
+            Differences.Where(known => servers.Any(server => server.Id == known.Key)).ToDictionary();
         if (compared.Length < 2)
         {
             return new ReplicaVerdict(0, differences);
         }
 
-        ReplicaHash? majority = Array.Find(compared, one => compared.Count(other => !one.DifferencesFrom(other).Any()) > servers.Count / 2);
+        ReplicaHash? majority = Array.Find(compared, one => IsOfMajority(one, compared, servers));
         List<ReplicaJudgement> judgements = [];
         foreach (ReplicaHash hash in compared)
         {
@@ -59,5 +60,13 @@ internal sealed record ReplicaVerdict(int Compared, IReadOnlyDictionary<ServerId
         }
 
         return new ReplicaVerdict(compared.Length, differences) { Judgements = judgements };
+    }
+
+    /// <summary>Most servers must agree, and most voters. Otherwise non-voters could quarantine every server that can lead.</summary>
+    private static bool IsOfMajority(ReplicaHash hash, ReplicaHash[] compared, IReadOnlyCollection<RaftServer> servers)
+    {
+        HashSet<ServerId> agreeing = [.. compared.Where(other => !hash.DifferencesFrom(other).Any()).Select(static other => other.Server)];
+        RaftServer[] voters = [.. servers.Where(static server => server.IsVoter)];
+        return agreeing.Count > servers.Count / 2 && voters.Count(voter => agreeing.Contains(voter.Id)) > voters.Length / 2;
     }
 }

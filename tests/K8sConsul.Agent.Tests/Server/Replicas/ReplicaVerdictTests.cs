@@ -37,7 +37,7 @@ public sealed class ReplicaVerdictTests
         foreach (string comparison in comparisons.Split(' '))
         {
             verdict = verdict.After(
-                comparison.Select(HashOf).OfType<ReplicaHash>(), [.. Enumerable.Range(0, comparison.Length).Select(IdOf)]);
+                comparison.Select(HashOf).OfType<ReplicaHash>(), [.. Enumerable.Range(0, comparison.Length).Select(VoterOf)]);
         }
 
         Assert.Equal(expected, string.Concat(Enumerable.Range(0, expected.Length).Select(MarkOf)));
@@ -62,15 +62,21 @@ public sealed class ReplicaVerdictTests
     [InlineData("abc", "---")]
     [InlineData("aab--", "-----")]
     [InlineData("a", "-")]
-    public void Only_a_majority_begins_or_ends_a_quarantine(string comparison, string expected)
+    [InlineData("baa", "---", 2)]
+    [InlineData("bbaaa", "-----", 2)]
+    [InlineData("baaab", "!===!", 2)]
+    public void Only_a_majority_begins_or_ends_a_quarantine(string comparison, string expected, int lastNonvoters = 0)
     {
         ServerId[] servers = [.. Enumerable.Range(0, comparison.Length).Select(IdOf)];
         ReplicaVerdict verdict = ReplicaVerdict.None
             .WithQuarantined(servers[0], new QuarantineMark(3, "kvs"))
-            .After(comparison.Select(HashOf).OfType<ReplicaHash>(), servers);
+            .After(comparison.Select(HashOf).OfType<ReplicaHash>(), [.. Enumerable.Range(0, comparison.Length).Select(MemberOf)]);
 
         Assert.Equal(expected, string.Concat(servers.Select(MarkOf)));
         Assert.Equal(expected[0] != '=', verdict.Differences.GetValueOrDefault(servers[0]) is { IsFromMajority: true });
+
+        RaftServer MemberOf(int server) =>
+            server < comparison.Length - lastNonvoters ? VoterOf(server) : VoterOf(server) with { Suffrage = Suffrage.Nonvoter };
 
         char MarkOf(ServerId server) => verdict.Judgements.SingleOrDefault(judgement => judgement.Server == server) switch
         {
@@ -81,6 +87,8 @@ public sealed class ReplicaVerdictTests
     }
 
     private static ServerId IdOf(int server) => new($"s{server}");
+
+    private static RaftServer VoterOf(int server) => new(IdOf(server), $"10.0.0.{server}:8300");
 
     private static ReplicaHash? HashOf(char hash, int server) => hash == '-'
         ? null
