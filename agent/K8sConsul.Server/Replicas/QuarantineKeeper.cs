@@ -31,7 +31,7 @@ internal sealed partial class QuarantineKeeper
         _file = storage.QuarantineFile;
         _initialSnapshot = storage.InitialSnapshotIndex.Value;
         _logger = logger;
-        if (Load(storage.Log.Last) is { } mark)
+        if (Load(storage) is { } mark)
         {
             raft.Quarantine.Set(mark);
             LogQuarantined(mark.Tables, mark.Index);
@@ -74,15 +74,25 @@ internal sealed partial class QuarantineKeeper
         }
     }
 
-    private QuarantineMark? Load(EntryId lastEntry)
+    private QuarantineMark? Load(RaftStorage storage)
     {
-        if (lastEntry == default)
+        if (Read(storage.Log.Last) is not { } mark)
         {
-            // The file was left beside a log that has been deleted.
+            return null;
+        }
+
+        // The file stays behind if the log is deleted, or if release 2.2 recovers the cluster after a rollback.
+        if (storage.Log.Last == default || storage.LoadIdentity()?.RecoveredAt?.Index.Value >= mark.Index)
+        {
             _file?.Delete();
             return null;
         }
 
+        return mark;
+    }
+
+    private QuarantineMark? Read(EntryId lastEntry)
+    {
         try
         {
             return _file?.Read(QuarantineMark.Parse);

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Grpc.Core;
 using K8sConsul.Agent.Tests.Dns;
+using K8sConsul.Clustering.Replicas;
 using K8sConsul.Dns;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -10,6 +11,7 @@ using K8sConsul.Server.Replicas;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Storage;
 
 namespace K8sConsul.Server.Tests.Replicas;
 
@@ -170,6 +172,25 @@ public sealed class QuarantineTests : IAsyncDisposable
         await _servers.RestartAsync(only);
 
         Assert.Equal((200, Good), await only.CallAsync("GET", "/v1/kv/key?raw"));
+    }
+
+    /// <summary>Release 2.2 does not know the file, so its recovery leaves it as it was.</summary>
+    [Fact]
+    public async Task A_recovery_during_a_rollback_ends_the_quarantine_too()
+    {
+        ServerAgent only = await FormAsync(1, ShortHold);
+        RaftServer self = only.Server.Raft.Configuration.Servers[0];
+        var mark = new QuarantineMark(only.Server.Raft.AppliedIndex, "kvs");
+        await only.StopAsync();
+        ClusterRecovery.WritePeers(only.RaftFile(string.Empty), $$"""[{"id":"{{self.Id}}","address":"{{self.Address}}"}]""");
+        await _servers.RestartAsync(only);
+        await only.StopAsync();
+
+        new LineFile(PhysicalFileSystem.Instance, only.RaftFile(string.Empty), "quarantine", "a mark").Write(mark.ToString());
+        await _servers.RestartAsync(only);
+
+        Assert.Equal((200, Good), await only.CallAsync("GET", "/v1/kv/key?raw"));
+        Assert.False(File.Exists(only.RaftFile("quarantine")));
     }
 
     /// <summary>Changes one value in the state, as damaged memory would.</summary>
