@@ -63,11 +63,12 @@ public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Fun
             StatsReply reply = await pool.Client(address)
                 .StatsAsync(new StatsRequest(), deadline: time.GetUtcNow().UtcDateTime + AnswerTimeout, cancellationToken: cancellationToken)
                 .AnswerAsync(cancellationToken).ConfigureAwait(false);
-            if (new ServerId(reply.ServerId) == id)
+            if (!StatsQueries.MayBeFrom(id, reply))
             {
-                Known?.Add(FormatExchange.FromWire(reply));
+                return new Obstacle(id, IsSilent: true, $"server {id} is no longer at {address}, and may be of an older release");
             }
 
+            Known?.Add(FormatExchange.FromWire(reply));
             return VersionOf(reply) >= version
                 ? null
                 : new Obstacle(id, IsSilent: false, $"server {address} is of an older release; upgrade all servers first");

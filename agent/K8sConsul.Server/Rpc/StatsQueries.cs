@@ -10,6 +10,9 @@ internal sealed class StatsQueries(RpcPool pool)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>False if the reply names another server. Releases before 2.3 do not name themselves.</summary>
+    public static bool MayBeFrom(ServerId server, StatsReply reply) => reply.ServerId.Length == 0 || new ServerId(reply.ServerId) == server;
+
     /// <returns>Null if the server does not respond, or if another one has taken over its address.</returns>
     public async Task<StatsReply?> AskAsync(ServerId server, string address, CancellationToken cancellationToken)
     {
@@ -18,9 +21,7 @@ internal sealed class StatsQueries(RpcPool pool)
             StatsReply reply = await pool.Client(address)
                 .StatsAsync(new StatsRequest(), deadline: DateTime.UtcNow + _timeout, cancellationToken: cancellationToken)
                 .AnswerAsync(cancellationToken).ConfigureAwait(false);
-
-            // Releases before 2.3 do not name themselves.
-            return reply.ServerId.Length == 0 || new ServerId(reply.ServerId) == server ? reply : null;
+            return MayBeFrom(server, reply) ? reply : null;
         }
         catch (RpcException)
         {

@@ -52,6 +52,8 @@ public sealed class FirstQueryTests
         await using TestServer other = cluster.Single(server => server != leader);
         Assert.Null(await FindObstacleAsync(other.Address));
         Assert.Equal($"server {other.Id} is not known, and may be of an older release", await FindObstacleAsync(null));
+        Assert.Equal(
+            $"server {other.Id} is no longer at {leader.Address}, and may be of an older release", await FindObstacleAsync(leader.Address));
 
         await using RpcHost old = await FakePeers.StartAsync(new FakePeers.Healthy());
         Assert.Equal($"server {old.EndPoint} is of an older release; upgrade all servers first", await FindObstacleAsync(old.EndPoint.ToString()));
