@@ -8,16 +8,19 @@ using K8sConsul.Timing;
 namespace K8sConsul.Agent.Api;
 
 /// <summary>
-/// <c>/v1/agent/force-leave/</c>. Gossip tells all agents that know the member. The leader is asked as well, because a server that has
-/// restarted knows a failed member only from the catalog.
+/// <c>/v1/agent/force-leave/</c>. Gossip tells all agents that know the member. The leader is asked as well, because gossip does not
+/// tell an agent or a leader that has restarted about the members that failed before.
 /// </summary>
 internal sealed class ForceLeave(IAgentControl agent, IClusterApi cluster, TimeProvider time)
 {
     private const string StillAlive =
         "The member is still listed as alive. If it is running, it will join again; \"consul leave\" on its machine stops it.";
 
-    /// <summary>The command is also used while there is no leader, and must then still return soon.</summary>
-    private static readonly TimeSpan _leaderTimeout = TimeSpan.FromSeconds(3);
+    /// <summary>A known member is also removed while there is no leader, and the command must then still return soon.</summary>
+    private static readonly TimeSpan _timeoutIfKnown = TimeSpan.FromSeconds(3);
+
+    /// <summary>Only the leader can remove the member, and it may wait for a broadcast in each pool.</summary>
+    private static readonly TimeSpan _timeoutIfUnknown = TimeSpan.FromSeconds(15);
 
     public async ValueTask<ApiResponse> HandleAsync(ApiRequest request, CancellationToken cancellationToken)
     {
@@ -34,7 +37,7 @@ internal sealed class ForceLeave(IAgentControl agent, IClusterApi cluster, TimeP
 
         LeaderResult leader = wanOnly || isAlive || node.Length == 0
             ? default
-            : await AskLeaderAsync(request, cancellationToken).ConfigureAwait(false);
+            : await AskLeaderAsync(request, isKnown ? _timeoutIfKnown : _timeoutIfUnknown, cancellationToken).ConfigureAwait(false);
         if (!isKnown && !leader.HasRemoved)
         {
             string doubt = leader.Error is null ? string.Empty : $" in gossip, and the leader could not be asked: {leader.Error}";
@@ -46,7 +49,7 @@ internal sealed class ForceLeave(IAgentControl agent, IClusterApi cluster, TimeP
             leader.Error is null ? null : $"The node may stay in the catalog, because the leader could not be asked: {leader.Error}");
     }
 
-    private async Task<LeaderResult> AskLeaderAsync(ApiRequest original, CancellationToken cancellationToken)
+    private async Task<LeaderResult> AskLeaderAsync(ApiRequest original, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var request = new ApiRequest
         {
@@ -55,7 +58,7 @@ internal sealed class ForceLeave(IAgentControl agent, IClusterApi cluster, TimeP
             Token = original.Token,
             Source = original.Source,
         };
-        using var deadline = new Deadline(_leaderTimeout, time, cancellationToken);
+        using var deadline = new Deadline(timeout, time, cancellationToken);
         try
         {
             using ApiResponse response = await cluster.InvokeAsync(request, deadline.Token).ConfigureAwait(false);

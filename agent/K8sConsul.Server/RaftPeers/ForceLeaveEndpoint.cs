@@ -1,11 +1,15 @@
 using K8sConsul.Api;
 using K8sConsul.Clustering.Members;
+using K8sConsul.Gossip;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
 
 namespace K8sConsul.Server.RaftPeers;
 
-/// <summary>The leader's part of a force-leave: it removes a node that its gossip does not know, and that server's Raft peer.</summary>
+/// <summary>
+/// The leader's part of a force-leave, for when its gossip and that of the agent do not both know the member. It announces the leave of a
+/// failed member, and itself removes an unknown node and that server's Raft peer.
+/// </summary>
 public sealed class ForceLeaveEndpoint(RaftHost raft, ServerGossip gossip)
 {
     /// <summary>The node's name follows. The status is 404 if nothing was removed, as it is from servers before 2.3.</summary>
@@ -13,6 +17,12 @@ public sealed class ForceLeaveEndpoint(RaftHost raft, ServerGossip gossip)
 
     internal async ValueTask<ApiResponse> RemoveAsync(ApiRequest request, CancellationToken cancellationToken)
     {
+        if (gossip.Lan().Find(request.Argument) is { Status: MemberStatus.Failed })
+        {
+            await gossip.ForceLeaveAsync(request.Argument, cancellationToken).ConfigureAwait(false);
+            return ApiResponse.EmptyWithStatus(200);
+        }
+
         // A new leader may not have applied the node yet.
         await raft.BarrierAsync().ConfigureAwait(false);
         var view = new ReconcileView(gossip.Lan(), raft.State, raft.View.Configuration);
