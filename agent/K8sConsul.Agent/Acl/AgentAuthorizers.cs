@@ -70,6 +70,9 @@ internal sealed class AgentAuthorizers(
         while (!cancellationToken.IsCancellationRequested && Secrets.Match(secret, tokens.Recovery));
     }
 
+    /// <summary>Forgets what the servers have said about tokens.</summary>
+    public void ClearCache() => _remembered.Clear();
+
     /// <summary>A server watches its own state until it falls behind its leader, because it would miss a revocation from then on.</summary>
     private async Task WaitForStoredTokenAsync(string secret, Authorizer? known, CancellationToken cancellationToken)
     {

@@ -15,7 +15,11 @@ internal sealed record ClientChoice(
     ClusterMemory Memory,
     ClusterId? InUse,
     IReadOnlyList<ClusterId> Others,
-    string? WhyNoServers);
+    string? WhyNoServers)
+{
+    /// <summary>While the agent has no servers: those that it may use once they have told it that they have a leader.</summary>
+    public IReadOnlyList<ServerParts> Candidates => Addresses.Count == 0 ? Questions : [];
+}
 
 /// <summary>The <see cref="ClusterChoice"/> of a client agent, for any thread. <see cref="ClientClusterWatch"/> does its I/O.</summary>
 /// <param name="members">The LAN pool as it is now.</param>
@@ -24,6 +28,7 @@ internal sealed class ClientCluster(ClusterMemory stored, string datacenter, Fun
     /// <summary>The pool is read under the lock too, so that an older list never undoes a choice.</summary>
     private readonly Lock _lock = new();
     private readonly ChangeSignal _changed = new();
+    private readonly ChangeSignal _candidateFound = new();
     private readonly ClusterChoice _choice = new(stored);
     private volatile Snapshot? _snapshot;
 
@@ -35,6 +40,9 @@ internal sealed class ClientCluster(ClusterMemory stored, string datacenter, Fun
 
     /// <summary>Completes when <see cref="Current"/> has been computed again. A change of the members alone does not cause that.</summary>
     public Task NextChoice => _changed.Next;
+
+    /// <summary>Completes when the <see cref="ClientChoice.Candidates"/> gain a server.</summary>
+    public Task NextCandidate => _candidateFound.Next;
 
     /// <inheritdoc cref="ClusterChoice.NoteJoinsTried"/>
     public void NoteJoinsTried() => Update(static choice => choice.NoteJoinsTried());
@@ -61,8 +69,14 @@ internal sealed class ClientCluster(ClusterMemory stored, string datacenter, Fun
             change?.Invoke(_choice);
             var current = new ClientChoice(
                 AddressesIn(list), _choice.Questions, _choice.Memory, _choice.InUse, _choice.Others, ExplainNoServers(known));
+            bool hasNewCandidate = current.Candidates.Except(_snapshot?.Choice.Candidates ?? []).Any();
             _snapshot = new Snapshot(list, lastForeign, current);
             _changed.Set();
+            if (hasNewCandidate)
+            {
+                _candidateFound.Set();
+            }
+
             return current;
         }
     }

@@ -73,15 +73,15 @@ internal sealed class AgentParts
             agent.Logs.CreateLogger("agent.cache"));
         IClusterApi cached = config.Http.UseCache ? _cache : cluster;
         ClientViews? views = ClientViews.Create(agent, client);
-        ClusterMoves? moves = client is null ? null : new ClusterMoves(client, _cache, _local.Sync);
+        ClusterMoves? moves = client is null ? null : new ClusterMoves(client, _cache, authorizers, _local.Sync);
         ClientClusterWatch? clusterWatch = chosen is null ? null : new ClientClusterWatch(
             chosen, clusterFiles, gossip.Lan.NextMembersAsync, client!.HasLeaderAsync, moves!.MoveAsync, agent.Time, agent.Logger);
         CertificateRenewal? renewal = client is null || !config.Tls.AutoEncrypt.Tls
             ? null
             : new CertificateRenewal(agent, client.Servers, _local.Sync.ServerJoined)
             {
-                Candidates = () => [.. chosen!.Current.Questions.Select(static candidate => candidate.RpcAddress.ToString())],
-                NextMoveAsync = () => moves!.Next,
+                Candidates = () => [.. chosen!.Current.Candidates.Select(static candidate => candidate.RpcAddress.ToString())],
+                NextChanges = () => [moves!.Next, chosen!.NextCandidate],
             };
         var certificates = new MeshCertificates(cluster, agent.Source, currentConfig, metrics, agent.Jobs, agent.Time, agent.Logger);
         _dns = dns is null ? null : new DnsPort(agent, server, views?.Store, _cache, dns);

@@ -71,6 +71,9 @@ public sealed class AclCache(
         }
     }
 
+    /// <summary>Forgets all tokens, so that no outage can extend them.</summary>
+    public void Clear() => _entries.Clear();
+
     /// <summary>Bounds a wait, so that a loop does not spin and a timer does not overflow.</summary>
     internal static TimeSpan RecheckDelay(TimeSpan validFor) =>
         TimeSpan.FromTicks(Math.Clamp(validFor.Ticks, TimeSpan.TicksPerSecond / 2, TimeSpan.TicksPerDay));

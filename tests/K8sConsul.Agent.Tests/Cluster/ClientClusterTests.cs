@@ -54,6 +54,24 @@ public sealed class ClientClusterTests : IDisposable
     }
 
     [Fact]
+    public void It_announces_a_candidate_once_and_only_while_it_has_no_servers()
+    {
+        var cluster = new ClientCluster(new ClusterMemory(_own, []), "dc1", () => _members, foreign: null);
+        Task found = cluster.NextCandidate;
+        See(_own, _other);
+        Assert.Empty(cluster.Current.Candidates);
+        Assert.False(found.IsCompleted);
+
+        See(_other);
+        ServerParts candidate = Assert.Single(cluster.Current.Candidates);
+        Assert.True(found.IsCompleted);
+
+        found = cluster.NextCandidate;
+        cluster.Answer([new LeaderAnswer(candidate, HasLeader: null)]);
+        Assert.False(found.IsCompleted);
+    }
+
+    [Fact]
     public void The_previous_release_reads_the_own_cluster_and_may_change_it()
     {
         Assert.True(Files.TryStore(new ClusterMemory(_own, [_other, new ClusterId(0xc)])));

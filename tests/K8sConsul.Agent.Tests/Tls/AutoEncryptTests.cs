@@ -18,6 +18,7 @@ using K8sConsul.Logging;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Tests.Tls;
@@ -82,6 +83,35 @@ public sealed class AutoEncryptTests : IDisposable
         await CallAsync(pool);
         using var after = new RpcPool(client.Tls, "dc1");
         await CallAsync(after);
+        await part.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_client_that_has_lost_its_servers_replaces_its_certificate_with_that_of_each_new_candidate()
+    {
+        await using OurAgent server = await StartServerAsync("auto_encrypt { allow_tls = true }");
+        await UntilItSignsAsync(server);
+        AgentContext client = Client(string.Empty, new ManualTime(DateTimeOffset.UtcNow));
+        using var former = new TestAuthority("Former CA");
+        former.Issue("client").Dispose();
+        using var foreign = X509Certificate2.CreateFromPemFile(former.PathOf("client.pem"), former.PathOf("client-key.pem"));
+        client.Tls.Use(foreign);
+        var found = new ChangeSignal();
+        var renewal = new CertificateRenewal(client, static () => [], static () => { })
+        {
+            Candidates = () => [Address],
+            NextChanges = () => [found.Next],
+        };
+        var part = new LoopPart("certificate", renewal.RunAsync);
+
+        await part.StartAsync(CancellationToken.None);
+        await Eventually.TrueAsync(() => CertificateOf(client).Thumbprint != foreign.Thumbprint, "the candidate has signed");
+        string first = CertificateOf(client).Thumbprint;
+        found.Set();
+        await Eventually.TrueAsync(() => CertificateOf(client).Thumbprint != first, "the next candidate has signed");
+
+        using var pool = new RpcPool(client.Tls, "dc1");
+        await CallAsync(pool);
         await part.StopAsync();
     }
 

@@ -33,8 +33,8 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
     /// <summary>The RPC addresses of the servers that the agent may use once they have told it that they have a leader.</summary>
     public Func<IReadOnlyList<string>> Candidates { get; init; } = static () => [];
 
-    /// <summary>Completes when the agent moves to another cluster, which may have another CA.</summary>
-    public Func<Task> NextMoveAsync { get; init; } = static () => new TaskCompletionSource().Task;
+    /// <summary>One completes when the agent moves to another cluster or finds a candidate. Either may have another CA.</summary>
+    public Func<Task[]> NextChanges { get; init; } = static () => [new TaskCompletionSource().Task];
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -42,7 +42,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
         bool isTentative = false;
         while (true)
         {
-            Task moved = NextMoveAsync();
+            Task[] changes = NextChanges();
             IReadOnlyList<string> known = servers();
 
             // The agent uses a new cluster only after it has asked for its leader, and it needs a certificate to ask. That one is replaced
@@ -69,7 +69,11 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
                 pause += AgentContext.Stagger(pause);
             }
 
-            await FirstTask.WaitAsync([moved], pause, agent.Time, cancellationToken).ConfigureAwait(false);
+            if (await FirstTask.WaitAsync(changes, pause, agent.Time, cancellationToken).ConfigureAwait(false) is not null)
+            {
+                isTentative = false;
+                failures = 0;
+            }
         }
     }
 

@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Caching;
 using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Local;
@@ -10,7 +11,7 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// What a client agent does when it begins to use another cluster. Views need nothing: their stream leaves a server that is no longer
 /// chosen at its next heartbeat, and the next stream replaces their content.
 /// </summary>
-internal sealed class ClusterMoves(RpcClusterApi client, AgentCache cache, AntiEntropy sync)
+internal sealed class ClusterMoves(RpcClusterApi client, AgentCache cache, AgentAuthorizers authorizers, AntiEntropy sync)
 {
     private readonly ChangeSignal _moved = new();
 
@@ -24,9 +25,10 @@ internal sealed class ClusterMoves(RpcClusterApi client, AgentCache cache, AntiE
         // A blocking query would go on watching the former cluster.
         await client.AbandonFormerServersAsync().ConfigureAwait(false);
 
-        // A recovery continues the data, and the cache may be all that the agent has until there is a leader.
+        // A recovery continues the data, and the caches may be all that the agent has until there is a leader.
         if (!to.Succeeds(from))
         {
+            authorizers.ClearCache();
             cache.Clear();
             _moved.Set();
         }

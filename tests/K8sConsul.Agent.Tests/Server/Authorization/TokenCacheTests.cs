@@ -46,6 +46,16 @@ public sealed class TokenCacheTests
     }
 
     [Fact]
+    public async Task An_outage_does_not_extend_a_token_that_was_cleared()
+    {
+        AclCache cache = Cache("extend-cache");
+        Assert.NotNull(await cache.ResolveAsync("s", default));
+        _respond = static _ => ApiResponse.EmptyWithStatus(500);
+        cache.Clear();
+        await Assert.ThrowsAsync<ApiRefusedException>(async () => await cache.ResolveAsync("s", default));
+    }
+
+    [Fact]
     public async Task A_rate_limit_is_not_an_outage()
     {
         _respond = static _ => ApiResponse.EmptyWithStatus(429);
