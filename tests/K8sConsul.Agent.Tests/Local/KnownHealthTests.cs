@@ -230,6 +230,23 @@ public sealed class KnownHealthTests : IDisposable
         Assert.Equal(reads, _catalog.Reads);
     }
 
+    [Fact]
+    public async Task A_TTL_check_that_starts_as_passing_withholds_its_service_only_during_the_restart()
+    {
+        const string Token = StoreCatalog.ServiceOnly;
+        _tokens.Agent = StoreCatalog.Dead;
+        Start(_grace);
+        Put("web", Token, Check("c", _ttl, status: Passing) with { Token = Token });
+        await SyncAsync();
+        Assert.Equal([Absent], _seen["web"]);
+
+        _time.Advance(_grace);
+        _sync.Resync(TimeSpan.Zero);
+        await SyncAsync();
+
+        Assert.Equal([Absent, Passing], _seen["web"]);
+    }
+
     [Theory]
     [InlineData("agent", "own")]
     [InlineData(StoreCatalog.Dead, StoreCatalog.ServiceOnly)]

@@ -1,3 +1,5 @@
+using K8sConsul.State.Records;
+
 namespace K8sConsul.Clustering.Sync;
 
 /// <summary>Which checks <see cref="KnownHealth"/> applies to, and when they first run.</summary>
@@ -57,11 +59,19 @@ public sealed partial class LocalState
                 }
                 else if (isOwnRead(check))
                 {
-                    next = next.WithCheck(check with { Origin = StatusOrigin.Unreadable });
+                    StatusOrigin origin = HasWaitedEnough(check) ? StatusOrigin.Initial : StatusOrigin.Unreadable;
+                    next = next.WithCheck(check with { Origin = origin });
                 }
             }
 
             _current = next;
         }
     }
+
+    /// <summary>
+    /// A TTL check that starts as healthy may never get a report, and each registration begins its TTL anew. So it withholds its service
+    /// only during the restart. Its status cannot take an instance out of discovery.
+    /// </summary>
+    private bool HasWaitedEnough(LocalCheck check) =>
+        !IsRestarting && check.Status != CheckStatus.Critical && check.Definition?.KindToRun() == CheckKind.Ttl;
 }
