@@ -19,9 +19,10 @@ internal static class QuorumCheck
 
     private const string RejoinEmpty =
         "To keep the data of this cluster, stop that server and start it with an empty data directory. Save a snapshot of it first "
-        + "if it has accepted writes. " + RestartClients;
+        + "if it has accepted writes. " + ResetClients;
 
-    private const string RestartClients = "Once the other cluster has stopped, restart the client agents that have followed it.";
+    private const string ResetClients = "Once the other cluster has stopped, stop each client agent that has followed it, "
+        + "delete the file cluster-id in its data directory, and start it.";
 
     private const string CheckSilentServer = "Gossip takes some seconds to notice that a server has stopped. If it does run, "
         + "check its load, its certificate and port 8300.";
@@ -188,7 +189,7 @@ internal static class QuorumCheck
         {
             string next = cluster.VoterCount - estranged.Length >= cluster.QuorumSize
                 ? "If the other missing servers still have their data, start them, and they will elect a leader. "
-                    + $"{RestartClients} {FinishRecovery}"
+                    + $"{ResetClients} {FinishRecovery}"
                 : FinishRecovery;
             string split = "The quorum is lost. " + DescribeOtherCluster(estranged, cluster);
             return new Problem("no-leader", Severity.Down, NoLeader, split, next);
