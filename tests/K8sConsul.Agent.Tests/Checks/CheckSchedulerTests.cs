@@ -52,6 +52,14 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_remote_alias_whose_watch_breaks_becomes_critical()
+    {
+        _scheduler.Start("c", new CheckDefinitionRecord { AliasNode = "n2" }, token: "");
+        Assert.Equal(("c", CheckStatus.Passing, "well"), await NextResult());
+        Assert.Equal(("c", CheckStatus.Critical, "broken"), await NextResult());
+    }
+
+    [Fact]
     public async Task A_stopped_check_gives_no_result_any_more()
     {
         _scheduler.Start("c", Tcp, token: "");
@@ -235,7 +243,7 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
         options,
         new Dictionary<CheckKind, IProbe> { [CheckKind.Tcp] = _probe },
         (id, status, output) => _results.Writer.TryWrite((id, status, output)),
-        remoteAliases: null,
+        new BrokenAliases(),
         static max => max * 0.4,
         _time,
         NullLogger.Instance);
@@ -326,4 +334,14 @@ internal sealed class FakeRun
     public void End(CheckResult result) => _result.TrySetResult(result);
 
     public void Fail(Exception error) => _result.TrySetException(error);
+}
+
+/// <summary>Reports once, and then fails in a way that a runner does not expect.</summary>
+internal sealed class BrokenAliases : IRemoteAliasRunner
+{
+    public Task WatchAsync(CheckDefinitionRecord alias, string token, Action<CheckResult> report, CancellationToken stop)
+    {
+        report(CheckResult.Passing("well"));
+        return Task.FromException(new InvalidOperationException("broken"));
+    }
 }
