@@ -219,6 +219,9 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
 
         Assert.NotEqual(lostId, id);
         Assert.Equal(id, await CommonIdAsync(client, [rebuilt]));
+
+        // If the client has heard of the old server first, it uses that one until the rebuilt one has named its leader.
+        await Eventually.TrueAsync("the client is back", async () => (await KeysAsync(client)).Contains("of-rebuilt"), () => client.Log);
         Assert.Equal(["of-lost", "of-rebuilt"], await KeysAsync(client));
     }
 
