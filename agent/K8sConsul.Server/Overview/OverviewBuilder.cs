@@ -1,8 +1,7 @@
+using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Go;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
-using K8sConsul.Server.Autopilot;
-using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Server.Overview;

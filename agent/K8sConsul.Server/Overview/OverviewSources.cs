@@ -1,6 +1,6 @@
+using K8sConsul.Clustering.Choice;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
-using K8sConsul.Server.Datacenters;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Overview;

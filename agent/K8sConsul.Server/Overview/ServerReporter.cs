@@ -1,3 +1,4 @@
+using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 
 namespace K8sConsul.Server.Overview;
