@@ -1,0 +1,33 @@
+using K8sConsul.Api;
+using K8sConsul.Outcomes;
+using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Tests.Support;
+
+namespace K8sConsul.Server.Tests.Consensus;
+
+public sealed class SlowReadTests
+{
+    /// <summary>The job's clock advances whenever it is read, so each wait that is timed takes that long.</summary>
+    [Theory]
+    [InlineData(Consistency.Consistent, 1, 1, 0)]
+    [InlineData(Consistency.Consistent, 3, 0, 1)]
+    [InlineData(Consistency.Stale, 3, 0, 0)]
+    public async Task A_read_fails_its_job_if_the_leader_confirms_it_late(Consistency consistency, int seconds, int succeeded, int failed)
+    {
+        await using TestServer server = await TestServer.AloneAsync("dc1");
+        Assert.True(await server.Gate.TryBecomeFreshAsync(CancellationToken.None));
+        var board = new JobBoard(new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromSeconds(seconds) });
+        var authorizers = new TokenAuthorizers(new AclOptions(), server.Store, "dc1", TimeProvider.System);
+        var options = new ServerApiOptions("dc1", Eventually.Timeout, static (_, _) => null);
+        var gate = new ConsistencyGate(
+            server.Raft, server.Watched, authorizers, options, TimeProvider.System, static () => 0.5, TestMetrics.New().Rpc)
+        {
+            Reads = board.Job(JobKinds.Read),
+        };
+
+        Assert.True(await gate.TryEnterReadAsync(consistency, CancellationToken.None));
+
+        Assert.Equal(new JobTotals(JobKinds.Read, succeeded, failed), board.Totals().Single(totals => totals.Kind == JobKinds.Read));
+    }
+}
