@@ -77,14 +77,16 @@ public sealed partial class LeaderLoop(
     private async Task LeadAsync(CancellationToken cancellationToken)
     {
         // Agents of every release respond to the announcement with a full sync. The reconciler repeats it after a restore.
-        int restores = raft.State.Restores;
+        int announced = raft.State.Restores;
         await KeepAsync(options.OnElectedAsync, cancellationToken).ConfigureAwait(false);
 
         // Duties start once everything that earlier leaders committed is applied here.
         await KeepAsync(_ => raft.BarrierAsync().AsTask(), cancellationToken).ConfigureAwait(false);
         if (!cancellationToken.IsCancellationRequested)
         {
-            Func<CancellationToken, Task> reconcile = raft.Quarantine.Suspending(token => reconciler.RunAsync(restores, token));
+            // The reconciler begins anew after a failure or a quarantine, and must not miss a restore in between.
+            int restores = raft.State.Restores;
+            Func<CancellationToken, Task> reconcile = raft.Quarantine.Suspending(token => reconciler.RunAsync(announced, restores, token));
             Func<CancellationToken, Task>[] all = [raft.DropOrphanedRestoreAsync, .. duties, reconcile];
             await Task.WhenAll(all.Select(duty => KeepAsync(duty, cancellationToken))).ConfigureAwait(false);
         }

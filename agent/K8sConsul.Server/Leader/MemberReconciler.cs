@@ -57,13 +57,15 @@ public sealed partial class MemberReconciler(
 
     /// <summary>Runs until it is cancelled, or the log refuses a step because the term has ended.</summary>
     /// <param name="announcedRestores">The state's count of restores when this leader announced its election.</param>
-    public async Task RunAsync(int announcedRestores, CancellationToken cancellationToken)
+    /// <param name="restoresAtStart">See <see cref="MemberReconciliation.RestoresAtStart"/>.</param>
+    public async Task RunAsync(int announcedRestores, int restoresAtStart, CancellationToken cancellationToken)
     {
+        var core = new MemberReconciliation(options, _restarts, announcedRestores) { RestoresAtStart = restoresAtStart };
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         List<Task<Report>> running = [];
         try
         {
-            await DriveAsync(new MemberReconciliation(options, _restarts, announcedRestores), running, ended.Token).ConfigureAwait(false);
+            await DriveAsync(core, running, ended.Token).ConfigureAwait(false);
         }
         finally
         {

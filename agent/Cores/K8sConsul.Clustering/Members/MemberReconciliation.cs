@@ -50,6 +50,12 @@ public sealed partial class MemberReconciliation(ReconcilerOptions options, Rest
     private bool _isChangingPeers;
     private bool _havePeersChanged;
 
+    /// <summary>
+    /// The state's count of restores when the leader had caught up with its log, for a shell that may begin this later in the term. Any
+    /// further one is a restored snapshot. Null takes the count of the first view.
+    /// </summary>
+    public int? RestoresAtStart { get; init; }
+
     /// <summary>Whether every member has been looked at, and no step runs.</summary>
     public bool IsSettled => _pending.Count == 0 && _running == 0;
 
@@ -94,8 +100,10 @@ public sealed partial class MemberReconciliation(ReconcilerOptions options, Rest
             _running++;
         }
 
+        // A member may have a new name. If the failure of its old name were written last, that would rename its node back.
+        List<ReconcileStep> ordered = [.. steps.OrderBy(static step => step is WriteNode { Reason: NodeChange.Joined })];
         bool waitsLess = _waits.TryPeek(out _, out TimeSpan first) && first < _nextRound;
-        return new ReconcilePlan(steps, notices, waitsLess ? first : _nextRound);
+        return new ReconcilePlan(ordered, notices, waitsLess ? first : _nextRound);
     }
 
     /// <summary>Reports that a step has ended. The next view shows whether a change has had its effect.</summary>
@@ -152,7 +160,7 @@ public sealed partial class MemberReconciliation(ReconcilerOptions options, Rest
             needsAll |= member.Tag("role") == ConsulTags.ServerRole;
         }
 
-        if (_restores is { } restores && view.State.Restores != restores)
+        if ((_restores ?? RestoresAtStart) is { } restores && view.State.Restores != restores)
         {
             _restored.UnionWith(UnknownNodes.Names(view));
             needsAll = true;

@@ -1,6 +1,7 @@
 namespace K8sConsul.Clustering.Members;
 
 /// <summary>What the leader must begin and log now.</summary>
+/// <param name="Steps">To begin in this order.</param>
 /// <param name="Due">When to plan again, if nothing changes and no step ends before.</param>
 public sealed record ReconcilePlan(IReadOnlyList<ReconcileStep> Steps, IReadOnlyList<ReconcileNotice> Notices, TimeSpan Due);
 

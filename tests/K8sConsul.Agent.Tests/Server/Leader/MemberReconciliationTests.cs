@@ -35,6 +35,20 @@ public sealed class MemberReconciliationTests
         Assert.Empty(State.ServicesOfNode("c1"));
     }
 
+    [Theory]
+    [InlineData("a", "z")]
+    [InlineData("z", "a")]
+    public void The_old_name_of_a_renamed_member_fails_before_the_new_one_joins(string former, string name)
+    {
+        _leader.See(_self, Members.Client(former, "10.0.1.1", id: "id"));
+        _leader.Steps.Clear();
+
+        _leader.See(_self, Members.Client(former, "10.0.1.1", MemberStatus.Failed, id: "id"), Members.Client(name, "10.0.1.1", id: "id"));
+
+        Assert.Equal([NodeChange.Failed, NodeChange.Joined], _leader.Steps.OfType<WriteNode>().Select(static step => step.Reason));
+        Assert.Null(State.Node(former));
+    }
+
     [Fact]
     public void A_server_that_joined_is_an_instance_of_consul_with_what_it_announced()
     {

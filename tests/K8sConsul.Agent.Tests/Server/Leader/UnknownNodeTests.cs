@@ -140,6 +140,21 @@ public sealed class UnknownNodeTests
         Assert.IsType<AnnounceLeader>(restarted.Steps[^1]);
     }
 
+    [Fact]
+    public void A_restore_counts_also_if_the_reconciliation_begins_after_it_in_the_same_term()
+    {
+        InstantLeader leader = Start();
+        leader.See(_self, _client);
+        int restores = _log.Store.Current.Restores;
+        _log.Replace(_log.Store.Current);
+        var options = new ReconcilerOptions("s1", "dc1", ReconnectTimeout);
+        var resumed = new MemberReconciliation(options, new RestartTracker(), restores) { RestoresAtStart = restores };
+
+        ReconcilePlan plan = resumed.Plan(new ReconcileView(Members.List(_self), _log.Store.Current, leader.Configuration), TimeSpan.Zero);
+
+        Assert.Contains(plan.Steps, static step => step is WriteNode { Name: "c1", Reason: NodeChange.Reaped });
+    }
+
     [Theory]
     [InlineData("c1", "s1 s3", 3)]
     [InlineData("S3", "c1 s1", 2)]
