@@ -8,7 +8,8 @@ namespace K8sConsul.Gossip.Tests.Transcripts;
 
 /// <summary>
 /// Plays a script to one node and writes down what it does. The node is n1; nX lives at 10.0.0.X:8301. Gossip rounds, push/pull
-/// and reconnecting happen only where a script turns them on, as does the wait for a refutation, so that what is shown is what the script asked for.
+/// and reconnecting happen only where a script turns them on, as does the wait for a refutation, so that what is shown is what the
+/// script asked for.
 /// </summary>
 internal sealed class TranscriptRunner
 {
