@@ -34,7 +34,11 @@ public sealed class LoggedFailuresTests : IDisposable
     public void Paths_and_the_texts_of_unexpected_exceptions_are_left_out()
     {
         _log.CreateLogger("agent.http").LogError(
-            LogEvents.HttpRequestFailed, new FormatException("secret"), "Request error: method={Method} url={Path}", "PUT", "/v1/kv/secret");
+            LogEvents.HttpRequestFailed,
+            new FormatException("secret"),
+            "Request error: method={Method} url={Path}",
+            "PUT",
+            "/v1/kv/secret");
 
         Assert.Equal("Request error: method=PUT error=FormatException", Assert.Single(_board.Read().Jobs).Error);
     }

@@ -32,7 +32,8 @@ public sealed class ClusterOverviewTests
                 "d 10.0.0.4:8300 unknown voter=False healthy=False term=0 last=0 lag=0 contact=",
             ],
             overview.Servers.Select(server =>
-                $"{server.Name} {server.Address} {server.Role} voter={server.IsVoter} healthy={server.IsHealthy} term={server.Term} last={server.LastIndex} lag={server.Lag} contact={server.LastContact}"));
+                $"{server.Name} {server.Address} {server.Role} voter={server.IsVoter} healthy={server.IsHealthy} "
+                + $"term={server.Term} last={server.LastIndex} lag={server.Lag} contact={server.LastContact}"));
         Assert.Equal([null, null, _start, null], overview.Members.Select(member => member.SuspectSince));
     }
 
@@ -91,7 +92,9 @@ public sealed class ClusterOverviewTests
     {
         ClusterOverview overview = OverviewBuilder.Build(Sources(
             ("a", Report(ServerRole.Leader, 1, contact: 0, 1, 5)), ("b", Report(ServerRole.Follower, 1, contact: 0, 3)), ("c", null)));
-        Assert.Equal([("a", 5), ("b", 3), ("a", 1)], overview.RoleChanges.Select(found => (found.Server, (int)(found.Time - _start).TotalSeconds)));
+        Assert.Equal(
+            [("a", 5), ("b", 3), ("a", 1)],
+            overview.RoleChanges.Select(found => (found.Server, (int)(found.Time - _start).TotalSeconds)));
     }
 
     /// <summary>By this a caller who waits for news is spared the log's growth.</summary>
@@ -102,7 +105,8 @@ public sealed class ClusterOverviewTests
         Assert.NotEqual(Settled(ServerRole.Follower, 1, 5), Settled(ServerRole.Candidate, 1, 5));
 
         static IReadOnlyList<OverviewServer> Settled(ServerRole role, ulong last, int contact) =>
-            OverviewBuilder.Build(Sources(("a", Report(ServerRole.Leader, 9, contact: 0)), ("b", Report(role, last, contact)), ("c", null))).Settled().Servers;
+            OverviewBuilder.Build(Sources(("a", Report(ServerRole.Leader, 9, contact: 0)), ("b", Report(role, last, contact)), ("c", null)))
+                .Settled().Servers;
     }
 
     [Fact]
@@ -182,7 +186,8 @@ public sealed class ClusterOverviewTests
         MemberList list = Members.List(members);
         return new OverviewSources
         {
-            Configuration = new RaftConfiguration("abc".Select((name, i) => new RaftServer(new ServerId("id-" + name), $"10.0.0.{i + 1}:8300"))),
+            Configuration = new RaftConfiguration(
+                "abc".Select((name, i) => new RaftServer(new ServerId("id-" + name), $"10.0.0.{i + 1}:8300"))),
             Gossip = new GossipServerDirectory(() => list, "dc1").Members,
             Reports = reports.Where(row => row.Report is not null).ToDictionary(row => "id-" + row.Name, row => row.Report!),
             Members = list,
