@@ -104,6 +104,28 @@ public sealed class JobWorkTests
             expected, Assess(_board.Read().Jobs).Select(it => (it.Degrades, it.Cases[0].Error, it.Cases[0].Failed, it.Cases[0].Succeeded)));
     }
 
+    [Theory]
+    [InlineData(1, false, false)]
+    [InlineData(1, true, false)]
+    [InlineData(3, false, true)]
+    [InlineData(3, true, true)]
+    public void One_stall_is_a_notice_however_many_requests_it_delays(int stalls, bool givesUp, bool degrades)
+    {
+        for (int stall = 0; stall < stalls; stall++)
+        {
+            JobWork[] delayed = [.. Enumerable.Range(0, 5).Select(_ => _commit.BeginRequest(true, new CancellationToken(givesUp)))];
+            _time.Advance(TimeSpan.FromSeconds(3));
+            foreach (JobWork work in delayed)
+            {
+                work.Succeeded();
+                work.Dispose();
+            }
+        }
+
+        PartFinding found = Assert.Single(Assess(_board.Read().Jobs));
+        Assert.Equal((degrades, 5L * stalls), (found.Degrades, found.Cases[0].Failed));
+    }
+
     [Fact]
     public void Work_allocates_nothing()
     {

@@ -21,6 +21,7 @@ public sealed class Job
     // Guarded by _gate.
     private long _failed;
     private long _streak;
+    private long _streakGrewAt;
     private long _succeededAtFailure;
     private long _firstFailure;
     private long _lastFailure;
@@ -66,7 +67,13 @@ public sealed class Job
     public void Succeeded() => Interlocked.Increment(ref _succeeded);
 
     /// <param name="error">Shown to operators, so it must contain no secret.</param>
-    public void Failed(string error)
+    public void Failed(string error) => Failed(error, lateSince: null);
+
+    /// <param name="error">Shown to operators, so it must contain no secret.</param>
+    /// <param name="lateSince">
+    /// The start of work that took too long. One stall delays all work that is under way, so that lengthens the streak only once.
+    /// </param>
+    internal void Failed(string error, long? lateSince)
     {
         lock (_gate)
         {
@@ -81,7 +88,14 @@ public sealed class Job
                 _firstFailure = now;
             }
 
-            _streak = continuesStreak && continuesEpisode ? _streak + 1 : 1;
+            long streak = continuesStreak && continuesEpisode ? _streak : 0;
+            bool isSameStall = streak > 0 && lateSince < _streakGrewAt;
+            if (!isSameStall)
+            {
+                _streak = streak + 1;
+                _streakGrewAt = now;
+            }
+
             _failed++;
             _succeededAtFailure = succeeded;
             _lastFailure = now;

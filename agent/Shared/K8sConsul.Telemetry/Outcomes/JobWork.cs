@@ -42,7 +42,7 @@ public readonly struct JobWork : IDisposable
 
         if (Age.TotalSeconds > _job.Kind.PatienceSeconds)
         {
-            _job.Failed($"it takes more than {_job.Kind.PatienceSeconds} seconds");
+            _job.Failed($"it takes more than {_job.Kind.PatienceSeconds} seconds", _started);
         }
         else
         {
@@ -69,7 +69,7 @@ public readonly struct JobWork : IDisposable
         _cohort?.Leave();
         if (IsAbandoned)
         {
-            _job!.Failed(AbandonedError);
+            _job!.Failed(AbandonedError, _started);
         }
     }
 }
