@@ -18,10 +18,30 @@ public sealed record Assessment(bool Settling = false, int Agents = 0, int Proxi
             return leaders ?? local;
         }
 
-        IEnumerable<PartFinding> merged = leaders.Findings.Concat(local.Findings)
-            .GroupBy(static finding => (finding.Name, finding.Area, finding.Degrades))
-            .Select(static same => same.Aggregate(Merge));
-        return leaders with { Findings = PartFinding.InOrder(merged) };
+        PartFinding[] merged =
+        [
+            .. leaders.Findings.Concat(local.Findings)
+                .GroupBy(static finding => (finding.Name, finding.Area, finding.Degrades))
+                .Select(static same => same.Aggregate(Merge)),
+        ];
+        IEnumerable<PartFinding> distinct = merged.Select(finding => WithoutProblems(finding, merged)).OfType<PartFinding>();
+        return leaders with { Findings = PartFinding.InOrder(distinct) };
+    }
+
+    /// <summary>The leader judges an older report than the agent does, so the same case can be a notice there and a problem here.</summary>
+    /// <returns>Null for a notice whose cases are all problems too.</returns>
+    private static PartFinding? WithoutProblems(PartFinding finding, PartFinding[] all)
+    {
+        PartFinding? problem = Array.Find(all, other => other.Degrades && other.Name == finding.Name && other.Area == finding.Area);
+        if (finding.Degrades || problem is null)
+        {
+            return finding;
+        }
+
+        // Cases without the name of their node cannot be told apart.
+        FindingCase[] kept = [.. finding.Cases.Where(found => found.Node.Length == 0 || !IsIn(problem, found))];
+        int count = finding.Count - (finding.Cases.Count - kept.Length);
+        return count > 0 ? finding with { Count = count, Cases = kept } : null;
     }
 
     private static PartFinding Merge(PartFinding leaders, PartFinding local)

@@ -267,6 +267,24 @@ public sealed class FindingRulesTests
         Assert.Equal([("report", 1, 0L), ("dns", 1, 20L)], merged.Findings.Select(it => (it.Name, it.Count, it.Cases.Single().Failed)));
     }
 
+    [Theory]
+    [InlineData("n1", 1, 0)]
+    [InlineData("n1", 30, 29)]
+    [InlineData("n2", 1, 1)]
+    public void Merging_shows_no_case_as_both_a_problem_and_a_notice(string node, int notices, int left)
+    {
+        Assessment problem = Assess(AgentWith(Failing(JobKinds.Dns)));
+        PartFinding found = Assert.Single(problem.Findings);
+        Assessment notice = problem with
+        {
+            Findings = [found with { Degrades = false, Count = notices, Cases = [found.Cases[0] with { Node = node }] }],
+        };
+
+        (bool, int)[] expected = left == 0 ? [(true, 1)] : [(true, 1), (false, left)];
+        Assert.Equal(expected, Assessment.Merge(notice, problem)!.Findings.Select(it => (it.Degrades, it.Count)));
+        Assert.Equal(expected, Assessment.Merge(problem, notice)!.Findings.Select(it => (it.Degrades, it.Count)));
+    }
+
     private static Assessment Assess(params PartReport[] parts) =>
         FindingRules.Assess(new Evidence([new NodeEvidence("n1", parts)], _longAgo), Authorizer.Unlimited);
 
