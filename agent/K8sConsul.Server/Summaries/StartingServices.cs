@@ -13,11 +13,11 @@ internal sealed class StartingServices(StateStore store, Func<ReadFreshness> fre
 {
     public static readonly TimeSpan Grace = TimeSpan.FromMinutes(2);
 
-    /// <summary>A deployment that crashes and registers anew within this time gets no new grace.</summary>
+    /// <summary>A service that registers again within this time is not new, whether it has crashed or was deployed anew.</summary>
     public static readonly TimeSpan Memory = TimeSpan.FromMinutes(10);
 
-    /// <summary>Further services get no grace.</summary>
-    private const int ServicesMax = 16_384;
+    /// <summary>Further services without an instance are forgotten at once.</summary>
+    private const int GoneMax = 16_384;
 
     /// <summary>The shortest time between two passes of the loop.</summary>
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
@@ -25,7 +25,7 @@ internal sealed class StartingServices(StateStore store, Func<ReadFreshness> fre
     private readonly Lock _gate = new();
 
     // Guarded by _gate.
-    private readonly Dictionary<string, Deployment> _neverHealthy = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Service> _known = new(StringComparer.Ordinal);
     private int _restores;
 
     /// <summary>The catalog's index at the last pass; null if the state was not current then. Guarded by the gate.</summary>
@@ -37,9 +37,7 @@ internal sealed class StartingServices(StateStore store, Func<ReadFreshness> fre
         lock (_gate)
         {
             Update(watches: null);
-            return _neverHealthy.Where(pair => time.GetElapsedTime(pair.Value.SeenAt) < Grace)
-                .Select(static pair => pair.Key)
-                .ToHashSet(StringComparer.Ordinal);
+            return _known.Where(pair => IsStarting(pair.Value)).Select(static pair => pair.Key).ToHashSet(StringComparer.Ordinal);
         }
     }
 
@@ -81,13 +79,15 @@ internal sealed class StartingServices(StateStore store, Func<ReadFreshness> fre
         ulong index = state.HealthIndex(watches);
         if (state.Restores != _restores)
         {
-            _neverHealthy.Clear();
+            _known.Clear();
+            _seenIndex = null;
         }
-        else if (_seenIndex is { } seen && seen != index)
+
+        if (isCurrent && index != _seenIndex)
         {
             ForgetLongGone();
-            AddNew(state, seen);
-            ForgetHealthy(state);
+            NotePresent(state, index, mayBeNew: _seenIndex is not null);
+            NoteGone(index);
         }
 
         _restores = state.Restores;
@@ -96,45 +96,61 @@ internal sealed class StartingServices(StateStore store, Func<ReadFreshness> fre
 
     private void ForgetLongGone()
     {
-        foreach ((string name, Deployment deployment) in _neverHealthy)
+        foreach ((string name, Service service) in _known)
         {
-            if (deployment.GoneAt is { } gone && time.GetElapsedTime(gone) >= Memory)
+            if (service.GoneAt is { } gone && time.GetElapsedTime(gone) >= Memory)
             {
-                _neverHealthy.Remove(name);
+                _known.Remove(name);
             }
         }
     }
 
-    private void AddNew(StateSnapshot state, ulong seenIndex)
+    /// <param name="mayBeNew">False if this server has not followed the catalog up to this state.</param>
+    private void NotePresent(StateSnapshot state, ulong index, bool mayBeNew)
     {
-        foreach (string name in state.ServicesWithChecks(CheckStatus.Critical))
+        HashSet<string>? failing = null;
+        foreach (string name in state.ServiceNames.Select(static counted => counted.Value))
         {
-            if (_neverHealthy.Count < ServicesMax && state.ServiceInstances(name).Services.All(one => one.CreateIndex > seenIndex))
+            if (!_known.TryGetValue(name, out Service? service))
             {
-                _neverHealthy.TryAdd(name, new Deployment(time.GetTimestamp()));
+                failing ??= state.ServicesWithChecks(CheckStatus.Critical).ToHashSet(StringComparer.Ordinal);
+                service = new Service { StartedAt = mayBeNew && failing.Contains(name) ? time.GetTimestamp() : null };
+                _known.Add(name, service);
+            }
+
+            service.Index = index;
+            service.GoneAt = null;
+            if (service.StartedAt is not null && (!IsStarting(service) || state.ServiceHealth(name).Instances.Any(IsHealthy)))
+            {
+                service.StartedAt = null;
             }
         }
     }
 
-    private void ForgetHealthy(StateSnapshot state)
+    private void NoteGone(ulong index)
     {
-        foreach ((string name, Deployment deployment) in _neverHealthy)
+        int gone = 0;
+        foreach ((string name, Service service) in _known.Where(pair => pair.Value.Index != index))
         {
-            IReadOnlyList<HealthRecord> instances = state.ServiceHealth(name).Instances;
-            if (instances.Any(IsHealthy))
+            service.GoneAt ??= time.GetTimestamp();
+            if (++gone > GoneMax)
             {
-                _neverHealthy.Remove(name);
-            }
-            else
-            {
-                deployment.GoneAt = instances.Count > 0 ? null : deployment.GoneAt ?? time.GetTimestamp();
+                _known.Remove(name);
             }
         }
     }
 
-    private sealed record Deployment(long SeenAt)
+    private bool IsStarting(Service service) => service.StartedAt is { } started && time.GetElapsedTime(started) < Grace;
+
+    private sealed class Service
     {
-        /// <summary>Null while the service has an instance.</summary>
+        /// <summary>When it appeared; null if it has no grace, or no more.</summary>
+        public long? StartedAt { get; set; }
+
+        /// <summary>The catalog's index at the last pass that found an instance.</summary>
+        public ulong Index { get; set; }
+
+        /// <summary>Null while it has an instance.</summary>
         public long? GoneAt { get; set; }
     }
 }

@@ -57,6 +57,25 @@ public sealed class ExcusedServiceTests
         Assert.Empty(_starting.Read());
     }
 
+    [Theory]
+    [InlineData("passing", true)]
+    [InlineData("passing", false)]
+    [InlineData("critical", false)]
+    public void A_service_whose_instances_are_all_replaced_is_not_new(string status, bool isSeenAbsent)
+    {
+        Register("n1", status);
+        Assert.Empty(_starting.Read());
+
+        _log.Apply(new DeregisterCommand("n1", "web", string.Empty));
+        if (isSeenAbsent)
+        {
+            Assert.Empty(_starting.Read());
+        }
+
+        Register("n2", "critical");
+        Assert.Empty(_starting.Read());
+    }
+
     [Fact]
     public async Task The_loop_notes_a_healthy_service_that_nobody_reads()
     {
