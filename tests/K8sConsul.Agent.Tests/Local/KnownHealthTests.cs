@@ -308,6 +308,23 @@ public sealed class KnownHealthTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(Passing, Critical)]
+    [InlineData(Critical, Passing)]
+    public async Task A_write_that_commits_after_its_timeout_and_the_next_read_does_not_win(string status, string between)
+    {
+        await RunBeforeAsync(status, Check("c", _ttl));
+        _catalog.DelaysNextWrite = true;
+        Assert.True(_state.UpdateCheck("c", between, output: between));
+        Assert.Equal(SyncOutcome.Failed, await NewRun().RunAsync(SyncStep.Partial, TestContext.Current.CancellationToken));
+
+        Assert.True(_state.UpdateCheck("c", status, output: status));
+        Assert.Equal(SyncOutcome.Done, await NewRun().RunAsync(SyncStep.Full, TestContext.Current.CancellationToken));
+        _catalog.CommitLate();
+
+        Assert.Equal(status, _catalog.Current.Check(Define.Node, "c")?.Status);
+    }
+
     public void Dispose() => _state.Dispose();
 
     private static LocalCheck CheckOfKind(string kind) => kind switch
@@ -366,12 +383,14 @@ public sealed class KnownHealthTests : IDisposable
     {
         while (_sync.Next(TimeSpan.Zero, out _) is var step && step != SyncStep.Wait)
         {
-            var run = new SyncRun(_state, _catalog, _tokens, new SyncLog(NullLogger.Instance));
+            SyncRun run = NewRun();
             SyncOutcome outcome = await run.RunAsync(step, TestContext.Current.CancellationToken);
             Assert.NotEqual(SyncOutcome.Failed, outcome);
             _sync.Ended(step, outcome, run.Error, TimeSpan.Zero);
         }
     }
+
+    private SyncRun NewRun() => new(_state, _catalog, _tokens, new SyncLog(NullLogger.Instance));
 
     private void NoteHealth()
     {

@@ -256,7 +256,7 @@ public sealed class LocalStateTests : IDisposable
             _state.MarkInSync(service, []);
         }
 
-        _state.MarkInSync(service: null, now.Checks.Values);
+        _state.MarkInSync(service: null, [.. now.Checks.Values]);
     }
 
     private static LocalCheck OfWeb()

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
-using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Tests.Local;
 
@@ -22,6 +21,7 @@ internal sealed class StoreCatalog : ICatalogSync
 
     private readonly StateStore _store = new();
     private ulong _index;
+    private StateCommand? _late;
 
     public StateSnapshot Current => _store.Current;
 
@@ -29,6 +29,18 @@ internal sealed class StoreCatalog : ICatalogSync
 
     /// <summary>Called after each write.</summary>
     public Action Written { get; set; } = static () => { };
+
+    /// <summary>Whether the next write times out. It then commits just before the write after it, or in <see cref="CommitLate"/>.</summary>
+    public bool DelaysNextWrite { get; set; }
+
+    public void CommitLate()
+    {
+        if (_late is { } command)
+        {
+            _late = null;
+            Apply(command);
+        }
+    }
 
     public ValueTask<RemoteRead> ReadAsync(string token, CancellationToken stop)
     {
@@ -47,6 +59,14 @@ internal sealed class StoreCatalog : ICatalogSync
 
     public CatalogAnswer Apply(StateCommand command)
     {
+        CommitLate();
+        if (DelaysNextWrite)
+        {
+            DelaysNextWrite = false;
+            _late = command;
+            return new CatalogAnswer(CatalogOutcome.Failed, "timed out");
+        }
+
         Assert.Null(_store.Apply(++_index, command).Refused);
         _store.Publish();
         Written();

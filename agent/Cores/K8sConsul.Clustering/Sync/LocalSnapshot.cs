@@ -40,6 +40,12 @@ public sealed record LocalSnapshot
     /// <summary>Exactly the ids of those <see cref="Checks"/> that are <see cref="LocalCheck.IsUnknown"/>. Usually empty.</summary>
     internal ImmutableSortedSet<string> UnknownChecks { get; init; } = NoIds;
 
+    /// <summary>The services whose last write has failed. It may yet commit, so no read of the catalog shows that they are in sync.</summary>
+    internal ImmutableSortedSet<string> ServicesInDoubt { get; init; } = NoIds;
+
+    /// <summary>Like <see cref="ServicesInDoubt"/>.</summary>
+    internal ImmutableSortedSet<string> ChecksInDoubt { get; init; } = NoIds;
+
     /// <summary>Checks of one service, or of the node for the empty id, in order of their ids.</summary>
     public IEnumerable<LocalCheck> ChecksOf(string serviceId)
     {

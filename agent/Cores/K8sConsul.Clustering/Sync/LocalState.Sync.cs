@@ -1,5 +1,3 @@
-using K8sConsul.State.Records;
-
 namespace K8sConsul.Clustering.Sync;
 
 /// <summary>What anti-entropy does to the state: it corrects marks, and sets them when a request was answered.</summary>
@@ -50,11 +48,15 @@ public sealed partial class LocalState
     }
 
     /// <summary>Marks what was sent, unless it has changed since.</summary>
-    internal void MarkInSync(LocalService? service, IEnumerable<LocalCheck> checks, bool wasDenied = false)
+    internal void MarkInSync(LocalService? service, IReadOnlyList<LocalCheck> checks, bool wasDenied = false)
     {
         lock (_lock)
         {
-            LocalSnapshot next = _current;
+            LocalSnapshot next = _current with
+            {
+                ServicesInDoubt = service is null ? _current.ServicesInDoubt : _current.ServicesInDoubt.Remove(service.Id),
+                ChecksInDoubt = _current.ChecksInDoubt.Except(checks.Select(static check => check.Id)),
+            };
             if (service is not null
                 && next.Services.TryGetValue(service.Id, out LocalService? current)
                 && current.Revision == service.Revision)
@@ -76,6 +78,19 @@ public sealed partial class LocalState
         }
     }
 
+    /// <summary>Marks what a failed write was about. It is written again, whatever the catalog shows until then.</summary>
+    internal void MarkInDoubt(string? serviceId, IEnumerable<string> checkIds)
+    {
+        lock (_lock)
+        {
+            _current = _current with
+            {
+                ServicesInDoubt = serviceId is null ? _current.ServicesInDoubt : _current.ServicesInDoubt.Add(serviceId),
+                ChecksInDoubt = _current.ChecksInDoubt.Union(checkIds),
+            };
+        }
+    }
+
     /// <summary>The catalog no longer has the service, nor its checks.</summary>
     internal void ForgetDeletedService(string id)
     {
@@ -89,6 +104,8 @@ public sealed partial class LocalState
                 DeletedServiceOwners = _current.DeletedServiceOwners.Remove(id),
                 DeletedChecks = _current.DeletedChecks.RemoveRange(checks),
                 DeletedCheckOwners = _current.DeletedCheckOwners.RemoveRange(checks),
+                ServicesInDoubt = _current.ServicesInDoubt.Remove(id),
+                ChecksInDoubt = _current.ChecksInDoubt.Except(checks),
             };
         }
     }
@@ -101,6 +118,7 @@ public sealed partial class LocalState
             {
                 DeletedChecks = _current.DeletedChecks.Remove(id),
                 DeletedCheckOwners = _current.DeletedCheckOwners.Remove(id),
+                ChecksInDoubt = _current.ChecksInDoubt.Remove(id),
             };
         }
     }

@@ -22,7 +22,7 @@ internal static class SyncComparison
         foreach (LocalService service in local.Services.Values)
         {
             next = remote.Services.TryGetValue(service.Id, out ServiceRecord? there)
-                ? next.WithService(Reconcile(service, there))
+                ? next.WithService(Reconcile(service, there, local.ServicesInDoubt.Contains(service.Id)))
                 : next.WithService(service with { InSync = false });
         }
 
@@ -32,7 +32,9 @@ internal static class SyncComparison
             LocalCheck check = next.Services.TryGetValue(known.ServiceId, out LocalService? owner) && !owner.Record.Tags.SequenceEqual(known.Record.ServiceTags, StringComparer.Ordinal)
                 ? known with { Record = known.Record with { ServiceTags = owner.Record.Tags } }
                 : known;
-            bool same = remote.Checks.TryGetValue(check.Id, out CheckRecord? there)
+            bool same = !local.ChecksInDoubt.Contains(check.Id)
+                && !local.ServicesInDoubt.Contains(check.ServiceId)
+                && remote.Checks.TryGetValue(check.Id, out CheckRecord? there)
                 && Same(check, there, compareOutput: !(deferOutput && check.OutputDeferred));
             if (same != check.InSync || !ReferenceEquals(check, known))
             {
@@ -63,7 +65,7 @@ internal static class SyncComparison
                 continue;
             }
 
-            next = next.WithService(Reconcile(service, there));
+            next = next.WithService(Reconcile(service, there, local.ServicesInDoubt.Contains(service.Id)));
             foreach (LocalCheck check in local.ChecksOf(service.Id))
             {
                 next = next.WithCheck(check with { Record = check.Record with { ServiceTags = there.Tags } });
@@ -94,7 +96,7 @@ internal static class SyncComparison
     public static bool Same(LocalCheck local, CheckRecord remote, bool compareOutput) =>
         local.Record.IsSame(compareOutput ? remote : remote with { Output = local.Record.Output });
 
-    private static LocalService Reconcile(LocalService local, ServiceRecord remote)
+    private static LocalService Reconcile(LocalService local, ServiceRecord remote, bool isInDoubt)
     {
         ServiceRecord adopted = local.Record;
         if (local.CatalogOwnsTags && !adopted.Tags.SequenceEqual(remote.Tags, StringComparer.Ordinal))
@@ -121,7 +123,7 @@ internal static class SyncComparison
         {
             Record = adopted,
             TagsChanged = local.TagsChanged && !same,
-            InSync = same,
+            InSync = same && !isInDoubt,
         };
     }
 }

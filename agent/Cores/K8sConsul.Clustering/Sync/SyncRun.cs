@@ -230,6 +230,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
                 log.Denied(SyncWrite.Service, service.Id);
                 break;
             default:
+                state.MarkInDoubt(service.Id, checks.Select(static check => check.Id));
                 log.Failed(SyncWrite.Service, service.Id, answer.Error);
                 _errors.Add(answer.Error);
                 break;
@@ -271,6 +272,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
                 log.Denied(SyncWrite.Check, id);
                 break;
             default:
+                state.MarkInDoubt(serviceId: null, [id]);
                 log.Failed(SyncWrite.Check, id, answer.Error);
                 _errors.Add(answer.Error);
                 break;
@@ -301,6 +303,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
                 log.Denied(SyncWrite.ServiceRemoval, id);
                 break;
             default:
+                state.MarkInDoubt(id, []);
                 log.Failed(SyncWrite.ServiceRemoval, id, answer.Error);
                 _errors.Add(answer.Error);
                 break;
@@ -330,6 +333,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
                 log.Denied(SyncWrite.CheckRemoval, id);
                 break;
             default:
+                state.MarkInDoubt(serviceId: null, [id]);
                 log.Failed(SyncWrite.CheckRemoval, id, answer.Error);
                 _errors.Add(answer.Error);
                 break;
