@@ -8,7 +8,7 @@ namespace K8sConsul.Server.RaftPeers;
 
 /// <summary>
 /// The leader's part of a force-leave, for when its gossip and that of the agent do not both know the member. It announces the leave of a
-/// failed member, and itself removes an unknown node and that server's Raft peer.
+/// failed member, and itself removes a client within its grace, or an unknown node and that server's Raft peer.
 /// </summary>
 public sealed class ForceLeaveEndpoint(RaftHost raft, ServerGossip gossip)
 {
@@ -17,10 +17,10 @@ public sealed class ForceLeaveEndpoint(RaftHost raft, ServerGossip gossip)
 
     internal async ValueTask<ApiResponse> RemoveAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        if (gossip.Lan().Find(request.Argument) is { Status: MemberStatus.Failed })
+        bool hasFailed = gossip.Lan().Find(request.Argument) is { Status: MemberStatus.Failed };
+        if (hasFailed)
         {
             await gossip.ForceLeaveAsync(request.Argument, cancellationToken).ConfigureAwait(false);
-            return ApiResponse.EmptyWithStatus(200);
         }
 
         // A new leader may not have applied the node yet.
@@ -39,6 +39,6 @@ public sealed class ForceLeaveEndpoint(RaftHost raft, ServerGossip gossip)
             }
         }
 
-        return ApiResponse.EmptyWithStatus(steps.Count > 0 ? 200 : 404);
+        return ApiResponse.EmptyWithStatus(hasFailed || steps.Count > 0 ? 200 : 404);
     }
 }

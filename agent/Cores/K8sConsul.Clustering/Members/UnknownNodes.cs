@@ -1,3 +1,4 @@
+using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.State.Records;
 
@@ -9,9 +10,18 @@ namespace K8sConsul.Clustering.Members;
 /// </summary>
 public static class UnknownNodes
 {
-    /// <summary>The steps of a force-leave, in their order; none if gossip knows the name, or if no agent's node has it.</summary>
+    /// <summary>
+    /// The steps of a force-leave, in their order. They remove an unknown node, or a client that has left and would stay for its grace.
+    /// </summary>
     public static IReadOnlyList<ReconcileStep> PlanRemoval(string name, ReconcileView view)
     {
+        if (view.Members.Find(name) is { Status: MemberStatus.Left or MemberStatus.Failed } member
+            && member.Tag("role") == ConsulTags.ClientRole
+            && MemberRecords.ForGone(member.Name, NodeChange.Left, view.State) is { } removal)
+        {
+            return [removal];
+        }
+
         if (Find(name, view) is not { } node)
         {
             return [];

@@ -174,6 +174,21 @@ public sealed class UnknownNodeTests
         Assert.Equal(voters, restarted.Configuration.VoterCount);
     }
 
+    [Fact]
+    public void A_force_leave_removes_a_client_within_its_grace()
+    {
+        InstantLeader leader = Start();
+        leader.See(_self, _client);
+        var announced = RestartTags.Announce(_client, TimeSpan.FromMinutes(1), DateTimeOffset.UnixEpoch);
+        leader.See(_self, _client with { Status = MemberStatus.Left, Tags = announced });
+        Assert.Equal("passing", HealthOf("c1"));
+
+        leader.Apply(Assert.Single(UnknownNodes.PlanRemoval("c1", leader.View)));
+        leader.AdvanceTo(TimeSpan.FromMinutes(2));
+
+        Assert.Null(_log.Store.Current.Node("c1"));
+    }
+
     [Theory]
     [InlineData("", 30, null)]
     [InlineData("restart_grace=soon reconnect_timeout=-1s written by somebody", 30, null)]
