@@ -154,7 +154,8 @@ internal sealed partial class Promises
         && (network.Leader?.Agent is not { } leader
             || leader.Gossip.Members.Find(client.Name) is not { } member
             || RestartTags.IsStopping(member)
-            || (client.Grace > TimeSpan.Zero && leader.Process.Now - age <= AbsenceTerms.GraceMin + TimeSpan.FromSeconds(2)));
+            || (client.Grace > TimeSpan.Zero && leader.Process.Now - age <= AbsenceTerms.GraceMin + TimeSpan.FromSeconds(2))
+            || (client.Grace > TimeSpan.Zero && leader.Process.Now <= AbsenceTerms.GraceMin + client.Grace + TimeSpan.FromSeconds(2)));
 
     private bool IsInDns(Machine client) =>
         _state.Service(client.Name, ClientAgent.Service) is not null
