@@ -1,5 +1,4 @@
 using K8sConsul.Raft;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 

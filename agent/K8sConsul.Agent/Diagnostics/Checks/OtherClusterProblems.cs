@@ -1,4 +1,3 @@
-using K8sConsul.Clustering.Choice;
 using K8sConsul.Clustering.Identity;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Reports;

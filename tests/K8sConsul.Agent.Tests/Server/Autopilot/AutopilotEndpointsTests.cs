@@ -2,7 +2,6 @@ using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Autopilot;
-using K8sConsul.Server.Consensus;
 
 namespace K8sConsul.Server.Tests.Autopilot;
 

@@ -2,8 +2,6 @@ using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Go;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
-using K8sConsul.Server.Autopilot;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Records;
 

@@ -3,7 +3,6 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Raft;
-using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Tests.Support;

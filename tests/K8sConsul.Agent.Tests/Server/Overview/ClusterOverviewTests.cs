@@ -4,7 +4,6 @@ using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Reports;

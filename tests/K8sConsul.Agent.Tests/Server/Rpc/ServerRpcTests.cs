@@ -8,7 +8,6 @@ using K8sConsul.Api;
 using K8sConsul.Gossip;
 using K8sConsul.Grpc;
 using K8sConsul.Raft;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;

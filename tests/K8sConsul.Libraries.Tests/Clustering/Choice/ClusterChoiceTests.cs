@@ -1,5 +1,4 @@
 using K8sConsul.Clustering.Choice;
-using K8sConsul.Gossip;
 using K8sConsul.Raft;
 
 namespace K8sConsul.Clustering.Tests.Choice;
