@@ -64,7 +64,15 @@ internal sealed class StartingServices(StateStore store, Func<ReadFreshness> fre
         }
     }
 
-    private static bool IsHealthy(HealthRecord instance) => instance.Checks.All(static check => check.Status != CheckStatus.Critical);
+    /// <summary>Whether no instance is healthy, and not only because the checks of their nodes fail.</summary>
+    private static bool WaitsForOwnChecks(StateSnapshot state, string name)
+    {
+        IReadOnlyList<HealthRecord> instances = state.ServiceHealth(name).Instances;
+        return instances.All(static instance => instance.Checks.Any(IsCritical))
+            && instances.Any(static instance => instance.Checks.Any(static check => check.ServiceId.Length > 0 && IsCritical(check)));
+    }
+
+    private static bool IsCritical(CheckRecord check) => check.Status == CheckStatus.Critical;
 
     private void Update(WatchSet? watches)
     {
@@ -120,7 +128,7 @@ internal sealed class StartingServices(StateStore store, Func<ReadFreshness> fre
 
             service.Index = index;
             service.GoneAt = null;
-            if (service.StartedAt is not null && (!IsStarting(service) || state.ServiceHealth(name).Instances.Any(IsHealthy)))
+            if (service.StartedAt is not null && (!IsStarting(service) || !WaitsForOwnChecks(state, name)))
             {
                 service.StartedAt = null;
             }

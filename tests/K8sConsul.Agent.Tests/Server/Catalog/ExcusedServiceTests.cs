@@ -77,6 +77,16 @@ public sealed class ExcusedServiceTests
     }
 
     [Fact]
+    public void A_new_service_is_not_excused_for_the_failure_of_its_node()
+    {
+        Assert.Empty(_starting.Read());
+        AddCritical("n1", "disk", "");
+        Register("n1", "passing");
+
+        Assert.Empty(_starting.Read());
+    }
+
+    [Fact]
     public async Task The_loop_notes_a_healthy_service_that_nobody_reads()
     {
         using var stop = new CancellationTokenSource();
