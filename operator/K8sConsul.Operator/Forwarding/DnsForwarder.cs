@@ -5,6 +5,7 @@ using k8s.Models;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Forwarding;
@@ -16,6 +17,12 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
 
     /// <summary>No informer watches these ConfigMaps. A write that is based on an old version is a conflict.</summary>
     private static readonly TimeSpan _configMapAgeMax = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// By the cluster's UID, the write after which a name has last resolved. The entry lasts for as long as Kubernetes keeps sending
+    /// queries to a pod on a dead node.
+    /// </summary>
+    private readonly ExpiringCache _resolved = new(TimeSpan.FromMinutes(1), time);
 
     /// <summary>Resolves a name as any pod would: the operator's pod uses the same DNS.</summary>
     public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = NameResolver.Shared.ResolveAsync;
@@ -37,7 +44,7 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
         string fileName = $"k8sconsul-{layout.Namespace}-{layout.Name}";
         var request = new ForwardingRequest(block, fileName, layout.ClusterDomain, IsManaged: spec.Forwarding == "manage");
         string probe = ForwardingPlan.ProbeName(block);
-        bool resolves = ForwardingPlan.NeedsLookup(request) && await ResolvesAsync(probe, cancellation).ConfigureAwait(false);
+        bool? resolves = ForwardingPlan.NeedsLookup(request) ? await ResolvesAsync(probe, cancellation).ConfigureAwait(false) : false;
 
         // A platform may reset its Corefile, and no Consul name resolves until the block is back.
         TimeSpan MaxAgeOf(string name) => request.IsManaged && name == ClusterDns.CoreDns ? TimeSpan.Zero : _configMapAgeMax;
@@ -54,7 +61,7 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
             state = manual.Instructions is null ? manual : manual with { Reason = "Forbidden", Message = message };
         }
 
-        return resolves ? state.WithResolvingNames() : state;
+        return resolves == true ? state.WithResolvingNames() : state;
     }
 
     public Task RemoveAsync(ClusterLayout layout, CancellationToken cancellation) => RemoveAsync(layout, _ => TimeSpan.Zero, cancellation);
@@ -70,16 +77,23 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
         List<V1ConfigMap> maps,
         V1Service? service,
         bool isConsulUp,
-        bool resolves,
+        bool? resolves,
         CancellationToken cancellation)
     {
         var selection = new Selection(CoreDnsHealth.PodSelector);
         IReadOnlyList<V1Pod> pods = request.IsManaged
             ? (await api.ListAsync(KubeResources.Pods, ClusterDns.Namespace, selection, cancellation).ConfigureAwait(false)).Items
             : [];
+        string write = HistoryOf(service)?.ToString() ?? "";
+        if (resolves == true)
+        {
+            _resolved.Set(request.Block.Owner, write);
+        }
+
         var observed = new DnsObservation(DnsOf(maps), pods, time.GetUtcNow().UtcDateTime)
         {
-            Resolves = resolves,
+            Resolves = resolves == true,
+            IsLookupLost = resolves is null && _resolved.Has(request.Block.Owner, write),
             IsConsulUp = isConsulUp,
             History = HistoryOf(service),
             Evidence = EvidenceOf(service),
@@ -166,15 +180,20 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
         return api.MergeAsync(KubeResources.Services, service.Metadata.NamespaceProperty, service.Metadata.Name, patch, cancellation);
     }
 
-    private async Task<bool> ResolvesAsync(string name, CancellationToken cancellation)
+    /// <returns>Null if there was no response.</returns>
+    private async Task<bool?> ResolvesAsync(string name, CancellationToken cancellation)
     {
         try
         {
             return (await Resolve(name, cancellation).WaitAsync(LookupTimeout, time, cancellation).ConfigureAwait(false)).Length > 0;
         }
-        catch (Exception failure) when (failure is SocketException or TimeoutException)
+        catch (SocketException)
         {
             return false;
+        }
+        catch (TimeoutException)
+        {
+            return null;
         }
     }
 

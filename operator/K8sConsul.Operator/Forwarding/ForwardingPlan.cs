@@ -79,7 +79,8 @@ public sealed record ForwardingPlan(ClusterDns Desired, ForwardingState State, F
             return new(without, RolledBack(pod, retryTime, trial), rollback, evidence);
         }
 
-        ForwardingState state = observed.Resolves ? Verified(block) : Unverified(without, block, observed.Now - written.At, isRetry);
+        bool works = observed.Resolves || observed.IsLookupLost;
+        ForwardingState state = works ? Verified(block) : Unverified(without, block, observed.Now - written.At, isRetry);
         return new(observed.Dns, state, written, evidence);
     }
 
@@ -160,8 +161,8 @@ public sealed record ForwardingPlan(ClusterDns Desired, ForwardingState State, F
             return new(false, "NodeLocalDns", "NodeLocal DNSCache must forward the domain too: see status.dnsInstructions", instructions);
         }
 
-        string message = $"consul.service.{block.Domain} does not resolve. If the cluster has a leader, read the log of CoreDNS; "
-            + "without the plugin reload it needs a restart";
+        string message = $"consul.service.{block.Domain} does not resolve. If the cluster has a leader, check the pods of CoreDNS "
+            + "and read their log; without the plugin reload they need a restart";
         if (sinceWrite >= BlockTrial.PropagationTime)
         {
             return new(false, "NotAnswering", message);

@@ -33,6 +33,7 @@ public sealed class DnsForwarderTests : NamespaceTest
         await Api.ApplyAsync(KubeResources.ConfigMaps, new V1ConfigMap { Metadata = metadata, Data = data }, default);
         Assert.Equal(("Written", true), (await EnsureAsync(Api, "manage"), await HasBlockAsync()));
         Assert.Equal("Verified", await EnsureAsync(Api, "manage", resolves: true));
+        await LookupsThatAreLostChangeNothingForAMinuteAsync();
 
         metadata.Labels = new Dictionary<string, string> { ["k8s-app"] = "kube-dns" };
         await CreatePodAsync(metadata, CoreDnsPods.Failing(new DateTime(2026, 3, 1, 12, 0, 0, DateTimeKind.Utc), 1).Status);
@@ -72,6 +73,23 @@ public sealed class DnsForwarderTests : NamespaceTest
     {
         await PatchAsync(KubeResources.Services, _layout.DnsName, "metadata", """{"ownerReferences": null}""");
         Assert.Equal("NoAddress", await EnsureAsync(Api, "manage"));
+    }
+
+    private async Task LookupsThatAreLostChangeNothingForAMinuteAsync()
+    {
+        var time = new FakeTimeProvider();
+        Task<IPAddress[]> lookup = Task.FromResult<IPAddress[]>([IPAddress.Loopback]);
+        var forwarder = new DnsForwarder(Api, time) { Resolve = (_, _) => lookup };
+        async Task<bool> IsVerifiedAsync() => (await forwarder.EnsureAsync(_layout, isConsulUp: true, default))!.IsTrue;
+        Assert.True(await IsVerifiedAsync());
+
+        lookup = Task.FromResult<IPAddress[]>([]);
+        Assert.False(await IsVerifiedAsync());
+
+        lookup = Task.FromException<IPAddress[]>(new TimeoutException());
+        Assert.True(await IsVerifiedAsync());
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.False(await IsVerifiedAsync());
     }
 
     private async Task<string?> EnsureAsync(KubeApi api, string mode, bool resolves = false) =>
