@@ -34,6 +34,7 @@ public sealed class ControllerReports
     // Guarded by _gate. The sender that reported last comes last.
     private readonly List<Sender> _senders = [];
     private TimeSpan _now;
+    private (TimeSpan First, TimeSpan Last)? _refusedSync;
 
     /// <summary>Whether this agent always has a registrator, so that one which never reports, or has stopped, is silent too.</summary>
     public bool ExpectsRegistrator { get; init; }
@@ -74,6 +75,15 @@ public sealed class ControllerReports
         }
     }
 
+    /// <summary>ACLs have refused a report of service sync. Anybody may have sent it, so it gives a notice with none of its text.</summary>
+    public void NoteRefusedSync()
+    {
+        lock (_gate)
+        {
+            _refusedSync = (RecentRefusals()?.First ?? _now, _now);
+        }
+    }
+
     /// <summary>Nothing restarts a registrator on a Docker host for certain, so one that may degrade is never forgotten.</summary>
     public void Tick(TimeSpan interval)
     {
@@ -95,7 +105,19 @@ public sealed class ControllerReports
                 return [Silence(JobKinds.RegistratorSilent, "it has not reported since the agent started", TimeSpan.Zero)];
             }
 
-            return [.. _senders.SelectMany(JobsOf, AsShown).Where(static job => job.Seconds >= GraceSeconds)];
+            return [.. _senders.SelectMany(JobsOf, AsShown).Concat(Refusals()).Where(static job => job.Seconds >= GraceSeconds)];
+        }
+    }
+
+    private (TimeSpan First, TimeSpan Last)? RecentRefusals() => _now - _refusedSync?.Last <= _silentAfter ? _refusedSync : null;
+
+    private IEnumerable<JobReport> Refusals()
+    {
+        if (RecentRefusals() is (var first, var last))
+        {
+            const string Error = "ACLs refuse its requests: give it a token";
+            int seconds = (int)(last - first).TotalSeconds;
+            yield return new JobReport(JobKinds.ServiceSync.Name, Lasting: true, Streak: 1, Error: Error, Seconds: seconds, Minor: true);
         }
     }
 

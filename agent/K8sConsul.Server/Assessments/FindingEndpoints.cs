@@ -80,8 +80,9 @@ internal sealed class FindingEndpoints(StateStore state, Func<MemberList> member
             case ControllerKinds.ServiceSync:
                 // A sync that only writes to Kubernetes has a read-only token, as many other programs do.
                 mayDegrade = sender.MayAny(AclAccess.Write, AclResource.Service) && sender.MayAny(AclAccess.Write, AclResource.Node);
-                if (!mayDegrade)
+                if (!mayDegrade && !sender.May(AclAccess.Read, AclResource.Service, "consul"))
                 {
+                    Store.Controllers.NoteRefusedSync();
                     sender.Demand(AclAccess.Read, AclResource.Service, "consul");
                 }
 

@@ -127,6 +127,24 @@ public sealed class ControllerReportsTests
     }
 
     [Fact]
+    public void Refused_reports_of_sync_give_a_notice_while_they_go_on()
+    {
+        for (int report = 0; report < 4; report++)
+        {
+            _reports.NoteRefusedSync();
+            Pass(5);
+            Assert.Empty(Shown);
+        }
+
+        _reports.NoteRefusedSync();
+        Assert.True(Assert.Single(_reports.Read()).Minor);
+
+        Pass(31);
+        _reports.NoteRefusedSync();
+        Assert.Empty(Shown);
+    }
+
+    [Fact]
     public void A_controller_cannot_report_the_jobs_of_others()
     {
         Put(_registrator with { Jobs = [Samples.Failing(JobKinds.Disk), Samples.Failing(JobKinds.DnsForwarding)] });
