@@ -66,7 +66,7 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
     /// <returns>Which nodes the cluster goes on without, or null.</returns>
     public static Problem? Unavailable(ClusterState state)
     {
-        if (!state.Cluster.Spec.Agents.Enabled || state.AgentRollout.Away is not [var first, ..] away)
+        if (!state.Cluster.Spec.Agents.Enabled || state.AgentRollout.Away is not [_, ..] away)
         {
             return null;
         }
@@ -76,7 +76,7 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
         return new Problem(
             NodesUnavailable,
             $"no agent is ready on {string.Join(", ", nodes.Take(NamedNodesMax))}{more}, so changes are not in effect there: "
-            + CauseOf(first, state));
+            + string.Join(". ", OnePerTrouble(away).Select(pod => CauseOf(pod, state))));
     }
 
     /// <returns>Why working agents do not get the template, or null.</returns>
@@ -103,6 +103,8 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
 
         return rollout is { Ready: 0, Starting: 0, Away: [var first, ..] } ? first : null;
     }
+
+    private static IEnumerable<AgentPod> OnePerTrouble(IEnumerable<AgentPod> pods) => pods.DistinctBy(static pod => pod.Trouble);
 
     private static string CauseOf(AgentPod agent, ClusterState state) =>
         PodDiagnosis.Of(state.AgentPods.First(pod => pod.Metadata.Name == agent.Name), state)

@@ -16,14 +16,18 @@ internal static class ControllerHealth
             return null;
         }
 
-        foreach (PartFinding finding in assessment.Findings.Where(static finding => finding.Degrades))
+        foreach (PartFinding finding in assessment.Findings.OrderByDescending(static finding => finding.Degrades))
         {
             switch (JobKinds.Find(finding.Name)?.Controller)
             {
-                case ControllerKinds.Registrator:
+                case ControllerKinds.Registrator when finding.Degrades:
                     return new Problem("RegistratorFailing", $"{NodesOf(finding)}: {finding.Summary} Run \"consul status\" for the cause");
                 case ControllerKinds.ServiceSync:
-                    return new Problem("ServiceSyncFailing", $"{finding.Summary} Run \"consul status\" for the cause");
+                    return new Problem("ServiceSyncFailing", $"{finding.Summary} Run \"consul status\" for the cause")
+                    {
+                        // Its token is weak, so anybody may have sent the report.
+                        IsNotice = !finding.Degrades,
+                    };
             }
         }
 

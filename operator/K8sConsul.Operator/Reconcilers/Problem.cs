@@ -11,6 +11,9 @@ internal sealed record Problem(string Reason, string Message, Exception? Cause =
     /// <summary>The API server repeats whole objects in some errors.</summary>
     private const int MessageCharactersMax = 1024;
 
+    /// <summary>It is shown, but does not degrade the cluster.</summary>
+    public bool IsNotice { get; init; }
+
     public static Problem Of(string step, Exception failure) => new(
         (failure as ReconcileException)?.Reason ?? step + "Failed",
         failure.Message[..Math.Min(failure.Message.Length, MessageCharactersMax)],

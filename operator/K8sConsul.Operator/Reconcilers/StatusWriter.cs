@@ -20,13 +20,13 @@ internal static class StatusWriter
         int ready = state.Observed.Pods.Count(pod => pod.IsReady);
         var agents = AgentHealth.Of(state);
         Summary summary = Summarize(context, agents, ready);
-        Problem? outside = ProblemOutsideConsul(context, summary);
-        string phase = outside is null ? summary.Phase : "Degraded";
+        Problem? outside = ProblemsOutsideConsul(context, summary).FirstOrDefault();
+        string phase = summary.IsReady && outside is not null ? "Degraded" : summary.Phase;
         return new ConsulClusterStatus
         {
             ObservedGeneration = cluster.Metadata.Generation,
             Phase = cluster.Spec.Paused ? "Paused" : phase,
-            Message = summary.IsReady ? outside?.Message ?? RemarkOf(context) : summary.Message,
+            Message = summary.IsReady ? outside?.Message ?? RemarkOf(context) : WithWaitingChange(context, summary),
             Ready = $"{ready}/{context.Wanted.Replicas}",
             Replicas = state.Observed.Pods.Count,
             ReadyReplicas = ready,
@@ -71,17 +71,38 @@ internal static class StatusWriter
         return status;
     }
 
-    /// <summary>It degrades a cluster that is otherwise well. The condition Ready stays true, because Consul itself works.</summary>
-    private static Problem? ProblemOutsideConsul(ReconcileContext context, Summary summary)
+    /// <summary>They degrade a cluster that is otherwise well. The condition Ready stays true, because Consul itself works.</summary>
+    private static IEnumerable<Problem> ProblemsOutsideConsul(ReconcileContext context, Summary summary)
     {
-        if (!summary.IsReady)
+        // Names may fail to resolve only because Consul is not ready.
+        if (summary.IsReady && context.Forwarding is { } forwarding && forwarding.IsBrokenFor(context.Cluster))
         {
-            return null;
+            yield return new Problem(forwarding.Reason, forwarding.Summary);
         }
 
-        return context.Forwarding is { } forwarding && forwarding.IsBrokenFor(context.Cluster)
-            ? new Problem(forwarding.Reason, forwarding.Summary)
-            : context.FailingController;
+        if (context.FailingController is { IsNotice: false } controller)
+        {
+            yield return controller;
+        }
+    }
+
+    /// <summary>A change that cannot go on until something more urgent has ended.</summary>
+    private static Wait? WaitingChange(ReconcileContext context, Summary summary) => summary.Operation.Length == 0 ? context.Rollout : null;
+
+    private static string WithWaitingChange(ReconcileContext context, Summary summary) =>
+        WaitingChange(context, summary) is { } change ? $"{summary.Message}. A change is waiting: {change.Reason}" : summary.Message;
+
+    /// <summary>The reason is that of the most urgent problem, and the message has a line for each.</summary>
+    private static void ReportDegraded(Conditions conditions, ReconcileContext context, Summary summary)
+    {
+        List<Problem> problems = [.. ProblemsOutsideConsul(context, summary)];
+        if (summary.DegradedBy is { } reason)
+        {
+            problems.Insert(0, new Problem(reason, summary.Message));
+        }
+
+        string message = string.Join('\n', problems.Select(static problem => problem.Message).DefaultIfEmpty(summary.Message));
+        conditions.Set("Degraded", problems.Count > 0, problems.FirstOrDefault()?.Reason ?? "Healthy", message);
     }
 
     /// <summary>What is left to do in a cluster that is Ready.</summary>
@@ -92,9 +113,9 @@ internal static class StatusWriter
             return problem.Message;
         }
 
-        if (AgentHealth.Unavailable(context.State) is { } unavailable)
+        if ((AgentHealth.Unavailable(context.State) ?? context.FailingController) is { } notice)
         {
-            return unavailable.Message;
+            return notice.Message;
         }
 
         return context.OutdatedSidecars is > 0 and var count
@@ -177,11 +198,10 @@ internal static class StatusWriter
         string quorum = hasLeader ? ServerHealth.Tolerance(consensus!) : summary.Message;
         conditions.Set("QuorumHealthy", hasLeader, hasLeader ? "HasLeader" : "NoLeader", quorum);
         conditions.Set("AgentsReady", agents.AreAllReady, agents.Reason, agents.Message);
-        bool isProgressing = summary.Operation.Length > 0;
-        conditions.Set("Progressing", isProgressing, isProgressing ? summary.Operation : "Idle", summary.Message);
-        Problem? broken = ProblemOutsideConsul(context, summary);
-        string? degradedBy = broken?.Reason ?? summary.DegradedBy;
-        conditions.Set("Degraded", degradedBy is not null, degradedBy ?? "Healthy", broken?.Message ?? summary.Message);
+        string operation = WaitingChange(context, summary)?.Operation ?? summary.Operation;
+        bool isProgressing = operation.Length > 0;
+        conditions.Set("Progressing", isProgressing, isProgressing ? operation : "Idle", WithWaitingChange(context, summary));
+        ReportDegraded(conditions, context, summary);
         conditions.Set("ReconcilePaused", isPaused, isPaused ? "Paused" : "Active", $"spec.paused is {(isPaused ? "true" : "false")}");
         ReportOverlap(conditions, context.Overlap);
         if (isPaused)

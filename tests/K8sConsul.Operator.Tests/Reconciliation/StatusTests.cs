@@ -44,6 +44,28 @@ public sealed class StatusTests
     }
 
     [Fact]
+    public async Task A_missing_server_hides_neither_a_failing_sync_nor_a_change_that_waits()
+    {
+        using TestCluster cluster = await TestCluster.RunningAsync();
+        const string Unready = """status: {conditions: [{type: Ready, status: "False"}]}""";
+        await cluster.PatchAsync(KubeResources.Pods, "consul-server-2", Unready, "status");
+        cluster.Time.Advance(TimeSpan.FromMinutes(10));
+        var reader = new ClusterReader(cluster.Api, cluster.Consul, cluster.Time);
+        ClusterState state = await reader.ReadAsync(cluster.Entity, Platform.Default, isCached: false, default);
+
+        ConsulClusterStatus status = StatusWriter.Of(new ReconcileContext(state, "k8s-consul")
+        {
+            FailingController = new Problem("ServiceSyncFailing", "Sync fails."),
+            Rollout = new Wait(Operations.ChangeAcl, "ACLs are turned on"),
+        });
+
+        Assert.EndsWith("A change is waiting: ACLs are turned on", status.Message, StringComparison.Ordinal);
+        Assert.Contains(status.Conditions!, found => found is { Type: "Progressing", Status: "True", Reason: Operations.ChangeAcl });
+        V1Condition degraded = Assert.Single(status.Conditions!, found => found.Type == "Degraded");
+        Assert.Equal(("ServersMissing", "Sync fails."), (degraded.Reason, degraded.Message.Split('\n')[^1]));
+    }
+
+    [Fact]
     public async Task A_server_that_lags_after_the_first_election_gives_a_Warning_only_if_it_stays_behind()
     {
         using TestCluster cluster = await TestCluster.CreateAsync();
