@@ -311,6 +311,9 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
         ];
     }
 
+    private static IEnumerable<AgentMember> LiveServers(List<AgentMember> members) =>
+        members.Where(static member => member.Status == (int)MemberStatus.Alive && member.Tags.GetValueOrDefault("role") == "consul");
+
     private static Consensus View(RaftConfiguration raft, AutopilotHealth health, AutopilotConfiguration autopilot, List<AgentMember> members) => new()
     {
         FailureTolerance = health.FailureTolerance,
@@ -321,17 +324,9 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
                 .Where(member => member.Status is (int)MemberStatus.Failed or (int)MemberStatus.Left && member.Tags.GetValueOrDefault("role") == "consul")
                 .Select(member => member.Name).Order(StringComparer.Ordinal),
         ],
-        LiveServers =
-        [
-            .. members.Where(member => member.Status == (int)MemberStatus.Alive && member.Tags.GetValueOrDefault("role") == "consul")
-                .Select(member => member.Name),
-        ],
+        LiveServers = [.. LiveServers(members).Select(member => member.Name)],
         ServersWithoutRelease =
-        [
-            .. members.Where(member => member.Status == (int)MemberStatus.Alive && member.Tags.GetValueOrDefault("role") == "consul")
-                .Where(member => !member.Tags.ContainsKey("release"))
-                .Select(member => member.Name),
-        ],
+            [.. LiveServers(members).Where(member => !member.Tags.ContainsKey("release")).Select(member => member.Name)],
         Peers =
         [
             .. raft.Servers.Select(server =>
