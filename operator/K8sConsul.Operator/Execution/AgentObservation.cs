@@ -54,7 +54,7 @@ internal static class AgentObservation
             Node = NodeOf(pod),
             IsReady = ClusterReader.IsReady(pod),
             IsOutdated = isOutdated,
-            NotReadyFor = ClusterReader.NotReadyFor(pod, now),
+            NotReadyFor = PodTrouble.NotReadyFor(pod, now),
             Trouble = trouble,
             RequestsMore = trouble == AgentTrouble.NoRoom && (former is null || RequestsMore(pod, former)),
         };

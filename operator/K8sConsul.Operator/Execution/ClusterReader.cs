@@ -45,13 +45,6 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
 
     public static bool HasCertificate(V1Pod pod) => ClusterCertificates.StageOf(pod.Metadata) != TlsStage.Off;
 
-    /// <summary>A terminating pod counts from its deadline, so the result can be negative.</summary>
-    public static TimeSpan NotReadyFor(V1Pod pod, DateTime now) => IsReady(pod) ? TimeSpan.Zero : now - NotReadySince(pod, now);
-
-    /// <summary>See <see cref="ServerPod.IsLost"/>.</summary>
-    public static bool IsLost(V1Pod server, DateTime now) =>
-        NotReadyFor(server, now) >= ServerPlan.LostAfter && PodTrouble.IsNodeLost(server, now);
-
     private AgentRollout RolloutOf(ClusterState state)
     {
         if (state.Agents is not { } agents)
@@ -185,22 +178,14 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         Name = pod.Metadata.Name,
         Uid = pod.Metadata.Uid,
         IsReady = IsReady(pod),
-        NotReadyFor = IsReady(pod) || pod.Metadata.DeletionTimestamp is not null
-            ? TimeSpan.Zero
-            : state.Now - NotReadySince(pod, state.Now),
+        NotReadyFor = pod.Metadata.DeletionTimestamp is null ? PodTrouble.NotReadyFor(pod, state.Now) : TimeSpan.Zero,
         IsOutdated = IsOutdated(pod, state.Servers),
         IsDeleting = pod.Metadata.DeletionTimestamp is not null,
         IsPending = pod.Status?.ContainerStatuses?.Any(it => it is { Name: PodParts.AgentContainer, State.Running: not null }) != true,
         IsUnscheduled = string.IsNullOrEmpty(pod.Spec.NodeName),
-        IsLost = IsLost(pod, state.Now),
+        IsLost = PodTrouble.IsLost(pod, state.Now),
         PredatesAcls = !HasAcls(pod),
     };
-
-    public static DateTime NotReadySince(V1Pod pod, DateTime now) =>
-        pod.Metadata.DeletionTimestamp
-        ?? pod.Status?.Conditions?.FirstOrDefault(condition => condition.Type == "Ready")?.LastTransitionTime
-        ?? pod.Metadata.CreationTimestamp
-        ?? now;
 
     /// <summary>While the StatefulSet's controller has not seen the newest template, nobody can tell which pods have it.</summary>
     private static bool IsOutdated(V1Pod pod, V1StatefulSet? servers) =>

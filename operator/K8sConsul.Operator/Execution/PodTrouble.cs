@@ -29,14 +29,21 @@ internal static class PodTrouble
                 return AgentTrouble.NoRoom;
             }
 
-            if (isUnscheduled || ContainersOf(pod).Any(container => Fails(container, ClusterReader.NotReadySince(pod, now))))
+            if (isUnscheduled || ContainersOf(pod).Any(container => Fails(container, NotReadySince(pod, now))))
             {
                 return AgentTrouble.Fails;
             }
         }
 
-        return ClusterReader.NotReadyFor(pod, now) >= ServerPlan.LostAfter ? AgentTrouble.NeverReady : AgentTrouble.None;
+        return NotReadyFor(pod, now) >= ServerPlan.LostAfter ? AgentTrouble.NeverReady : AgentTrouble.None;
     }
+
+    /// <summary>A terminating pod counts from its deadline, so the result can be negative.</summary>
+    public static TimeSpan NotReadyFor(V1Pod pod, DateTime now) =>
+        ClusterReader.IsReady(pod) ? TimeSpan.Zero : now - NotReadySince(pod, now);
+
+    /// <summary>See <see cref="ServerPod.IsLost"/>.</summary>
+    public static bool IsLost(V1Pod server, DateTime now) => NotReadyFor(server, now) >= ServerPlan.LostAfter && IsNodeLost(server, now);
 
     public static bool IsNodeLost(V1Pod pod, DateTime now)
     {
@@ -71,6 +78,9 @@ internal static class PodTrouble
         { Running: not null } => !EndedWithNode(container) && EndOf(container) is { ExitCode: not 0 } end && end.FinishedAt > notReadySince,
         _ => false,
     };
+
+    private static DateTime NotReadySince(V1Pod pod, DateTime now) =>
+        pod.Metadata.DeletionTimestamp ?? ConditionOf(pod, "Ready")?.LastTransitionTime ?? pod.Metadata.CreationTimestamp ?? now;
 
     private static V1PodCondition? ConditionOf(V1Pod pod, string type) =>
         pod.Status?.Conditions?.FirstOrDefault(condition => condition.Type == type);

@@ -63,7 +63,7 @@ internal static class PodDiagnosis
         string name = server.Metadata.Name;
         bool isOutside = state.Observed.Consensus?.Peers.All(peer => peer.Name != name) == true;
         bool runsLong = PodTrouble.ContainersOf(server).Any(it => state.Now - it.State?.Running?.StartedAt >= ServerPlan.LostAfter);
-        bool waitsLong = ClusterReader.NotReadyFor(server, state.Now) >= ServerPlan.LostAfter;
+        bool waitsLong = PodTrouble.NotReadyFor(server, state.Now) >= ServerPlan.LostAfter;
         return isOutside && runsLong && waitsLong && state.ClaimOf(name) is { } claim
             ? $"{name} runs, but does not join; see kubectl logs {name}. If the gossip key or encryption has changed since its volume "
                 + "was last used, replace the server with the annotation " + ServerReplacementReconciler.RequestFor(claim)
