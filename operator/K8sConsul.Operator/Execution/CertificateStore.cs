@@ -128,15 +128,16 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
     }
 
     /// <summary>
-    /// Whether a change goes on without a server. Without a quorum no server is ready, but one that runs must still follow each step.
+    /// Whether a change goes on without a server whose node responds. Without a quorum no server is ready, but one that runs must still
+    /// follow each step.
     /// </summary>
     public static bool IsSkipped(ServerPod server, Consensus? consensus)
     {
         bool isOutside = consensus?.Peers.Any(peer => peer.Name == server.Name && peer.IsHealthy) == false;
-        return server.IsLost || (server.NotReadyFor >= ServerPlan.LostAfter && (server.IsPending || isOutside));
+        return !server.IsLost && server.NotReadyFor >= ServerPlan.LostAfter && (server.IsPending || isOutside);
     }
 
-    private static IEnumerable<V1Pod> PodsOf(ClusterState state) => state.ServerPods
+    private static IEnumerable<V1Pod> PodsOf(ClusterState state) => state.PresentServerPods
         .Where(pod => !state.Observed.Pods.Any(it => it.Name == pod.Metadata.Name && IsSkipped(it, state.Observed.Consensus)))
         .Concat(state.AgentPods.Where(pod => !state.IsAbsent(pod)))
         .Where(ClusterReader.HasCertificate);

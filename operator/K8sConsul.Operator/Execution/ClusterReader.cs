@@ -117,14 +117,10 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         }
 
         TimeSpan leaderless = LackingFor(state.Cluster.Metadata.Uid, "leader", isLacking: state.Consul is null);
-
-        // A server outlives its kubelet. It then still votes, and no change may go on without it.
-        HashSet<string> live = new(state.Consul?.Consensus.LiveServers ?? [], StringComparer.Ordinal);
         return state with
         {
             Observed = state.Observed with
             {
-                Pods = [.. state.Observed.Pods.Select(pod => pod with { IsLost = pod.IsLost && !live.Contains(pod.Name) })],
                 IsBootstrapped = state.Observed.IsBootstrapped || state.Consul is not null || isDenied,
                 IsDenied = isDenied,
                 Consensus = state.Consul?.Consensus,

@@ -39,8 +39,8 @@ public sealed record ClusterState
 
     public ConsulCluster Cluster => Layout.Cluster;
 
-    /// <summary>The servers' pods, except for those on lost nodes, which return as new pods.</summary>
-    public IEnumerable<V1Pod> PresentServerPods => ServerPods.Where(pod => !IsLost(pod));
+    /// <summary>The servers' pods, except for the absent ones, which return as new pods.</summary>
+    public IEnumerable<V1Pod> PresentServerPods => ServerPods.Where(pod => !IsAbsentServer(pod));
 
     public V1PersistentVolumeClaim? ClaimOf(string server) => Claims.FirstOrDefault(claim => claim.Metadata.Name == "data-" + server);
 
@@ -50,12 +50,20 @@ public sealed record ClusterState
     /// <summary>Whether changes go on without this agent.</summary>
     public bool IsAbsent(V1Pod agent) => AgentRollout.IsAbsent(agent.Metadata.Name);
 
+    /// <summary>Whether changes that cut a member off go on without this server. One that has outlived its kubelet still votes.</summary>
+    public bool IsAbsent(ServerPod server) => server.IsLost && !IsAlive(server.Name);
+
     public StageMember<TStage>[] Members<TStage>(Func<V1Pod, TStage> stageOf, bool withAgents) =>
     [
-        .. ServerPods.Select(pod => new StageMember<TStage>(stageOf(pod), ClusterReader.IsReady(pod), IsLost(pod))),
+        .. ServerPods.Select(pod => new StageMember<TStage>(stageOf(pod), ClusterReader.IsReady(pod), IsAbsentServer(pod))),
         .. AgentPods.Where(_ => withAgents)
             .Select(pod => new StageMember<TStage>(stageOf(pod), ClusterReader.IsReady(pod), IsAbsent(pod))),
     ];
 
-    private bool IsLost(V1Pod server) => Observed.Pods.Any(pod => pod.IsLost && pod.Name == server.Metadata.Name);
+    private bool IsAbsentServer(V1Pod server) => Observed.Pods.Any(pod => pod.Name == server.Metadata.Name && IsAbsent(pod));
+
+    /// <summary>Without a leader, the last status has what the last one knew.</summary>
+    private bool IsAlive(string server) => Observed.Consensus is { } consensus
+        ? consensus.LiveServers.Contains(server, StringComparer.Ordinal)
+        : Cluster.Status?.Members?.Any(member => member.Name == server && member.Healthy) == true;
 }

@@ -89,6 +89,7 @@ public sealed record ServerPod
     public bool IsUnscheduled { get; init; }
 
     /// <summary>Its node has not responded for <see cref="ServerPlan.LostAfter"/>. No template causes that, and no restart helps.</summary>
+    /// <remarks>It may still run and vote, but its kubelet can return and stop it at any time, so no step relies on that vote.</remarks>
     public bool IsLost { get; init; }
 
     /// <summary>It was made without ACLs. If its container starts again, it reads them from the ConfigMap, but gets no token.</summary>

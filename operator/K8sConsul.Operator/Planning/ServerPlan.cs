@@ -233,9 +233,9 @@ public static class ServerPlan
         }
 
         // A removed server on a lost node may still run. It can become a voter again just before its kubelet stops it.
-        string[] removed = [.. observed.Pods.Where(pod => pod.IsLost && pod.Number > number).Select(pod => pod.Name)];
+        string[] removed = [.. observed.Pods.Where(pod => pod.IsLost && pod.Number >= number).Select(pod => pod.Name)];
         Peer[] staying = [.. consensus.Peers.Where(peer => peer != leaving && peer.IsVoter && !removed.Contains(peer.Name))];
-        if (staying.Length == 0 || staying.Count(peer => peer.IsHealthy) < Majority(staying.Length + removed.Length))
+        if (staying.Count(peer => peer.IsHealthy && !IsLost(peer, observed)) < Majority(staying.Length + removed.Length))
         {
             return new Wait(Operations.ScaleDown, $"without {name} too few healthy servers would stay");
         }
@@ -322,7 +322,7 @@ public static class ServerPlan
             return PodMissing;
         }
 
-        IEnumerable<Peer> present = consensus.Peers.Where(peer => !observed.Pods.Any(server => server.IsLost && server.Name == peer.Name));
+        IEnumerable<Peer> present = consensus.Peers.Where(peer => !IsLost(peer, observed));
         if (present.FirstOrDefault(peer => !peer.IsHealthy || !peer.IsVoter || peer.StableFor < Stabilisation) is { } peer)
         {
             return peer.IsHealthy && peer.IsVoter ? $"{peer.Name} has just become healthy" : $"{peer.Name} is not a healthy voter";
@@ -330,8 +330,11 @@ public static class ServerPlan
 
         // One or two servers tolerate no loss at all; they are restarted nevertheless, and there is no leader for a moment.
         int servers = Math.Max(consensus.Peers.Count, observed.Replicas ?? 0);
-        return servers > 2 && consensus.FailureTolerance < 1 ? "no further server may be missing" : null;
+        int lostVotes = consensus.Peers.Count(peer => peer is { IsVoter: true, IsHealthy: true } && IsLost(peer, observed));
+        return servers > 2 && consensus.FailureTolerance - lostVotes < 1 ? "no further server may be missing" : null;
     }
+
+    private static bool IsLost(Peer peer, Observed observed) => observed.Pods.Any(pod => pod.IsLost && pod.Name == peer.Name);
 
     private static Step? Missing(Observed observed, Consensus consensus, int replicas)
     {

@@ -130,7 +130,7 @@ internal sealed class MeshReconciler(KubeApi api, IConsulGateway consul, ObjectA
         }
 
         if (context.State is not { Consul: not null, Layout.Mesh: not null }
-            || context.State.Observed.Pods.Any(pod => pod is { IsOutdated: true, IsLost: false }))
+            || context.State.Observed.Pods.Any(pod => pod.IsOutdated && !context.State.IsAbsent(pod)))
         {
             return new MeshReport("WaitingForServers", "the servers are starting or being updated");
         }

@@ -1,0 +1,16 @@
+# The second server still votes, but its kubelet may return and stop it.
+wanted: {replicas: 1}
+observed:
+  isBootstrapped: true
+  replicas: 3
+  pods:
+    - {number: 0, name: consul-server-0, uid: uid-0, isReady: true}
+    - {number: 1, name: consul-server-1, uid: uid-1, isDeleting: true, isLost: true}
+    - {number: 2, name: consul-server-2, uid: uid-2, isReady: true}
+  consensus:
+    failureTolerance: 1
+    minQuorum: 3
+    peers:
+      - {id: id-0, name: consul-server-0, isVoter: true, isHealthy: true, isLeader: true, stableFor: "00:01:00"}
+      - {id: id-1, name: consul-server-1, isVoter: true, isHealthy: true, isLeader: false, stableFor: "00:01:00"}
+      - {id: id-2, name: consul-server-2, isVoter: true, isHealthy: true, isLeader: false, stableFor: "00:01:00"}
