@@ -48,7 +48,13 @@ public static class ServerPlan
             return WithoutLeader(wanted, observed);
         }
 
-        return Scale(wanted, observed, consensus, replicas)
+        Step? scaling = Scale(wanted, observed, consensus, replicas);
+        if (scaling is WaitForNode)
+        {
+            return Restart(wanted, observed, consensus) ?? scaling;
+        }
+
+        return scaling
             ?? Tidy(wanted, consensus, observed, replicas)
             ?? Restart(wanted, observed, consensus)
             ?? Missing(observed, consensus, replicas)
@@ -237,7 +243,8 @@ public static class ServerPlan
         Peer[] staying = [.. consensus.Peers.Where(peer => peer != leaving && peer.IsVoter && !removed.Contains(peer.Name))];
         if (staying.Count(peer => peer.IsHealthy && !IsLost(peer, observed)) < Majority(staying.Length + removed.Length))
         {
-            return new Wait(Operations.ScaleDown, $"without {name} too few healthy servers would stay");
+            string reason = $"without {name} too few healthy servers would stay";
+            return Unwell(observed, consensus) is null ? new WaitForNode(reason) : new Wait(Operations.ScaleDown, reason);
         }
 
         return leaving.IsLeader
@@ -248,7 +255,7 @@ public static class ServerPlan
     /// <summary>Whether a server is away that will probably be back: the next one has to wait for it.</summary>
     private static string? Returning(Observed observed, string? except)
     {
-        if (observed.Pods.Count < observed.Replicas)
+        if (LacksPod(observed))
         {
             return PodMissing;
         }
@@ -317,7 +324,7 @@ public static class ServerPlan
             return $"{pod.Name} is not ready";
         }
 
-        if (observed.Pods.Count < observed.Replicas)
+        if (LacksPod(observed))
         {
             return PodMissing;
         }
@@ -333,6 +340,9 @@ public static class ServerPlan
         int lostVotes = consensus.Peers.Count(peer => peer is { IsVoter: true, IsHealthy: true } && IsLost(peer, observed));
         return servers > 2 && consensus.FailureTolerance - lostVotes < 1 ? "no further server may be missing" : null;
     }
+
+    /// <summary>The pod of a removed server stays for as long as its node is lost, and must not stand in for a missing one.</summary>
+    private static bool LacksPod(Observed observed) => observed.Pods.Count(pod => pod.Number < observed.Replicas) < observed.Replicas;
 
     private static bool IsLost(Peer peer, Observed observed) => observed.Pods.Any(pod => pod.IsLost && pod.Name == peer.Name);
 

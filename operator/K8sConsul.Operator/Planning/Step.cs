@@ -14,7 +14,7 @@ public sealed record Rest() : Step("", "");
 
 public record Wait(string Operation, string Reason) : Step(Operation, Reason);
 
-/// <summary>Everything is as wanted, except for servers on lost nodes, and the quorum allows restarts without them.</summary>
+/// <summary>Only servers on lost nodes keep the cluster from being as wanted, and the quorum allows restarts without them.</summary>
 public sealed record WaitForNode(string Reason) : Wait("", Reason);
 
 /// <summary>Waits for what will not come by itself.</summary>
