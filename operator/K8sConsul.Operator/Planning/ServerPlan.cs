@@ -145,6 +145,12 @@ public static class ServerPlan
             return new RecoverQuorum(observed.Logs.OrderByDescending(log => log.Term).ThenByDescending(log => log.Index).ThenBy(log => log.Name, StringComparer.Ordinal).First().Name);
         }
 
+        // The leader adds a removed server again if its kubelet fails to stop it. The quorum may need it when that kubelet returns.
+        if (observed.KnownReplicas > observed.Replicas)
+        {
+            return new CreateServers(observed.KnownReplicas, Operations.ScaleDown, "removed servers start again to restore the quorum");
+        }
+
         return new Stuck(
             "", "the quorum is lost: most servers cannot be reached or have lost their data. If they cannot come back, give them up with the annotation k8sconsul.io/recover-quorum");
     }

@@ -20,7 +20,7 @@ public sealed record WaitForNode(string Reason) : Wait("", Reason);
 /// <summary>Waits for what will not come by itself.</summary>
 public sealed record Stuck(string Operation, string Reason) : Step(Operation, Reason);
 
-/// <summary>Makes the StatefulSet, or gives it more servers before the first election.</summary>
+/// <summary>Makes the StatefulSet, or gives it more servers while there is no leader.</summary>
 public sealed record CreateServers(int Replicas, string Operation, string Reason) : Step(Operation, Reason);
 
 public sealed record AddServer(int Replicas, string Reason) : Step(Operations.ScaleUp, Reason)
