@@ -238,6 +238,13 @@ public static class ServerPlan
             return new Wait(Operations.ScaleDown, returning);
         }
 
+        // A server that outlived its removal was added again, and autopilot keeps it for the sake of the former number of servers.
+        IEnumerable<Peer> surplus = consensus.Peers.Where(peer => NumberOf(peer.Name) > number && NumberOf(peer.Name) < int.MaxValue);
+        if (surplus.FirstOrDefault(peer => !peer.IsHealthy && !observed.Pods.Any(pod => pod.Name == peer.Name)) is { } dead)
+        {
+            return new RemoveServer(dead.Name, dead.Id, replicas, $"{dead.Name} has stopped, but is still a peer");
+        }
+
         Peer? leaving = consensus.Peers.FirstOrDefault(peer => peer.Name == name && name.Length > 0);
         if (leaving is null)
         {
