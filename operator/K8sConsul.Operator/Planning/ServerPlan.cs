@@ -103,9 +103,11 @@ public static class ServerPlan
             && !IsHealthyPeer(observed.Consensus, pod.Name) && !MayBeElecting(pod, observed));
 
     /// <summary>No server is ready during an election, and the election may need each one that runs.</summary>
+    /// <remarks>One that has been unready for longer counts too: it may have voted all the time, on a node without a kubelet.</remarks>
     private static bool MayBeElecting(ServerPod pod, Observed observed) =>
-        observed is { IsBootstrapped: true, Consensus: null } && !pod.IsPending && pod.NotReadyFor < LeaderlessLimit
-        && (observed.LeaderlessFor < LeaderlessLimit || observed.Pods.Any(other => other is { IsReady: true, IsOutdated: true }));
+        observed is { IsBootstrapped: true, Consensus: null } && !pod.IsPending
+        && (observed.LeaderlessFor < LeaderlessLimit
+            || (pod.NotReadyFor < LeaderlessLimit && observed.Pods.Any(other => other is { IsReady: true, IsOutdated: true })));
 
     private static bool LacksClaim(ServerPod pod, Observed observed) =>
         pod is { IsUnscheduled: true, IsDeleting: false } && !observed.Volumes.Any(volume => volume.Number == pod.Number);
