@@ -62,6 +62,9 @@ internal sealed class ConsulProcess
     /// <summary>It has worked with a leader since it started.</summary>
     public bool HasJoined { get; set; }
 
+    /// <summary>For some time, nothing could restart it or update its files.</summary>
+    public bool HasLostKubelet { get; set; }
+
     public TlsStage Tls => (Certificate, _verifiesOutgoing, _verifiesIncoming) switch
     {
         (null, _, _) => TlsStage.Off,

@@ -28,7 +28,8 @@ internal sealed class Goals(World world)
     /// <summary>Whenever a quorum can run, every change reaches all healthy nodes.</summary>
     /// <remarks>
     /// There are exceptions. No server restarts if the quorum needs it, and gossip encryption and its key wait for every server. A server
-    /// or several agents that fit no node look like a bad template, so they may stop their rollout.
+    /// or several agents that fit no node look like a bad template, so they may stop their rollout. TLS, ACLs and the CA wait for a
+    /// server that runs without its kubelet: it cannot follow them, and must not be cut off.
     /// </remarks>
     public string? LackOnHealthyNodes()
     {
@@ -36,7 +37,7 @@ internal sealed class Goals(World world)
         SimulatedPod[] servers = [.. world.ServerPods.Where(CanRun)];
         bool allCanRun = servers.Length == world.ServerPods.Count();
         int voters = servers.Count(server => consul.IsVoter(server.Volume!.Data));
-        if (!allCanRun && voters < consul.Majority)
+        if (!allCanRun && voters < consul.Majority && consul.Leader is null)
         {
             return null;
         }
@@ -64,9 +65,10 @@ internal sealed class Goals(World world)
         }
 
         bool canRestart = allCanRun || (voters > consul.Majority && world.ServerPods.All(static pod => pod.Node is not null));
+        bool canChangeStage = canRestart && consul.Servers.All(static server => server.Pod.Node!.HasKubelet);
         SimulatedPod[] all = [.. servers, .. agents];
         return First(canRestart ? all : agents, process => LackOfTemplate(process, Spec))
-            ?? First(canRestart ? all : [], process => LackOfTlsOrAcls(process, Spec) ?? LackOfCertificate(process))
+            ?? First(canChangeStage ? all : [], process => LackOfTlsOrAcls(process, Spec) ?? LackOfCertificate(process))
             ?? First(allCanRun ? all : [], process => LackOfEncryption(process, Spec) ?? LackOfKey(process));
     }
 

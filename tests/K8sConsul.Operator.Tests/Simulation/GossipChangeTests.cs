@@ -4,26 +4,24 @@ namespace K8sConsul.Operator.Tests.Simulation;
 
 public sealed class GossipChangeTests
 {
-    private const int StepsMax = 200;
-
     [Fact]
     public async Task A_new_agent_joins_while_a_rotation_of_the_gossip_key_waits_for_a_server()
     {
         using var world = new World(new SeededRandom(1), nodes: 3, hasLocalVolumes: true, "image: v1, agents: {maxUnavailable: 1}");
-        await RunUntilAsync(world, () => world.Cluster.Status?.Phase == "Ready");
+        await world.RunUntilAsync(() => world.Cluster.Status?.Phase == "Ready");
         ConsulProcess leader = world.Consul.Leader!;
         string former = leader.Keyring![0];
         world.Annotate("rotate-gossip-key", "now");
-        await RunUntilAsync(world, () => leader.Keyring[0] != former);
+        await world.RunUntilAsync(() => leader.Keyring[0] != former);
 
         SimulatedNode away = world.ServerPods.First(pod => pod != leader.Pod).Node!;
         world.Stop(away);
         world.AddNode(isVirtual: false);
-        await RunUntilAsync(world, () => world.AgentOf(world.Nodes[^1]) is { Works: true });
+        await world.RunUntilAsync(() => world.AgentOf(world.Nodes[^1]) is { Works: true });
         Assert.Contains(former, leader.Keyring);
 
         world.Heal(away);
-        await RunUntilAsync(world, () => new Goals(world).LackOfRest() is null);
+        await world.RunUntilAsync(() => new Goals(world).LackOfRest() is null);
         Assert.DoesNotContain(former, leader.Keyring);
     }
 
@@ -32,21 +30,12 @@ public sealed class GossipChangeTests
     {
         using var world = new World(new SeededRandom(1), nodes: 3, hasLocalVolumes: true, "image: v1, agents: {maxUnavailable: 1}");
         world.Stop(world.Nodes[2]);
-        await RunUntilAsync(world, () => world.Consul.Servers.Any());
+        await world.RunUntilAsync(() => world.Consul.Servers.Any());
 
         world.Change("gossip: {encryption: false}");
         world.Heal(world.Nodes[2]);
-        await RunUntilAsync(world, () => new Goals(world).LackOfRest() is null && world.Consul.Leader is not null);
+        await world.RunUntilAsync(() => new Goals(world).LackOfRest() is null && world.Consul.Leader is not null);
 
         Assert.All(world.Consul.Processes, static process => Assert.Null(process.Keyring));
-    }
-
-    private static async Task RunUntilAsync(World world, Func<bool> isReached)
-    {
-        for (int step = 0; !isReached(); step++)
-        {
-            Assert.True(step < StepsMax, world.History);
-            await world.StepAsync();
-        }
     }
 }

@@ -10,6 +10,7 @@ internal sealed class Invariants(World world)
     private bool _wasReady;
 
     /// <summary>No change cuts a member off that was working. A new cluster gets its settings without stages.</summary>
+    /// <remarks>No change waits for an agent without a kubelet, so that one may be cut off. A server may not, because it votes.</remarks>
     public void CheckMembers()
     {
         _wasReady |= world.Cluster.Status?.Phase == "Ready";
@@ -18,7 +19,11 @@ internal sealed class Invariants(World world)
             return;
         }
 
-        ConsulProcess[] members = [.. world.Consul.Processes.Where(static process => process is { HasJoined: true, Pod.DeletedAt: null })];
+        ConsulProcess[] members =
+        [
+            .. world.Consul.Processes.Where(static process => process is { HasJoined: true, Pod.IsStopping: false })
+                .Where(static process => process.Pod.IsServer || !process.HasLostKubelet),
+        ];
         foreach (ConsulProcess server in members.Where(static member => member.Pod.IsServer))
         {
             foreach (ConsulProcess member in members)

@@ -4,7 +4,7 @@ using K8sConsul.Controllers.Api;
 
 namespace K8sConsul.Operator.Tests.Simulation;
 
-/// <summary>Starts and stops containers, and reports their state. For a node that is off, it does what the node controller does.</summary>
+/// <summary>Starts and stops containers, and reports their state. For a silent node, it does what the node controller does.</summary>
 internal sealed class Kubelets(World world)
 {
     private static readonly TimeSpan _nodeMonitorGracePeriod = TimeSpan.FromSeconds(50);
@@ -18,7 +18,7 @@ internal sealed class Kubelets(World world)
     {
         foreach (SimulatedNode node in world.Nodes)
         {
-            node.IsUnreachable = world.Now - node.OffSince >= _nodeMonitorGracePeriod;
+            node.IsUnreachable = world.Now - node.SilentSince >= _nodeMonitorGracePeriod;
         }
 
         foreach (SimulatedPod pod in world.Pods.ToList())
@@ -92,7 +92,7 @@ internal sealed class Kubelets(World world)
             world.Publish(pod);
         }
 
-        if (pod.IsServer && world.Now - pod.Node!.OffSince >= _nodeMonitorGracePeriod + _defaultToleration)
+        if (pod.IsServer && world.Now - pod.Node!.SilentSince >= _nodeMonitorGracePeriod + _defaultToleration)
         {
             world.Delete(pod, "the taint of its node");
         }

@@ -18,6 +18,10 @@ internal sealed class Scenario : IDisposable
     private const int StepsAtGoal = 5;
 
     private readonly SeededRandom _random;
+
+    /// <summary>Only in some runs, so that the others keep their density of power failures.</summary>
+    private readonly bool _losesKubelets;
+
     private int _image = 1;
 
     /// <summary>The change that corrects the spec. Null: the spec is good.</summary>
@@ -26,6 +30,7 @@ internal sealed class Scenario : IDisposable
     public Scenario(ulong seed)
     {
         _random = new SeededRandom(seed);
+        _losesKubelets = seed % 5 is 0 or 4;
         string spec = $"image: v1, servers: {{replicas: {Pick(1, 3, 3, 3, 5)}}}, acl: {{enabled: {Pick("true", "false", "false")}}}, "
             + $"tls: {{mode: {Pick("auto", "'off'")}}}, gossip: {{encryption: {Pick("true", "true", "false")}}}, "
             + $"agents: {{dataDirectoryHostPath: {Pick("/data", "null", "null")}, maxUnavailable: {(seed % 4 == 3 ? 2 : 1)}}}";
@@ -126,9 +131,18 @@ internal sealed class Scenario : IDisposable
         {
             World.Vanish(node);
         }
+        else if (_losesKubelets && choice == 2)
+        {
+            // It may have lost its kubelet before.
+            World.Stop(node);
+        }
         else if (!node.IsHealthy)
         {
             World.Heal(node);
+        }
+        else if (_losesKubelets && choice > 5)
+        {
+            World.StopKubelet(node);
         }
         else if (choice < 5)
         {

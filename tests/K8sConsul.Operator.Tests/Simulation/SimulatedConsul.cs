@@ -16,6 +16,9 @@ internal sealed class SimulatedConsul(World world)
 
     public int MinQuorum { get; set; }
 
+    /// <summary>Plants a fault: the operator takes every server on a lost node for dead.</summary>
+    public bool HidesLiveServers { get; set; }
+
     public HashSet<string> Tokens { get; } = [];
 
     /// <summary>The names that gossip knows, alive or not: those of the agents' nodes, and those of the servers' pods.</summary>
@@ -30,12 +33,12 @@ internal sealed class SimulatedConsul(World world)
 
     public int Majority => (Voters / 2) + 1;
 
-    /// <summary>Whether there will be a quorum when the pods that are being deleted have stopped.</summary>
+    /// <summary>Whether there will be a quorum without the pods that are stopping, and without the surplus ones.</summary>
     public bool KeepsQuorum
     {
         get
         {
-            ConsulProcess[] staying = [.. Servers.Where(server => server.Pod.DeletedAt is null && !world.IsSurplus(server.Pod))];
+            ConsulProcess[] staying = [.. Servers.Where(server => !server.Pod.IsStopping && !world.IsSurplus(server.Pod))];
             return staying.Any(server => CanLead(server, staying));
         }
     }
@@ -92,12 +95,14 @@ internal sealed class SimulatedConsul(World world)
 
     public Consensus View()
     {
-        string[] gone = [.. Members.Except(Processes.Where(process => process.GossipsWith(Leader!)).Select(NameOf))];
+        string[] alive = [.. Processes.Where(process => process.GossipsWith(Leader!)).Select(NameOf)];
+        string[] gone = [.. Members.Except(alive)];
         return new Consensus
         {
             Peers = [.. Peers.Select(ViewOf)],
             FailureTolerance = Math.Max(0, Peers.Count(peer => peer.IsVoter && IsHealthy(peer)) - Majority),
             MinQuorum = MinQuorum,
+            LiveServers = HidesLiveServers ? [] : [.. alive.Where(IsServerName)],
             GoneMembers = [.. gone.Where(IsServerName)],
             FailedAgents = [.. gone.Where(static name => !IsServerName(name))],
         };
@@ -130,7 +135,7 @@ internal sealed class SimulatedConsul(World world)
 
     private void Admit(ConsulProcess leader)
     {
-        foreach (ConsulProcess process in Processes.Where(process => process.Pod.DeletedAt is null && Obstacle(process, leader) is null))
+        foreach (ConsulProcess process in Processes.Where(process => !process.Pod.IsStopping && Obstacle(process, leader) is null))
         {
             process.HasJoined = true;
             Members.Add(NameOf(process));

@@ -12,22 +12,22 @@ internal sealed class SimulatedNode(string name, bool isVirtual = false)
 
     public bool IsVirtual { get; } = isVirtual;
 
-    /// <summary>Null: it has power.</summary>
-    public DateTime? OffSince { get; set; }
+    /// <summary>Since when its kubelet is silent, with or without the node's power. Null: it reports.</summary>
+    public DateTime? SilentSince { get; set; }
 
-    /// <summary>The node controller has noticed that it is off.</summary>
+    /// <summary>The node controller has noticed the silence.</summary>
     public bool IsUnreachable { get; set; }
 
     /// <summary>Its pods keep running, but other workloads take all room that becomes free.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>It was off or full, and no agent has become ready on it since. A failure there says nothing about a template.</summary>
+    /// <summary>It was silent or full, and no agent has become ready on it since. A failure there says nothing about a template.</summary>
     public bool IsSuspect { get; set; }
 
     /// <summary>For agents with a host path.</summary>
     public DataDirectory HostPath { get; } = new();
 
-    public bool HasKubelet => !IsVirtual && OffSince is null;
+    public bool HasKubelet => !IsVirtual && SilentSince is null;
 
     public bool IsHealthy => HasKubelet && !IsFull;
 

@@ -56,8 +56,11 @@ internal sealed class SimulatedPod
 
     public bool IsServer => Volume is not null;
 
-    /// <summary>As the API server shows it, which is out of date while the node is off.</summary>
+    /// <summary>As the API server shows it, which is out of date while the node is silent.</summary>
     public bool IsReady => Content.Status.Conditions.Any(static condition => condition is { Type: "Ready", Status: "True" });
+
+    /// <summary>A deleted pod runs on for as long as it has no kubelet.</summary>
+    public bool IsStopping => DeletedAt is not null && Node is { HasKubelet: true };
 
     public bool Works => IsReady && DeletedAt is null && Process is not null;
 

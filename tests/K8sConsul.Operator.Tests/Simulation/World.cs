@@ -15,6 +15,8 @@ internal sealed class World : IDisposable
     public const string Servers = Name + "-server";
     public const string Agents = Name + "-client";
 
+    private const int StepsMax = 400;
+
     private static readonly DateTime _start = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     private readonly List<string> _history = [];
@@ -106,6 +108,15 @@ internal sealed class World : IDisposable
         }
     }
 
+    public async Task RunUntilAsync(Func<bool> isReached)
+    {
+        for (int step = 0; !isReached(); step++)
+        {
+            Assert.True(step < StepsMax, History);
+            await StepAsync();
+        }
+    }
+
     /// <summary>Makes the present step fail at its end. The controller would catch an exception.</summary>
     public void Require(bool holds, string violation)
     {
@@ -141,10 +152,21 @@ internal sealed class World : IDisposable
     public void Stop(SimulatedNode node)
     {
         Log($"NODE: {node.Name} stops");
-        node.OffSince = Now;
+        node.SilentSince ??= Now;
         foreach (SimulatedPod pod in Pods.Where(pod => pod.Node == node))
         {
             pod.Process = null;
+        }
+    }
+
+    /// <summary>The node's kubelet dies, or loses the API server. Its processes go on, and still reach the others.</summary>
+    public void StopKubelet(SimulatedNode node)
+    {
+        Log($"NODE: {node.Name} loses its kubelet");
+        node.SilentSince ??= Now;
+        foreach (ConsulProcess process in Consul.Processes.Where(process => process.Pod.Node == node))
+        {
+            process.HasLostKubelet = true;
         }
     }
 
@@ -157,7 +179,7 @@ internal sealed class World : IDisposable
     public void Heal(SimulatedNode node)
     {
         Log($"NODE: {node.Name} is well again");
-        node.OffSince = null;
+        node.SilentSince = null;
         node.IsFull = false;
         node.IsSuspect = AgentOf(node) is not { Works: true };
     }
