@@ -164,7 +164,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             VolumeTemplateSize = template is null ? 0 : SizeOf(template),
             VolumeTemplateClass = template?.Spec.StorageClassName,
             Pods = [.. state.ServerPods.Select(pod => PodOf(pod, state))],
-            Volumes = [.. state.Claims.Select(claim => VolumeOf(claim, state.Layout)).OrderBy(volume => volume.Number)],
+            Volumes = [.. state.Claims.Select(claim => VolumeOf(claim, state)).OrderBy(volume => volume.Number)],
         };
     }
 
@@ -189,16 +189,16 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         && pod.Metadata.Label("controller-revision-hash") is { } own && own != revision
         && !Recovery.IsOnlyDifference(pod, servers);
 
-    private static Volume VolumeOf(V1PersistentVolumeClaim claim, ClusterLayout layout) => new()
+    private static Volume VolumeOf(V1PersistentVolumeClaim claim, ClusterState state) => new()
     {
-        Number = Ownership.OrdinalOf(claim, layout)!.Value,
+        Number = Ownership.OrdinalOf(claim, state.Layout)!.Value,
         Claim = claim.Metadata.Name,
         Size = SizeOf(claim),
         Class = claim.Spec.StorageClassName,
         IsUnbound = claim.Spec is { VolumeName: null or "", DataSource: null, DataSourceRef: null, Selector: null },
-        IsForeign = !Ownership.IsOwnedClaim(claim, layout),
+        IsForeign = !Ownership.IsOwnedClaim(claim, state.Layout),
         IsDeleting = claim.Metadata.DeletionTimestamp is not null,
-        IsKept = claim.Metadata.CreationTimestamp < layout.Cluster.Metadata.CreationTimestamp,
+        IsKept = claim.Metadata.CreationTimestamp < (state.Servers?.Metadata ?? state.Cluster.Metadata).CreationTimestamp,
     };
 
     private static long SizeOf(V1PersistentVolumeClaim claim) =>

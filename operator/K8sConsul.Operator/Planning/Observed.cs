@@ -110,7 +110,7 @@ public sealed record Volume
     /// <summary>It has no volume and no data source, so deleting it loses nothing.</summary>
     public bool IsUnbound { get; init; }
 
-    /// <summary>It is older than the ConsulCluster, so an earlier cluster of that name may have left its data there.</summary>
+    /// <summary>It is older than the StatefulSet, so an earlier cluster or an interrupted bootstrap may have left its data there.</summary>
     public bool IsKept { get; init; }
 
     /// <summary>The user created it, and the operator neither changes nor deletes it.</summary>

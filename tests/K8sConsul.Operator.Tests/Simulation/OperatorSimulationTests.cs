@@ -11,6 +11,8 @@ public sealed class OperatorSimulationTests
     [InlineData(2)]
     [InlineData(53)]
     [InlineData(72)]
+    [InlineData(470)]
+    [InlineData(505)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]

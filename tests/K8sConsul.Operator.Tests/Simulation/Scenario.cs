@@ -154,11 +154,12 @@ internal sealed class Scenario : IDisposable
         }
     }
 
-    /// <summary>Without the data of a majority, only the user can recover the quorum.</summary>
+    /// <summary>Without the data of a majority, or before the operator has seen a leader, only the user can recover the quorum.</summary>
     private bool CanVanish(SimulatedNode node)
     {
         int intact = World.Volumes.Count(volume => World.Consul.IsVoter(volume.Data) && volume.Node != node && !IsLost(volume));
-        return World.Nodes.Count(static other => !other.IsVirtual) > 2 && intact >= World.Consul.Majority;
+        return World.Nodes.Count(static other => !other.IsVirtual) > 2 && intact >= World.Consul.Majority
+            && World.Cluster.Status?.Bootstrapped == true;
     }
 
     private bool IsLost(SimulatedVolume volume) => volume.Node is not null && !World.Nodes.Contains(volume.Node);

@@ -30,7 +30,7 @@ internal sealed class SimulatedGateway(World world) : IConsulGateway
     public Task<IReadOnlyList<LogPosition>> LogsAsync(
         IReadOnlyList<(string Name, string Address)> servers, CancellationToken cancellation) =>
         Task.FromResult<IReadOnlyList<LogPosition>>(
-            [.. servers.Where(server => At(server.Address) is not null).Select(static server => new LogPosition { Name = server.Name })]);
+            [.. servers.Select(server => At(server.Address)).OfType<ConsulProcess>().Select(LogOf)]);
 
     public Task TransferLeadershipAsync(string address, string toId, CancellationToken cancellation) =>
         WriteAsync(() => Consul.Lead(Consul.ProcessOf(Consul.Peers.Single(peer => peer.Id == toId))!), cancellation);
@@ -103,6 +103,9 @@ internal sealed class SimulatedGateway(World world) : IConsulGateway
     public Task<string?> JoinWanAsync(string address, string other, CancellationToken cancellation) => throw new NotSupportedException();
 
     private ConsulProcess? At(string address) => Consul.Processes.FirstOrDefault(process => process.Pod.Content.Status.PodIP == address);
+
+    private LogPosition LogOf(ConsulProcess server) =>
+        new() { Name = server.Pod.Name, Index = Consul.Peers.Exists(peer => peer.Data == server.Data) ? 1 : 0 };
 
     private bool KnowsLeader(string address) =>
         At(address) is { } server && Consul.Leader is not null && Consul.IsReady(server)
