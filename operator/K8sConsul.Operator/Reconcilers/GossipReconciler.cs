@@ -44,7 +44,8 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
 
         // The key changes only while gossip is fully encrypted, because gossip distributes it.
         PodGossip source = !hasKeyInUse || (present.Stage == GossipStage.On && wanted.Stage == GossipStage.On) ? wanted : present;
-        V1Secret secret = source.SecretName == context.Layout.GossipSecretName && IsGenerated(context)
+        bool isGenerated = source.SecretName == context.Layout.GossipSecretName && IsGenerated(context);
+        V1Secret secret = isGenerated
             ? await _rotation.EnsureSecretAsync(context.Layout, cancellation)
             : await api.RequireSecretAsync(context.Layout, source.SecretName, cancellation);
         string key = ValidKey(secret, source.SecretKey);
@@ -56,9 +57,14 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
         // Turning encryption off deletes the stored keyrings, so the key in use must be that of the Secret.
         bool checksKeyring = context.GossipKeyId != GossipRotation.IdOf(key) || wanted.Stage == GossipStage.Off;
         if (hasKeyInUse && present.Stage == GossipStage.On
-            && (await _rotation.ContinueRequestAsync(context, IsGenerated(context) && source == wanted ? secret : null, cancellation)
+            && (await _rotation.ContinueRequestAsync(context, isGenerated ? secret : null, cancellation)
                 || (checksKeyring && !await _rotation.ChangeToAsync(context, key, cancellation))))
         {
+            if (wanted.Stage == GossipStage.Off)
+            {
+                context.Rollout ??= new Wait(Operations.ChangeGossip, "gossip encryption is turned off once all members use one key");
+            }
+
             return;
         }
 

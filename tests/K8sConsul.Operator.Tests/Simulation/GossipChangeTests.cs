@@ -4,8 +4,10 @@ namespace K8sConsul.Operator.Tests.Simulation;
 
 public sealed class GossipChangeTests
 {
-    [Fact]
-    public async Task A_new_agent_joins_while_a_rotation_of_the_gossip_key_waits_for_a_server()
+    [Theory]
+    [InlineData("true")]
+    [InlineData("false")]
+    public async Task A_new_agent_joins_while_a_rotation_of_the_gossip_key_waits_for_a_server(string encryption)
     {
         using var world = new World(new SeededRandom(1), nodes: 3, hasLocalVolumes: true, "image: v1, agents: {maxUnavailable: 1}");
         await world.RunUntilAsync(() => world.Cluster.Status?.Phase == "Ready");
@@ -16,6 +18,7 @@ public sealed class GossipChangeTests
 
         SimulatedNode away = world.ServerPods.First(pod => pod != leader.Pod).Node!;
         world.Stop(away);
+        world.Change($"gossip: {{encryption: {encryption}}}");
         world.AddNode(isVirtual: false);
         await world.RunUntilAsync(() => world.AgentOf(world.Nodes[^1]) is { Works: true });
         Assert.Contains(former, leader.Keyring);
