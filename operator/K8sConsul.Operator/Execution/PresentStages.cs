@@ -17,9 +17,12 @@ internal static class PresentStages
     {
         ClusterLayout layout = state.Layout;
         ConsulClusterStatus? status = state.Servers is null ? state.Cluster.Status : null;
+
+        // A pod terminates for as long as its node is lost, and may have a stage of TLS that the others left long ago.
+        IEnumerable<V1Pod> pods = state.ServerPods.Where(pod => pod.Metadata.DeletionTimestamp is null || status?.Tls?.Stage is null);
         V1PodTemplateSpec[] servers = state.Servers is { } statefulSet
             ? [statefulSet.Spec.Template]
-            : [.. state.ServerPods.Select(pod => new V1PodTemplateSpec { Metadata = pod.Metadata, Spec = pod.Spec })];
+            : [.. pods.Select(pod => new V1PodTemplateSpec { Metadata = pod.Metadata, Spec = pod.Spec })];
         V1PodTemplateSpec[] all = state is { Servers: null, Agents: { } agents } ? [.. servers, agents.Spec.Template] : servers;
 
         PodGossip? gossip = all.Select(pod => PodGossip.Of(pod.Spec)).MaxBy(pod => pod.Stage);

@@ -1,0 +1,23 @@
+using K8sConsul.Gossip;
+using K8sConsul.Operator.Planning;
+
+namespace K8sConsul.Operator.Tests.Simulation;
+
+public sealed class TlsChangeTests
+{
+    [Fact]
+    public async Task A_pod_on_a_lost_node_brings_no_stage_back_when_the_StatefulSet_is_made_again()
+    {
+        const string Spec = "image: v1, servers: {replicas: 5}, tls: {mode: auto}, agents: {maxUnavailable: 1}";
+        using var world = new World(new SeededRandom(1), nodes: 5, hasLocalVolumes: true, Spec);
+        await world.RunUntilAsync(() => world.Cluster.Status?.Phase == "Ready");
+        world.Stop(world.Nodes[^1]);
+        world.Change("tls: {mode: 'off'}");
+        await world.RunUntilAsync(() => world.Consul.Processes.All(static process => process.Tls == TlsStage.Off));
+
+        world.Change("servers: {storage: {size: 20Gi}}");
+        await world.RunUntilAsync(() => world.History.Contains("GrowVolume", StringComparison.Ordinal));
+
+        Assert.Equal(nameof(TlsStage.Off), world.Cluster.Status!.Tls!.Stage);
+    }
+}
