@@ -181,6 +181,8 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         IsUnscheduled = string.IsNullOrEmpty(pod.Spec.NodeName),
         IsLost = PodTrouble.IsLost(pod, state.Now),
         PredatesAcls = !HasAcls(pod),
+        OutlivesTls = HasCertificate(pod) && state.Servers is { } servers
+            && ClusterCertificates.StageOf(servers.Spec.Template.Metadata) == TlsStage.Off,
     };
 
     /// <summary>While the StatefulSet's controller has not seen the newest template, nobody can tell which pods have it.</summary>

@@ -94,6 +94,9 @@ public sealed record ServerPod
 
     /// <summary>It was made without ACLs. If its container starts again, it reads them from the ConfigMap, but gets no token.</summary>
     public bool PredatesAcls { get; init; }
+
+    /// <summary>It was made with TLS, which is now off. If its container starts again, it reads that, but is asked by HTTPS.</summary>
+    public bool OutlivesTls { get; init; }
 }
 
 public sealed record Volume

@@ -125,6 +125,13 @@ public static class ServerPlan
             return new RestartServer(early.Name, early.Uid, $"{early.Name} has ACLs, but not their management token");
         }
 
+        bool mayBeElecting = observed.IsBootstrapped && observed.LeaderlessFor < LeaderlessLimit;
+        if (!mayBeElecting && readyPods == observed.Replicas
+            && observed.Pods.LastOrDefault(pod => pod is { IsOutdated: true, OutlivesTls: true }) is { } late)
+        {
+            return new RestartServer(late.Name, late.Uid, $"{late.Name} was made with TLS, and cannot be queried since TLS is off");
+        }
+
         if (observed.LeaderlessFor >= LeaderlessLimit && (observed.IsDenied || readyPods == observed.Replicas))
         {
             return new Stuck(Operations.Connect, observed.IsDenied
