@@ -20,7 +20,9 @@ internal static class PodDiagnosis
     /// <returns>Null: no server has a known problem.</returns>
     public static string? OfServers(ClusterState state)
     {
-        string? problem = state.ServerPods.Select(pod => Of(pod, state) ?? NotJoining(pod, state))
+        // A server that does not join needs the user, so another one's node must not hide it.
+        string? problem = state.ServerPods.Where(pod => Of(pod, state) is null).Select(pod => NotJoining(pod, state))
+            .Concat(state.ServerPods.Select(pod => Of(pod, state)))
             .FirstOrDefault(found => found is not null);
         return problem is null && state is { ServerPods.Count: 0, Servers.Metadata: { } servers } && IsOld(servers.CreationTimestamp, state)
             ? $"no pod was created; the Events of the StatefulSet {servers.Name} say why"

@@ -75,6 +75,12 @@ internal sealed class ServerReplacementReconciler(KubeApi api, IConsulGateway co
             return "the StatefulSet is not up to date yet";
         }
 
+        if (state.Observed.Consensus?.Peers.All(peer => peer.Name != server) == true)
+        {
+            // The leader has a quorum without it.
+            return null;
+        }
+
         // Autopilot notices a terminating server only later.
         Peer[] voters = [.. state.Observed.Consensus?.Peers.Where(peer => peer.IsVoter) ?? []];
         int others = voters.Count(
