@@ -41,7 +41,7 @@ public enum GossipStep
 /// <summary>
 /// Changes the key without a restart of the servers. At each point every member knows the key that any other encrypts with, so a failure anywhere
 /// leaves a pool that works. A pod that starts between <see cref="GossipStep.Use"/> and <see cref="GossipStep.Store"/> has the former key alone
-/// and cannot join: it is restarted at the end.
+/// and cannot join: it is restarted when the next key is stored.
 /// </summary>
 public static class GossipPlan
 {

@@ -133,6 +133,10 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
             case GossipStep.Use:
                 await consul.UseKeyAsync(address, keys.Next!, cancellation);
                 break;
+            case GossipStep.Store:
+                // The later steps may wait long for a server. This comes before the write, so that a crash does not skip it.
+                await api.DeletePodsAsync(AgentsOutsidePool(context.State), cancellation);
+                break;
             case GossipStep.Remove:
                 await consul.RemoveKeyAsync(address, keys.Former!, cancellation);
                 break;

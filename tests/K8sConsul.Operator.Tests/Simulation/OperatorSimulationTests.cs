@@ -14,6 +14,7 @@ public sealed class OperatorSimulationTests
     [InlineData(470)]
     [InlineData(505)]
     [InlineData(2124)]
+    [InlineData(2146)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]
