@@ -19,6 +19,9 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
     /// <summary>A server that does not answer in this time is as good as one that is not there.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>If a member is silent, a server says so after gossip's own timeout, which is 13 seconds among 5,000 members.</summary>
+    private static readonly TimeSpan _keyringTimeout = TimeSpan.FromSeconds(20);
+
     private readonly ConcurrentDictionary<string, ConsulClient> _clients = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, AgentAccess> _access = new(StringComparer.Ordinal);
 
@@ -231,14 +234,17 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
 
     /// <summary>The keys of the LAN pool, which every agent of the cluster is in. The answer has the pools of all datacenters.</summary>
     public async Task<KeyringResponse> KeyringAsync(string address, string datacenter, CancellationToken cancellation) =>
-        (await AskAsync(ClientOf(address), OperatorApi.Keyring(), cancellation).ConfigureAwait(false)).Single(pool => !pool.WAN && pool.Datacenter == datacenter);
+        (await AskAsync(ClientOf(address), OperatorApi.Keyring(), _keyringTimeout, cancellation).ConfigureAwait(false))
+            .Single(pool => !pool.WAN && pool.Datacenter == datacenter);
 
     public Task InstallKeyAsync(string address, string key, CancellationToken cancellation) =>
-        AskAsync(ClientOf(address), OperatorApi.InstallKey(key), cancellation);
+        AskAsync(ClientOf(address), OperatorApi.InstallKey(key), _keyringTimeout, cancellation);
 
-    public Task UseKeyAsync(string address, string key, CancellationToken cancellation) => AskAsync(ClientOf(address), OperatorApi.UseKey(key), cancellation);
+    public Task UseKeyAsync(string address, string key, CancellationToken cancellation) =>
+        AskAsync(ClientOf(address), OperatorApi.UseKey(key), _keyringTimeout, cancellation);
 
-    public Task RemoveKeyAsync(string address, string key, CancellationToken cancellation) => AskAsync(ClientOf(address), OperatorApi.RemoveKey(key), cancellation);
+    public Task RemoveKeyAsync(string address, string key, CancellationToken cancellation) =>
+        AskAsync(ClientOf(address), OperatorApi.RemoveKey(key), _keyringTimeout, cancellation);
 
     /// <summary>Has each of these servers show the note. Whoever does not answer, or is of a release that shows none, is told again later.</summary>
     public Task TellAsync(IEnumerable<string> addresses, KubernetesNote note, CancellationToken cancellation) => Task.WhenAll(addresses.Select(async address =>
@@ -362,7 +368,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
         }
         catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
         {
-            throw new ConsulException($"no answer within {timeout.TotalSeconds:0} s", late);
+            throw new ConsulException($"Consul did not respond within {timeout.TotalSeconds:0} s", late);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using k8s.Models;
+using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
@@ -54,11 +55,8 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
             context.GossipKeyId = GossipRotation.IdOf(key);
         }
 
-        // Turning encryption off deletes the stored keyrings, so the key in use must be that of the Secret.
-        bool checksKeyring = context.GossipKeyId != GossipRotation.IdOf(key) || wanted.Stage == GossipStage.Off;
-        if (hasKeyInUse && present.Stage == GossipStage.On
-            && (await _rotation.ContinueRequestAsync(context, isGenerated ? secret : null, cancellation)
-                || (checksKeyring && !await _rotation.ChangeToAsync(context, key, cancellation))))
+        V1Secret? generated = isGenerated ? secret : null;
+        if (hasKeyInUse && present.Stage == GossipStage.On && await IsKeyChangingAsync(context, generated, key, cancellation))
         {
             if (wanted.Stage == GossipStage.Off)
             {
@@ -77,6 +75,26 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
             context.Rollout ??= new Wait(Operations.ChangeGossip, $"servers and agents change to the stage {next} of gossip encryption");
         }
     }
+
+    private async Task<bool> IsKeyChangingAsync(
+        ReconcileContext context, V1Secret? generated, string key, CancellationToken cancellationToken)
+    {
+        // Turning encryption off deletes the stored keyrings, so the key in use must be that of the Secret.
+        bool checksKeyring = context.GossipKeyId != GossipRotation.IdOf(key) || PodGossip.Wanted(context.Cluster).Stage == GossipStage.Off;
+        try
+        {
+            return await _rotation.ContinueRequestAsync(context, generated, cancellationToken)
+                || (checksKeyring && !await _rotation.ChangeToAsync(context, key, cancellationToken));
+        }
+        catch (ConsulException failure) when (failure.StatusCode is 0 or 500 && ArePodsRestarting(context))
+        {
+            // Every member must respond to a request about the keyring, and one that has just stopped still counts as a member.
+            context.Rollout ??= new Wait(Operations.ChangeGossip, $"the gossip key changes when all members respond: {failure.Message}");
+            return true;
+        }
+    }
+
+    private static bool ArePodsRestarting(ReconcileContext context) => context.Step is not Rest || AgentHealth.Of(context.State).IsUpdating;
 
     private static bool IsGenerated(ReconcileContext context) => string.IsNullOrEmpty(context.Cluster.Spec.Gossip.SecretName);
 

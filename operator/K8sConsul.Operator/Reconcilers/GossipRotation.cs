@@ -20,6 +20,8 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
     private const string NextEntry = "next";
     private const string FormerEntry = "former";
 
+    private static readonly Wait _waitForServers = new(Operations.ChangeGossip, "gossip keys change only when all servers are healthy");
+
     public static string IdOf(string key) => Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(key)))[..16];
 
     /// <summary>Whether other datacenters use the key. They keep it in Secrets that this operator does not know.</summary>
@@ -45,7 +47,17 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         string? next = generated.Entry(NextEntry);
         bool areServersUp = AreServersUp(context.State.Observed);
         bool mayStore = context.State.Consul is not null && next is not null && next != generated.Entry(KeyEntry);
-        if (generated is null || !(areServersUp || mayStore) || (!isWanted && next is null))
+        if (generated is null || (!isWanted && next is null))
+        {
+            return false;
+        }
+
+        if (!areServersUp)
+        {
+            context.Rollout ??= _waitForServers;
+        }
+
+        if (!areServersUp && !mayStore)
         {
             return false;
         }
@@ -85,6 +97,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         // A server that is down would keep only the old key on its volume, and could not rejoin.
         if (!AreServersUp(context.State.Observed))
         {
+            context.Rollout ??= _waitForServers;
             return false;
         }
 
