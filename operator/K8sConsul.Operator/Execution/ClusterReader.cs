@@ -116,7 +116,10 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             }
         }
 
-        TimeSpan leaderless = LackingFor(state.Cluster.Metadata.Uid, "leader", isLacking: state.Consul is null);
+        // Servers that reject the token have a leader, so an election after that gets its full time.
+        TimeSpan denied = LackingFor(state.Cluster.Metadata.Uid, "token", isLacking: isDenied);
+        TimeSpan silent = LackingFor(state.Cluster.Metadata.Uid, "leader", isLacking: state.Consul is null && !isDenied);
+        TimeSpan leaderless = isDenied ? denied : silent;
         return state with
         {
             Observed = state.Observed with

@@ -58,7 +58,7 @@ public sealed record Observed
     /// <summary>What the leader says. Null: there is none.</summary>
     public Consensus? Consensus { get; init; }
 
-    /// <summary>How long there has been no leader.</summary>
+    /// <summary>How long there has been no leader. With <see cref="IsDenied"/>, how long the token has been rejected.</summary>
     public TimeSpan LeaderlessFor { get; init; }
 
     /// <summary>Servers that answer without a leader, with how far their logs reach.</summary>

@@ -119,10 +119,12 @@ public static class ServerPlan
     {
         // A ready server has a leader. These are no lost quorums, and must never lead to a recovery.
         int readyPods = observed.Pods.Count(pod => pod.IsReady);
-        if (observed.IsDenied && readyPods == observed.Replicas
-            && observed.Pods.LastOrDefault(pod => pod is { IsOutdated: true, PredatesAcls: true }) is { } early)
+        if (observed.IsDenied && observed.Pods.LastOrDefault(pod => pod is { IsOutdated: true, PredatesAcls: true }) is { } early)
         {
-            return new RestartServer(early.Name, early.Uid, $"{early.Name} has ACLs, but not their management token");
+            string reason = $"{early.Name} has ACLs, but not their management token";
+            return readyPods == observed.Replicas
+                ? new RestartServer(early.Name, early.Uid, reason)
+                : new Wait(Operations.Restart, $"{reason}; it restarts when all servers are ready");
         }
 
         bool mayBeElecting = observed.IsBootstrapped && observed.LeaderlessFor < LeaderlessLimit;

@@ -15,6 +15,7 @@ public sealed class OperatorSimulationTests
     [InlineData(505)]
     [InlineData(2124)]
     [InlineData(2146)]
+    [InlineData(3047)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]
