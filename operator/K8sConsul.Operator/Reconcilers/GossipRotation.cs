@@ -45,8 +45,9 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         }
 
         string? next = generated.Entry(NextEntry);
-        bool areServersUp = AreServersUp(context.State.Observed);
-        bool mayStore = context.State.Consul is not null && next is not null && next != generated.Entry(KeyEntry);
+        bool areServersUp = AreServersCalm(context);
+        bool mayStore = context is { State.Consul: not null, Step.IsDisruptive: false }
+            && next is not null && next != generated.Entry(KeyEntry);
         if (generated is null || (!isWanted && next is null))
         {
             return false;
@@ -95,7 +96,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
     public async Task<bool> ChangeToAsync(ReconcileContext context, string key, CancellationToken cancellation)
     {
         // A server that is down would keep only the old key on its volume, and could not rejoin.
-        if (!AreServersUp(context.State.Observed))
+        if (!AreServersCalm(context))
         {
             context.Rollout ??= _waitForServers;
             return false;
@@ -127,6 +128,9 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         observed.Consensus is { } consensus
         && observed.Pods.Count(pod => pod.IsReady && consensus.Peers.Any(peer => peer.Name == pod.Name && peer.IsHealthy))
             == observed.Replicas;
+
+    /// <summary>A request about the keyring can take many seconds, and no server may be stopped on an observation of that age.</summary>
+    private static bool AreServersCalm(ReconcileContext context) => AreServersUp(context.State.Observed) && !context.Step.IsDisruptive;
 
     private async Task<GossipKeys> KeysAsync(ClusterState state, string key, string? next, CancellationToken cancellation)
     {
