@@ -372,9 +372,10 @@ public static class ServerPlan
 
     private static Step? Missing(Observed observed, Consensus consensus, int replicas)
     {
-        if (observed.Pods.Count < replicas)
+        if (LacksPod(observed))
         {
-            return new Wait("", $"{observed.Pods.Count} of {replicas} servers have a pod; see the Events of the StatefulSet");
+            int present = observed.Pods.Count(pod => pod.Number < replicas);
+            return new Wait("", $"{present} of {replicas} servers have a pod; see the Events of the StatefulSet");
         }
 
         if (observed.Pods.FirstOrDefault(pod => !pod.IsReady) is not { } pod)

@@ -20,7 +20,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
     private const string NextEntry = "next";
     private const string FormerEntry = "former";
 
-    private static readonly Wait _waitForServers = new(Operations.ChangeGossip, "gossip keys change only when all servers are healthy");
+    public static readonly Wait WaitForServers = new(Operations.ChangeGossip, "gossip keys change only when all servers are healthy");
 
     public static string IdOf(string key) => Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(key)))[..16];
 
@@ -55,7 +55,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
 
         if (!areServersUp)
         {
-            context.Rollout ??= _waitForServers;
+            context.Rollout ??= WaitForServers;
         }
 
         if (!areServersUp && !mayStore)
@@ -98,7 +98,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         // A server that is down would keep only the old key on its volume, and could not rejoin.
         if (!AreServersCalm(context))
         {
-            context.Rollout ??= _waitForServers;
+            context.Rollout ??= WaitForServers;
             return false;
         }
 

@@ -50,9 +50,10 @@ internal sealed class ReconcileContext(ClusterState state, string image)
     /// <summary>A change in progress that needs no step of the servers right now.</summary>
     public Wait? Rollout { get; set; }
 
-    /// <summary>A step that only tidies up does not hide a change that is still to come.</summary>
+    /// <summary>A step that only tidies up does not hide a change that is still to come, and no change hides what it waits for.</summary>
     public Step ReportedStep => Step switch
     {
+        Rest when Rollout == GossipRotation.WaitForServers && ServerHealth.Unhealthy(State) is not null => Step,
         Rest or WaitForNode or ForgetMember or SetMinQuorum when Rollout is not null => Rollout,
         ForgetMember or SetMinQuorum when ServerPlan.Outdated(Wanted, State.Observed) is [_, ..] outdated =>
             new Wait(Operations.Restart, $"{outdated.Length} servers are still to be restarted"),

@@ -87,7 +87,17 @@ internal static class StatusWriter
     }
 
     /// <summary>A change that cannot go on until something more urgent has ended.</summary>
-    private static Wait? WaitingChange(ReconcileContext context, Summary summary) => summary.Operation.Length == 0 ? context.Rollout : null;
+    private static Wait? WaitingChange(ReconcileContext context, Summary summary)
+    {
+        if (summary.Operation.Length > 0)
+        {
+            return null;
+        }
+
+        return context.Step is WaitForNode && context.State.Observed.Replicas > context.Wanted.Replicas
+            ? new Wait(Operations.ScaleDown, $"the cluster is scaled down to {context.Wanted.Replicas}")
+            : context.Rollout;
+    }
 
     private static string WithWaitingChange(ReconcileContext context, Summary summary) =>
         WaitingChange(context, summary) is { } change ? $"{summary.Message}. A change is waiting: {change.Reason}" : summary.Message;

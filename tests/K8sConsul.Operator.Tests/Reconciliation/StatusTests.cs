@@ -29,6 +29,19 @@ public sealed class StatusTests
     }
 
     [Fact]
+    public async Task A_change_of_the_gossip_key_does_not_hide_the_server_that_it_waits_for()
+    {
+        using TestCluster cluster = await TestCluster.RunningAsync();
+        cluster.Consul.Unreachable.Add("consul-server-2");
+        await cluster.ReconcileAsync();
+        await cluster.PatchAsync(ConsulCluster.Resource, "consul", "metadata: {annotations: {k8sconsul.io/rotate-gossip-key: now}}");
+        await cluster.ReconcileAsync();
+
+        Assert.Equal(("True", "ServersUnhealthy"), (cluster.Condition("Degraded").Status, cluster.Condition("Degraded").Reason));
+        Assert.Equal(("True", Operations.ChangeGossip), (cluster.Condition("Progressing").Status, cluster.Condition("Progressing").Reason));
+    }
+
+    [Fact]
     public async Task A_failing_registrator_degrades_the_cluster_and_the_condition_Ready_stays_true()
     {
         using TestCluster cluster = await TestCluster.RunningAsync();
