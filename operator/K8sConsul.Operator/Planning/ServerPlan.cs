@@ -272,7 +272,7 @@ public static class ServerPlan
         }
 
         return leaving.IsLeader
-            ? Transfer(consensus, Operations.ScaleDown, $"{name} leads and is to go")
+            ? Transfer(observed, consensus, Operations.ScaleDown, $"{name} leads and is to go")
             : new RemoveServer(name, leaving.Id, number, $"{name} is no longer wanted");
     }
 
@@ -332,7 +332,7 @@ public static class ServerPlan
         ServerPod last = outdated[0];
         if (consensus.Peers.Count(peer => peer.IsVoter) > 1)
         {
-            return Transfer(consensus, Operations.Restart, $"{last.Name} leads and is the last to be restarted");
+            return Transfer(observed, consensus, Operations.Restart, $"{last.Name} leads and is the last to be restarted");
         }
 
         return observed.AreAgentsRolling
@@ -398,9 +398,10 @@ public static class ServerPlan
         return new Wait(isNew ? Operations.ScaleUp : "", $"{pod.Name} is not ready");
     }
 
-    public static Step Transfer(Consensus consensus, string operation, string reason)
+    public static Step Transfer(Observed observed, Consensus consensus, string operation, string reason)
     {
-        Peer? next = consensus.Peers.Where(peer => peer is { IsLeader: false, IsVoter: true, IsHealthy: true }).MinBy(peer => NumberOf(peer.Name));
+        Peer? next = consensus.Peers.Where(peer => peer is { IsLeader: false, IsVoter: true, IsHealthy: true })
+            .MinBy(peer => (IsLost(peer, observed), NumberOf(peer.Name)));
         return next is null ? new Wait(operation, "no other server is healthy enough to lead") : new TransferLeadership(next.Id, next.Name, operation, reason);
     }
 

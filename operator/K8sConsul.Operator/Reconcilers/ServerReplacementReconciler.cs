@@ -35,7 +35,8 @@ internal sealed class ServerReplacementReconciler(KubeApi api, IConsulGateway co
         switch (consensus.Peers.FirstOrDefault(peer => peer.Name == server))
         {
             case { IsLeader: true }:
-                context.Step = ServerPlan.Transfer(consensus, Operations.ReplaceServer, $"{server} leads and is to be replaced");
+                context.Step = ServerPlan.Transfer(
+                    context.State.Observed, consensus, Operations.ReplaceServer, $"{server} leads and is to be replaced");
                 return;
             case { } follower:
                 await consul.RemovePeerAsync(address, follower.Id, cancellation);
