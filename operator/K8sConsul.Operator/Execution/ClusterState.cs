@@ -62,8 +62,9 @@ public sealed record ClusterState
 
     private bool IsAbsentServer(V1Pod server) => Observed.Pods.Any(pod => pod.Name == server.Metadata.Name && IsAbsent(pod));
 
-    /// <summary>Without a leader, the last status has what the last one knew.</summary>
+    /// <summary>During an election, the last status has what the last leader knew.</summary>
     private bool IsAlive(string server) => Observed.Consensus is { } consensus
         ? consensus.LiveServers.Contains(server, StringComparer.Ordinal)
-        : Cluster.Status?.Members?.Any(member => member.Name == server && member.Healthy) == true;
+        : Observed.LeaderlessFor < ServerPlan.LeaderlessLimit
+            && Cluster.Status?.Members?.Any(member => member.Name == server && member.Healthy) == true;
 }
