@@ -89,6 +89,10 @@ public sealed class DnsForwarder(KubeApi api, TimeProvider time)
         {
             _resolved.Set(request.Block.Owner, write);
         }
+        else if (resolves == false)
+        {
+            _resolved.Remove(request.Block.Owner);
+        }
 
         var observed = new DnsObservation(DnsOf(maps), pods, time.GetUtcNow().UtcDateTime)
         {

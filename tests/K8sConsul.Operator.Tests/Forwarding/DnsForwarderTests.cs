@@ -78,18 +78,25 @@ public sealed class DnsForwarderTests : NamespaceTest
     private async Task LookupsThatAreLostChangeNothingForAMinuteAsync()
     {
         var time = new FakeTimeProvider();
-        Task<IPAddress[]> lookup = Task.FromResult<IPAddress[]>([IPAddress.Loopback]);
+        Task<IPAddress[]> found = Task.FromResult<IPAddress[]>([IPAddress.Loopback]);
+        Task<IPAddress[]> refused = Task.FromResult<IPAddress[]>([]);
+        Task<IPAddress[]> lost = Task.FromException<IPAddress[]>(new TimeoutException());
+        Task<IPAddress[]> lookup = found;
         var forwarder = new DnsForwarder(Api, time) { Resolve = (_, _) => lookup };
-        async Task<bool> IsVerifiedAsync() => (await forwarder.EnsureAsync(_layout, isConsulUp: true, default))!.IsTrue;
-        Assert.True(await IsVerifiedAsync());
+        Assert.True(await IsVerifiedAsync(found));
+        Assert.False(await IsVerifiedAsync(refused));
+        Assert.False(await IsVerifiedAsync(lost));
 
-        lookup = Task.FromResult<IPAddress[]>([]);
-        Assert.False(await IsVerifiedAsync());
-
-        lookup = Task.FromException<IPAddress[]>(new TimeoutException());
-        Assert.True(await IsVerifiedAsync());
+        Assert.True(await IsVerifiedAsync(found));
+        Assert.True(await IsVerifiedAsync(lost));
         time.Advance(TimeSpan.FromMinutes(1));
-        Assert.False(await IsVerifiedAsync());
+        Assert.False(await IsVerifiedAsync(lost));
+
+        async Task<bool> IsVerifiedAsync(Task<IPAddress[]> result)
+        {
+            lookup = result;
+            return (await forwarder.EnsureAsync(_layout, isConsulUp: true, default))!.IsTrue;
+        }
     }
 
     private async Task<string?> EnsureAsync(KubeApi api, string mode, bool resolves = false) =>
