@@ -34,7 +34,7 @@ public sealed class StatusTests
         using TestCluster cluster = await TestCluster.RunningAsync();
         cluster.Consul.Unreachable.Add("consul-server-2");
         await cluster.ReconcileAsync();
-        await cluster.PatchAsync(ConsulCluster.Resource, "consul", "metadata: {annotations: {k8sconsul.io/rotate-gossip-key: now}}");
+        await cluster.AnnotateAsync("rotate-gossip-key", "now");
         await cluster.ReconcileAsync();
 
         Assert.Equal(("True", "ServersUnhealthy"), (cluster.Condition("Degraded").Status, cluster.Condition("Degraded").Reason));
