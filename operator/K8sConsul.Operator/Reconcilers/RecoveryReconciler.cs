@@ -39,8 +39,14 @@ internal sealed class RecoveryReconciler(KubeApi api) : ISubReconciler
     }
 
     /// <summary>Consent is for the outage at hand, never for a later one.</summary>
-    private static string? RefusalOf(ReconcileContext context) =>
-        context.State.Consul is not null || context.IsNew || context.Step.Operation == Operations.Connect ? "the quorum is not lost"
-        : !context.Wanted.RecoversQuorum ? $"its value must be the cluster's UID, {context.Cluster.Metadata.Uid}"
-        : null;
+    private static string? RefusalOf(ReconcileContext context)
+    {
+        bool hasLeader = context.State.Consul is not null || context.State.Observed.IsDenied;
+        if (hasLeader || context.IsNew || context.Step.Operation == Operations.Connect)
+        {
+            return "the quorum is not lost";
+        }
+
+        return context.Wanted.RecoversQuorum ? null : $"its value must be the cluster's UID, {context.Cluster.Metadata.Uid}";
+    }
 }
