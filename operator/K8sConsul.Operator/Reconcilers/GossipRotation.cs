@@ -46,7 +46,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
 
         string? next = generated.Entry(NextEntry);
         bool areServersUp = AreServersCalm(context);
-        bool mayStore = context is { State.Consul: not null, Step.IsDisruptive: false }
+        bool mayStore = context.State.Consul is not null && !MayStopServer(context)
             && next is not null && next != generated.Entry(KeyEntry);
         if (generated is null || (!isWanted && next is null))
         {
@@ -67,7 +67,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         keys = keys with { Former = generated.Entry(FormerEntry) };
         GossipStep step = GossipPlan.Next(isWanted, keys);
 
-        // Once the members encrypt with the next key, no new pod can join without it, so that step waits for no server.
+        // Once the members encrypt with the next key, no new pod can join without it, so that step waits for no missing server.
         if (!areServersUp && step != GossipStep.Store)
         {
             return false;
@@ -129,8 +129,11 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         && observed.Pods.Count(pod => pod.IsReady && consensus.Peers.Any(peer => peer.Name == pod.Name && peer.IsHealthy))
             == observed.Replicas;
 
+    private static bool AreServersCalm(ReconcileContext context) => AreServersUp(context.State.Observed) && !MayStopServer(context);
+
     /// <summary>A request about the keyring can take many seconds, and no server may be stopped on an observation of that age.</summary>
-    private static bool AreServersCalm(ReconcileContext context) => AreServersUp(context.State.Observed) && !context.Step.IsDisruptive;
+    private static bool MayStopServer(ReconcileContext context) =>
+        context.Step.IsDisruptive || context.Cluster.Metadata.Annotation(ServerReplacementReconciler.RequestAnnotation) is not null;
 
     private async Task<GossipKeys> KeysAsync(ClusterState state, string key, string? next, CancellationToken cancellation)
     {

@@ -10,7 +10,7 @@ namespace K8sConsul.Operator.Reconcilers;
 internal sealed class ServerReplacementReconciler(KubeApi api, IConsulGateway consul) : ISubReconciler
 {
     /// <summary>The value is POD:UID, with the UID of the pod's claim, so that one request can never delete a second volume.</summary>
-    private const string RequestAnnotation = "k8sconsul.io/replace-server";
+    public const string RequestAnnotation = "k8sconsul.io/replace-server";
 
     public string Name => "ReplaceServer";
 
