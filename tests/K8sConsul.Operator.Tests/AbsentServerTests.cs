@@ -20,19 +20,34 @@ public sealed class AbsentServerTests
     public void Changes_go_on_without_a_server_only_if_its_node_is_lost_and_it_is_not_alive(
         bool isLost, bool? isAlive, bool wasHealthy, bool isAbsent)
     {
-        var server = new ServerPod { Name = Name, IsLost = isLost };
+        var observed = new Observed { Consensus = isAlive is { } alive ? new Consensus { LiveServers = alive ? [Name] : [] } : null };
+
+        Assert.Equal(isAbsent, StateOf(observed, wasHealthy).IsAbsent(new ServerPod { Name = Name, IsLost = isLost }));
+    }
+
+    [Theory]
+    [InlineData(false, false, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    public void Without_a_quorum_a_server_on_a_lost_node_is_alive_if_it_responds(bool responds, bool isDenied, bool isAbsent)
+    {
+        var observed = new Observed
+        {
+            LeaderlessFor = ServerPlan.LeaderlessLimit,
+            IsDenied = isDenied,
+            Logs = responds ? [new LogPosition { Name = Name }] : [],
+        };
+
+        Assert.Equal(isAbsent, StateOf(observed, wasHealthy: true).IsAbsent(new ServerPod { Name = Name, IsLost = true }));
+    }
+
+    private static ClusterState StateOf(Observed observed, bool wasHealthy)
+    {
         var cluster = new ConsulCluster
         {
             Metadata = new V1ObjectMeta { Name = "consul" },
             Status = new ConsulClusterStatus { Members = [new MemberStatus { Name = Name, Healthy = wasHealthy }] },
         };
-        var state = new ClusterState
-        {
-            Layout = new ClusterLayout(cluster, "consul"),
-            Now = DateTime.UnixEpoch,
-            Observed = new Observed { Consensus = isAlive is { } alive ? new Consensus { LiveServers = alive ? [Name] : [] } : null },
-        };
-
-        Assert.Equal(isAbsent, state.IsAbsent(server));
+        return new ClusterState { Layout = new ClusterLayout(cluster, "consul"), Now = DateTime.UnixEpoch, Observed = observed };
     }
 }

@@ -62,9 +62,19 @@ public sealed record ClusterState
 
     private bool IsAbsentServer(V1Pod server) => Observed.Pods.Any(pod => pod.Name == server.Metadata.Name && IsAbsent(pod));
 
-    /// <summary>During an election, the last status has what the last leader knew.</summary>
-    private bool IsAlive(string server) => Observed.Consensus is { } consensus
-        ? consensus.LiveServers.Contains(server, StringComparer.Ordinal)
-        : Observed.LeaderlessFor < ServerPlan.LeaderlessLimit
-            && Cluster.Status?.Members?.Any(member => member.Name == server && member.Healthy) == true;
+    private bool IsAlive(string server)
+    {
+        if (Observed.Consensus is { } consensus)
+        {
+            return consensus.LiveServers.Contains(server, StringComparer.Ordinal);
+        }
+
+        // Without a quorum, each server is asked for its log. Until then, the last status has what the last leader knew.
+        if (Observed.LeaderlessFor >= ServerPlan.LeaderlessLimit && !Observed.IsDenied)
+        {
+            return Observed.Logs.Any(log => log.Name == server);
+        }
+
+        return Cluster.Status?.Members?.Any(member => member.Name == server && member.Healthy) == true;
+    }
 }
