@@ -14,6 +14,9 @@ public sealed partial record ProxyFeed
     /// <summary>Of all other members. A blocking read waits until it changes.</summary>
     public string Hash { get; init; } = string.Empty;
 
+    /// <summary>Null in a whole feed. Only a proxy that asks for changes gets them. Absent before 2.3.</summary>
+    public FeedChanges? Changes { get; init; }
+
     public string Datacenter { get; init; } = string.Empty;
 
     public string TrustDomain { get; init; } = string.Empty;

@@ -28,6 +28,10 @@ public static class ProxyApi
     public static ConsulRequest<byte[]> WithFormatVersion(ConsulRequest<byte[]> config, int version) =>
         config.With("format-version", version.ToString(CultureInfo.InvariantCulture));
 
+    /// <summary>Lets the agent answer a <c>Config</c> request with the changes since the feed whose hash it states.</summary>
+    /// <remarks>The agent sends the whole feed if it no longer knows that one. Agents before 2.3 always do.</remarks>
+    public static ConsulRequest<byte[]> WithChanges(ConsulRequest<byte[]> config) => config.WithFlag("changes");
+
     /// <summary>Blocks until one of the targets has passed its index, and returns the instances of those that have.</summary>
     public static ConsulRequest<byte[]> Health(
         IEnumerable<(string Service, string Datacenter, string Filter, ulong Index)> targets, TimeSpan wait)
