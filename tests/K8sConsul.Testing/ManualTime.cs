@@ -12,6 +12,7 @@ public sealed class ManualTime(DateTimeOffset? start = null)
     private readonly Lock _lock = new();
     private readonly List<ManualTimer> _timers = [];
     private long _order;
+    private long _suspendedTicks;
 
     /// <summary>Timers that are armed.</summary>
     public int Armed
@@ -42,6 +43,26 @@ public sealed class ManualTime(DateTimeOffset? start = null)
         ManualTimer timer = new(this, callback, state);
         timer.Change(dueTime, period);
         return timer;
+    }
+
+    public override long GetTimestamp()
+    {
+        lock (_lock)
+        {
+            return base.GetTimestamp() - _suspendedTicks;
+        }
+    }
+
+    /// <summary>Moves only the wall clock, as a suspended machine sees it. Timers and timestamps stand still.</summary>
+    /// <param name="by">Negative to set the wall clock back.</param>
+    public void Suspend(TimeSpan by)
+    {
+        lock (_lock)
+        {
+            AdjustTime(GetUtcNow() + by);
+            _suspendedTicks += by.Ticks;
+            _timers.ForEach(timer => timer.Due += by);
+        }
     }
 
     public new void Advance(TimeSpan by)
@@ -84,6 +105,8 @@ public sealed class ManualTime(DateTimeOffset? start = null)
 
     private sealed class ManualTimer(ManualTime owner, TimerCallback callback, object? state) : ITimer
     {
+        private bool _isDisposed;
+
         public DateTimeOffset Due { get; set; }
 
         public TimeSpan Period { get; private set; }
@@ -96,6 +119,11 @@ public sealed class ManualTime(DateTimeOffset? start = null)
         {
             lock (owner._lock)
             {
+                if (_isDisposed)
+                {
+                    return false;
+                }
+
                 owner._timers.Remove(this);
                 if (dueTime >= TimeSpan.Zero)
                 {
@@ -113,6 +141,7 @@ public sealed class ManualTime(DateTimeOffset? start = null)
         {
             lock (owner._lock)
             {
+                _isDisposed = true;
                 owner._timers.Remove(this);
             }
         }
