@@ -1,7 +1,6 @@
-using System.Collections.Immutable;
-using Google.Protobuf;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
+using K8sConsul.State.Radix;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Views;
@@ -52,11 +51,7 @@ internal abstract class View(ulong id, ViewKey key)
 /// <inheritdoc/>
 internal sealed class View<T>(ulong id, ViewKey key, Topic<T> topic) : View(id, key)
 {
-    private static readonly Comparer<ByteString> KeyOrder = Comparer<ByteString>.Create(static (a, b) => a.Span.SequenceCompareTo(b.Span));
-
-    private readonly ImmutableSortedDictionary<ByteString, Item>.Builder _items =
-        ImmutableSortedDictionary.CreateBuilder<ByteString, Item>(KeyOrder, ReferenceEqualityComparer.Instance);
-
+    private RadixTransaction<ViewRecord> _records = RadixTree<ViewRecord>.CreateEmpty().Edit();
     private volatile ViewSnapshot<T>? _current;
     private long _sizeBytes;
     private long _digest;
@@ -69,7 +64,7 @@ internal sealed class View<T>(ulong id, ViewKey key, Topic<T> topic) : View(id, 
     {
         if (update.Reset)
         {
-            _items.Clear();
+            _records = RadixTree<ViewRecord>.CreateEmpty().Edit();
             (_sizeBytes, _digest) = (0, 0);
         }
 
@@ -80,13 +75,14 @@ internal sealed class View<T>(ulong id, ViewKey key, Topic<T> topic) : View(id, 
 
         if (update.Commit is { } commit)
         {
-            _current = new ViewSnapshot<T>(_items.ToImmutable().Values.Select(static item => item.Record))
+            _current = new ViewSnapshot<T>(_records.Tree())
             {
                 Index = commit.Index,
                 IsFilteredByAcls = commit.FilteredByAcls,
                 Version = ++_version,
                 Digest = _digest,
             };
+            _records = _current.Tree.Edit();
             SizeBytes = _sizeBytes;
             Contact = contact;
             Changed.Set();
@@ -97,28 +93,25 @@ internal sealed class View<T>(ulong id, ViewKey key, Topic<T> topic) : View(id, 
     public override void Close()
     {
         _current = null;
-        _items.Clear();
+        _records = RadixTree<ViewRecord>.CreateEmpty().Edit();
         base.Close();
     }
 
     private void Apply(Entry entry)
     {
-        if (_items.Remove(entry.Key, out Item? former))
+        if (_records.Remove(entry.Key.Span) is { } former)
         {
             _sizeBytes -= former.SizeBytes;
-            _digest -= former.Hash;
+            _digest -= (long)former.Hash;
         }
 
         if (!entry.Value.IsEmpty)
         {
-            var hash = default(HashCode);
-            hash.AddBytes(entry.Value.Span);
-            var item = new Item(topic.Decode(entry.Value.Span), entry.Key.Length + entry.Value.Length, hash.ToHashCode());
-            _items.Add(entry.Key, item);
-            _sizeBytes += item.SizeBytes;
-            _digest += item.Hash;
+            int sizeBytes = entry.Key.Length + entry.Value.Length;
+            var record = new ViewRecord<T>(entry.Key.ToByteArray(), EntryHash.Of(entry), sizeBytes, topic.Decode(entry.Value.Span));
+            _records.Set(record.Key, record);
+            _sizeBytes += sizeBytes;
+            _digest += (long)record.Hash;
         }
     }
-
-    private sealed record Item(T Record, int SizeBytes, int Hash);
 }

@@ -31,6 +31,9 @@ public abstract class Topic<T>(string name) : Topic(name)
     /// <exception cref="MessagePack.MsgPackFormatException">The bytes are not a record of this topic.</exception>
     public abstract T Decode(ReadOnlySpan<byte> value);
 
+    /// <summary>The memory that a decoded record takes. With null, all that <see cref="Decode"/> has allocated counts.</summary>
+    public virtual long? SizeOf(T record) => null;
+
     internal sealed override (ulong Index, List<FeedEntry> Entries, List<FeedChange> Changes) Diff(
         StateSnapshot state, string subject, IReadOnlyList<FeedEntry> previous, WatchSet watches)
     {

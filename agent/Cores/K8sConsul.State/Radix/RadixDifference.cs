@@ -1,7 +1,7 @@
 namespace K8sConsul.State.Radix;
 
 /// <summary>Compares two versions of a tree. It skips the subtrees that they share, so its cost follows the changes between them.</summary>
-internal static class RadixDifference
+public static class RadixDifference
 {
     /// <summary>Returns the values that only one of the trees has. A value that was replaced appears in both of its versions.</summary>
     /// <remarks>No two keys of one tree may have equal values.</remarks>
@@ -13,7 +13,11 @@ internal static class RadixDifference
         return difference;
     }
 
-    private static void Compare<T>(RadixNode<T>? before, RadixNode<T>? after, HashSet<T> difference)
+    /// <param name="before">A node of either tree, since the difference is symmetric.</param>
+    /// <param name="after">The node at the same place in the other tree.</param>
+    /// <param name="difference">Gets the values.</param>
+    /// <param name="skipped">How much of the prefix of <paramref name="before"/> lies above that place.</param>
+    private static void Compare<T>(RadixNode<T>? before, RadixNode<T>? after, HashSet<T> difference, int skipped = 0)
         where T : class
     {
         if (ReferenceEquals(before, after))
@@ -21,14 +25,53 @@ internal static class RadixDifference
             return;
         }
 
-        if (before is not RadixBranch<T> left || after is not RadixBranch<T> right || !left.Prefix.AsSpan().SequenceEqual(right.Prefix))
+        if (before is RadixBranch<T> left && after is RadixBranch<T> right)
         {
-            // The shapes differ here. A value that is below both nodes is added and removed again.
-            Toggle(before, difference);
-            Toggle(after, difference);
-            return;
+            ReadOnlySpan<byte> prefix = left.Prefix.AsSpan(skipped);
+            int common = prefix.CommonPrefixLength(right.Prefix);
+            if (common == prefix.Length && common == right.Prefix.Length)
+            {
+                CompareChildren(left, right, difference);
+                return;
+            }
+
+            if (common == right.Prefix.Length)
+            {
+                CompareWithFork(left, skipped + common, right, difference);
+                return;
+            }
+
+            if (common == prefix.Length)
+            {
+                CompareWithFork(right, common, left, difference);
+                return;
+            }
         }
 
+        // The shapes differ here. A value that is below both nodes is added and removed again.
+        Toggle(before, difference);
+        Toggle(after, difference);
+    }
+
+    /// <summary>One tree has a branch within the prefix of the other's <paramref name="node"/>, after that many bytes.</summary>
+    private static void CompareWithFork<T>(RadixBranch<T> node, int skipped, RadixBranch<T> fork, HashSet<T> difference)
+        where T : class
+    {
+        int match = fork.FindChild(node.Prefix[skipped]);
+        Compare(node, match < 0 ? null : fork.Children[match], difference, skipped);
+        Toggle(fork.Leaf, difference);
+        for (int at = 0; at < fork.Children.Length; at++)
+        {
+            if (at != match)
+            {
+                Toggle(fork.Children[at], difference);
+            }
+        }
+    }
+
+    private static void CompareChildren<T>(RadixBranch<T> left, RadixBranch<T> right, HashSet<T> difference)
+        where T : class
+    {
         Compare(left.Leaf, right.Leaf, difference);
         for (int at = 0; at < left.Children.Length; at++)
         {
