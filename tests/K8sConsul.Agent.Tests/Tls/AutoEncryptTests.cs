@@ -43,7 +43,7 @@ public sealed class AutoEncryptTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_gets_its_certificate_uses_it_and_renews_it_in_time()
+    public async Task A_client_gets_its_certificate_uses_it_and_renews_it_by_the_wall_clock()
     {
         await using OurAgent server = await StartServerAsync("auto_encrypt { allow_tls = true }");
         await UntilItSignsAsync(server);
@@ -76,8 +76,11 @@ public sealed class AutoEncryptTests : IDisposable
         Assert.Equal((first.Issuer, 1), (root.Subject, roots["Roots"]!.AsArray().Count));
         Assert.DoesNotContain("PRIVATE", roots.ToJsonString(), StringComparison.Ordinal);
 
-        await server.UntilAsync("the client waits for its time", () => Task.FromResult(time.NextDue > TimeSpan.FromHours(35)));
-        Assert.InRange(time.NextDue!.Value.TotalHours, 35.9, 48.1);
+        await server.UntilAsync("the client waits for its time", () => Task.FromResult(time.NextDue == DueTime.CheckInterval));
+        time.Advance(TimeSpan.FromMinutes(2150));
+        Assert.Equal(DueTime.CheckInterval, time.NextDue);
+        Assert.Equal(first.Thumbprint, CertificateOf(client).Thumbprint);
+        time.Suspend(TimeSpan.FromHours(12.2));
         time.Advance(time.NextDue!.Value);
         await server.UntilAsync("the client has its next certificate", () => Task.FromResult(CertificateOf(client).Thumbprint != first.Thumbprint));
         await CallAsync(pool);

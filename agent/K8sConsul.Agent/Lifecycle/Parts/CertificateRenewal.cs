@@ -16,6 +16,7 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// Gets a client agent its certificate from a server, and the next one long before that ends (<c>auto_encrypt.tls</c>). Each has a new key, which never
 /// leaves the agent.
 /// </summary>
+/// <remarks>A request shows the agent's token and no certificate, so an agent whose certificate has expired recovers too.</remarks>
 /// <param name="servers">The RPC addresses of those that live.</param>
 /// <param name="onFirst">The agent can speak to servers from now on.</param>
 internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadOnlyList<string>> servers, Action onFirst)
@@ -69,7 +70,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
                 pause += AgentContext.Stagger(pause);
             }
 
-            if (await FirstTask.WaitAsync(changes, pause, agent.Time, cancellationToken).ConfigureAwait(false) is not null)
+            if (await DueTime.After(pause, agent.Time).WaitAsync(changes, cancellationToken).ConfigureAwait(false) is not null)
             {
                 isTentative = false;
                 failures = 0;
