@@ -4,10 +4,17 @@ namespace K8sConsul.Api.Memory;
 /// Gives memory back to the system after load. The runtime does that only in collections, and an idle agent allocates too little to cause
 /// one. A process runs one trimmer.
 /// </summary>
+/// <remarks>
+/// The runtime sizes the young generation by the processor's cache, and even an idle agent fills it in the end. So without load the
+/// trimmer collects it early. A smaller size in the settings would also apply under load, where more collections cost throughput.
+/// </remarks>
 public static class HeapTrimmer
 {
     /// <summary>An agent that allocates more than this in one <see cref="Period"/> is under load.</summary>
     private const long LoadBytes = 32 * 1024 * 1024;
+
+    /// <summary>Without load, the young generation is collected when it has reached this size.</summary>
+    private const long IdleYoungBytes = 1024 * 1024;
 
     /// <summary>The runtime releases a free region after it has been unused for 20 collections.</summary>
     private const int AgeingCollections = 24;
@@ -23,16 +30,24 @@ public static class HeapTrimmer
     public static async Task RunAsync(TimeProvider time, CancellationToken cancellationToken)
     {
         bool hadLoad = false;
+        long collectedAt = GC.GetTotalAllocatedBytes();
         try
         {
             while (true)
             {
                 long before = GC.GetTotalAllocatedBytes();
                 await Task.Delay(Period, time, cancellationToken).ConfigureAwait(false);
-                bool hasLoad = GC.GetTotalAllocatedBytes() - before > LoadBytes;
+                long allocated = GC.GetTotalAllocatedBytes();
+                bool hasLoad = allocated - before > LoadBytes;
                 if (hadLoad && !hasLoad)
                 {
                     await TrimAsync(time, cancellationToken).ConfigureAwait(false);
+                    collectedAt = allocated;
+                }
+                else if (!hasLoad && allocated - collectedAt > IdleYoungBytes)
+                {
+                    GC.Collect(0);
+                    collectedAt = allocated;
                 }
 
                 hadLoad = hasLoad;
