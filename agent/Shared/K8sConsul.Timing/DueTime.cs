@@ -15,11 +15,11 @@ public sealed class DueTime
     private readonly DateTimeOffset _startedAt;
     private readonly TimeSpan _delay;
 
-    private DueTime(DateTimeOffset now, TimeSpan delay, TimeProvider time)
+    private DueTime(long started, DateTimeOffset startedAt, TimeSpan delay, TimeProvider time)
     {
         _time = time;
-        _started = time.GetTimestamp();
-        _startedAt = now;
+        _started = started;
+        _startedAt = startedAt;
         _delay = delay;
     }
 
@@ -42,10 +42,13 @@ public sealed class DueTime
     public static DueTime At(DateTimeOffset due, TimeProvider time)
     {
         DateTimeOffset now = time.GetUtcNow();
-        return new DueTime(now, due - now, time);
+        return new DueTime(time.GetTimestamp(), now, due - now, time);
     }
 
-    public static DueTime After(TimeSpan delay, TimeProvider time) => new(time.GetUtcNow(), delay, time);
+    public static DueTime After(TimeSpan delay, TimeProvider time) => new(time.GetTimestamp(), time.GetUtcNow(), delay, time);
+
+    /// <summary>For a lifetime that counts from a request, but is known only from its response.</summary>
+    public DueTime Plus(TimeSpan later) => new(_started, _startedAt, _delay + later, _time);
 
     /// <summary>Waits until it is due, however far away that is.</summary>
     /// <exception cref="OperationCanceledException">The token was cancelled first.</exception>
