@@ -5,6 +5,7 @@ using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Authorization;
 
@@ -20,6 +21,9 @@ public sealed class AclCache(
     /// <summary>Far more than the number of tokens in use at one agent.</summary>
     internal const int EntriesMax = 16_384;
 
+    /// <summary>Tokens that are not in use are kept for an outage, but most of them belonged to pods that have gone.</summary>
+    internal const int UnusedMax = 1024;
+
     /// <summary>Anybody can send unknown secrets, so long ones are not kept.</summary>
     private const int UnknownSecretLengthMax = 128;
 
@@ -33,18 +37,22 @@ public sealed class AclCache(
 
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>A token counts as unused when it has been due for a lookup for this long.</summary>
+    private static readonly TimeSpan UnusedTime = TimeSpan.FromMinutes(15);
+
     private readonly long _started = time.GetTimestamp();
     private readonly ConcurrentDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
 
     /// <summary>One lookup per secret at a time, so that an older response never replaces a newer one.</summary>
     private readonly ConcurrentDictionary<string, Lazy<Task<Authorizer?>>> _lookups = new(StringComparer.Ordinal);
 
-    /// <summary>Guards eviction and the two fields below.</summary>
+    /// <summary>Guards eviction and the three fields below.</summary>
     private readonly Lock _gate = new();
 
     /// <summary>One instance of each policy, for all entries. Unused ones are dropped whenever the set has doubled.</summary>
     private HashSet<RuleSet> _shared = [];
     private int _sharedInUse;
+    private TimeSpan _nextSweep = UnusedTime;
 
     private TimeSpan Now => time.GetElapsedTime(_started);
 
@@ -84,14 +92,14 @@ public sealed class AclCache(
     internal Authorizer? LastKnown(string secret) => Find(secret)?.Authorizer;
 
     /// <summary>The time until the token must be looked up again.</summary>
-    internal TimeSpan ValidFor(string secret) => Find(secret) is { } known ? Min(known.FreshUntil, known.ExpiresAt) - Now : UnknownTtl;
+    internal TimeSpan ValidFor(string secret) =>
+        Find(secret) is { } known ? Min(known.FreshUntil - Now, known.Expiry?.Left ?? TimeSpan.MaxValue) : UnknownTtl;
 
-    internal TimeSpan? ExpiresIn(string secret) =>
-        _entries.TryGetValue(secret, out Entry? entry) && entry.ExpiresAt != TimeSpan.MaxValue ? entry.ExpiresAt - Now : null;
+    internal TimeSpan? ExpiresIn(string secret) => _entries.TryGetValue(secret, out Entry? entry) ? entry.Expiry?.Left : null;
 
     internal void Forget(string secret) => _entries.TryRemove(secret, out _);
 
-    private Entry? Find(string secret) => _entries.TryGetValue(secret, out Entry? entry) && Now < entry.ExpiresAt ? entry : null;
+    private Entry? Find(string secret) => _entries.TryGetValue(secret, out Entry? entry) && !entry.HasExpired ? entry : null;
 
     private async Task<Authorizer?> LookUpAsync(string secret)
     {
@@ -163,7 +171,8 @@ public sealed class AclCache(
             }
 
             TimeSpan ttl = token is null ? UnknownTtl : options.TokenTtl;
-            _entries[secret] = new Entry(authorizer, sent + ttl, (sent + token?.ExpiresIn) ?? TimeSpan.MaxValue);
+            DueTime? expiry = token?.ExpiresIn is { } left ? DueTime.After(left - (Now - sent), time) : null;
+            _entries[secret] = new Entry(authorizer, sent + ttl, expiry);
             return authorizer;
         }
     }
@@ -185,6 +194,12 @@ public sealed class AclCache(
     /// </summary>
     private void Trim()
     {
+        if (Now >= _nextSweep)
+        {
+            _nextSweep = Now + UnusedTime;
+            ForgetUnused();
+        }
+
         if (_entries.Count >= EntriesMax)
         {
             foreach ((string secret, _) in _entries.ToArray()
@@ -202,8 +217,24 @@ public sealed class AclCache(
         }
     }
 
+    /// <summary>It runs only after a response, so nothing is forgotten during an outage.</summary>
+    private void ForgetUnused()
+    {
+        TimeSpan since = Now - UnusedTime;
+        foreach ((string secret, _) in _entries.ToArray()
+            .Where(entry => entry.Value.FreshUntil < since)
+            .OrderByDescending(static entry => (entry.Value is { Authorizer: not null, HasExpired: false }, entry.Value.FreshUntil))
+            .Skip(UnusedMax))
+        {
+            Forget(secret);
+        }
+    }
+
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
 
-    /// <summary>The authorizer is null for an unknown token. Times are on the scale of <see cref="Now"/>.</summary>
-    private sealed record Entry(Authorizer? Authorizer, TimeSpan FreshUntil, TimeSpan ExpiresAt);
+    /// <summary>The authorizer is null for an unknown token. The time is on the scale of <see cref="Now"/>.</summary>
+    private sealed record Entry(Authorizer? Authorizer, TimeSpan FreshUntil, DueTime? Expiry)
+    {
+        public bool HasExpired => Expiry is { HasPassed: true };
+    }
 }

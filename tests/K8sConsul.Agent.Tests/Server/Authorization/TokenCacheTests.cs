@@ -46,6 +46,35 @@ public sealed class TokenCacheTests
     }
 
     [Fact]
+    public async Task A_token_expires_while_the_machine_is_suspended()
+    {
+        AclCache cache = Cache("extend-cache");
+        _respond = static _ => Response(new("t", [Policy], TimeSpan.FromHours(1)));
+        Assert.NotNull(await cache.ResolveAsync("s", default));
+        _respond = static _ => ApiResponse.EmptyWithStatus(500);
+        _time.Suspend(TimeSpan.FromHours(1));
+        await Assert.ThrowsAsync<ApiRefusedException>(async () => await cache.ResolveAsync("s", default));
+    }
+
+    [Fact]
+    public async Task Only_the_latest_unused_tokens_are_kept_for_an_outage()
+    {
+        AclCache cache = Cache("extend-cache");
+        for (int i = 0; i <= AclCache.UnusedMax; i++)
+        {
+            await cache.ResolveAsync($"s{i}", default);
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+        }
+
+        _time.Advance(TimeSpan.FromHours(1));
+        await cache.ResolveAsync("new", default);
+
+        _respond = static _ => ApiResponse.EmptyWithStatus(500);
+        Assert.NotNull(await cache.ResolveAsync("s1", default));
+        await Assert.ThrowsAsync<ApiRefusedException>(async () => await cache.ResolveAsync("s0", default));
+    }
+
+    [Fact]
     public async Task An_outage_does_not_extend_a_token_that_was_cleared()
     {
         AclCache cache = Cache("extend-cache");
