@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using K8sConsul.Dns;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Dns;
 
@@ -19,13 +19,19 @@ internal sealed class AnswerCache
     /// <summary>A key's octets: the name in lower case, the type, whether the client speaks EDNS.</summary>
     public const int KeyLengthMax = DnsLimits.NameLengthMax + 3;
 
-    private readonly ConcurrentDictionary<byte[], Entry> _entries = new(new KeyComparer());
-    private readonly ConcurrentDictionary<byte[], Entry>.AlternateLookup<ReadOnlySpan<byte>> _bySpan;
+    /// <summary>Short, because an answer holds on to the view that it came from, also after that has been dropped.</summary>
+    private static readonly TimeSpan _idleTime = TimeSpan.FromMinutes(1);
+
+    private readonly RecentMap<byte[], Entry> _entries;
+    private readonly RecentMap<byte[], Entry>.AlternateLookup<ReadOnlySpan<byte>> _bySpan;
     private readonly Lock _writing = new();
-    private int _count;
     private int _groups;
 
-    public AnswerCache() => _bySpan = _entries.GetAlternateLookup<ReadOnlySpan<byte>>();
+    public AnswerCache(TimeProvider time)
+    {
+        _entries = new(_idleTime, time, new KeyComparer()) { Forgotten = (_, entry) => _groups -= entry.Answer.Groups.Count };
+        _bySpan = _entries.GetAlternateLookup<ReadOnlySpan<byte>>();
+    }
 
     private sealed record Entry(ResolvedAnswer Answer, DnsConfiguration Configuration);
 
@@ -75,14 +81,13 @@ internal sealed class AnswerCache
         lock (_writing)
         {
             // Names come from clients, so their number is bounded. Starting over is simple, and what is in use is back at once.
-            if (_count >= EntriesMax || _groups >= GroupsMax)
+            if (_entries.Count >= EntriesMax || _groups >= GroupsMax)
             {
                 Clear();
             }
 
-            _count += _bySpan.TryGetValue(key, out Entry? former) ? 0 : 1;
-            _groups += answer.Groups.Count - (former?.Answer.Groups.Count ?? 0);
-            _bySpan[key] = new Entry(answer, configuration);
+            _groups += answer.Groups.Count - (_bySpan.TryGetValue(key, out Entry? former) ? former.Answer.Groups.Count : 0);
+            _entries.Set(key.ToArray(), new Entry(answer, configuration));
         }
     }
 
@@ -91,7 +96,7 @@ internal sealed class AnswerCache
         lock (_writing)
         {
             _entries.Clear();
-            (_count, _groups) = (0, 0);
+            _groups = 0;
         }
     }
 

@@ -37,7 +37,7 @@ internal sealed partial class DnsResponder
     private readonly ILogger _logger;
     private readonly DnsResolver _resolver;
     private readonly Job _lookups;
-    private readonly AnswerCache _cache = new();
+    private readonly AnswerCache _cache;
 
     // Replaced whole on reload; each query is answered by the one it found first.
     private volatile DnsConfiguration _configuration;
@@ -59,6 +59,7 @@ internal sealed partial class DnsResponder
         _metrics = metrics;
         _configuration = configuration;
         _time = time;
+        _cache = new AnswerCache(time);
         _logger = logger;
         _lookups = (jobs ?? JobBoard.Unread()).Job(JobKinds.Dns);
         _resolver = new DnsResolver(catalog, recursor, metrics, _lookups, seed);

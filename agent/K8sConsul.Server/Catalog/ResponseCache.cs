@@ -1,9 +1,9 @@
-using System.Collections.Concurrent;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Catalog;
 
@@ -11,7 +11,7 @@ namespace K8sConsul.Server.Catalog;
 /// Caches encoded responses that list the instances of one service. A response is cached when it is requested for the second time, and is
 /// reused until the service changes.
 /// </summary>
-public sealed class ResponseCache(StateReader reader)
+public sealed class ResponseCache
 {
     /// <summary>
     /// This limit and <see cref="BytesMax"/> are far above what the frequently requested services need. The cache is cleared when either is
@@ -26,14 +26,23 @@ public sealed class ResponseCache(StateReader reader)
     /// <summary>Longer bodies are encoded for each request, while they are sent.</summary>
     private const int BodyBytesMax = 4 * 1024 * 1024;
 
-    private readonly ConcurrentDictionary<CacheKey, CacheEntry> _entries = new();
+    private static readonly TimeSpan _idleTime = TimeSpan.FromMinutes(1);
+
+    private readonly StateReader _reader;
+    private readonly RecentMap<CacheKey, CacheEntry> _entries;
     private long _bytes;
+
+    public ResponseCache(StateReader reader, TimeProvider time)
+    {
+        _reader = reader;
+        _entries = new(_idleTime, time) { Forgotten = (_, entry) => Interlocked.Add(ref _bytes, -(entry.Body?.Length ?? 0)) };
+    }
 
     /// <returns>Null when the state has to be read.</returns>
     public ApiResponse? Find(ApiRequest request)
     {
         ReadOptions options = ReadOptions.Parse(request);
-        (StateSnapshot state, ReadFreshness now) = reader.TakeState();
+        (StateSnapshot state, ReadFreshness now) = _reader.TakeState();
         return options.MinIndex == 0
             && _entries.TryGetValue(CacheKey.Of(request), out CacheEntry? entry)
             && entry.Body is { } body
@@ -76,7 +85,7 @@ public sealed class ResponseCache(StateReader reader)
             Interlocked.Exchange(ref _bytes, body?.Length ?? 0);
         }
 
-        _entries[key] = new CacheEntry(meta.Index, meta.Restores, meta.IsFilteredByAcls, body, isTooLong);
+        _entries.Set(key, new CacheEntry(meta.Index, meta.Restores, meta.IsFilteredByAcls, body, isTooLong));
     }
 
     /// <summary>Everything that a response depends on, apart from the state.</summary>

@@ -98,9 +98,28 @@ public sealed class DnsResponderTests
     }
 
     [Fact]
+    public void A_name_that_nobody_asks_for_is_forgotten()
+    {
+        var time = new ManualTime();
+        var cache = new AnswerCache(time);
+        DnsConfiguration configuration = OurDns.Configure(new DnsOptions());
+        var answer = new ResolvedAnswer { Version = new InMemoryDnsCatalog.DataVersion(_catalog, _catalog.Index) };
+        cache.Put("gone"u8, answer, configuration);
+        cache.Put("used"u8, answer, configuration);
+        for (int minute = 0; minute < 3; minute++)
+        {
+            time.Advance(TimeSpan.FromMinutes(1));
+            cache.Put(BitConverter.GetBytes(minute), answer, configuration);
+            Assert.True(cache.TryGet("used"u8, configuration, out _, out _));
+        }
+
+        Assert.False(cache.TryGet("gone"u8, configuration, out _, out _));
+    }
+
+    [Fact]
     public async Task Kept_names_are_bounded()
     {
-        var cache = new AnswerCache();
+        var cache = new AnswerCache(new ManualTime());
         DnsConfiguration configuration = OurDns.Configure(new DnsOptions());
         var answer = new ResolvedAnswer { Version = new InMemoryDnsCatalog.DataVersion(_catalog, _catalog.Index) };
         for (int i = 0; i <= AnswerCache.EntriesMax; i++)

@@ -22,7 +22,7 @@ public sealed class ResponseCacheTests
     public ResponseCacheTests()
     {
         StateReader reader = _log.NewReader();
-        _health = new HealthEndpoints(reader, new ResponseCache(reader), TestMetrics.New());
+        _health = new HealthEndpoints(reader, new ResponseCache(reader, new ManualTime()), TestMetrics.New());
     }
 
     [Fact]
