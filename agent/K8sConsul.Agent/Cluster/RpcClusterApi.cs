@@ -79,7 +79,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _lan = lan;
         _cluster = cluster;
         _time = time;
-        _pool = new RpcPool(tls, source.Datacenter);
+        _pool = new RpcPool(tls, source.Datacenter, time: time);
         _sender = new ApiForwarder(_pool, memory, _time);
         _forwarder = new WatchedForwarder(_sender, source);
         Router = new ApiRouter(ServerModules.RoutesForClients(routes));

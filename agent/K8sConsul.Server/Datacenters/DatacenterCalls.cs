@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Grpc.Core;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
@@ -9,6 +8,7 @@ using K8sConsul.Logging;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Telemetry;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Datacenters;
@@ -31,8 +31,11 @@ public sealed partial class DatacenterCalls(
 
     private static readonly TimeSpan _probeTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>One for each datacenter that was ever called.</summary>
-    private readonly ConcurrentDictionary<string, Connections> _connections = new(StringComparer.Ordinal);
+    /// <summary>One for each datacenter that was called lately.</summary>
+    private readonly RecentMap<string, Connections> _connections = new(RpcPool.IdleTime, time, StringComparer.Ordinal)
+    {
+        Forgotten = static (datacenter, connections) => connections.Board.Remove(JobKinds.Datacenter, datacenter),
+    };
 
     /// <summary>Gets a job for each known datacenter, which counts whether requests reach it.</summary>
     public JobBoard Jobs { get; init; } = JobBoard.Unread();
@@ -115,9 +118,9 @@ public sealed partial class DatacenterCalls(
 
     private Connections Connect(string datacenter)
     {
-        var pool = new RpcPool(tls, datacenter, isFar: true);
+        var pool = new RpcPool(tls, datacenter, isFar: true, time);
         Job job = Jobs.Job(JobKinds.Datacenter, datacenter);
-        return new Connections(pool, new ServerOrder(seed), new ApiForwarder(pool, budget, time), job);
+        return new Connections(pool, new ServerOrder(seed), new ApiForwarder(pool, budget, time), job, Jobs);
     }
 
     [LoggerMessage(
@@ -126,5 +129,5 @@ public sealed partial class DatacenterCalls(
         "RPC failed to server in DC: datacenter={Datacenter} server={Server} method={Method} path={Path} error={Error}")]
     private partial void LogFailed(string datacenter, string server, string method, string path, string error);
 
-    private sealed record Connections(RpcPool Pool, ServerOrder Order, ApiForwarder Forwarder, Job Job);
+    private sealed record Connections(RpcPool Pool, ServerOrder Order, ApiForwarder Forwarder, Job Job, JobBoard Board);
 }

@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using Grpc.Core;
 using K8sConsul.Api;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Rpc;
 
@@ -17,7 +17,8 @@ public sealed class WatchedForwarder(ApiForwarder forwarder, ApiSource source)
     private static readonly TimeSpan _probeTimeout = TimeSpan.FromSeconds(1.5);
 
     /// <summary>By address. The sources are never disposed: they have no timer, and requests take their tokens at any time.</summary>
-    private readonly ConcurrentDictionary<string, CancellationTokenSource> _abandonments = new(StringComparer.Ordinal);
+    private readonly RecentMap<string, CancellationTokenSource> _abandonments =
+        new(RpcPool.IdleTime, forwarder.Time, StringComparer.Ordinal);
 
     /// <summary>
     /// The same as <see cref="ApiForwarder"/> does. An abandoned request fails like one whose connection broke, so callers repeat a read
