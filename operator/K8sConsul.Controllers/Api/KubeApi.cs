@@ -51,6 +51,9 @@ public sealed class KubeApi : IDisposable
         Namespace = "default";
     }
 
+    /// <summary>Raised with an object's path when a request to delete it has ended, whether or not it has succeeded.</summary>
+    internal event Action<string>? DeletionSent;
+
     /// <summary>For reads that repeat. The methods of this class always ask the API server.</summary>
     public ReadCache Cache { get; }
 
@@ -123,50 +126,29 @@ public sealed class KubeApi : IDisposable
 
     /// <summary>Lists objects, and reports those that cannot be decoded in <see cref="ResourceList{T}.Unreadable"/>.</summary>
     /// <param name="reduce">Returns what to keep of an object, or null, so that a long list is never in memory whole.</param>
-    public async Task<ResourceList<T>> ListWithUnreadableAsync<T>(
+    public Task<ResourceList<T>> ListWithUnreadableAsync<T>(
         KubeResource<T> resource,
         string? inNamespace,
         Selection selection,
         CancellationToken cancellation,
         Func<T, T?>? reduce = null)
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
+        ReadListAsync(resource, $"{resource.Path(inNamespace)}?limit={PageSize}{selection.Query}", reduce, cancellation);
+
+    /// <summary>Lists objects as of a resource version or later, which lets the API server use its own cache instead of etcd.</summary>
+    /// <remarks>It asks for no pages, because the caches of many releases cannot serve them.</remarks>
+    /// <exception cref="KubeApiException">504: the server has not reached that version.</exception>
+    public Task<ResourceList<T>> ListNotOlderThanAsync<T>(
+        KubeResource<T> resource,
+        string? inNamespace,
+        Selection selection,
+        string resourceVersion,
+        Func<T, T?> reduce,
+        CancellationToken cancellationToken)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        List<T> items = [];
-        List<UnreadableObject<T>> unreadable = [];
-        string continuation = "";
-        while (true)
-        {
-            string path = $"{resource.Path(inNamespace)}?limit={PageSize}{selection.Query}";
-            if (continuation.Length > 0)
-            {
-                path += "&continue=" + Uri.EscapeDataString(continuation);
-            }
-
-            byte[] body = await SendAsync(HttpMethod.Get, path, null, null, cancellation).ConfigureAwait(false);
-            using JsonDocument page = JsonDocument.Parse(body, ObjectDecoder.DocumentOptions);
-            if (page.RootElement.TryGetProperty("items", out JsonElement found) && found.ValueKind == JsonValueKind.Array)
-            {
-                foreach (JsonElement item in found.EnumerateArray())
-                {
-                    T decoded = ObjectDecoder.Decode(resource, item, out string? error);
-                    if (error is not null)
-                    {
-                        unreadable.Add(new UnreadableObject<T>(decoded, error));
-                    }
-                    else if ((reduce is null ? decoded : reduce(decoded)) is { } kept)
-                    {
-                        items.Add(kept);
-                    }
-                }
-            }
-
-            JsonElement metadata = page.RootElement.GetProperty("metadata");
-            continuation = Text(metadata, "continue");
-            if (continuation.Length == 0)
-            {
-                return new ResourceList<T>(items, Text(metadata, "resourceVersion")) { Unreadable = unreadable };
-            }
-        }
+        string query = $"?resourceVersionMatch=NotOlderThan&resourceVersion={Uri.EscapeDataString(resourceVersion)}{selection.Query}";
+        return ReadListAsync(resource, resource.Path(inNamespace) + query, reduce, cancellationToken);
     }
 
     /// <summary>Changes after a resource version, until the server ends the watch, which it does after <paramref name="duration"/>.</summary>
@@ -288,6 +270,10 @@ public sealed class KubeApi : IDisposable
         {
             return false;
         }
+        finally
+        {
+            DeletionSent?.Invoke(resource.Path(inNamespace, name));
+        }
     }
 
     /// <summary>The server's version, such as "v1.31.2".</summary>
@@ -327,7 +313,8 @@ public sealed class KubeApi : IDisposable
         return SendAsync(HttpMethod.Patch, path + query, patch.ToJsonString(), "application/merge-patch+json", cancellation);
     }
 
-    internal static ResourceList<T> RequireReadable<T>(ResourceList<T> list)
+    /// <exception cref="InvalidDataException">The list has an object that cannot be decoded.</exception>
+    public static ResourceList<T> RequireReadable<T>(ResourceList<T> list)
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         list.Unreadable is [var first, ..] ? throw Unreadable(first.Stub, first.Error) : list;
 
@@ -368,14 +355,64 @@ public sealed class KubeApi : IDisposable
     private static string Text(JsonElement element, string name) =>
         element.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.String ? value.GetString() ?? "" : "";
 
-    private async Task<byte[]> SendAsync(HttpMethod method, string path, string? body, string? mediaType, CancellationToken cancellation)
+    private async Task<ResourceList<T>> ReadListAsync<T>(
+        KubeResource<T> resource, string path, Func<T, T?>? reduce, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        List<T> items = [];
+        List<UnreadableObject<T>> unreadable = [];
+        string page = path;
+        while (true)
+        {
+            JsonElement metadata =
+                await SendAsync(HttpMethod.Get, page, null, null, ReadPageAsync, cancellationToken).ConfigureAwait(false);
+            if (Text(metadata, "continue") is not { Length: > 0 } continuation)
+            {
+                return new ResourceList<T>(items, Text(metadata, "resourceVersion")) { Unreadable = unreadable };
+            }
+
+            page = $"{path}&continue={Uri.EscapeDataString(continuation)}";
+        }
+
+        async Task<JsonElement> ReadPageAsync(HttpContent content, CancellationToken limit)
+        {
+            JsonElement? found = null;
+            var reader = new JsonListReader("items", Add) { Other = (name, value) => found = name == "metadata" ? value.Clone() : found };
+            await reader.ReadAsync(await content.ReadAsStreamAsync(limit).ConfigureAwait(false), limit).ConfigureAwait(false);
+            return found ?? throw new InvalidDataException($"GET {path}: the response is not a list");
+        }
+
+        void Add(JsonElement item)
+        {
+            T decoded = ObjectDecoder.Decode(resource, item, out string? error);
+            if (error is not null)
+            {
+                unreadable.Add(new UnreadableObject<T>(decoded, error));
+            }
+            else if ((reduce is null ? decoded : reduce(decoded)) is { } kept)
+            {
+                items.Add(kept);
+            }
+        }
+    }
+
+    private Task<byte[]> SendAsync(HttpMethod method, string path, string? body, string? mediaType, CancellationToken cancellation) =>
+        SendAsync(method, path, body, mediaType, static (content, limit) => content.ReadAsByteArrayAsync(limit), cancellation);
+
+    private async Task<TResult> SendAsync<TResult>(
+        HttpMethod method,
+        string path,
+        string? body,
+        string? mediaType,
+        Func<HttpContent, CancellationToken, Task<TResult>> read,
+        CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(RequestTimeout);
         try
         {
             using HttpResponseMessage answer = await RequestAsync(method, path, body, mediaType, limit.Token).ConfigureAwait(false);
-            return await answer.Content.ReadAsByteArrayAsync(limit.Token).ConfigureAwait(false);
+            return await read(answer.Content, limit.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
         {
