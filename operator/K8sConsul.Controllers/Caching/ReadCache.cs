@@ -28,6 +28,7 @@ public sealed class ReadCache(KubeApi api, TimeProvider? time)
     private readonly Dictionary<string, Dictionary<string, (Task Response, long SentAt)>> _collections = new(StringComparer.Ordinal);
 
     private readonly Lock _lock = new();
+    private long _sweptAt = time?.GetTimestamp() ?? 0;
 
     /// <summary>Call it before other handlers are added to the informer, so that the work that they start reads the change.</summary>
     /// <param name="inNamespace">The informer's. Null: all.</param>
@@ -140,6 +141,32 @@ public sealed class ReadCache(KubeApi api, TimeProvider? time)
         }
     }
 
+    /// <summary>No informer reports that a namespace is gone, or an object that it does not select.</summary>
+    private void DropExpired(TimeProvider clock)
+    {
+        if (clock.GetElapsedTime(_sweptAt) < _watchedAgeMax)
+        {
+            return;
+        }
+
+        _sweptAt = clock.GetTimestamp();
+        foreach ((string collection, Dictionary<string, (Task Response, long SentAt)> responses) in _collections)
+        {
+            foreach ((string request, (_, long sentAt)) in responses)
+            {
+                if (clock.GetElapsedTime(sentAt) >= _watchedAgeMax)
+                {
+                    responses.Remove(request);
+                }
+            }
+
+            if (responses.Count == 0)
+            {
+                _collections.Remove(collection);
+            }
+        }
+    }
+
     private Task<TResponse> ReadAsync<TResponse>(
         string collection,
         string request,
@@ -154,6 +181,7 @@ public sealed class ReadCache(KubeApi api, TimeProvider? time)
 
         lock (_lock)
         {
+            DropExpired(time);
             if (!_collections.TryGetValue(collection, out Dictionary<string, (Task Response, long SentAt)>? responses))
             {
                 if (_collections.Count >= CollectionsMax)

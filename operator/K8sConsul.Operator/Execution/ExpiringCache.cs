@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Operator.Execution;
 
@@ -7,7 +7,7 @@ internal sealed class ExpiringCache(TimeSpan lifetime, TimeProvider time)
 {
     private const int EntriesMax = 10_000;
 
-    private readonly ConcurrentDictionary<string, (string Value, long At)> _entries = new(StringComparer.Ordinal);
+    private readonly RecentMap<string, (string Value, long At)> _entries = new(TimeSpan.FromHours(1), time, StringComparer.Ordinal);
 
     public bool Has(string key, string value = "") =>
         _entries.TryGetValue(key, out (string Value, long At) entry) && entry.Value == value && time.GetElapsedTime(entry.At) < lifetime;
@@ -19,7 +19,7 @@ internal sealed class ExpiringCache(TimeSpan lifetime, TimeProvider time)
             _entries.Clear();
         }
 
-        _entries[key] = (value, time.GetTimestamp());
+        _entries.Set(key, (value, time.GetTimestamp()));
     }
 
     public void Remove(string key) => _entries.TryRemove(key, out _);

@@ -1,9 +1,9 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Planning;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Operator.Execution;
 
@@ -16,7 +16,7 @@ public sealed class NoteWriter(
     /// <summary>A server that started meanwhile has no note.</summary>
     private static readonly TimeSpan Repetition = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<ObjectKey, Told> _told = new();
+    private readonly RecentMap<ObjectKey, Told> _told = new(TimeSpan.FromHours(1), time);
 
     /// <summary>Called after each look. Sends only what the servers do not know, or were told long ago.</summary>
     public void Write(ClusterState state, Step step, ConsulClusterStatus status, CancellationToken stop)
@@ -43,7 +43,7 @@ public sealed class NoteWriter(
             }
         }
 
-        _told[cluster] = new Told(text, time.GetTimestamp(), tell(servers, note, stop));
+        _told.Set(cluster, new Told(text, time.GetTimestamp(), tell(servers, note, stop)));
     }
 
     /// <summary>Waits for what is being sent.</summary>

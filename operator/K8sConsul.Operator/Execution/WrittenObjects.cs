@@ -18,6 +18,9 @@ internal sealed class WrittenObjects(TimeSpan minAge, TimeProvider time)
     /// <summary>An object that has had no turn for this long is checked anyway.</summary>
     private static readonly TimeSpan _uncheckedMax = TimeSpan.FromMinutes(10);
 
+    /// <summary>An entry that has not been checked for this long belongs to a cluster or a namespace that is gone.</summary>
+    private static readonly TimeSpan _abandonedAfter = TimeSpan.FromDays(1);
+
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
     private long _lastTurn = time.GetTimestamp();
@@ -114,6 +117,14 @@ internal sealed class WrittenObjects(TimeSpan minAge, TimeProvider time)
         }
 
         _lastTurn += turns * (long)_turnInterval.TotalSeconds * time.TimestampFrequency;
+        foreach ((string key, Entry entry) in _entries)
+        {
+            if (entry.HasTurn && time.GetElapsedTime(entry.CheckedAt) >= _abandonedAfter)
+            {
+                _entries.Remove(key);
+            }
+        }
+
         IEnumerable<Entry> waiting = _entries.Values.Where(entry => !entry.HasTurn && IsOldEnough(entry)).OrderBy(entry => entry.CheckedAt);
         foreach (Entry entry in waiting.Take((int)Math.Min(turns, TurnsMax)))
         {

@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Operator.Reconcilers;
 
@@ -12,7 +12,7 @@ internal sealed class DeletedNodeReconciler(IConsulGateway consul, TimeProvider 
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(15);
 
     /// <summary>By cluster and node: since when a failed agent has had no pod.</summary>
-    private readonly ConcurrentDictionary<string, Dictionary<string, long>> _missingSince = new(StringComparer.Ordinal);
+    private readonly RecentMap<string, Dictionary<string, long>> _missingSince = new(TimeSpan.FromHours(1), time, StringComparer.Ordinal);
 
     public string Name => "DeletedNodes";
 
@@ -30,7 +30,7 @@ internal sealed class DeletedNodeReconciler(IConsulGateway consul, TimeProvider 
 
         long now = time.GetTimestamp();
         var since = missing.ToDictionary(node => node, node => before?.GetValueOrDefault(node, now) ?? now, StringComparer.Ordinal);
-        _missingSince[uid] = since;
+        _missingSince.Set(uid, since);
         string[] due = [.. missing.Where(node => time.GetElapsedTime(since[node]) >= GracePeriod)];
         if (due.Length == 0)
         {
