@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using k8s.Models;
@@ -5,6 +6,7 @@ using K8sConsul.Contracts.Certificates;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Operator.Execution;
 
@@ -26,6 +28,7 @@ internal sealed record CertificateSet(string Bundle, IssuedCertificate Servers, 
 internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeProvider time)
 {
     private const int CertificateDays = 365;
+    private const int ConcurrentPodsMax = 16;
 
     /// <summary>Clocks of nodes differ, so certificates are valid from this much earlier.</summary>
     public static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(10);
@@ -34,6 +37,10 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
     private readonly ExpiringCache _loaded = new(TimeSpan.FromMinutes(10), time);
 
     private readonly ExpiringCache _polled = new(TimeSpan.FromSeconds(5), time);
+
+    /// <summary>By cluster: the UIDs of the pods that have presented these certificates, and so need not be asked again.</summary>
+    private readonly RecentMap<string, (string Ids, HashSet<string> Pods)> _presented =
+        new(TimeSpan.FromHours(1), time, StringComparer.Ordinal);
 
     public static IssuedCertificate Issue(ClusterState state, string caCertificate, string caKey, bool isServer)
     {
@@ -103,28 +110,26 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
         }
 
         _polled.Set(uid);
-        int behind = 0;
-        await Parallel.ForEachAsync(PodsOf(state), cancellation, async (pod, stop) =>
+        HashSet<string> known =
+            _presented.TryGetValue(uid, out (string Ids, HashSet<string> Pods) last) && last.Ids == mounted.Ids ? last.Pods : [];
+        V1Pod[] pods = [.. PodsOf(state)];
+        ConcurrentQueue<string> presenting = new(pods.Select(static pod => pod.Metadata.Uid).Where(known.Contains));
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentPodsMax, CancellationToken = cancellation };
+        await Parallel.ForEachAsync(pods.Where(pod => !known.Contains(pod.Metadata.Uid)), options, async (pod, stop) =>
         {
-            bool isServer = pod.Metadata.Label(ClusterLayout.ComponentLabel) == "server";
-            if (pod.Status?.PodIP is not { Length: > 0 } address
-                || await consul.ShownCertificateAsync(address, ClusterCertificates.HttpsPort, stop) is not { } shown)
+            if (await PresentsAsync(pod, state, mounted, stop))
             {
-                Interlocked.Increment(ref behind);
-            }
-            else if (shown != (isServer ? mounted.Servers : mounted.Agents)?.Id)
-            {
-                Interlocked.Increment(ref behind);
-                AgentAccess access = ClusterReader.AccessTo(pod, state.Cluster, state.Token, mounted.Servers?.TrustedCas, isServer);
-                await consul.ReloadAsync(address, access, stop);
+                presenting.Enqueue(pod.Metadata.Uid);
             }
         });
-        if (behind == 0)
+
+        _presented.Set(uid, (mounted.Ids, presenting.ToHashSet(StringComparer.Ordinal)));
+        if (presenting.Count == pods.Length)
         {
             _loaded.Set(uid, mounted.Ids);
         }
 
-        return behind == 0;
+        return presenting.Count == pods.Length;
     }
 
     /// <summary>
@@ -141,6 +146,26 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
         .Where(pod => !state.Observed.Pods.Any(it => it.Name == pod.Metadata.Name && IsSkipped(it, state.Observed.Consensus)))
         .Concat(state.AgentPods.Where(pod => !state.IsAbsent(pod)))
         .Where(ClusterReader.HasCertificate);
+
+    /// <returns>Whether the pod presents its mounted certificate. One that presents another is told to reload.</returns>
+    private async Task<bool> PresentsAsync(V1Pod pod, ClusterState state, MountedCertificates mounted, CancellationToken cancellationToken)
+    {
+        if (pod.Status?.PodIP is not { Length: > 0 } address
+            || await consul.ShownCertificateAsync(address, ClusterCertificates.HttpsPort, cancellationToken) is not { } shown)
+        {
+            return false;
+        }
+
+        bool isServer = pod.Metadata.Label(ClusterLayout.ComponentLabel) == "server";
+        if (shown == (isServer ? mounted.Servers : mounted.Agents)?.Id)
+        {
+            return true;
+        }
+
+        AgentAccess access = ClusterReader.AccessTo(pod, state.Cluster, state.Token, mounted.Servers?.TrustedCas, isServer);
+        await consul.ReloadAsync(address, access, cancellationToken);
+        return false;
+    }
 
     private async Task WriteAsync(ClusterLayout layout, CertificateSet set, string? trustRevision, CancellationToken cancellation)
     {
