@@ -33,9 +33,6 @@ internal sealed partial class AgentlessPodWatcher(
     /// <summary>Longer than a DaemonSet needs to make the pod of a new node, or to replace a pod.</summary>
     private static readonly TimeSpan _confirmation = TimeSpan.FromSeconds(15);
 
-    /// <summary>Limits the average rate to 100 pods a second, so that 150,000 pods are listed every 25 minutes.</summary>
-    private static readonly TimeSpan _pausePerPod = TimeSpan.FromMilliseconds(10);
-
     /// <summary>How long a new agent's pod may pull its image. On a virtual node it stays pending.</summary>
     private static readonly TimeSpan _startMax = TimeSpan.FromMinutes(5);
 
@@ -47,6 +44,8 @@ internal sealed partial class AgentlessPodWatcher(
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        // A new leader first lists what its reconciles need, and one that crashes soon does not list all pods at each start.
+        await Task.Delay(_interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (!cancellationToken.IsCancellationRequested)
         {
             TimeSpan pause = _interval;
@@ -78,17 +77,17 @@ internal sealed partial class AgentlessPodWatcher(
         }
 
         HashSet<string> served = new(StringComparer.Ordinal);
-        int count = await VisitAsync(_agents, pod => AddIfServing(pod, served), cancellationToken);
+        TimeSpan pause = await api.ScanPodsAsync(platform, _agents, pod => AddIfServing(pod, served), cancellationToken);
 
         HashSet<string> unserved = new(StringComparer.Ordinal);
         bool readsEnvironment = live.Any(ReadsEnvironment);
         IEnumerable<string> excluded =
             served.Order(StringComparer.Ordinal).Take(ExcludedNodesMax).Select(node => ",spec.nodeName!=" + node);
-        count += await VisitAsync(new Selection(Fields: Unfinished + string.Concat(excluded)), Check, cancellationToken);
+        pause += await api.ScanPodsAsync(platform, new Selection(Fields: Unfinished + string.Concat(excluded)), Check, cancellationToken);
 
         bool hasNew = !unserved.IsSubsetOf(_unserved);
         _unserved = unserved;
-        return (hasNew ? _confirmation : _interval) + (_pausePerPod * count);
+        return (hasNew ? _confirmation : _interval) + pause;
 
         void Check(V1Pod pod)
         {
@@ -128,19 +127,6 @@ internal sealed partial class AgentlessPodWatcher(
         {
             warn(pod, warning);
         }
-    }
-
-    /// <returns>The number of pods.</returns>
-    private async Task<int> VisitAsync(Selection selection, Action<V1Pod> visit, CancellationToken cancellationToken)
-    {
-        int count = 0;
-        await api.ListWatchedAsync(KubeResources.Pods, platform, selection, cancellationToken, pod =>
-        {
-            count++;
-            visit(pod);
-            return null;
-        });
-        return count;
     }
 
     [LoggerMessage(107, LogLevel.Warning, "cannot look for pods on nodes without an agent: {Reason}")]

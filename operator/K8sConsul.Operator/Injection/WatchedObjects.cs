@@ -7,6 +7,9 @@ namespace K8sConsul.Operator.Injection;
 
 internal static class WatchedObjects
 {
+    /// <summary>The average rate of a scan that repeats, so that 150,000 pods are listed every 25 minutes.</summary>
+    private const int PodsPerSecond = 100;
+
     /// <summary>Lists the readable objects of all namespaces that the operator watches.</summary>
     /// <param name="unreadable">Receives the metadata of the others.</param>
     public static async Task<List<T>> ListWatchedAsync<T>(
@@ -35,5 +38,20 @@ internal static class WatchedObjects
         }
 
         return found;
+    }
+
+    /// <summary>Reads pods one by one and keeps none, so that their number does not affect memory.</summary>
+    /// <returns>How long to pause before the next such scan.</returns>
+    public static async Task<TimeSpan> ScanPodsAsync(
+        this KubeApi api, Platform platform, Selection selection, Action<V1Pod> visit, CancellationToken cancellationToken)
+    {
+        int count = 0;
+        await api.ListWatchedAsync(KubeResources.Pods, platform, selection, cancellationToken, pod =>
+        {
+            count++;
+            visit(pod);
+            return null;
+        });
+        return TimeSpan.FromSeconds(count / PodsPerSecond);
     }
 }

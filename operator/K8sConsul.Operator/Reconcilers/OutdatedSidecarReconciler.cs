@@ -1,8 +1,6 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.Injection;
-using K8sConsul.Operator.Execution;
-using K8sConsul.Operator.Injection;
 
 namespace K8sConsul.Operator.Reconcilers;
 
@@ -12,9 +10,7 @@ internal sealed class OutdatedSidecarReconciler(KubeApi api, TimeProvider time) 
     private static readonly Selection Running =
         new($"{MeshAnnotations.Status}={MeshAnnotations.Injected}", "status.phase!=Succeeded,status.phase!=Failed");
 
-    // A count lists all pods of the mesh. New pods get the present image, so a count of zero stays true until the image changes.
-    private readonly ExpiringCache _foundSome = new(TimeSpan.FromSeconds(30), time);
-    private readonly ExpiringCache _foundNone = new(TimeSpan.FromMinutes(10), time);
+    private readonly PodCensus _census = new(api, Running, LifetimeOf, time);
 
     public string Name => "Sidecars";
 
@@ -26,24 +22,17 @@ internal sealed class OutdatedSidecarReconciler(KubeApi api, TimeProvider time) 
             return;
         }
 
-        // The count itself is kept in the status.
-        string uid = context.Cluster.Metadata.Uid;
-        if (context.OutdatedSidecars is { } last && CacheOf(last).Has(uid, $"{last} {context.Image}"))
-        {
-            return;
-        }
+        string image = context.Image;
+        PodCount? outdated = await _census.CountAsync(
+            context.Layout, image, pod => MeshPod.ClusterOf(pod) == mesh.Cluster && IsOutdated(pod, image), cancellationToken);
 
-        // Thousands of whole pods would not fit into the operator's memory.
-        V1Pod? EmptyIfOutdated(V1Pod pod) => MeshPod.ClusterOf(pod) == mesh.Cluster && IsOutdated(pod, context.Image) ? new V1Pod() : null;
-        int count =
-            (await api.ListWatchedAsync(KubeResources.Pods, context.Layout.Platform, Running, cancellationToken, EmptyIfOutdated)).Count;
-        context.OutdatedSidecars = count;
-        _foundNone.Remove(uid);
-        CacheOf(count).Set(uid, $"{count} {context.Image}");
+        // Until there is a count, that of the status stays.
+        context.OutdatedSidecars = outdated?.Count ?? context.OutdatedSidecars;
     }
 
     private static bool IsOutdated(V1Pod pod, string image) =>
         MeshPod.ContainersOf(pod).Any(container => container.Name == MeshPod.ProxyContainer && container.Image != image);
 
-    private ExpiringCache CacheOf(int count) => count == 0 ? _foundNone : _foundSome;
+    /// <summary>New pods get the present image, so a count of zero stays true until the image changes.</summary>
+    private static TimeSpan LifetimeOf(PodCount outdated) => outdated.Count == 0 ? TimeSpan.FromMinutes(10) : TimeSpan.FromSeconds(30);
 }
