@@ -64,7 +64,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         [
             // What the pod templates depend on.
             new SpecValidator(),
-            new MeshStageReconciler(api),
+            new MeshStageReconciler(api, time),
             new ObjectsReconciler("ServiceAccounts", objects, ClusterObjects.ServiceAccounts, Workloads.All),
             new ObjectsReconciler("RegistratorRbac", objects, ClusterObjects.RegistratorRbac),
             new WanServiceReconciler(api, objects),
@@ -105,6 +105,13 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
     /// <summary>Null: no outcomes are reported or read.</summary>
     internal OutcomeExchange? Outcomes { get; init; }
 
+    /// <summary>Null: each reconcile lists the agents' pods.</summary>
+    internal AgentWatches? AgentWatches
+    {
+        get => _reader.AgentWatches;
+        init => _reader.AgentWatches = value;
+    }
+
     public string Identifier => OperatorIdentity.Finalizer;
 
     public async Task<TimeSpan?> ReconcileAsync(ConsulCluster entity, CancellationToken cancellation)
@@ -122,6 +129,11 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         foreach (ISubReconciler reconciler in cluster.Spec.Paused ? [] : _reconcilers)
         {
             await RunAsync(reconciler, context, cancellation);
+        }
+
+        if (context.NeedsListedAgents)
+        {
+            await ForgetAsync(key);
         }
 
         context.FailingController = Outcomes is null ? null : await Outcomes.RunAsync(context, cancellation);
@@ -142,6 +154,8 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         TimeSpan interval = context.IsBusy ? BusyInterval : IdleInterval;
         return context.Failures is [var failure, ..] ? throw new ReportedFailureException(failure.Message, interval) : interval;
     }
+
+    public Task ForgetAsync(ObjectKey key) => AgentWatches?.ForgetAsync(key) ?? Task.CompletedTask;
 
     public async Task<TimeSpan?> FinalizeAsync(ConsulCluster entity, CancellationToken cancellation)
     {
@@ -182,6 +196,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
     private bool IsAtRest(ConsulCluster cluster) => _atRest.Has(cluster.Metadata.Uid, cluster.Metadata.ResourceVersion);
 
     /// <summary>The cache can only confirm that there is still nothing to do. Every step is decided on what the API server says.</summary>
+    /// <remarks>The exception is the agents' pods: see <see cref="Execution.AgentWatches"/>.</remarks>
     private async Task<ClusterState> ReadAsync(ConsulCluster cluster, CancellationToken cancellationToken)
     {
         if (IsAtRest(cluster))

@@ -137,7 +137,7 @@ public static class OperatorRun
     {
         ILogger logger = loggers.CreateLogger(KubeResources.Namespaces.Plural);
         var source = new OptionalSource<V1Namespace>(api, KubeResources.Namespaces, inNamespace: null, Selection.All, time, logger);
-        var informer = new Informer<V1Namespace>(source, time, logger);
+        var informer = new Informer<V1Namespace>(source, time, logger) { Reduce = Projections.Trimmed };
         api.Cache.Follow(KubeResources.Namespaces, inNamespace: null, informer);
         return informer;
     }

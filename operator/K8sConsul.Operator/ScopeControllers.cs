@@ -17,6 +17,9 @@ namespace K8sConsul.Operator;
 /// <summary>The informers and controllers of one namespace, or of all. A namespace that cannot be read blocks no other.</summary>
 public sealed class ScopeControllers
 {
+    /// <summary><see cref="AgentWatches"/> follows the others.</summary>
+    private const string PodsExceptAgents = $"{ClusterLayout.ClusterLabel},{ClusterLayout.ComponentLabel}!=client";
+
     private readonly KubeApi _api;
     private readonly string? _namespace;
     private readonly TimeProvider _time;
@@ -61,13 +64,15 @@ public sealed class ScopeControllers
     public async Task RunAsync(
         string image, Platform platform, Func<IEnumerable<ConsulCluster>> clusters, Func<MeshClaims> claims, CancellationToken stop)
     {
-        using var consul = new ConsulGateway(_loggers.CreateLogger<ConsulGateway>());
+        using var consul = new ConsulGateway(_loggers.CreateLogger<ConsulGateway>(), _time);
         await using var notes = new NoteWriter(() => _backups.Objects.Values, consul.TellAsync, _time);
+        await using var agents = new AgentWatches(_api, _time, _loggers.CreateLogger(KubeResources.Pods.Plural));
         var controller = new ClusterController(_api, consul, _events, notes, image, _time, _loggers.CreateLogger<ClusterController>())
         {
             Platform = platform,
             Clusters = clusters,
             Claims = claims,
+            AgentWatches = agents,
             Outcomes = new OutcomeExchange(consul, _time, _loggers.CreateLogger<OutcomeExchange>()),
         };
         var deletions = new NamespaceDeletionWatcher(_api, () => OwnClusters, _time, _loggers.CreateLogger("namespaces"));
@@ -77,10 +82,11 @@ public sealed class ScopeControllers
             HostOf(ConsulBackup.Resource, _backups, new BackupController(_api, _events, image, _time));
         using EntityHost<ConsulRestore> restoreHost =
             HostOf(ConsulRestore.Resource, restores, new RestoreController(_api, _events, image, _time));
+        agents.Changed = clusterHost.WakeSoon;
         Waking(_services, clusterHost);
         Namespaces?.Changed += change => WakeMeshes(change, clusterHost);
         await Task.WhenAll(
-            Waking(Followed(KubeResources.Pods, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
+            Waking(Followed(KubeResources.Pods, PodsExceptAgents), clusterHost).RunAsync(stop),
             Waking(Followed(KubeResources.StatefulSets, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
             Waking(Followed(KubeResources.DaemonSets, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
             Waking(Followed(KubeResources.Deployments, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
@@ -117,21 +123,8 @@ public sealed class ScopeControllers
 
     /// <summary>Anyone can give a large object our label, so an informer keeps only what identifies a version and its cluster.</summary>
     private static T VersionOf<T>(T entity)
-        where T : class, IKubernetesObject<V1ObjectMeta>, new()
-    {
-        V1ObjectMeta whole = entity.Metadata;
-        return new T
-        {
-            Metadata = new V1ObjectMeta
-            {
-                Name = whole.Name,
-                NamespaceProperty = whole.NamespaceProperty,
-                Uid = whole.Uid,
-                ResourceVersion = whole.ResourceVersion,
-                Labels = whole.Labels?.Where(label => label.Key == ClusterLayout.ClusterLabel).ToDictionary(StringComparer.Ordinal),
-            },
-        };
-    }
+        where T : class, IKubernetesObject<V1ObjectMeta>, new() =>
+        new() { Metadata = Projections.Identity(entity.Metadata, ClusterLayout.ClusterLabel) };
 
     /// <summary>A pod that is created together with its namespace cannot start before the CA bundle is there.</summary>
     private void WakeMeshes(ObjectChange<V1Namespace> change, EntityHost<ConsulCluster> host)
@@ -150,11 +143,8 @@ public sealed class ScopeControllers
         where T : class, IKubernetesObject<V1ObjectMeta>, new()
     {
         ILogger logger = _loggers.CreateLogger(resource.Plural);
-        var source = new OptionalSource<T>(_api, resource, _namespace, new(labels), _time, logger)
-        {
-            Reduce = entity => isSame is null ? VersionOf(entity) : entity,
-        };
-        var informer = new Informer<T>(source, _time, logger);
+        var source = new OptionalSource<T>(_api, resource, _namespace, new(labels), _time, logger);
+        var informer = new Informer<T>(source, _time, logger) { Reduce = isSame is null ? VersionOf : Projections.Trimmed };
         _api.Cache.Follow(resource, _namespace, informer, isSame);
         return informer;
     }

@@ -14,7 +14,8 @@ public interface IResourceSource<T>
     /// <summary>True if a list waits for as long as the kind is missing or forbidden, and so may never end a failure.</summary>
     bool MayBeMissing => false;
 
-    Task<ResourceList<T>> ListAsync(CancellationToken cancellation);
+    /// <param name="reduce">Gets each object as it arrives, and returns what the list keeps of it, or null.</param>
+    Task<ResourceList<T>> ListAsync(Func<T, T?> reduce, CancellationToken cancellation);
 
     /// <summary>Changes after a version, in order, until the server has had enough.</summary>
     IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, CancellationToken cancellation);

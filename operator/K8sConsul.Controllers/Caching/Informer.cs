@@ -41,6 +41,9 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
     /// <summary>Where the next watch resumes. Null: a list comes first.</summary>
     private string? _resourceVersion;
 
+    /// <summary>Returns what to keep of an object, which it may change. See <see cref="Projections"/>.</summary>
+    public Func<T, T> Reduce { get; init; } = static entity => entity;
+
     /// <summary>Told of each change in order, by one thread at a time. A handler must return at once, and may not throw.</summary>
     public Action<ObjectChange<T>>? Changed { get; set; }
 
@@ -77,6 +80,16 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
         {
             CountAsFailing(isFailing: false);
         }
+    }
+
+    /// <summary>Takes a complete list of reduced objects. Before <see cref="RunAsync"/>, it replaces the first list.</summary>
+    internal void Load(ResourceList<T> list)
+    {
+        (_resourceVersion, _listedAt) = (list.ResourceVersion, time.GetTimestamp());
+        IEnumerable<T> lastReadable = list.Unreadable.Select(item => LastReadable(item.Stub)).OfType<T>();
+        Publish(_cache.Replace(list.Items.Concat(lastReadable)), list.Unreadable.ToImmutableDictionary(bad => ObjectKey.Of(bad.Stub)));
+        _isCurrent = true;
+        _synced.TrySetResult();
     }
 
     private async Task FollowAsync(CancellationToken stop)
@@ -164,15 +177,10 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
         {
             // A source may wait for as long as it is denied the list.
             _isCurrent = false;
-            ResourceList<T> list = await source.ListAsync(stop).ConfigureAwait(false);
-            (_resourceVersion, _listedAt) = (list.ResourceVersion, time.GetTimestamp());
-            IEnumerable<T> lastReadable = list.Unreadable.Select(item => LastReadable(item.Stub)).OfType<T>();
-            Publish(_cache.Replace(list.Items.Concat(lastReadable)), list.Unreadable.ToImmutableDictionary(bad => ObjectKey.Of(bad.Stub)));
-            _isCurrent = true;
-            _synced.TrySetResult();
+            Load(await source.ListAsync(KnownOrReduced, stop).ConfigureAwait(false));
         }
 
-        await foreach (WatchEvent<T> received in source.WatchAsync(_resourceVersion, stop).ConfigureAwait(false))
+        await foreach (WatchEvent<T> received in source.WatchAsync(_resourceVersion!, stop).ConfigureAwait(false))
         {
             if (received.Type == WatchEventType.Opened)
             {
@@ -187,6 +195,13 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
 
         RecordContact();
     }
+
+    /// <summary>An unchanged object is kept once, so a later list does not double the memory.</summary>
+    private T KnownOrReduced(T listed) =>
+        listed.Metadata.ResourceVersion is { Length: > 0 } version && LastReadable(listed) is { } known
+        && known.Metadata.ResourceVersion == version
+            ? known
+            : Reduce(listed);
 
     private T? LastReadable(T stub) =>
         _objects.TryGetValue(ObjectKey.Of(stub), out T? known) && known.Metadata.Uid == stub.Metadata.Uid ? known : null;
@@ -203,7 +218,9 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
                 Publish([], _unreadable.SetItem(key, new UnreadableObject<T>(received.Object, error)));
                 break;
             default:
-                Publish(_cache.Apply(received) is { } change ? [change] : [], _unreadable.Remove(key));
+                WatchEvent<T> kept =
+                    received.Type == WatchEventType.Deleted ? received : received with { Object = Reduce(received.Object) };
+                Publish(_cache.Apply(kept) is { } change ? [change] : [], _unreadable.Remove(key));
                 break;
         }
     }

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Runtime.CompilerServices;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -12,9 +14,47 @@ public sealed class KubeSource<T>(KubeApi api, KubeResource<T> resource, string?
 {
     private static readonly TimeSpan WatchMin = TimeSpan.FromMinutes(5);
 
-    public Task<ResourceList<T>> ListAsync(CancellationToken cancellation) =>
-        api.ListWithUnreadableAsync(resource, inNamespace, selection, cancellation);
+    /// <summary>The last version that a watch has reported since the last list.</summary>
+    private string? _reached;
 
-    public IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, CancellationToken cancellation) =>
-        api.WatchAsync(resource, inNamespace, selection, resourceVersion, WatchMin * (1 + random.NextDouble()), cancellation);
+    /// <summary>For a program on every node: a list that follows a watch is served by the API server's cache, and is no older.</summary>
+    public bool RelistsFromCache { get; init; }
+
+    public async Task<ResourceList<T>> ListAsync(Func<T, T?> reduce, CancellationToken cancellation)
+    {
+        ResourceList<T>? cached = await TryListFromCacheAsync(reduce, cancellation).ConfigureAwait(false);
+        _reached = null;
+        return cached ?? await api.ListWithUnreadableAsync(resource, inNamespace, selection, cancellation, reduce).ConfigureAwait(false);
+    }
+
+    public async IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        _reached = resourceVersion;
+        TimeSpan duration = WatchMin * (1 + random.NextDouble());
+        await foreach (WatchEvent<T> change in
+            api.WatchAsync(resource, inNamespace, selection, resourceVersion, duration, cancellation).ConfigureAwait(false))
+        {
+            _reached = change.Object.Metadata.ResourceVersion ?? _reached;
+            yield return change;
+        }
+    }
+
+    private async Task<ResourceList<T>?> TryListFromCacheAsync(Func<T, T?> reduce, CancellationToken cancellationToken)
+    {
+        if (!RelistsFromCache || string.IsNullOrEmpty(_reached))
+        {
+            return null;
+        }
+
+        try
+        {
+            return await api.ListNotOlderThanAsync(resource, inNamespace, selection, _reached, reduce, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (KubeApiException refused) when (refused.IsGone || refused.Code == HttpStatusCode.GatewayTimeout)
+        {
+            // The server does not have that version, as after etcd was restored from a backup.
+            return null;
+        }
+    }
 }

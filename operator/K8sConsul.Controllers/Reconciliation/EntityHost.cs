@@ -29,6 +29,8 @@ public sealed partial class EntityHost<TEntity>(
 
     private static readonly TimeSpan ClaimInterval = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan _batchDelay = TimeSpan.FromSeconds(1);
+
     private readonly WorkQueue<ObjectKey> _queue = new(time, random ?? Random.Shared);
 
     /// <summary>Gets a Warning Event for each failed reconcile and each unreadable entity.</summary>
@@ -39,6 +41,9 @@ public sealed partial class EntityHost<TEntity>(
 
     /// <summary>Something that belongs to the entity changed.</summary>
     public void Wake(ObjectKey key) => _queue.Add(key);
+
+    /// <summary>For parts that are numerous: the changes of a second share one reconcile.</summary>
+    public void WakeSoon(ObjectKey key) => _queue.AddAfter(key, _batchDelay);
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -144,10 +149,13 @@ public sealed partial class EntityHost<TEntity>(
         switch (entity)
         {
             case null:
+                await controller.ForgetAsync(key).ConfigureAwait(false);
                 return null;
             case { Metadata.DeletionTimestamp: not null } when !isFinalized:
                 return null;
             case not null when Claims?.Owns(entity.Metadata) == false:
+                await controller.ForgetAsync(key).ConfigureAwait(false);
+
                 // A successful claim changes the entity, which queues it again.
                 if (!await Claims.TryClaimAsync(resource, entity.Metadata, cancellation).ConfigureAwait(false))
                 {

@@ -1,5 +1,6 @@
 using k8s;
 using k8s.Models;
+using K8sConsul.Controllers.Api;
 
 namespace K8sConsul.Controllers.Reconciliation;
 
@@ -10,6 +11,9 @@ public interface IController<in TEntity>
 {
     /// <returns>When to look again although nothing was heard. Null: at the next resynchronisation.</returns>
     Task<TimeSpan?> ReconcileAsync(TEntity entity, CancellationToken cancellation);
+
+    /// <summary>The entity is gone, or is another installation's. No reconcile of it runs at the same time.</summary>
+    Task ForgetAsync(ObjectKey key) => Task.CompletedTask;
 }
 
 /// <summary>Cleans up what Kubernetes does not remove with an entity. Until it is done the entity stays.</summary>

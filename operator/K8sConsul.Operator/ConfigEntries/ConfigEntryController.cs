@@ -34,7 +34,7 @@ public sealed partial class ConfigEntryController(
     public async Task RunAsync(CancellationToken stop)
     {
         using var queue = new WorkQueue<ObjectKey>(time);
-        using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>());
+        using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>(), time);
         var cache = new ResourceCache(api, namespaces, changed => QueueClusterOf(queue, changed), time, loggers);
         var events = new EventRecorder(api, OperatorIdentity.Name, time, _logger);
         var reconciler = new ResourceReconciler(api, consul, cache, events, time, _logger);

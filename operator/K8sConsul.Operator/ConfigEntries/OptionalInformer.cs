@@ -27,6 +27,7 @@ internal sealed class OptionalInformer<T>
         _changed = changed;
         _informer = new Informer<T>(source, time, logger)
         {
+            Reduce = Projections.Trimmed,
             Changed = change => Report(change.Before, change.After),
             UnreadableChanged = ReportUnreadable,
         };

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -20,22 +19,19 @@ internal sealed partial class OptionalSource<T>(
     private readonly KubeSource<T> _source = new(api, kind, inNamespace, selection, Random.Shared);
     private readonly TaskCompletionSource _missing = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Returns what to keep of an object.</summary>
-    public Func<T, T> Reduce { get; init; } = entity => entity;
-
     /// <summary>Completes when the kind is first found missing.</summary>
     public Task Missing => _missing.Task;
 
     public bool MayBeMissing => true;
 
-    public async Task<ResourceList<T>> ListAsync(CancellationToken cancellation)
+    public async Task<ResourceList<T>> ListAsync(Func<T, T?> reduce, CancellationToken cancellation)
     {
         TimeSpan pause = PollInterval;
         while (true)
         {
             try
             {
-                return await api.ListWithUnreadableAsync(kind, inNamespace, selection, cancellation, Reduce);
+                return await _source.ListAsync(reduce, cancellation);
             }
             catch (KubeApiException refused) when (refused.IsNotFound || refused.IsForbidden)
             {
@@ -56,13 +52,8 @@ internal sealed partial class OptionalSource<T>(
         }
     }
 
-    public async IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        await foreach (WatchEvent<T> change in _source.WatchAsync(resourceVersion, cancellation))
-        {
-            yield return change with { Object = Reduce(change.Object) };
-        }
-    }
+    public IAsyncEnumerable<WatchEvent<T>> WatchAsync(string resourceVersion, CancellationToken cancellation) =>
+        _source.WatchAsync(resourceVersion, cancellation);
 
     [LoggerMessage(161, LogLevel.Information, "not watched until the CRD is installed and readable: {Reason}")]
     private partial void LogMissing(string reason);

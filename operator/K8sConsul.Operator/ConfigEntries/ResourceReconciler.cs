@@ -11,7 +11,7 @@ namespace K8sConsul.Operator.ConfigEntries;
 internal sealed class ResourceReconciler(
     KubeApi api, ConsulGateway consul, ResourceCache cache, EventRecorder events, TimeProvider time, ILogger logger)
 {
-    private readonly ClusterReader _reader = new(api, consul, time);
+    private readonly ClusterReader _reader = new(api, consul, time) { ReadsAgentPods = false };
     private readonly SyncStatus _status = new(api, events, time, logger);
 
     /// <returns>The number of the cluster's resources that are not synced.</returns>

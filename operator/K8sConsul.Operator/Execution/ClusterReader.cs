@@ -4,6 +4,7 @@ using K8sConsul.Controllers.Caching;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Operator.Execution;
 
@@ -11,10 +12,15 @@ namespace K8sConsul.Operator.Execution;
 public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvider time)
 {
     /// <summary>By a cluster's UID and what it lacks.</summary>
-    private readonly Dictionary<(string Uid, string Lack), long> _lackingSince = [];
+    private readonly RecentMap<(string Uid, string Lack), long> _lackingSince = new(TimeSpan.FromHours(1), time);
 
     private readonly ReadCache _uncached = new(api, time: null);
-    private readonly Lock _lock = new();
+
+    /// <summary>False for a caller that only needs a server. The state then has no agents' pods.</summary>
+    public bool ReadsAgentPods { get; init; } = true;
+
+    /// <summary>Null: each read lists the agents' pods.</summary>
+    internal AgentWatches? AgentWatches { get; set; }
 
     /// <param name="isCached">Not for a change of the servers: a decision on an old copy could stop one server too many.</param>
     /// <exception cref="ReconcileException">A foreign StatefulSet has the name of the servers.</exception>
@@ -29,6 +35,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         {
             Layout = layout with { TrustRevision = certificate?.Metadata.Annotation(ClusterCertificates.TrustAnnotation) },
             Observed = ObservedOf(state),
+            AgentPods = await AgentPodsAsync(state, certificate, cancellation),
         };
         state = await ReadConsulAsync(state, certificate.Entry(ClusterCertificates.CaBundleEntry), cancellation);
         return state.With(RolloutOf(state));
@@ -70,11 +77,11 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         V1DaemonSet? agents = await source.GetAsync(KubeResources.DaemonSets, inNamespace, name + "-client", cancellation);
         agents = agents is not null && Ownership.IsOwned(agents, name, "client") ? agents : null;
         ClusterLayout layout = ClusterLayout.Of(cluster, servers, agents) with { Platform = platform };
-        IReadOnlyList<V1Pod> pods = await PodsAsync(source, "server");
+        IReadOnlyList<V1Pod> pods = await ServerPodsAsync(source);
         if (source != _uncached && (cluster.Spec.Acl.Enabled || pods.Any(HasAcls)) && !pods.All(HasCertificate))
         {
             // Without TLS, nothing else keeps the management token from an address that has since become another pod's.
-            pods = await PodsAsync(_uncached, "server");
+            pods = await ServerPodsAsync(_uncached);
         }
 
         // After the pods: a claim is created before its pod, so a listed pod without a listed claim has none.
@@ -87,12 +94,23 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             Servers = servers,
             Agents = agents,
             ServerPods = [.. pods.Where(pod => OrdinalOf(pod, layout) is not null).OrderBy(pod => OrdinalOf(pod, layout))],
-            AgentPods = agents is null ? [] : await PodsAsync(source, "client"),
             Claims = [.. claims.Items.Where(claim => Ownership.OrdinalOf(claim, layout) is not null)],
         };
 
-        async Task<IReadOnlyList<V1Pod>> PodsAsync(ReadCache reader, string component) =>
-            (await reader.ListAsync(KubeResources.Pods, inNamespace, new Selection(layout.Selector(component)), cancellation)).Items;
+        async Task<IReadOnlyList<V1Pod>> ServerPodsAsync(ReadCache reader) =>
+            (await reader.ListAsync(KubeResources.Pods, inNamespace, new Selection(layout.Selector("server")), cancellation)).Items;
+    }
+
+    private async Task<IReadOnlyList<V1Pod>> AgentPodsAsync(ClusterState state, V1Secret? certificate, CancellationToken cancellationToken)
+    {
+        if (!ReadsAgentPods || state.Agents is not { } agents)
+        {
+            return [];
+        }
+
+        return AgentWatches is { } watches
+            ? await watches.ReadAsync(state.Layout, agents, certificate, cancellationToken)
+            : await AgentPodProjection.ListAsync(api, state.Layout, cancellationToken);
     }
 
     private async Task<ClusterState> ReadConsulAsync(ClusterState state, string? authorities, CancellationToken cancellation)
@@ -213,20 +231,12 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
 
     private TimeSpan LackingFor(string uid, string lack, bool isLacking)
     {
-        lock (_lock)
+        if (!isLacking)
         {
-            if (!isLacking)
-            {
-                _lackingSince.Remove((uid, lack));
-                return TimeSpan.Zero;
-            }
-
-            if (!_lackingSince.TryGetValue((uid, lack), out long since))
-            {
-                _lackingSince[(uid, lack)] = since = time.GetTimestamp();
-            }
-
-            return time.GetElapsedTime(since);
+            _lackingSince.TryRemove((uid, lack), out _);
+            return TimeSpan.Zero;
         }
+
+        return time.GetElapsedTime(_lackingSince.GetOrAdd((uid, lack), _ => time.GetTimestamp()));
     }
 }

@@ -19,7 +19,7 @@ public sealed record ClusterState
 
     public IReadOnlyList<V1Pod> ServerPods { get; init; } = [];
 
-    /// <summary>Includes terminating pods, which are still members.</summary>
+    /// <summary>Includes terminating pods, which are still members. See <see cref="AgentPodProjection"/> for their fields.</summary>
     public IReadOnlyList<V1Pod> AgentPods { get; init; } = [];
 
     public IReadOnlyList<V1PersistentVolumeClaim> Claims { get; init; } = [];

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -8,35 +7,44 @@ using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Operator.Execution;
 
 /// <summary>Speaks to the servers of a cluster, each at its pod's address.</summary>
-public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : IConsulGateway, IDisposable
+public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimeProvider time) : IConsulGateway, IDisposable
 {
+    /// <summary>Leaves out the live client agents, of which each node has one. Servers that ignore it return them too.</summary>
+    private const string ServersAndDeparted = "Tags.role != node or Status != 1";
+
+    /// <summary>More names would make a filter too long.</summary>
+    private const int FilteredNamesMax = 32;
+
     /// <summary>A server that does not answer in this time is as good as one that is not there.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>If a member is silent, a server says so after gossip's own timeout, which is 13 seconds among 5,000 members.</summary>
     private static readonly TimeSpan _keyringTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly ConcurrentDictionary<string, ConsulClient> _clients = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, AgentAccess> _access = new(StringComparer.Ordinal);
+    /// <summary>By address. A server gets another one with each new pod.</summary>
+    private readonly RecentMap<string, Connection> _connections =
+        new(TimeSpan.FromHours(1), time, StringComparer.Ordinal) { Forgotten = static (_, connection) => Close(connection) };
 
     /// <summary>From now on the server at this address is asked like this.</summary>
     public void Use(string address, AgentAccess access)
     {
-        if (_access.TryGetValue(address, out AgentAccess? present) && present == access)
+        if (_connections.TryGetValue(address, out Connection? present) && present.Access == access)
         {
             return;
         }
 
-        _access[address] = access;
-        if (_clients.TryRemove(address, out ConsulClient? client))
+        _connections.Set(address, ConnectionTo(address, access));
+        if (present is not null)
         {
-            client.Dispose();
+            Close(present);
         }
     }
 
@@ -117,7 +125,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
                 }
 
                 AutopilotConfiguration autopilot = await AskAsync(client, OperatorApi.Autopilot(), cancellation).ConfigureAwait(false);
-                List<AgentMember>? members = await AskAsync(client, AgentApi.Members(string.Empty, wan: false), cancellation).ConfigureAwait(false);
+                List<AgentMember>? members = await MembersAsync(client, ServersAndDeparted, cancellation).ConfigureAwait(false);
                 string version = health.Servers.Find(server => server.Leader)?.Version ?? "";
                 Consensus consensus = View(raft, health, autopilot, members ?? []) with
                 {
@@ -297,10 +305,26 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
 
     public void Dispose()
     {
-        foreach (ConsulClient client in _clients.Values)
+        foreach (Connection connection in _connections.Values)
         {
-            client.Dispose();
+            Close(connection);
         }
+    }
+
+    private static Task<List<AgentMember>?> MembersAsync(ConsulClient client, string filter, CancellationToken cancellationToken) =>
+        AskAsync(client, AgentApi.Members(string.Empty, wan: false, filter), cancellationToken);
+
+    /// <returns>Those of the nodes that are not members.</returns>
+    private static async Task<IEnumerable<string>> NonMembersAsync(ConsulClient client, string[] nodes, CancellationToken cancellationToken)
+    {
+        if (nodes.Length == 0)
+        {
+            return [];
+        }
+
+        string filter = nodes.Length > FilteredNamesMax ? "" : string.Join(" or ", nodes.Select(node => "Name == " + GoText.Quote(node)));
+        List<AgentMember> members = await MembersAsync(client, filter, cancellationToken).ConfigureAwait(false) ?? [];
+        return nodes.Except(members.Select(member => member.Name), StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>A server that has restarted knows the agents that failed before only from the catalog.</summary>
@@ -309,11 +333,13 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
     {
         var options = new QueryOptions { Filter = "CheckID == serfHealth" };
         List<HealthCheck> checks = await AskAsync(client, HealthApi.State("critical", options), cancellationToken).ConfigureAwait(false);
+        string[] unlisted =
+            [.. checks.Select(check => check.Node).Except(members.Select(member => member.Name), StringComparer.OrdinalIgnoreCase)];
         return
         [
             .. members.Where(member => member.Status == (int)MemberStatus.Failed && member.Tags.GetValueOrDefault("role") == "node")
                 .Select(member => member.Name),
-            .. checks.Select(check => check.Node).Except(members.Select(member => member.Name), StringComparer.OrdinalIgnoreCase),
+            .. await NonMembersAsync(client, unlisted, cancellationToken).ConfigureAwait(false),
         ];
     }
 
@@ -372,7 +398,18 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
         }
     }
 
-    private ConsulClient ClientOf(string address) => _clients.GetOrAdd(address, address => Connect(address, _access.GetValueOrDefault(address) ?? AgentAccess.Plain));
+    private ConsulClient ClientOf(string address) =>
+        _connections.GetOrAdd(address, static unknown => ConnectionTo(unknown, AgentAccess.Plain)).Client.Value;
+
+    private static Connection ConnectionTo(string address, AgentAccess access) => new(access, new(() => Connect(address, access)));
+
+    private static void Close(Connection connection)
+    {
+        if (connection.Client.IsValueCreated)
+        {
+            connection.Client.Value.Dispose();
+        }
+    }
 
     private static ConsulClient Connect(string address, AgentAccess access)
     {
@@ -395,6 +432,8 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger) : ICons
 
     [LoggerMessage(110, LogLevel.Warning, "the agent at {Address} does not read its files again: {Reason}")]
     private partial void LogNotReloaded(string address, string reason);
+
+    private sealed record Connection(AgentAccess Access, Lazy<ConsulClient> Client);
 }
 
 /// <summary>How an agent is asked.</summary>

@@ -9,9 +9,8 @@ namespace K8sConsul.Operator.GatewayApi;
 
 /// <summary>The objects of a kind in all namespaces, in the first version that is served. Without the kind there are none.</summary>
 /// <remarks>A missing permission is an error. If it looked like an empty list, running gateways would lose their routes.</remarks>
-/// <param name="reduce">Returns what to keep of an object.</param>
-internal sealed class DiscoveredSource<T>(
-    KubeApi api, IReadOnlyList<KubeResource<T>> versions, Selection selection, Func<T, T> reduce, TimeProvider time) : IResourceSource<T>
+internal sealed class DiscoveredSource<T>(KubeApi api, IReadOnlyList<KubeResource<T>> versions, Selection selection, TimeProvider time)
+    : IResourceSource<T>
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
     /// <summary>Most polls are answered by the cache.</summary>
@@ -25,7 +24,7 @@ internal sealed class DiscoveredSource<T>(
     /// <summary>Without the kind, a watch reports nothing, so only a list shows that the API server is back.</summary>
     public bool CanResume => _served is not null;
 
-    public async Task<ResourceList<T>> ListAsync(CancellationToken cancellation)
+    public async Task<ResourceList<T>> ListAsync(Func<T, T?> reduce, CancellationToken cancellation)
     {
         KubeResource<T>? served = await DiscoverAsync(api.ServesAsync, cancellation);
         ResourceList<T> list = served is null
@@ -52,7 +51,7 @@ internal sealed class DiscoveredSource<T>(
         var source = new KubeSource<T>(api, served, inNamespace: null, selection, Random.Shared);
         await foreach (WatchEvent<T> change in source.WatchAsync(resourceVersion, cancellation))
         {
-            yield return change with { Object = reduce(change.Object) };
+            yield return change;
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed class GatewayApiCache
     private readonly Informer<V1Namespace> _namespaces;
     private readonly Informer<V1Service> _services;
     private readonly Informer<V1EndpointSlice> _slices;
-    private readonly Informer<V1Pod> _pods;
+    private readonly Informer<BackendPod> _pods;
     private readonly Informer<V1Deployment> _deployments;
     private readonly DiscoveredSource<GatewayClass> _classSource;
 
@@ -64,11 +64,12 @@ internal sealed class GatewayApiCache
         _jwtProviders = Watch(Source([ExtensionKinds.JwtProvider]));
         _namespaces = Watch(Source([KubeResources.Namespaces]));
         _deployments = Watch(Source([KubeResources.Deployments], new Selection(GatewayParts.SelectorLabel)));
-        _services = Watch(Source([KubeResources.Services]), service => IsUsed(ObjectKey.Of(service)));
-        _slices = Watch(Source([KubeResources.EndpointSlices]), slice => IsUsed(ServiceEndpoints.ServiceOf(slice)));
-        _pods = Watch(
-            new DiscoveredSource<V1Pod>(api, [KubeResources.Pods], Selection.All, BackendPods.Reduce, time),
-            pod => _usedServices?.Any(service => service.Namespace == pod.Namespace()) != false);
+        _services = Watch(Source([KubeResources.Services]), Projections.Trimmed, change => IsUsed(change.Key));
+        _slices = Watch(
+            Source([KubeResources.EndpointSlices]),
+            static slice => Projections.Slice(slice, ServiceEndpoints.ServiceNameLabel),
+            change => IsUsed(change.Before) || IsUsed(change.After));
+        _pods = Watch(new BackendPodSource(Source([KubeResources.Pods])), static pod => pod, Matters);
     }
 
     /// <summary>Completes when every kind is listed or known to be missing.</summary>
@@ -116,26 +117,29 @@ internal sealed class GatewayApiCache
         return [.. older.Prepend("v1").Select(version => new KubeResource<T>(GatewayApiObject.Group, version, plural, kind, isNamespaced))];
     }
 
-    private static T WithoutManagedFields<T>(T entity)
-        where T : class, IKubernetesObject<V1ObjectMeta>
-    {
-        entity.Metadata.ManagedFields = null;
-        return entity;
-    }
-
     private bool IsUsed(ObjectKey service) => _usedServices?.Contains(service) != false;
 
-    private DiscoveredSource<T> Source<T>(KubeResource<T>[] versions, Selection? selection = null)
-        where T : class, IKubernetesObject<V1ObjectMeta> => new(_api, versions, selection ?? Selection.All, WithoutManagedFields, _time);
+    private bool IsUsed(V1EndpointSlice? slice) => slice is not null && IsUsed(ServiceEndpoints.ServiceOf(slice));
 
-    private Informer<T> Watch<T>(DiscoveredSource<T> source, Func<T, bool>? matters = null)
+    private bool Matters(ObjectChange<BackendPod> change) =>
+        (change.Before is null || change.After?.IsLike(change.Before) != true)
+        && _usedServices?.Any(service => service.Namespace == change.Key.Namespace) != false;
+
+    private DiscoveredSource<T> Source<T>(KubeResource<T>[] versions, Selection? selection = null)
+        where T : class, IKubernetesObject<V1ObjectMeta> => new(_api, versions, selection ?? Selection.All, _time);
+
+    private Informer<T> Watch<T>(DiscoveredSource<T> source)
+        where T : class, IKubernetesObject<V1ObjectMeta> => Watch(source, Projections.Trimmed, static _ => true);
+
+    private Informer<T> Watch<T>(IResourceSource<T> source, Func<T, T> reduce, Func<ObjectChange<T>, bool> matters)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var informer = new Informer<T>(source, _time, _loggers.CreateLogger<GatewayApiCache>())
         {
+            Reduce = reduce,
             Changed = change =>
             {
-                if (matters is null || new[] { change.Before, change.After }.OfType<T>().Any(matters))
+                if (matters(change))
                 {
                     _changed();
                 }

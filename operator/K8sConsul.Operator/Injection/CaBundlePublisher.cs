@@ -1,6 +1,7 @@
 using System.Net;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Caching;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
@@ -17,8 +18,7 @@ internal sealed class CaBundlePublisher(KubeApi api, TimeProvider time)
     {
         List<string> refusals = [];
         IEnumerable<V1ObjectMeta> namespaces = layout.Platform.Namespaces?.Select(name => new V1ObjectMeta { Name = name })
-            ?? (await api.Cache.ListAsync(KubeResources.Namespaces, null, Selection.All, cancellation)).Items
-                .Select(found => found.Metadata);
+            ?? (await NamespacesAsync(cancellation)).Select(found => found.Metadata);
         foreach (V1ObjectMeta target in namespaces.Where(target => target.DeletionTimestamp is null))
         {
             string key = $"{layout.Cluster.Uid()}/{target.Name}/{target.Uid}";
@@ -37,4 +37,9 @@ internal sealed class CaBundlePublisher(KubeApi api, TimeProvider time)
 
         return refusals;
     }
+
+    /// <summary>The informer's copy is enough, because a namespace that it lacks causes another reconcile.</summary>
+    private async Task<IEnumerable<V1Namespace>> NamespacesAsync(CancellationToken cancellationToken) =>
+        api.Cache.InformerOf(KubeResources.Namespaces, inNamespace: null)?.Objects.Values
+        ?? (await api.ListWithUnreadableAsync(KubeResources.Namespaces, null, Selection.All, cancellationToken, Projections.Trimmed)).Items;
 }

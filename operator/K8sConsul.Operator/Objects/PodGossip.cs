@@ -7,7 +7,8 @@ namespace K8sConsul.Operator.Objects;
 /// <summary>A pod's stage of gossip encryption, and the Secret entry with its key.</summary>
 public sealed record PodGossip(GossipStage Stage, string SecretName, string SecretKey)
 {
-    private const string KeyVariable = "GOSSIP_KEY";
+    public const string KeyVariable = "GOSSIP_KEY";
+
     private const string Encrypt = $"\"encrypt\": \"$({KeyVariable})\"";
     private const string AcceptPlain = "\"encrypt_verify_incoming\": false";
     private const string SendPlain = "\"encrypt_verify_outgoing\": false";

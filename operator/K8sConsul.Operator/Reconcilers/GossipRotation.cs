@@ -166,6 +166,8 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
                 break;
         }
 
+        // The last step must see every agent that has started with the former key.
+        context.NeedsListedAgents = step != GossipStep.Finish;
         context.Events.Add(("RotateGossipKey", $"the gossip key changes: {step}"));
     }
 

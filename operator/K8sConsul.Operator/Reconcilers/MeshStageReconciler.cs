@@ -8,8 +8,11 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Decides whether servers and agents run the mesh. They keep running it until the last injected pod is gone.</summary>
-internal sealed class MeshStageReconciler(KubeApi api) : ISubReconciler
+internal sealed class MeshStageReconciler(KubeApi api, TimeProvider time) : ISubReconciler
 {
+    private readonly PodCensus _injected =
+        new(api, new Selection($"{MeshAnnotations.Status}={MeshAnnotations.Injected}"), static _ => TimeSpan.Zero, time);
+
     public string Name => "Mesh";
 
     public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
@@ -28,19 +31,29 @@ internal sealed class MeshStageReconciler(KubeApi api) : ISubReconciler
         }
         else if (context.Layout.Mesh is { } running)
         {
-            var injected = new Selection($"{MeshAnnotations.Status}={MeshAnnotations.Injected}");
-            List<V1Pod> pods = await api.ListWatchedAsync(KubeResources.Pods, context.Layout.Platform, injected, cancellation);
-            pods.RemoveAll(pod => MeshPod.ClusterOf(pod) != running.Cluster || pod.Status?.Phase is "Succeeded" or "Failed");
-            if (pods is [var first, ..])
-            {
-                context.Mesh = new MeshReport(
-                    "Draining", $"the mesh runs until its {pods.Count} pods are gone: restart them, for example {ObjectKey.Of(first)}");
-            }
-            else
-            {
-                context.Layout = context.Layout with { Mesh = null };
-            }
+            await DrainAsync(context, running, cancellation);
         }
+    }
+
+    private async Task DrainAsync(ReconcileContext context, MeshIdentities running, CancellationToken cancellationToken)
+    {
+        // In another generation, the mesh may have been on and have got new pods.
+        PodCount? pods = await _injected.CountAsync(context.Layout, $"{context.Cluster.Metadata.Generation}", IsMember, cancellationToken);
+        if (pods is null)
+        {
+            context.Mesh = new MeshReport("Draining", "the mesh runs until its pods are gone, which are being counted");
+        }
+        else if (pods.Count > 0)
+        {
+            context.Mesh = new MeshReport(
+                "Draining", $"the mesh runs until its {pods.Count} pods are gone: restart them, for example {pods.First}");
+        }
+        else
+        {
+            context.Layout = context.Layout with { Mesh = null };
+        }
+
+        bool IsMember(V1Pod pod) => MeshPod.ClusterOf(pod) == running.Cluster && pod.Status?.Phase is not ("Succeeded" or "Failed");
     }
 
     /// <summary>Reports a selection of namespaces that the webhooks cannot follow.</summary>

@@ -63,6 +63,9 @@ internal sealed class ReconcileContext(ClusterState state, string image)
     /// <summary>A sub-reconciler waits for something that no watch reports.</summary>
     public bool IsPolling { get; set; }
 
+    /// <summary>The agents' pods depend on a change that <see cref="AgentWatches"/> cannot see, so the next reconcile lists them.</summary>
+    public bool NeedsListedAgents { get; set; }
+
     public bool IsBusy =>
         IsPolling || ReportedStep is not Rest || State.Observed.Consensus?.Peers.All(peer => peer.IsHealthy) == false
         || (State.AgentRollout.Replace.Count > 0 && !Cluster.Spec.Paused);

@@ -40,7 +40,7 @@ public sealed partial class SelfServiceController(
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var queue = new WorkQueue<ObjectKey>(time);
-        using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>());
+        using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>(), time);
         IWatchedKind[] kinds = [.. namespaces.SelectMany(scope => KindsIn(scope, changed => EnqueueClusterOf(queue, changed)))];
         var reconciler = new SelfServiceReconciler(api, consul, kinds, time, _logger);
         Task caching = Task.WhenAll(kinds.Select(kind => kind.RunAsync(cancellationToken)));

@@ -14,7 +14,7 @@ namespace K8sConsul.Operator.SelfService;
 internal sealed class SelfServiceReconciler(
     KubeApi api, IConsulGateway consul, IReadOnlyList<IWatchedKind> kinds, TimeProvider time, ILogger logger)
 {
-    private readonly ClusterReader _reader = new(api, consul, time);
+    private readonly ClusterReader _reader = new(api, consul, time) { ReadsAgentPods = false };
     private readonly ConcurrentDictionary<ObjectKey, ClusterMemory> _memories = [];
     private readonly EventRecorder _events = new(api, OperatorIdentity.Name, time, logger);
 

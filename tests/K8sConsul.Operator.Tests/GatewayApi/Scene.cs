@@ -4,6 +4,7 @@ using System.Text;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Caching;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Mesh;
@@ -55,8 +56,8 @@ internal sealed class Scene
         Authorities = Authorities,
         Namespaces = ByKey<V1Namespace>(),
         Services = ByKey<V1Service>(),
-        Slices = [.. All<V1EndpointSlice>()],
-        Pods = All<V1Pod>().Select(BackendPods.Reduce).ToDictionary(pod => ObjectKey.Of(pod)),
+        Slices = [.. All<V1EndpointSlice>().Select(slice => Projections.Slice(slice, ServiceEndpoints.ServiceNameLabel))],
+        Pods = All<V1Pod>().ToDictionary(pod => ObjectKey.Of(pod), pod => new BackendPod(pod)),
         Deployments = ByKey<V1Deployment>(),
         Secrets = Secrets.ToDictionary(one => new SecretUse(ObjectKey.Of(Gateway), one.Key), one => one.Value),
     };

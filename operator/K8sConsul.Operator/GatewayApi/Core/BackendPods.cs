@@ -11,21 +11,21 @@ internal static class BackendPods
     private const string PortAnnotation = MeshAnnotations.Prefix + MeshPod.PortAnnotation;
     private const string GatewayAnnotation = MeshAnnotations.Prefix + GatewayAnnotations.Kind;
 
-    /// <summary>The operator caches every pod of the cluster, so it keeps only what this class reads.</summary>
-    public static V1Pod Reduce(V1Pod pod)
+    private static readonly string[] _keptAnnotations =
+        [MeshAnnotations.Status, MeshAnnotations.Cluster, ServiceAnnotation, PortAnnotation, GatewayAnnotation];
+
+    /// <summary>What this class reads of a pod, except for its addresses. It is the same for all replicas of a workload.</summary>
+    public static V1Pod WorkloadOf(V1Pod pod)
     {
-        string[] kept = [MeshAnnotations.Status, MeshAnnotations.Cluster, ServiceAnnotation, PortAnnotation, GatewayAnnotation];
         bool hasSidecar = pod.Spec?.Containers is not null && HasSidecar(pod);
         return new V1Pod
         {
             Metadata = new V1ObjectMeta
             {
                 NamespaceProperty = pod.Namespace(),
-                Name = pod.Name(),
-                Uid = pod.Uid(),
-                ResourceVersion = pod.ResourceVersion(),
                 Annotations = hasSidecar
-                    ? pod.Annotations()?.IntersectBy(kept, it => it.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal)
+                    ? pod.Annotations()?.IntersectBy(_keptAnnotations, it => it.Key, StringComparer.Ordinal)
+                        .ToDictionary(StringComparer.Ordinal)
                     : null,
             },
             Spec = new V1PodSpec
@@ -34,9 +34,13 @@ internal static class BackendPods
                 HostNetwork = pod.Spec?.HostNetwork,
                 Containers = hasSidecar ? [new V1Container { Name = MeshPod.ProxyContainer }] : [],
             },
-            Status = new V1PodStatus { Phase = pod.Status?.Phase, PodIPs = pod.Status?.PodIPs },
         };
     }
+
+    /// <summary>Identifies a result of <see cref="WorkloadOf"/>. The lengths keep an annotation from imitating other fields.</summary>
+    public static string KeyOf(V1Pod workload) =>
+        $"{workload.Namespace()} {workload.Spec.ServiceAccountName} {workload.Spec.HostNetwork} {workload.Spec.Containers.Count}"
+        + string.Concat(_keptAnnotations.Select(workload.Metadata.Annotation).Select(static value => $" {value?.Length}:{value}"));
 
     /// <summary>Either sign is enough, so that a pod that has lost its annotation is not called in plain text.</summary>
     /// <remarks>Ingress and API gateways have the same signs, but their listeners are meant for callers outside of the mesh.</remarks>

@@ -48,7 +48,7 @@ internal sealed record GatewayApiInput(GatewayApiSettings Settings)
 
     public IEnumerable<V1EndpointSlice> Slices { get; init; } = [];
 
-    public IReadOnlyDictionary<ObjectKey, V1Pod> Pods { get; init; } = None<V1Pod>();
+    public IReadOnlyDictionary<ObjectKey, BackendPod> Pods { get; init; } = None<BackendPod>();
 
     /// <summary>Those of gateways.</summary>
     public IReadOnlyDictionary<ObjectKey, V1Deployment> Deployments { get; init; } = None<V1Deployment>();

@@ -112,7 +112,7 @@ internal sealed record GatewayMesh(ClusterLayout? Layout, MeshIdentities Identit
         }
 
         bool hasSidecars = input.Pods.Values.Any(
-            pod => MeshPod.ClusterOf(pod) == joined && BackendPods.HasSidecar(pod) && BackendPods.AddressesOf(pod).Any());
+            pod => MeshPod.ClusterOf(pod.Workload) == joined && BackendPods.HasSidecar(pod.Workload) && pod.Addresses.Length > 0);
         return hasSidecars ? new GatewayMesh(Layout: null, identities, ServiceOf(gateway, identities), AgentIp: null) : null;
     }
 

@@ -1,4 +1,3 @@
-using k8s.Models;
 using K8sConsul.Controllers.Api;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
@@ -22,10 +21,24 @@ internal static class PlanReuse
             .. Changed(before.Services.Values, input.Services.Values).Select(service => ObjectKey.Of(service)),
             .. Changed(before.Slices, input.Slices).Select(ServiceEndpoints.ServiceOf),
         ];
-        HashSet<string> namespaces = [.. Changed(before.Pods.Values, input.Pods.Values).Select(pod => pod.Namespace())];
+        HashSet<string> namespaces = [.. ChangedPods(previous, input).Select(pod => pod.Namespace)];
         return previous.Gateways
             .Where(one => !one.Value.Services.Any(service => services.Contains(service) || namespaces.Contains(service.Namespace)))
             .ToDictionary();
+    }
+
+    /// <summary>Only the namespaces of backends are compared, because the input has every pod of the cluster.</summary>
+    private static HashSet<BackendPod> ChangedPods(GatewayApiPlan previous, GatewayApiInput input)
+    {
+        if (ReferenceEquals(previous.Input.Pods, input.Pods))
+        {
+            return [];
+        }
+
+        var used = previous.Services.Select(service => service.Namespace).ToHashSet(StringComparer.Ordinal);
+        return Changed(previous.Input.Pods.Values.Where(IsUsed), input.Pods.Values.Where(IsUsed));
+
+        bool IsUsed(BackendPod pod) => used.Contains(pod.Namespace);
     }
 
     /// <summary>Each snapshot has new lists. Every other member, also one that is added later, must be the same object.</summary>

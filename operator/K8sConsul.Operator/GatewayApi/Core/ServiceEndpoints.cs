@@ -8,24 +8,28 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.GatewayApi.Core;
 
 /// <param name="IsUsable">Whether Kubernetes would send it new requests.</param>
-/// <param name="MeshPod">The pod at this address, if it has a sidecar.</param>
+/// <param name="MeshPod">The <see cref="BackendPod.Workload"/> of the pod at this address, if it has a sidecar.</param>
 internal sealed record ServiceEndpoint(IPEndPoint Address, bool IsUsable, V1Pod? MeshPod);
 
 /// <summary>Finds the endpoints of a Service's port in the EndpointSlices, whoever has written them.</summary>
 internal sealed class ServiceEndpoints(GatewayApiInput input)
 {
+    public const string ServiceNameLabel = "kubernetes.io/service-name";
+
     private static readonly IPNetwork LinkLocal = IPNetwork.Parse("169.254.0.0/16");
 
     private readonly ILookup<ObjectKey, V1EndpointSlice> _slices = input.Slices.ToLookup(ServiceOf);
 
     /// <summary>By address. A pod in the host's network shares the address of its node, so it is listed only if it has a sidecar.</summary>
     private readonly Lazy<ILookup<string, V1Pod>> _pods = new(() => input.Pods.Values
-        .Where(pod => pod.Spec.HostNetwork != true || BackendPods.HasSidecar(pod))
-        .SelectMany(BackendPods.AddressesOf, (pod, address) => (Pod: pod, Address: address))
+        .Where(pod => pod.Workload.Spec.HostNetwork != true || BackendPods.HasSidecar(pod.Workload))
+        .SelectMany(pod => pod.Addresses, (pod, address) => (Pod: pod.Workload, Address: address))
         .ToLookup(one => one.Address, one => one.Pod, StringComparer.Ordinal));
 
     /// <summary>By the services that they claim to run.</summary>
     private readonly Lazy<ILookup<string, (V1Pod Pod, string Service)>> _meshPods = new(() => input.Pods.Values
+        .Select(pod => pod.Workload)
+        .Distinct<V1Pod>(ReferenceEqualityComparer.Instance)
         .Where(BackendPods.HasSidecar)
         .SelectMany(BackendPods.ServicesOf, (pod, service) => (Pod: pod, Service: service))
         .ToLookup(one => one.Service, StringComparer.OrdinalIgnoreCase));
@@ -35,7 +39,7 @@ internal sealed class ServiceEndpoints(GatewayApiInput input)
         .ToHashSet(StringComparer.Ordinal));
 
     public static ObjectKey ServiceOf(V1EndpointSlice slice) =>
-        new(slice.Namespace(), slice.Metadata.Label("kubernetes.io/service-name") ?? "");
+        new(slice.Namespace(), slice.Metadata.Label(ServiceNameLabel) ?? "");
 
     /// <param name="refusal">Why an endpoint was left out although its slice lists it, or null.</param>
     public List<ServiceEndpoint> Of(V1Service service, V1ServicePort port, out string? refusal)
@@ -93,10 +97,10 @@ internal sealed class ServiceEndpoints(GatewayApiInput input)
 
     private static bool IsReady(V1Endpoint endpoint) => endpoint.Conditions?.Ready != false;
 
-    private V1Pod? PodOf(V1Service service, V1Endpoint endpoint) =>
+    private BackendPod? PodOf(V1Service service, V1Endpoint endpoint) =>
         endpoint.TargetRef is { Kind: "Pod", Name: { } name } target
-        && input.Pods.TryGetValue(new ObjectKey(target.NamespaceProperty ?? service.Namespace(), name), out V1Pod? pod)
-        && (target.Uid ?? pod.Uid()) == pod.Uid()
+        && input.Pods.TryGetValue(new ObjectKey(target.NamespaceProperty ?? service.Namespace(), name), out BackendPod? pod)
+        && (target.Uid ?? pod.Uid) == pod.Uid
             ? pod
             : null;
 
@@ -130,15 +134,15 @@ internal sealed class ServiceEndpoints(GatewayApiInput input)
 
     /// <summary>Whether the endpoint names a pod of the Service's namespace that has this address, as in Kubernetes's own slices.</summary>
     private bool IsOwnPod(V1Service service, IPAddress address, V1Endpoint endpoint) =>
-        PodOf(service, endpoint) is { } pod && pod.Namespace() == service.Namespace()
-        && BackendPods.AddressesOf(pod).Contains(address.ToString(), StringComparer.Ordinal);
+        PodOf(service, endpoint) is { } pod && pod.Namespace == service.Namespace()
+        && pod.Addresses.Contains(address.ToString(), StringComparer.Ordinal);
 
     /// <summary>A slice that was written by hand need not name its pods, so the address counts too.</summary>
     private V1Pod? MeshPodOf(V1Service service, IPAddress address, V1Endpoint endpoint)
     {
-        if (PodOf(service, endpoint) is { } pod && BackendPods.HasSidecar(pod))
+        if (PodOf(service, endpoint) is { } pod && BackendPods.HasSidecar(pod.Workload))
         {
-            return pod;
+            return pod.Workload;
         }
 
         return IsOwnPod(service, address, endpoint) ? null : _pods.Value[address.ToString()].FirstOrDefault(BackendPods.HasSidecar);

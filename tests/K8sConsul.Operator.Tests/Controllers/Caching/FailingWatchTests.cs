@@ -33,9 +33,9 @@ public sealed class FailingWatchTests
     {
         await using FakeApiServer server = await FakeApiServer.StartAsync();
         using KubeApi api = server.Connect("operator");
-        var source = new DiscoveredSource<V1Service>(api, [], Selection.All, static service => service, new FakeTimeProvider());
+        var source = new DiscoveredSource<V1Service>(api, [], Selection.All, new FakeTimeProvider());
 
-        Assert.Empty((await source.ListAsync(TestContext.Current.CancellationToken)).Items);
+        Assert.Empty((await source.ListAsync(static service => service, TestContext.Current.CancellationToken)).Items);
         Assert.False(source.CanResume);
     }
 
@@ -44,7 +44,7 @@ public sealed class FailingWatchTests
     {
         public bool MayBeMissing => mayBeMissing;
 
-        public Task<ResourceList<V1PodTemplate>> ListAsync(CancellationToken cancellation) =>
+        public Task<ResourceList<V1PodTemplate>> ListAsync(Func<V1PodTemplate, V1PodTemplate?> reduce, CancellationToken cancellation) =>
             Task.FromException<ResourceList<V1PodTemplate>>(new HttpRequestException("connection refused"));
 
         public IAsyncEnumerable<WatchEvent<V1PodTemplate>> WatchAsync(string resourceVersion, CancellationToken cancellation) =>

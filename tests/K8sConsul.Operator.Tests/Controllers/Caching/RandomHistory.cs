@@ -23,7 +23,7 @@ internal sealed class RandomHistory(int seed, CancellationTokenSource stop) : IR
 
     private bool IsOver => _calls > 300;
 
-    public Task<ResourceList<V1Service>> ListAsync(CancellationToken cancellation)
+    public Task<ResourceList<V1Service>> ListAsync(Func<V1Service, V1Service?> reduce, CancellationToken cancellation)
     {
         _calls++;
         Change();

@@ -28,10 +28,10 @@ internal sealed class ToldSource : IResourceSource<V1Service>
 
     public void FailWatch(Exception trouble) => _events.Writer.TryWrite(() => throw trouble);
 
-    public async Task<ResourceList<V1Service>> ListAsync(CancellationToken cancellation)
+    public async Task<ResourceList<V1Service>> ListAsync(Func<V1Service, V1Service?> reduce, CancellationToken cancellation)
     {
         Lists++;
-        return new ResourceList<V1Service>((await _lists.Reader.ReadAsync(cancellation))(), "1");
+        return new ResourceList<V1Service>([.. (await _lists.Reader.ReadAsync(cancellation))().Select(reduce).OfType<V1Service>()], "1");
     }
 
     public async IAsyncEnumerable<WatchEvent<V1Service>> WatchAsync(string resourceVersion, [EnumeratorCancellation] CancellationToken cancellation)
