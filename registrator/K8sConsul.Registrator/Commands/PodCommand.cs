@@ -128,7 +128,7 @@ internal sealed partial class PodCommand(Surroundings surroundings)
             Mesh = _mesh,
         };
         TimeProvider time = surroundings.Time;
-        PodSource source = SourceOf(_node, new WarningEvents(new EventRecorder(kube, Component, time, logger), time));
+        PodSource source = SourceOf(_node, new WarningEvents(new EventRecorder(kube, Component, time, logger), time), host: null);
         bool agentWaits = _registratorWait > TimeSpan.Zero;
         var keeper = new ServiceReconciler(source, agent, time, logger)
         {
@@ -141,16 +141,17 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         _keeper = keeper;
         await WorkAsync(keeper, standIn, stop).ConfigureAwait(false);
 
-        PodSource SourceOf(string node, WarningEvents? events) => new(kube, settings with { Node = node }, events, time, logger)
-        {
-            Gates = new ReadinessGates(new CatalogAgent(agent, node), OpenGate, events, time, logger),
-        };
+        PodSource SourceOf(string node, WarningEvents? events, PodSource? host) =>
+            new(kube, settings with { Node = node }, events, time, logger, host)
+            {
+                Gates = new ReadinessGates(new CatalogAgent(agent, node), OpenGate, events, time, logger),
+            };
 
         Task OpenGate(V1Pod pod, CancellationToken token) => ReadinessGates.OpenAsync(kube, pod, time.GetUtcNow(), token);
 
         Task Follow(string node, CancellationToken token)
         {
-            PodSource pods = SourceOf(node, events: null);
+            PodSource pods = SourceOf(node, events: null, host: source);
             return new ServiceReconciler(pods, new CatalogAgent(agent, node), time, logger) { IsStandIn = true }.RunAsync(token);
         }
     }
