@@ -71,11 +71,23 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
     }
 
     /// <summary>Caches the objects of a kind, and reconciles when one changes. Call it before <see cref="RunAsync"/>.</summary>
-    public Informer<T> Watch<T>(KubeResource<T> resource, string? inNamespace = null)
+    /// <param name="reduce">Returns what to keep of an object.</param>
+    /// <param name="note">Gets each change first, and returns whether it needs a reconcile. Null: all do.</param>
+    public Informer<T> Watch<T>(KubeResource<T> resource, string? inNamespace, Func<T, T> reduce, Func<ObjectChange<T>, bool>? note = null)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var source = new KubeSource<T>(context.Kube, resource, inNamespace, Selection.All, Random.Shared);
-        var informer = new Informer<T>(source, context.Time, context.Logger) { Changed = _ => _wake.Wake() };
+        var informer = new Informer<T>(source, context.Time, context.Logger)
+        {
+            Reduce = reduce,
+            Changed = change =>
+            {
+                if (note?.Invoke(change) != false)
+                {
+                    _wake.Wake();
+                }
+            },
+        };
         _watches.Add(informer.RunAsync);
         _firstLists.Add(informer.Synced);
         _watchFailures.Add(() => informer.Failure);

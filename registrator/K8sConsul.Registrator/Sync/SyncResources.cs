@@ -1,5 +1,6 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Controllers.Caching;
 
 namespace K8sConsul.Registrator.Sync;
 
@@ -13,4 +14,7 @@ internal static class SyncResources
     public const string ServiceNameLabel = "kubernetes.io/service-name";
 
     public static KubeResource<V1Ingress> Ingresses { get; } = new("networking.k8s.io", "v1", "ingresses", "Ingress");
+
+    /// <summary>What both directions keep of an EndpointSlice.</summary>
+    public static V1EndpointSlice Reduce(V1EndpointSlice slice) => Projections.Slice(slice, OwnerLabel, ServiceNameLabel);
 }

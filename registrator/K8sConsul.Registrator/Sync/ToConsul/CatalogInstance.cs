@@ -15,17 +15,6 @@ internal sealed record CatalogInstance(NodeService Service, bool? IsReady)
 
     public static string CheckIdOf(string serviceId) => serviceId + "/kubernetes-readiness";
 
-    /// <summary>Compares the fields that sync writes.</summary>
-    public bool Matches(CatalogInstance other)
-    {
-        (NodeService a, NodeService b) = (Service, other.Service);
-        return (a.Service, a.Address, a.Port, a.Weights?.Passing) == (b.Service, b.Address, b.Port, b.Weights?.Passing)
-            && IsReady == other.IsReady
-            && (a.Tags ?? []).SequenceEqual(b.Tags ?? [], StringComparer.Ordinal)
-            && a.Meta?.Count == b.Meta?.Count
-            && (a.Meta ?? []).All(pair => b.Meta?.GetValueOrDefault(pair.Key) == pair.Value);
-    }
-
     public CatalogRegistration ToRegistration(string node) => new()
     {
         Node = node,

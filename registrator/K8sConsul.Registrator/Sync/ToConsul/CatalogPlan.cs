@@ -8,21 +8,21 @@ namespace K8sConsul.Registrator.Sync.ToConsul;
 internal sealed record CatalogPlan(
     List<CatalogInstance> Register, List<string> RemoveChecks, List<string> Deregister, List<string> Conflicts)
 {
-    public static CatalogPlan For(IEnumerable<CatalogInstance> desired, IEnumerable<CatalogInstance> observed, string owner)
+    public static CatalogPlan For(IEnumerable<CatalogInstance> desired, IEnumerable<KnownInstance> observed)
     {
         var plan = new CatalogPlan([], [], [], []);
         var remaining = observed.ToDictionary(instance => instance.Id, StringComparer.Ordinal);
         foreach (CatalogInstance wanted in desired)
         {
-            if (!remaining.Remove(wanted.Id, out CatalogInstance? existing))
+            if (!remaining.Remove(wanted.Id, out KnownInstance? existing))
             {
                 plan.Register.Add(wanted);
             }
-            else if (existing.Owner != owner)
+            else if (!existing.IsOwn)
             {
                 plan.Conflicts.Add(wanted.Id);
             }
-            else if (!wanted.Matches(existing))
+            else if (!existing.Matches(wanted))
             {
                 plan.Register.Add(wanted);
                 if (wanted.IsReady is null && existing.IsReady is not null)
@@ -32,7 +32,7 @@ internal sealed record CatalogPlan(
             }
         }
 
-        plan.Deregister.AddRange(remaining.Values.Where(instance => instance.Owner == owner).Select(instance => instance.Id));
+        plan.Deregister.AddRange(remaining.Values.Where(instance => instance.IsOwn).Select(instance => instance.Id));
         return plan;
     }
 }

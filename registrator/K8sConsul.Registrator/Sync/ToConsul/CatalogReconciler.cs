@@ -14,36 +14,38 @@ namespace K8sConsul.Registrator.Sync.ToConsul;
 /// <summary>Keeps the instances of the sync node in Consul's catalog equal to the Services of Kubernetes.</summary>
 internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDirection
 {
+    /// <summary>Instances are written when this many are waiting, so that the first sync does not hold them all.</summary>
+    private const int BatchInstances = 1000;
+
     private readonly SyncSettings _settings = context.Settings;
     private readonly SyncLoop _loop = new(context, "to-consul", TimeSpan.FromMilliseconds(250));
     private readonly EventRecorder _events = new(context.Kube, context.Kube.FieldManager, context.Time, context.Logger);
-    private HashSet<(string Uid, string Message)> _reported = [];
+    private readonly ChangedServices _changed = new();
+    private readonly HashSet<(ObjectKey Service, string Uid, string Message)> _reported = [];
 
     /// <summary>The node's instances after the last reconcile, so that a change needs no read of them all. Null after a failure.</summary>
-    private List<CatalogInstance>? _cached;
-    private long _readAt;
+    private KnownCatalog? _known;
+
+    /// <summary>When all Services were last compared with the catalog, and with which mesh.</summary>
+    private (long At, string? Mesh) _resync;
 
     public Task RunAsync(CancellationToken stop)
     {
-        Informer<V1Service> services = _loop.Watch(KubeResources.Services);
-        Informer<V1EndpointSlice> slices = _loop.Watch(KubeResources.EndpointSlices);
-        Informer<V1Node> nodes = _loop.Watch(KubeResources.Nodes);
-        Informer<V1Ingress>? ingresses = _settings.SyncIngresses ? _loop.Watch(SyncResources.Ingresses) : null;
-        Informer<ConsulCluster>? clusters =
-            _settings.ConsulCluster.Length > 0 ? _loop.Watch(ConsulCluster.Resource, context.Kube.Namespace) : null;
-        return _loop.RunAsync((consul, cancellation) => ReconcileAsync(consul, services.Objects.Values, State(), cancellation), stop);
-
-        KubeState State() => new(slices.Objects.Values, nodes.Objects.Values, ingresses?.Objects.Values ?? [])
-        {
-            Mesh = clusters is null ? null : MeshOf(clusters),
-        };
+        var watches = new Watches(
+            _loop.Watch(KubeResources.Services, inNamespace: null, Projections.Trimmed, _changed.Note),
+            _loop.Watch(KubeResources.EndpointSlices, inNamespace: null, SyncResources.Reduce, _changed.Note),
+            _loop.Watch(KubeResources.Nodes, inNamespace: null, Projections.NodeAddresses, _changed.Note),
+            _settings.SyncIngresses ? _loop.Watch(SyncResources.Ingresses, inNamespace: null, Projections.Trimmed, _changed.Note) : null,
+            _settings.ConsulCluster.Length > 0 ? _loop.Watch(ConsulCluster.Resource, context.Kube.Namespace, Projections.Trimmed) : null);
+        return _loop.RunAsync((consul, cancellation) => ReconcileAsync(consul, watches, cancellation), stop);
     }
 
     /// <summary>The node stays: another cluster may register on it at any moment.</summary>
     public async Task<bool> PurgeAsync(CancellationToken stop)
     {
         using var consul = new ReloadableClient(context.Consul, context.Time);
-        return await ApplyAsync(consul, [], stop).ConfigureAwait(false);
+        KnownCatalog known = await ReadAsync(consul, stop).ConfigureAwait(false);
+        return await RemoveAsync(consul, checks: [], known.RemoveUnwanted(), stop).ConfigureAwait(false);
     }
 
     /// <exception cref="IOException">The cluster cannot be decoded, so any name might be reserved.</exception>
@@ -58,43 +60,88 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
         return clusters.Unreadable.ContainsKey(key) ? throw new IOException($"the ConsulCluster {key} cannot be read") : null;
     }
 
-    private async Task<bool> ReconcileAsync(
-        ReloadableClient consul, IEnumerable<V1Service> services, KubeState state, CancellationToken stop)
+    /// <summary>Compares the Services that have changed, or all of them if the catalog has to be read again.</summary>
+    private async Task<bool> ReconcileAsync(ReloadableClient consul, Watches watches, CancellationToken stop)
     {
+        KnownCatalog? known = _known;
+        _known = null;
+        MeshIdentities? mesh = watches.Clusters is { } clusters ? MeshOf(clusters) : null;
+        bool isDue = context.Time.GetElapsedTime(_resync.At) >= _settings.ResyncInterval;
+        bool isResync = known is null || isDue || _resync.Mesh != mesh?.ToJson();
+        if (isResync)
+        {
+            // The former copy is released first, because two may not fit.
+            known = null;
+        }
+
+        known ??= await ReadAsync(consul, stop).ConfigureAwait(false);
+        HashSet<ObjectKey> changed = _changed.Take(watches.Services.Objects.Values);
+        IReadOnlyDictionary<ObjectKey, V1Service> services = watches.Services.Objects;
+        changed.UnionWith(isResync ? services.Keys : []);
+        var state = new KubeState(
+            watches.Slices.Objects.Values.Where(slice => changed.Contains(KubeState.ServiceOf(slice))),
+            watches.Nodes.Objects.Values,
+            watches.Ingresses?.Objects.Values ?? [])
+        {
+            Mesh = mesh,
+        };
+
         List<(V1Service Service, string Message)> warnings = [];
-        List<CatalogInstance> desired = [];
-        foreach (V1Service service in services)
+        IEnumerable<CatalogPlan> plans = changed.Select(key => known.Plan(key, InstancesOf(key)));
+        bool isComplete = await ApplyAsync(consul, plans, isResync ? known.RemoveUnwanted : () => [], stop).ConfigureAwait(false);
+        await ReportAsync(changed, warnings, stop).ConfigureAwait(false);
+        _known = isComplete ? known : null;
+        if (isResync)
         {
-            desired.AddRange(new ServiceInstances(service, _settings, message => warnings.Add((service, message))).Translate(state));
+            _resync = (context.Time.GetTimestamp(), mesh?.ToJson());
+            _reported.RemoveWhere(one => !services.ContainsKey(one.Service));
         }
 
-        bool isComplete = await ApplyAsync(consul, desired, stop).ConfigureAwait(false);
-        foreach ((V1Service service, string message) in warnings.Where(one => !_reported.Contains((one.Service.Uid(), one.Message))))
-        {
-            await _events.RecordAsync(service, "InvalidServiceSync", message, isWarning: true, stop).ConfigureAwait(false);
-        }
-
-        _reported = [.. warnings.Select(one => (one.Service.Uid(), one.Message))];
         return isComplete;
+
+        List<CatalogInstance> InstancesOf(ObjectKey key) => services.TryGetValue(key, out V1Service? service)
+            ? new ServiceInstances(service, _settings, message => warnings.Add((service, message))).Translate(state)
+            : [];
     }
 
-    private async Task<bool> ApplyAsync(ReloadableClient consul, List<CatalogInstance> desired, CancellationToken stop)
+    /// <summary>Removals come after the registrations of all Services, because two of them can have the same name in Consul.</summary>
+    /// <param name="unwanted">Returns further IDs to deregister, after all plans are made.</param>
+    private async Task<bool> ApplyAsync(
+        ReloadableClient consul, IEnumerable<CatalogPlan> plans, Func<List<string>> unwanted, CancellationToken stop)
     {
-        List<CatalogInstance>? observed = context.Time.GetElapsedTime(_readAt) < _settings.ResyncInterval ? _cached : null;
-        _cached = null;
-        observed ??= await ReadAsync(consul, stop).ConfigureAwait(false);
+        bool isComplete = true;
+        List<CatalogInstance> batch = [];
+        List<string> checks = [];
+        List<string> instances = [];
+        foreach (CatalogPlan plan in plans)
+        {
+            plan.Conflicts.ForEach(id => LogConflict(context.Logger, id));
+            isComplete &= plan.Conflicts.Count == 0;
+            batch.AddRange(plan.Register);
+            checks.AddRange(plan.RemoveChecks);
+            instances.AddRange(plan.Deregister);
+            if (batch.Count >= BatchInstances)
+            {
+                isComplete &= await RegisterAsync(consul, batch, stop).ConfigureAwait(false);
+                batch.Clear();
+            }
+        }
 
-        var plan = CatalogPlan.For(desired, observed, _settings.Owner);
-        plan.Conflicts.ForEach(id => LogConflict(context.Logger, id));
-        bool isComplete = plan.Conflicts.Count == 0;
-        isComplete &= await _loop.WriteAsync("register", plan.Register, instance => instance.Id, RegisterAsync, stop).ConfigureAwait(false);
-        isComplete &= await _loop.WriteAsync("remove check", plan.RemoveChecks, id => id, RemoveCheckAsync, stop).ConfigureAwait(false);
-        isComplete &= await _loop.WriteAsync("deregister", plan.Deregister, id => id, DeregisterAsync, stop).ConfigureAwait(false);
-        _cached = isComplete ? [.. desired, .. observed.Where(instance => instance.Owner != _settings.Owner)] : null;
-        return isComplete;
+        isComplete &= await RegisterAsync(consul, batch, stop).ConfigureAwait(false);
+        return await RemoveAsync(consul, checks, [.. instances, .. unwanted()], stop).ConfigureAwait(false) && isComplete;
+    }
 
-        Task RegisterAsync(CatalogInstance instance, CancellationToken cancellation) =>
-            consul.SendAsync(CatalogApi.Register(instance.ToRegistration(_settings.NodeName)), cancellation);
+    private Task<bool> RegisterAsync(ReloadableClient consul, List<CatalogInstance> instances, CancellationToken stop) => _loop.WriteAsync(
+        "register",
+        instances,
+        instance => instance.Id,
+        (instance, cancellation) => consul.SendAsync(CatalogApi.Register(instance.ToRegistration(_settings.NodeName)), cancellation),
+        stop);
+
+    private async Task<bool> RemoveAsync(ReloadableClient consul, List<string> checks, List<string> instances, CancellationToken stop)
+    {
+        bool isComplete = await _loop.WriteAsync("remove check", checks, id => id, RemoveCheckAsync, stop).ConfigureAwait(false);
+        return await _loop.WriteAsync("deregister", instances, id => id, DeregisterAsync, stop).ConfigureAwait(false) && isComplete;
 
         Task RemoveCheckAsync(string id, CancellationToken cancellation) =>
             consul.SendAsync(CatalogApi.Deregister(new CatalogDeregistration { Node = _settings.NodeName, CheckID = id }), cancellation);
@@ -103,22 +150,56 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
             consul.SendAsync(CatalogApi.Deregister(new CatalogDeregistration { Node = _settings.NodeName, ServiceID = id }), cancellation);
     }
 
-    private async Task<List<CatalogInstance>> ReadAsync(ReloadableClient consul, CancellationToken stop)
+    /// <param name="warnings">All that the changed Services have now.</param>
+    private async Task ReportAsync(HashSet<ObjectKey> changed, List<(V1Service Service, string Message)> warnings, CancellationToken stop)
     {
-        _readAt = context.Time.GetTimestamp();
-        CatalogNodeServices? node = await consul.SendAsync(CatalogApi.Node(_settings.NodeName), stop).ConfigureAwait(false);
-        List<HealthCheck> checks = await consul.SendAsync(HealthApi.Node(_settings.NodeName), stop).ConfigureAwait(false);
-        var passing = checks.ToDictionary(one => one.CheckID, one => (bool?)(one.Status == HealthCheck.Passing), StringComparer.Ordinal);
-        if (passing.ContainsKey("serfHealth"))
+        foreach ((V1Service service, string message) in warnings.Where(one => !_reported.Contains(KeyOf(one))))
         {
-            throw new ConsulException(
-                $"the node {_settings.NodeName} belongs to an agent, which would remove the synced instances: set -consul-node-name");
+            await _events.RecordAsync(service, "InvalidServiceSync", message, isWarning: true, stop).ConfigureAwait(false);
         }
 
-        IEnumerable<NodeService> services = (node?.Services ?? []).Values;
-        return [.. services.Select(one => new CatalogInstance(one, passing.GetValueOrDefault(CatalogInstance.CheckIdOf(one.ID))))];
+        _reported.RemoveWhere(one => changed.Contains(one.Service));
+        _reported.UnionWith(warnings.Select(KeyOf));
+
+        static (ObjectKey, string, string) KeyOf((V1Service Service, string Message) one) =>
+            (ObjectKey.Of(one.Service), one.Service.Uid(), one.Message);
+    }
+
+    private async Task<KnownCatalog> ReadAsync(ReloadableClient consul, CancellationToken stop)
+    {
+        string node = _settings.NodeName;
+        ConsulJsonContext json = ConsulJsonContext.Default;
+        Dictionary<string, KnownInstance> instances = new(StringComparer.Ordinal);
+        await consul.VisitAsync("catalog/node/" + node, "Services", json.NodeService, AddService, stop).ConfigureAwait(false);
+        await consul.VisitAsync("health/node/" + node, property: null, json.HealthCheck, AddCheck, stop).ConfigureAwait(false);
+        return new KnownCatalog(instances, _settings.Owner);
+
+        void AddService(NodeService service) =>
+            instances[service.ID] = KnownInstance.Of(new CatalogInstance(service, IsReady: null), _settings.Owner);
+
+        void AddCheck(HealthCheck check)
+        {
+            if (check.CheckID == "serfHealth")
+            {
+                throw new ConsulException(
+                    $"the node {node} belongs to an agent, which would remove the synced instances: set -consul-node-name");
+            }
+
+            if (check.CheckID == CatalogInstance.CheckIdOf(check.ServiceID)
+                && instances.TryGetValue(check.ServiceID, out KnownInstance? one))
+            {
+                instances[one.Id] = one with { IsReady = check.Status == HealthCheck.Passing };
+            }
+        }
     }
 
     [LoggerMessage(63, LogLevel.Warning, "to-consul: the instance {Id} has another owner and is left alone")]
     private static partial void LogConflict(ILogger logger, string id);
+
+    private sealed record Watches(
+        Informer<V1Service> Services,
+        Informer<V1EndpointSlice> Slices,
+        Informer<V1Node> Nodes,
+        Informer<V1Ingress>? Ingresses,
+        Informer<ConsulCluster>? Clusters);
 }

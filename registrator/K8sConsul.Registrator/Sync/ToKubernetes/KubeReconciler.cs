@@ -20,8 +20,9 @@ internal sealed partial class KubeReconciler(SyncContext context) : ISyncDirecti
 
     public Task RunAsync(CancellationToken stop)
     {
-        Informer<V1Service> services = _loop.Watch(KubeResources.Services, _settings.WriteNamespace);
-        Informer<V1EndpointSlice> slices = _loop.Watch(KubeResources.EndpointSlices, _settings.WriteNamespace);
+        Informer<V1Service> services = _loop.Watch(KubeResources.Services, _settings.WriteNamespace, Projections.Trimmed);
+        Informer<V1EndpointSlice> slices =
+            _loop.Watch(KubeResources.EndpointSlices, _settings.WriteNamespace, SyncResources.Reduce, Matters);
         _loop.WatchConsul(CatalogApi.Services);
         if (_settings.KubeServiceType == KubeServiceType.Headless)
         {
@@ -35,12 +36,19 @@ internal sealed partial class KubeReconciler(SyncContext context) : ISyncDirecti
 
     public async Task<bool> PurgeAsync(CancellationToken stop)
     {
+        var own = new Selection($"{SyncResources.OwnerLabel}={_settings.Owner}");
         ResourceList<V1Service> services =
-            await context.Kube.ListAsync(KubeResources.Services, _settings.WriteNamespace, Selection.All, stop).ConfigureAwait(false);
-        ResourceList<V1EndpointSlice> slices =
-            await context.Kube.ListAsync(KubeResources.EndpointSlices, _settings.WriteNamespace, Selection.All, stop).ConfigureAwait(false);
+            await context.Kube.ListAsync(KubeResources.Services, _settings.WriteNamespace, own, stop).ConfigureAwait(false);
+        ResourceList<V1EndpointSlice> slices = KubeApi.RequireReadable(await context.Kube
+            .ListWithUnreadableAsync(KubeResources.EndpointSlices, _settings.WriteNamespace, own, stop, SyncResources.Reduce)
+            .ConfigureAwait(false));
         return await ApplyAsync(KubePlan.For([], services.Items, slices.Items, _settings.Owner), stop).ConfigureAwait(false);
     }
+
+    /// <summary>The slices of Kubernetes's own Services change with every pod. Only a deletion matters, which can free a name.</summary>
+    private static bool Matters(ObjectChange<V1EndpointSlice> change) =>
+        change.After is null || (change.Before ?? change.After).GetLabel(SyncResources.OwnerLabel) is not null
+        || change.After.GetLabel(SyncResources.OwnerLabel) is not null;
 
     private async Task<bool> ReconcileAsync(
         ReloadableClient consul, Informer<V1Service> services, Informer<V1EndpointSlice> slices, CancellationToken stop)

@@ -1,5 +1,6 @@
 using k8s;
 using k8s.Models;
+using K8sConsul.Controllers.Caching;
 using K8sConsul.Registrator.Commands;
 using K8sConsul.Registrator.Sync;
 using K8sConsul.Registrator.Sync.ToConsul;
@@ -112,15 +113,17 @@ public sealed class ToConsulTests
     {
         List<CatalogInstance> others = Translate(owner: "me-too");
         List<CatalogInstance> observed = Translate();
-        Assert.Equivalent(new CatalogPlan([], [], [], []), CatalogPlan.For(Translate(), [.. observed, .. others], "me"), strict: true);
+        Assert.Equivalent(new CatalogPlan([], [], [], []), CatalogPlan.For(Translate(), Known()), strict: true);
 
         List<CatalogInstance> desired = Translate();
         observed[1].Service.Meta!.Remove(CatalogInstance.OwnerKey);
-        var plan = CatalogPlan.For([desired[0] with { IsReady = null }, desired[1]], [.. observed, .. others], "me");
+        var plan = CatalogPlan.For([desired[0] with { IsReady = null }, desired[1]], Known());
         Assert.Equal(desired[0].Id, Assert.Single(plan.Register).Id);
         Assert.Equal([CatalogInstance.CheckIdOf(desired[0].Id)], plan.RemoveChecks);
         Assert.Equal([desired[1].Id], plan.Conflicts);
         Assert.Equal([desired[2].Id], plan.Deregister);
+
+        IEnumerable<KnownInstance> Known() => observed.Concat(others).Select(instance => KnownInstance.Of(instance, "me"));
     }
 
     [Theory]
@@ -153,7 +156,9 @@ public sealed class ToConsulTests
         Assert.True(flags.Table.TryParse(arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries), out _, out string error), error);
 
         // The slice comes twice, since endpoints can be in two slices at once.
-        var state = new KubeState([_slice, _slice], _nodes.Items, flags.Settings.SyncIngresses ? [_ingress] : []);
+        V1EndpointSlice slice = SyncResources.Reduce(_slice);
+        IEnumerable<V1Node> nodes = _nodes.Items.Select(Projections.NodeAddresses);
+        var state = new KubeState([slice, slice], nodes, flags.Settings.SyncIngresses ? [_ingress] : []);
         return new ServiceInstances(_service, flags.Settings with { Owner = owner }, _warnings.Add).Translate(state);
     }
 }
