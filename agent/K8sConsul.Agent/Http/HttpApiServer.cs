@@ -102,7 +102,10 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         options.Limits.Http2.MaxStreamsPerConnection = StreamsPerConnectionMax;
         options.Limits.KeepAliveTimeout = Options.Timeouts.Idle;
         options.Limits.RequestHeadersTimeout = Options.Timeouts.ReadHeader;
-        var connections = new ConnectionsPerClient(() => Options.ConnectionsPerClientMax, "http_max_conns_per_client", _time, _logger);
+        var connections = new ConnectionsPerClient(() => Options.ConnectionsPerClientMax, "http_max_conns_per_client", _time, _logger)
+        {
+            Allowance = new ConnectionAllowance(() => Options.ProxyConnectionsMax),
+        };
         foreach (HttpEndpoint listener in listeners)
         {
             Action<ListenOptions> configure = listen =>
@@ -295,6 +298,11 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return;
         }
 
+        if (IsFromProxy(path, rawQuery))
+        {
+            ConnectionAllowance.Claim(context);
+        }
+
         long started = _time.GetTimestamp();
         using Activity? span = Spans.Http(route.Find(request.Method)?.Method ?? "HTTP", route.Path, request.Headers.TraceParent);
         using ApiResponse apiResponse = await DispatchAsync(context, request, route, path, argument, rawQuery, options)
@@ -480,6 +488,11 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
         return (path, question < 0 ? string.Empty : target[(question + 1)..]);
     }
+
+    /// <summary>The watches and polls for which a proxy of any release keeps a connection open.</summary>
+    private static bool IsFromProxy(string path, string rawQuery) =>
+        path.StartsWith("/v1/agent/connect/", StringComparison.Ordinal)
+        || (path.StartsWith("/v1/query/", StringComparison.Ordinal) && rawQuery.Contains("connect=true", StringComparison.Ordinal));
 
     private static bool HasBody(IFeatureCollection context) =>
         context.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody ?? true;

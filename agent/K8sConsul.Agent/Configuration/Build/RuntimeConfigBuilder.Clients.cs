@@ -132,9 +132,11 @@ internal sealed partial class RuntimeConfigBuilder
     private LimitsConfig Limits()
     {
         Settings limits = _settings.Section("limits");
+        bool hasHttpLimit = limits.Integer("http_max_conns_per_client") is not null;
         return new LimitsConfig
         {
-            HttpConnectionsPerClientMax = Integer(limits, "http_max_conns_per_client"),
+            HttpConnectionsPerClientMax = hasHttpLimit ? Integer(limits, "http_max_conns_per_client") : HttpConnectionsPerClientDefault,
+            HttpProxyConnectionsMax = hasHttpLimit ? 0 : ProxyConnectionsMax(),
             HttpsHandshakeTimeout = Duration("limits", "https_handshake_timeout"),
             RpcHandshakeTimeout = Duration("limits", "rpc_handshake_timeout"),
             RpcClientTimeout = Duration("limits", "rpc_client_timeout"),
@@ -146,6 +148,10 @@ internal sealed partial class RuntimeConfigBuilder
             Requests = RequestLimitsOf(limits.Section("request_limits")),
         };
     }
+
+    /// <summary>Proxies get at most half of the file descriptors that one ordinary client leaves.</summary>
+    private int ProxyConnectionsMax() =>
+        (int)Math.Clamp(((_host.OpenFilesMax ?? long.MaxValue) - HttpConnectionsPerClientDefault) / 2, 0, HttpProxyConnectionsMax);
 
     private HttpTimeouts Timeouts()
     {

@@ -21,6 +21,12 @@ internal sealed partial class RuntimeConfigBuilder
 
     private const int RaftMultiplierMax = 10;
 
+    /// <summary>Not among the <see cref="ConfigDefaults"/>, because setting even this value ends the allowance of proxies.</summary>
+    private const int HttpConnectionsPerClientDefault = 200;
+
+    /// <summary>For 250 sidecars. Each holds four connections, and one for each prepared query, and opens one for each report.</summary>
+    private const int HttpProxyConnectionsMax = 2048;
+
     private readonly Settings _settings;
     private readonly ConfigHost _host;
     private readonly bool _devMode;

@@ -129,6 +129,9 @@ public sealed record LimitsConfig
     /// <summary>0 is no limit.</summary>
     public required int HttpConnectionsPerClientMax { get; init; }
 
+    /// <summary>Connections of mesh proxies that do not count against that limit; 0 if the limit is configured.</summary>
+    public required int HttpProxyConnectionsMax { get; init; }
+
     public required TimeSpan HttpsHandshakeTimeout { get; init; }
 
     public required TimeSpan RpcHandshakeTimeout { get; init; }

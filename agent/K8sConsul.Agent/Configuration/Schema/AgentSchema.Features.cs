@@ -75,7 +75,7 @@ internal static partial class AgentSchema
 
     private static ConfigKey[] Limits() =>
     [
-        Integer("http_max_conns_per_client", 200).Reloadable().ShownAs("HTTPMaxConnsPerClient", c => c.Limits.HttpConnectionsPerClientMax),
+        Integer("http_max_conns_per_client").Reloadable().ShownAs("HTTPMaxConnsPerClient", c => c.Limits.HttpConnectionsPerClientMax),
         Text("https_handshake_timeout", "5s").ShownAs("HTTPSHandshakeTimeout", c => c.Limits.HttpsHandshakeTimeout),
         Key("kv_max_value_size", _unsigned64, 524288).ShownAs("KVMaxValueSize", c => c.Limits.KvValueBytesMax),
         Section("request_limits", Text("mode"), Real("read_rate"), Real("write_rate")).Reloadable(),

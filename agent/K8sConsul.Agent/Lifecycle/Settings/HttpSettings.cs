@@ -14,6 +14,7 @@ internal static class HttpSettings
     public static HttpApiOptions OfGrpcPorts(RuntimeConfig config) => Of(config, defaultToken: string.Empty) with
     {
         ConnectionsPerClientMax = config.Limits.HttpConnectionsPerClientMax is > 0 and int limit ? Math.Max(limit, GrpcConnectionsMin) : 0,
+        ProxyConnectionsMax = 0,
         ResponseHeaders = [],
         Page = null,
         RootText = GrpcPortRoutes.Purpose,
@@ -28,6 +29,7 @@ internal static class HttpSettings
         AllowWriteFrom = config.Http.AllowWriteFrom ?? [],
         AllowUnprintable = config.Http.DisableUnprintableCharFilter,
         ConnectionsPerClientMax = config.Limits.HttpConnectionsPerClientMax,
+        ProxyConnectionsMax = config.Limits.HttpProxyConnectionsMax,
         DefaultToken = defaultToken,
         DefaultAclPolicy = config.Acl.Enabled && !config.Acl.AllowsByDefault ? "deny" : "allow",
         Timeouts = config.Http.Timeouts,

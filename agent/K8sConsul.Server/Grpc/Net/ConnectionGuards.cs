@@ -18,6 +18,9 @@ public sealed partial class ConnectionsPerClient(Func<int> most, string setting,
     private readonly Lock _gate = new();
     private long? _loggedAt;
 
+    /// <summary>Its connections do not count against the limit. Null if the port has none.</summary>
+    public ConnectionAllowance? Allowance { get; init; }
+
     public ConnectionDelegate Guard(ConnectionDelegate next) => async connection =>
     {
         if (connection.RemoteEndPoint is not IPEndPoint { Address: { } address })
@@ -29,13 +32,14 @@ public sealed partial class ConnectionsPerClient(Func<int> most, string setting,
         int open = _open.AddOrUpdate(address, 1, static (_, count) => count + 1);
         try
         {
-            if (most() is > 0 and var limit && open > limit)
+            if (most() is > 0 and var limit && open > limit && open - (Allowance?.CountOf(address) ?? 0) > limit)
             {
                 Report(address, limit);
                 connection.Abort();
                 return;
             }
 
+            using IDisposable? ticket = Allowance?.Offer(connection, address);
             await next(connection).ConfigureAwait(false);
         }
         finally

@@ -38,6 +38,42 @@ public sealed class ConnectionGuardTests
     }
 
     [Fact]
+    public async Task An_allowance_is_bounded_for_all_addresses_together_and_ends_with_a_reload()
+    {
+        int allowed = 3;
+        var guard = new ConnectionsPerClient(() => 1, "limit", new ManualTime(), new CollectingLogger<ConnectionsPerClient>())
+        {
+            Allowance = new ConnectionAllowance(() => allowed),
+        };
+        var served = new TaskCompletionSource();
+        List<Task> open = [];
+        ConnectionDelegate accept = guard.Guard(connection =>
+        {
+            ConnectionAllowance.Claim(connection.Features);
+            return served.Task;
+        });
+
+        Assert.Equal([4, 1], [OpenAll("192.0.2.1"), OpenAll("192.0.2.2")]);
+        served.SetResult();
+        await Task.WhenAll(open);
+
+        served = new TaskCompletionSource();
+        Assert.True(TryOpen("192.0.2.2") && TryOpen("192.0.2.2"));
+        allowed = 0;
+        Assert.False(TryOpen("192.0.2.2"));
+        served.SetResult();
+        await Task.WhenAll(open);
+
+        int OpenAll(string address) => Enumerable.Range(0, 10).Count(_ => TryOpen(address));
+
+        bool TryOpen(string address)
+        {
+            open.Add(accept(new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Parse(address), 1) }));
+            return !open[^1].IsCompleted;
+        }
+    }
+
+    [Fact]
     public async Task A_connection_beyond_the_limit_is_logged_at_a_bounded_rate()
     {
         var time = new ManualTime();

@@ -1,0 +1,92 @@
+using System.Net;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace K8sConsul.Grpc.Net;
+
+/// <summary>
+/// A bounded number of connections that do not count against <see cref="ConnectionsPerClient"/>. A connection is accepted under that
+/// limit, and moves here when a request shows its purpose. While the allowance is full, it goes on counting against the limit.
+/// </summary>
+/// <param name="most">For all addresses together. It is asked at each use, because a reload may change it; 0 is none.</param>
+public sealed class ConnectionAllowance(Func<int> most)
+{
+    // Guards the counts, and the state of each ticket.
+    private readonly Lock _lock = new();
+    private readonly Dictionary<IPAddress, int> _counts = [];
+    private int _total;
+
+    /// <summary>Moves a connection into its port's allowance for the rest of its life, if there is room.</summary>
+    /// <param name="features">Of the connection, or of one of its requests.</param>
+    public static void Claim(IFeatureCollection features) => features.Get<Ticket>()?.Claim();
+
+    /// <summary>The connections of an address that do not count.</summary>
+    internal int CountOf(IPAddress address)
+    {
+        lock (_lock)
+        {
+            return Math.Min(_counts.GetValueOrDefault(address), most());
+        }
+    }
+
+    /// <returns>Must be disposed when the connection ends.</returns>
+    internal IDisposable Offer(ConnectionContext connection, IPAddress address)
+    {
+        var ticket = new Ticket(this, address);
+        connection.Features.Set(ticket);
+        return ticket;
+    }
+
+    private bool TryAdd(IPAddress address)
+    {
+        if (_total >= most())
+        {
+            return false;
+        }
+
+        _total++;
+        _counts[address] = _counts.GetValueOrDefault(address) + 1;
+        return true;
+    }
+
+    private void Remove(IPAddress address)
+    {
+        _total--;
+        if (--_counts[address] == 0)
+        {
+            _counts.Remove(address);
+        }
+    }
+
+    private sealed class Ticket(ConnectionAllowance allowance, IPAddress address) : IDisposable
+    {
+        private bool _isClaimed;
+
+        /// <summary>A request of HTTP/2 can outlive its connection.</summary>
+        private bool _hasEnded;
+
+        public void Claim()
+        {
+            lock (allowance._lock)
+            {
+                if (!_isClaimed && !_hasEnded)
+                {
+                    _isClaimed = allowance.TryAdd(address);
+                }
+            }
+        }
+
+        public void Dispose()
+        {
+            lock (allowance._lock)
+            {
+                if (_isClaimed && !_hasEnded)
+                {
+                    allowance.Remove(address);
+                }
+
+                _hasEnded = true;
+            }
+        }
+    }
+}

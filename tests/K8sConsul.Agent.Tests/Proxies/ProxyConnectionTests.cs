@@ -1,0 +1,66 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using K8sConsul.Agent.Tests.Support;
+
+namespace K8sConsul.Agent.Tests.Proxies;
+
+public sealed class ProxyConnectionTests : IDisposable
+{
+    private const string Roots = "/v1/agent/connect/ca/roots";
+    private const string Leader = "/v1/status/leader";
+
+    private readonly List<TcpClient> _open = [];
+    private readonly int[] _ports = Ports.Take(4);
+
+    public void Dispose() => _open.ForEach(client => client.Dispose());
+
+    [Fact]
+    public async Task The_connections_of_250_sidecars_leave_local_callers_their_limit_and_no_more()
+    {
+        await using OurAgent agent = await OurAgent.StartAsync(string.Empty, ports: _ports);
+
+        Assert.Equal(1000, await OpenAsync(Roots, 1000));
+
+        // The test's agent may have a connection of its own.
+        Assert.InRange(await OpenAsync(Leader, 201), 198, 200);
+    }
+
+    [Fact]
+    public async Task A_configured_limit_includes_proxies()
+    {
+        await using OurAgent agent = await OurAgent.StartAsync("limits { http_max_conns_per_client = 200 }", ports: _ports);
+
+        Assert.InRange(await OpenAsync(Roots, 201), 198, 200);
+    }
+
+    /// <returns>The number of connections that were served, and stay open, before the first that was closed.</returns>
+    private async Task<int> OpenAsync(string path, int countMax)
+    {
+        for (int count = 0; count < countMax; count++)
+        {
+            if (!await IsServedAsync(path))
+            {
+                return count;
+            }
+        }
+
+        return countMax;
+    }
+
+    private async Task<bool> IsServedAsync(string path)
+    {
+        var client = new TcpClient();
+        _open.Add(client);
+        try
+        {
+            await client.ConnectAsync(IPAddress.Loopback, _ports[0]);
+            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"GET {path} HTTP/1.1\r\nHost: agent\r\n\r\n"));
+            return await client.GetStream().ReadAsync(new byte[1]).InTimeAsync() > 0;
+        }
+        catch (Exception failure) when (failure is IOException or SocketException)
+        {
+            return false;
+        }
+    }
+}
