@@ -4,21 +4,25 @@ using K8sConsul.Proxy.Transport;
 namespace K8sConsul.Proxy.Telemetry;
 
 /// <summary>Counts the requests or connections of one row of a proxy's report, and decides who is responsible for an error.</summary>
-/// <param name="job">Fails only for what is the mesh's fault, because only that makes the datacenter degraded.</param>
+/// <param name="resolve">Gets the handles from the board. It is called again when the board has forgotten them.</param>
 /// <param name="callsApplication">The next hop is an application, and not another proxy.</param>
-/// <param name="delivery">The partner of <paramref name="job"/> for calls that reach no application. Only a caller has one.</param>
-internal sealed class CallCounter(TrafficCounter traffic, Job job, bool callsApplication, Job? delivery = null)
+internal sealed class CallCounter(Func<CallCounter.Handles> resolve, bool callsApplication)
 {
+    private volatile Handles? _handles;
+
+    private Handles Current => _handles is { Traffic.IsForgotten: false, Job.IsForgotten: false } known ? known : _handles = resolve();
+
     /// <summary>Counts a call that the mesh has done its part of.</summary>
     /// <param name="duration">Null for a TCP connection.</param>
     public void Count(CallOutcome outcome, TimeSpan? duration = null)
     {
-        traffic.Count(outcome, duration);
-        job.Succeeded();
+        Handles handles = Current;
+        handles.Traffic.Count(outcome, duration);
+        handles.Job.Succeeded();
     }
 
     /// <summary>Counts a call whose caller gave up waiting. It shows neither that the mesh works nor that it fails.</summary>
-    public void CountUnanswered(TimeSpan duration) => traffic.Count(CallOutcome.ApplicationError, duration);
+    public void CountUnanswered(TimeSpan duration) => Current.Traffic.Count(CallOutcome.ApplicationError, duration);
 
     /// <summary>Counts a call that the proxy has ended with an error of its own.</summary>
     /// <param name="known">Who is responsible, if the place of the error knows more than its type says.</param>
@@ -27,8 +31,8 @@ internal sealed class CallCounter(TrafficCounter traffic, Job job, bool callsApp
         CallOutcome? outcome = known ?? OutcomeOf(error, callsApplication);
         if (outcome == CallOutcome.Failed)
         {
-            traffic.Count(CallOutcome.Failed, duration);
-            job.Failed(details);
+            Current.Traffic.Count(CallOutcome.Failed, duration);
+            Current.Job.Failed(details);
         }
         else if (outcome is { } other)
         {
@@ -39,9 +43,9 @@ internal sealed class CallCounter(TrafficCounter traffic, Job job, bool callsApp
     /// <summary>Counts a call for which no instance could be reached, although the catalog calls them healthy.</summary>
     public void CountUndelivered(ProxyError error, string details, CallOutcome? known = null, TimeSpan? duration = null)
     {
-        if (delivery is not null && (known ?? OutcomeOf(error, callsApplication)) == CallOutcome.ApplicationError)
+        if ((known ?? OutcomeOf(error, callsApplication)) == CallOutcome.ApplicationError && Current.Delivery is { } delivery)
         {
-            traffic.Count(CallOutcome.ApplicationError, duration);
+            Current.Traffic.Count(CallOutcome.ApplicationError, duration);
             delivery.Failed(details);
         }
         else
@@ -65,4 +69,8 @@ internal sealed class CallCounter(TrafficCounter traffic, Job job, bool callsApp
             when callsApplication => CallOutcome.ApplicationError,
         _ => CallOutcome.Failed,
     };
+
+    /// <param name="Job">Fails only for what is the mesh's fault, because only that makes the datacenter degraded.</param>
+    /// <param name="Delivery">The partner of the job for calls that reach no application. Only a caller has one.</param>
+    internal sealed record Handles(TrafficCounter Traffic, Job Job, Job? Delivery = null);
 }

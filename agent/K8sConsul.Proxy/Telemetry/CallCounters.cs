@@ -3,7 +3,7 @@ using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Telemetry;
 
-/// <summary>Gives out the counters of one service's calls. Getting one takes a lock, so callers keep it.</summary>
+/// <summary>Gives out the counters of one service's calls. The first use of one takes a lock, so callers keep it.</summary>
 internal sealed class CallCounters(JobBoard board, string service)
 {
     private readonly Job _inbound = board.Job(JobKinds.Inbound);
@@ -18,21 +18,25 @@ internal sealed class CallCounters(JobBoard board, string service)
     public CallCounter Inbound(string source, string served)
     {
         var key = new TrafficKey(Inbound: true, source, service, Target: served == service ? string.Empty : served);
-        return new CallCounter(board.Traffic(key), _inbound, callsApplication: true);
+        return new CallCounter(() => new(board.Traffic(key), _inbound), callsApplication: true);
     }
 
     /// <param name="upstream">The name that was called, without its place.</param>
     /// <param name="key">Without a source.</param>
     public CallCounter Outbound(string upstream, TrafficKey key, bool callsApplication)
     {
-        Job job = board.Job(JobKinds.Upstream, key.Destination, upstream);
-        Job delivery = board.PartnerOf(job, JobKinds.Delivery);
-        return new CallCounter(board.Traffic(key with { Source = service }), job, callsApplication, delivery);
+        return new CallCounter(Resolve, callsApplication);
+
+        CallCounter.Handles Resolve()
+        {
+            Job job = board.Job(JobKinds.Upstream, key.Destination, upstream);
+            return new(board.Traffic(key with { Source = service }), job, board.PartnerOf(job, JobKinds.Delivery));
+        }
     }
 
     /// <summary>For the requests that a route of an API gateway refuses before it has a backend.</summary>
     public CallCounter WithoutBackend(string route) =>
-        new(board.Traffic(new TrafficKey(Source: service, Route: route)), _inbound, callsApplication: false);
+        new(() => new(board.Traffic(new TrafficKey(Source: service, Route: route)), _inbound), callsApplication: false);
 
     /// <summary>Counts a connection that is closed before it has a destination.</summary>
     public void CountRefusal(ProxyError error, string reason)

@@ -130,6 +130,46 @@ public sealed class JobBoardTests
     }
 
     [Fact]
+    public void Names_that_have_gone_make_room_for_new_ones()
+    {
+        TrafficCounter busy = _board.Traffic(new TrafficKey(Source: "busy"));
+        for (int i = 0; i < ReportLimits.CountersMax; i++)
+        {
+            _board.Traffic(new TrafficKey(Source: $"gone-{i}")).Count(CallOutcome.Succeeded, duration: null);
+            _board.Job(JobKinds.Upstream, $"gone-{i}").Succeeded();
+        }
+
+        for (int round = 0; round < 3; round++)
+        {
+            busy.Count(CallOutcome.Succeeded, duration: null);
+            _time.Advance(JobBoard.IdleTime);
+            _board.Read();
+        }
+
+        _board.Traffic(new TrafficKey(Source: "new")).Count(CallOutcome.Succeeded, duration: null);
+        Assert.Equal("new", Assert.Single(_board.Read().Traffic).Key.Source);
+        Assert.Equal("new", _board.Job(JobKinds.Upstream, "new").Subject);
+        Assert.False(busy.IsForgotten);
+        Assert.Equal(ReportLimits.CountersMax, _board.Totals().Single(totals => totals.Kind == JobKinds.Upstream).Succeeded);
+    }
+
+    [Fact]
+    public void Partners_are_forgotten_only_together()
+    {
+        Job job = _board.Job(JobKinds.Upstream, "db");
+        Job partner = _board.PartnerOf(job, JobKinds.Delivery);
+        for (int minute = 0; minute < 15; minute++)
+        {
+            partner.Failed("refused");
+            Pass(60);
+        }
+
+        Assert.Equal((false, false), (job.IsForgotten, partner.IsForgotten));
+        Pass(600);
+        Assert.Equal((true, true), (job.IsForgotten, partner.IsForgotten));
+    }
+
+    [Fact]
     public void The_list_of_kinds_has_each_kind_once()
     {
         IEnumerable<string> declared = typeof(JobKinds).GetFields().Select(it => it.GetValue(null)).OfType<JobKind>().Select(it => it.Name);

@@ -15,6 +15,25 @@ public sealed class CallCountingTests : MeshTest
     public void An_error_of_a_new_type_is_the_mesh_s_fault() =>
         Assert.Equal(CallOutcome.Failed, CallCounter.OutcomeOf((ProxyError)int.MaxValue, callsApplication: true));
 
+    [Fact]
+    public void A_counter_that_the_board_has_forgotten_counts_again()
+    {
+        var time = new ManualTime();
+        var board = new JobBoard(time);
+        CallCounter calls = new CallCounters(board, "web").Outbound("db", new TrafficKey(Destination: "db"), callsApplication: false);
+        calls.Count(CallOutcome.Succeeded);
+        for (int round = 0; round < 3; round++)
+        {
+            time.Advance(JobBoard.IdleTime);
+            board.Read();
+        }
+
+        calls.CountError(ProxyError.ConnectionRefused, "refused");
+
+        Assert.Equal(1, Assert.Single(board.Read().Traffic).Failed);
+        Assert.Equal("refused", Assert.Single(board.Read().Jobs).Error);
+    }
+
     [Theory]
     [InlineData("tcp")]
     [InlineData("http")]
@@ -146,7 +165,7 @@ public sealed class CallCountingTests : MeshTest
     [Fact]
     public void Many_failing_destinations_share_a_limit_in_the_log()
     {
-        var metrics = new ProxyMetrics();
+        var metrics = new ProxyMetrics(TimeProvider.System);
 
         int logged = Enumerable.Range(0, 300).Count(n => Runtime.Failures.Count(metrics.Outbound("web", $"d{n}"), "no_such_service"));
 

@@ -6,6 +6,9 @@ namespace K8sConsul.Outcomes;
 /// </summary>
 public sealed class JobBoard
 {
+    /// <summary>A traffic counter is forgotten when it has counted nothing for this long, or at the latest for twice as long.</summary>
+    public static readonly TimeSpan IdleTime = TimeSpan.FromMinutes(5);
+
     private static readonly TimeSpan _sampleInterval = TimeSpan.FromSeconds(10);
 
     private readonly TimeProvider _time;
@@ -16,11 +19,13 @@ public sealed class JobBoard
     private readonly Dictionary<TrafficKey, TrafficCounter> _traffic = [];
     private readonly Dictionary<string, JobTotals> _removed = new(StringComparer.Ordinal);
     private readonly List<Sample> _samples;
+    private Sample _swept;
 
     public JobBoard(TimeProvider time)
     {
         _time = time;
-        _samples = [new Sample(time.GetTimestamp(), [], [])];
+        _swept = new Sample(time.GetTimestamp(), [], []);
+        _samples = [_swept];
     }
 
     /// <summary>Creates a board that nobody reads, for components that run without an agent.</summary>
@@ -73,7 +78,7 @@ public sealed class JobBoard
             if (_jobs.Remove((kind.Name, ReportLimits.Cut(subject, ReportLimits.NameLengthMax)), out Job? job)
                 || _jobs.Remove((kind.Name, ReportLimits.Other), out job))
             {
-                _removed[kind.Name] = job.Totals().Plus(_removed.GetValueOrDefault(kind.Name));
+                KeepTotals(job);
             }
         }
     }
@@ -163,14 +168,56 @@ public sealed class JobBoard
             _samples.RemoveAt(0);
         }
 
+        if (_time.GetElapsedTime(_swept.Time, now) >= IdleTime)
+        {
+            ForgetIdleTraffic();
+            ForgetIdleJobs();
+            _swept = TakeSample(now);
+        }
+
         if (_time.GetElapsedTime(_samples[^1].Time, now) >= _sampleInterval)
         {
-            _samples.Add(new Sample(
-                now,
-                _jobs.Values.ToDictionary(static job => job, static job => job.Totals()),
-                _traffic.Values.ToDictionary(static counter => counter, static counter => counter.Since(before: null))));
+            _samples.Add(TakeSample(now));
         }
     }
+
+    private Sample TakeSample(long now) => new(
+        now,
+        _jobs.Values.ToDictionary(static job => job, static job => job.Totals()),
+        _traffic.Values.ToDictionary(static counter => counter, static counter => counter.Since(before: null)));
+
+    /// <summary>A concurrent count may be lost, but only on a counter that had been idle for minutes.</summary>
+    private void ForgetIdleTraffic()
+    {
+        foreach ((TrafficKey key, TrafficCounter counter) in _traffic)
+        {
+            if (_swept.Traffic.TryGetValue(counter, out long[]? before) && counter.Since(before) is null)
+            {
+                counter.IsForgotten = true;
+                _traffic.Remove(key);
+            }
+        }
+    }
+
+    private void ForgetIdleJobs()
+    {
+        // Partners share their successes, so one stays as long as the other.
+        Job[] idle =
+        [
+            .. _jobs.Values.Where(static job => job.Kind.IsForgottenWhenIdle)
+                .GroupBy(static job => job.Partner ?? job)
+                .Where(partners => partners.All(job => _swept.Jobs.TryGetValue(job, out JobTotals before) && job.Totals() == before))
+                .SelectMany(static partners => partners),
+        ];
+        foreach (Job job in idle)
+        {
+            job.IsForgotten = true;
+            _jobs.Remove((job.Kind.Name, job.Subject));
+            KeepTotals(job);
+        }
+    }
+
+    private void KeepTotals(Job job) => _removed[job.Kind.Name] = job.Totals().Plus(_removed.GetValueOrDefault(job.Kind.Name));
 
     /// <summary>Takes the kinds in turn, so that many failing jobs of one kind do not hide another kind.</summary>
     private IReadOnlyList<JobReport> JobsSince(Sample start)

@@ -16,6 +16,9 @@ public sealed record JobKind(string Name, string Area, string Summary, string Ad
     /// <summary>Whether its failures are only worth a notice, because they harm nothing or because any stranger can cause them.</summary>
     public bool IsMinor { get; init; }
 
+    /// <summary>Whether nobody tells when a subject has gone, so that the board forgets idle jobs by itself.</summary>
+    public bool IsForgottenWhenIdle { get; init; }
+
     /// <summary>The one of <see cref="ControllerKinds"/> that does the job. Null for a job of an agent or a proxy.</summary>
     public string? Controller { get; init; }
 

@@ -316,14 +316,18 @@ public static class JobKinds
         "mesh",
         "No call reaches an application, although none of its health checks fails.",
         "Read the log of its sidecar or terminating gateway. A sidecar connects to local_service_address and local_service_port.")
-    { OutageSeconds = 15, PastSummary = "Calls did not reach an application, although none of its health checks failed." };
+    {
+        OutageSeconds = 15,
+        IsForgottenWhenIdle = true,
+        PastSummary = "Calls did not reach an application, although none of its health checks failed.",
+    };
 
     public static readonly JobKind Upstream = new(
         "upstream",
         "mesh",
         "A proxy cannot deliver calls to an upstream.",
         "Run \"consul troubleshoot upstream\" for that caller and destination.")
-    { PastSummary = "A proxy could not deliver calls to an upstream." };
+    { IsForgottenWhenIdle = true, PastSummary = "A proxy could not deliver calls to an upstream." };
 
     public static readonly JobKind Inbound = new(
         "inbound",
