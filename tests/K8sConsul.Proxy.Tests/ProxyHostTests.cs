@@ -421,7 +421,8 @@ public sealed class ProxyHostTests : MeshTest
         {
             await ReadyAsync();
             await File.WriteAllTextAsync(file, "second\n");
-            Time.Advance(TimeSpan.FromHours(20));
+            Time.Suspend(TimeSpan.FromHours(20));
+            Time.Advance(TimeSpan.FromMinutes(2));
             await UntilAsync(() => _lastToken == "token-2");
 
             _deletedToken = "token-2";

@@ -53,7 +53,7 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
         await _loggingIn.WaitAsync(cancellationToken);
         try
         {
-            if (_token is not { IsLost: false } token || Age(token) >= token.Lifetime * 0.6)
+            if (_token is not { IsLost: false } token || token.HasUsed(0.6))
             {
                 LoginToken? old = _token;
                 _token = await LoginAsync(login, cancellationToken);
@@ -63,7 +63,7 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
             }
         }
         catch (Exception failure) when (failure is ConsulException or OperationCanceledException
-            && !cancellationToken.IsCancellationRequested && _token is { IsLost: false } valid && Age(valid) < valid.Lifetime)
+            && !cancellationToken.IsCancellationRequested && _token is { IsLost: false, Lifetime: not null } valid && !valid.HasUsed(1))
         {
             runtime.Logger.AgentCallFailed("login", failure.Message);
         }
@@ -78,7 +78,7 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
     public void ReportFailure(string? secret, Exception failure)
     {
         if (failure is ConsulException { Code: RefusalCode.TokenNotFound }
-            && _token is { } token && token.Secret == secret && Age(token) >= _tokenAgeMin)
+            && _token is { } token && token.Secret == secret && token.IsKnownEverywhere)
         {
             token.IsLost = true;
         }
@@ -87,7 +87,7 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
     /// <summary>Whether the agent refused the token, and not only because a lagging server does not know it yet.</summary>
     public bool IsRefused(string? secret, Exception failure) =>
         failure is ConsulException { Code: RefusalCode.TokenNotFound or RefusalCode.PermissionDenied }
-        && (_token is not { } token || (token.Secret == secret && Age(token) >= _tokenAgeMin));
+        && (_token is not { } token || (token.Secret == secret && token.IsKnownEverywhere));
 
     /// <summary>Asks without a token. False also if the agent does not respond.</summary>
     public async Task<bool> HasLeaderAsync(CancellationToken cancellationToken)
@@ -126,8 +126,6 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
         return login is null ? current : current with { Token = "", TokenFile = "" };
     }
 
-    private TimeSpan Age(LoginToken token) => runtime.Time.GetElapsedTime(token.Issued);
-
     private async Task<LoginToken> LoginAsync(LoginOptions settings, CancellationToken cancellationToken)
     {
         // The kubelet replaces the file before its content expires.
@@ -143,7 +141,8 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
 
         // Both times are the server's, so a skewed local clock does not matter.
         TimeSpan? lifetime = ParseTime(token.ExpirationTime) - ParseTime(token.CreateTime);
-        return new LoginToken(token.SecretID ?? string.Empty, runtime.Time.GetTimestamp(), lifetime > TimeSpan.Zero ? lifetime : null);
+        var issued = DueTime.After(TimeSpan.Zero, runtime.Time);
+        return new LoginToken(token.SecretID ?? string.Empty, issued, lifetime > TimeSpan.Zero ? lifetime : null);
     }
 
     private Task LogoutAsync(LoginToken? token) => token is null ? Task.CompletedTask : TrySendAsync("logout", AclApi.Logout(), token);
@@ -165,8 +164,13 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
         }
     }
 
-    private sealed record LoginToken(string Secret, long Issued, TimeSpan? Lifetime)
+    private sealed record LoginToken(string Secret, DueTime Issued, TimeSpan? Lifetime)
     {
         public bool IsLost { get; set; }
+
+        public bool IsKnownEverywhere => Issued.Plus(_tokenAgeMin).HasPassed;
+
+        /// <summary>Whether this share of its lifetime has passed. False for a token that does not expire.</summary>
+        public bool HasUsed(double share) => Lifetime is { } lifetime && Issued.Plus(lifetime * share).HasPassed;
     }
 }
