@@ -128,7 +128,7 @@ public sealed partial record InstanceStatus
     public TimeSpan EjectedFor { get; init; }
 }
 
-/// <summary>The counts since the start, for one pair of services.</summary>
+/// <summary>The counts for one pair of services, since its metrics began.</summary>
 [MeshRecord]
 public sealed partial record TrafficStatus
 {

@@ -18,6 +18,7 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
     {
         Logger = logger;
         Time = time;
+        Metrics = new ProxyMetrics(time);
         Jobs = new JobBoard(time);
         Links = new LinkMonitor(time);
         Failures = new FailureLog(logger, time);
@@ -66,7 +67,7 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
 
     public Stream ErrorOutput { get; init; } = Stream.Null;
 
-    public ProxyMetrics Metrics { get; } = new();
+    public ProxyMetrics Metrics { get; }
 
     public JobBoard Jobs { get; }
 

@@ -153,10 +153,13 @@ internal sealed class ListenerSet(ProxyRuntime runtime, JobBoard jobs) : IAsyncD
             _retry?.Dispose();
             _retry = null;
             Dictionary<EndPoint, string> errors = [];
+            List<string> failures = [];
             foreach ((ListenerConfig config, ListenerHandler handler) in _wanted)
             {
                 if (!IsClosed(config) && !_open.ContainsKey(config.Address) && Bind(config, handler) is { } failure)
                 {
+                    failures.Add(failure);
+
                     // The services of a pod share a central metrics address, and one listener serves them all.
                     if (config is not MetricsListenerConfig)
                     {
@@ -167,6 +170,7 @@ internal sealed class ListenerSet(ProxyRuntime runtime, JobBoard jobs) : IAsyncD
                 }
             }
 
+            _reported.IntersectWith(failures);
             Report(errors);
         }
     }

@@ -206,7 +206,7 @@ internal sealed partial class PublicHandler(PublicListenerConfig config, IInboun
                 ? $"{Caller.NameOf(intention.SourceName, intention.SourcePeer)} => {intention.DestinationName}"
                 : rules == SourceRules.NotExported ? "not exported" : "default";
             rule += decision.PermissionIndex >= 0 ? $" Permissions[{decision.PermissionIndex}]" : string.Empty;
-            _runtime.Metrics.Denied.WithLabels(caller.Name, _name, rule).Inc();
+            caller.Metrics.CountDenial(rule);
             _runtime.Logger.Denied(
                 caller.Name, _name, request is null ? "TCP" : $"{request.Value.Method} {request.Value.Path}", decision.Reason);
         }

@@ -16,7 +16,6 @@ internal sealed class FailureLog(ILogger logger, TimeProvider time)
     private const double CauseLinesPerSecond = 1;
 
     private readonly ConcurrentDictionary<string, RateLimiter> _causeLimiters = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<(TrafficMetrics, string), RateLimiter> _limiters = new();
 
     public void Report(TrafficMetrics traffic, ProxyError error, string details) => Report(traffic, error.ToCode(), details);
 
@@ -33,7 +32,7 @@ internal sealed class FailureLog(ILogger logger, TimeProvider time)
     public bool Count(TrafficMetrics traffic, string cause)
     {
         traffic.CountError(cause);
-        return _limiters.GetOrAdd((traffic, cause), static (_, clock) => new RateLimiter(clock), time).TryTake(LinesPerSecond, Burst)
+        return traffic.LogLimiterOf(cause, time).TryTake(LinesPerSecond, Burst)
             && _causeLimiters.GetOrAdd(cause, static (_, clock) => new RateLimiter(clock), time).TryTake(CauseLinesPerSecond, CauseBurst);
     }
 }

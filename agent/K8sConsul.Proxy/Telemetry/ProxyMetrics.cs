@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Prometheus;
 
 namespace K8sConsul.Proxy.Telemetry;
@@ -9,22 +8,22 @@ internal sealed class ProxyMetrics
     public const string Prefix = "consul_proxy_";
 
     private readonly CollectorRegistry _registry = Prometheus.Metrics.NewCustomRegistry();
-    private readonly ConcurrentDictionary<(string, string, string), TrafficMetrics> _traffic = new();
+    private readonly TrafficRegistry _traffic;
     private readonly MetricFactory _factory;
 
-    public ProxyMetrics()
+    public ProxyMetrics(TimeProvider time)
     {
         _factory = Prometheus.Metrics.WithCustomRegistry(_registry);
         _factory.ExemplarBehavior = ExemplarBehavior.NoExemplars();
-        Denied = _factory.CreateCounter(Prefix + "denied_total", "Connections and requests denied.", "source", "destination", "rule");
+        Counter denied =
+            _factory.CreateCounter(Prefix + "denied_total", "Connections and requests denied.", "source", "destination", "rule");
+        _traffic = new TrafficRegistry(_factory, denied, time);
         HandshakeFailures = _factory.CreateCounter(Prefix + "handshake_failures_total", "Failed inbound TLS handshakes.", "service");
         Bugs = _factory.CreateCounter(Prefix + "internal_errors_total", "Unexpected exceptions.");
         DroppedAccessLogs = _factory.CreateCounter(Prefix + "access_logs_dropped_total", "Access log lines that were not written.");
         CertificateExpiry = _factory.CreateGauge(Prefix + "certificate_expiry_timestamp_seconds", "When the leaf expires.", "service");
         AgentUp = _factory.CreateGauge(Prefix + "agent_up", "1 if configuration, roots and leaf are being watched.", "service");
     }
-
-    public Counter Denied { get; }
 
     public Counter HandshakeFailures { get; }
 
@@ -47,13 +46,13 @@ internal sealed class ProxyMetrics
     public Gauge ListenerCertificateExpiry => field ??= _factory.CreateGauge(
         Prefix + "listener_certificate_expiry_timestamp_seconds", "When a certificate of an API gateway's listener expires.", "name");
 
-    public TrafficMetrics Inbound(string source, string destination) => Traffic("inbound", source, destination);
+    public TrafficMetrics Inbound(string source, string destination) => new(_traffic, "inbound", source, destination);
 
-    public TrafficMetrics Outbound(string source, string destination) => Traffic("outbound", source, destination);
+    public TrafficMetrics Outbound(string source, string destination) => new(_traffic, "outbound", source, destination);
 
-    public Task WriteAsync(Stream output, CancellationToken cancellationToken) =>
-        _registry.CollectAndExportAsTextAsync(output, cancellationToken);
-
-    private TrafficMetrics Traffic(string direction, string source, string destination) => _traffic.GetOrAdd(
-        (direction, source, destination), static (key, factory) => new TrafficMetrics(factory, key.Item1, key.Item2, key.Item3), _factory);
+    public Task WriteAsync(Stream output, CancellationToken cancellationToken)
+    {
+        _traffic.SweepIfDue();
+        return _registry.CollectAndExportAsTextAsync(output, cancellationToken);
+    }
 }

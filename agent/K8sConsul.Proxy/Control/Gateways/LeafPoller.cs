@@ -67,6 +67,7 @@ internal sealed class LeafPoller(AgentSession session, Action changed)
         {
             _entries.Remove(service);
             _runtime.Metrics.CertificateExpiry.RemoveLabelled(service);
+            _runtime.Metrics.HandshakeFailures.RemoveLabelled(service);
         }
 
         foreach (string service in wanted.Services)
