@@ -23,9 +23,9 @@ internal sealed class DataPlane : IAsyncDisposable
     private readonly ProxyRuntime _runtime;
     private readonly ListenerSet _listeners;
     private readonly CertificateStore _certificates;
-    private Dictionary<ClusterConfig, Cluster> _clusters = [];
     private Dictionary<ApplicationConfig, Application> _applications = [];
     private ServiceContext? _service;
+    private ClusterSet? _clusters;
     private ProxySnapshot? _snapshot;
 
     /// <summary>
@@ -64,7 +64,7 @@ internal sealed class DataPlane : IAsyncDisposable
             return _snapshot is { ServesWithoutAgent: true } ? _listeners.Error
                 : _snapshot?.Credentials is not { } credentials ? "waiting for the configuration and the certificates"
                 : credentials.Expires <= _runtime.Time.GetUtcNow() ? "the certificate has expired"
-                : !_hasStarted && _clusters.Values.FirstOrDefault(IsAwaited) is { } late ? $"waiting for {late.Config.Query.Name}"
+                : !_hasStarted && FindAwaited() is { } late ? $"waiting for {late.Config.Query.Name}"
                 : _listeners.Error;
         }
     }
@@ -85,7 +85,7 @@ internal sealed class DataPlane : IAsyncDisposable
         ServiceReport? report;
         lock (_lock)
         {
-            report = _snapshot is null ? null : new ServiceReport(_snapshot, [.. _clusters.Values], _certificates);
+            report = _snapshot is null ? null : new ServiceReport(_snapshot, _clusters?.Current, _certificates);
         }
 
         return report?.Build();
@@ -113,21 +113,14 @@ internal sealed class DataPlane : IAsyncDisposable
             _snapshot = snapshot;
             _service.Update(snapshot);
             _listeners.Suspend(snapshot.RefusesCallers);
+            _clusters ??= new ClusterSet(_service);
+            _clusters.Update(snapshot);
             if (!ReferenceEquals(previous, snapshot.Config))
             {
-                Configure(_service, previous);
+                Configure(_service, _clusters.Current, previous);
             }
 
-            foreach (Cluster cluster in _clusters.Values)
-            {
-                if (snapshot.Instances.TryGetValue(cluster.Config.Query, out IReadOnlyList<CatalogInstance>? instances)
-                    && GatewayChoice.Of(cluster.Config, snapshot.Instances) is { } gateways)
-                {
-                    cluster.Update(instances, gateways);
-                }
-            }
-
-            _hasStarted = _hasStarted || (snapshot.Credentials is not null && !_clusters.Values.Any(IsAwaited));
+            _hasStarted = _hasStarted || (snapshot.Credentials is not null && FindAwaited() is null);
             if (snapshot.Credentials is { } credentials)
             {
                 _runtime.Metrics.CertificateExpiry.WithLabels(snapshot.Config.Service).Set(credentials.Expires.ToUnixTimeSeconds());
@@ -172,12 +165,14 @@ internal sealed class DataPlane : IAsyncDisposable
         .Select(static pair => $"certificate {pair.Key} has expired")
         .FirstOrDefault();
 
-    private bool IsAwaited(Cluster cluster) => !cluster.IsLoaded && !Config!.OnDemand.Contains(cluster.Config.Query);
+    private Cluster? FindAwaited() => _clusters?.Current.All
+        .Where(cluster => !cluster.IsLoaded && Config!.Clusters.IsEager(cluster.Config.Query))
+        .MinBy(static cluster => cluster.Config.Query.Name, StringComparer.Ordinal);
 
-    private void Configure(ServiceContext service, ProxyConfig? previous)
+    private void Configure(ServiceContext service, ClusterLookup clusters, ProxyConfig? previous)
     {
         ProxyConfig config = service.Config;
-        foreach (string warning in config.Warnings.Except(previous?.Warnings ?? [], StringComparer.Ordinal))
+        foreach (string warning in config.WarningsSince(previous))
         {
             _runtime.Logger.ConfigWarning(config.Service, warning);
         }
@@ -186,35 +181,36 @@ internal sealed class DataPlane : IAsyncDisposable
             .OfType<PublicListenerConfig>().SelectMany(static listener => listener.TargetPorts.Values.Append(listener.Application))
             .Concat(config.Listeners.OfType<ExposeListenerConfig>().Select(static listener => listener.Application));
         _applications = Reconcile(_applications, ports, port => new Application(port, _runtime), static old => old.Retire());
-        _clusters = Reconcile(_clusters, config.Clusters, cluster => new Cluster(cluster, service), static old => old.RetirePools());
         _runtime.StatsTags = config.StatsTags;
         _certificates.Update(config.Listeners);
         service.Jwt = service.Jwt.Update(config.JwtProviders, VerifierOf);
-        var router = new Router(service, _clusters);
-        _listeners.Update([.. config.Listeners.Select(listener => (listener, HandlerOf(listener, router, service)))]);
+        var router = new Router(service, clusters);
+        _listeners.Update([.. config.Listeners.Select(listener => (listener, HandlerOf(listener, router, clusters, service)))]);
     }
 
     private JwtVerifier VerifierOf(JwtProvider provider) =>
         new(provider, (field, path) => PemFiles.ReadBytes(field, path, _runtime.TlsDirectories), _runtime.Time, _runtime.Logger);
 
-    private ListenerHandler HandlerOf(ListenerConfig listener, Router router, ServiceContext service) => listener switch
+    private ListenerHandler HandlerOf(
+        ListenerConfig listener, Router router, ClusterLookup clusters, ServiceContext service) => listener switch
     {
         PublicListenerConfig config => new PublicHandler(config, new SidecarTarget(config, _applications, service), service),
-        TerminatingListenerConfig config => new TerminatingHandler(config, _clusters, service),
+        TerminatingListenerConfig config => new TerminatingHandler(config, clusters, service),
         ExposeListenerConfig config => new ExposeHandler(config, _applications[config.Application], service.Config.Service, _runtime),
         UpstreamListenerConfig config => new UpstreamHandler(config.Upstream, router),
         TransparentListenerConfig config => new TransparentHandler(config, router, service),
         IngressListenerConfig config => new IngressHandler(config, router, service),
         ApiListenerConfig config => new ApiHandler(config, _certificates, router, service),
-        MeshListenerConfig config => new MeshGatewayHandler(config, _clusters, service),
+        MeshListenerConfig config => new MeshGatewayHandler(config, clusters, service),
         MetricsListenerConfig => MetricsEndpoint.Create(_runtime),
         _ => throw new UnreachableException(),
     };
 
     private void RetirePools()
     {
-        _clusters.Values.ToList().ForEach(static cluster => cluster.RetirePools());
+        _clusters?.Retire();
         _applications.Values.ToList().ForEach(static application => application.Retire());
-        (_clusters, _applications) = ([], []);
+        _clusters = null;
+        _applications = [];
     }
 }

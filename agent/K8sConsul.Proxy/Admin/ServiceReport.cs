@@ -11,13 +11,21 @@ using K8sConsul.Proxy.Upstreams;
 namespace K8sConsul.Proxy.Admin;
 
 /// <summary>Describes the snapshot that a <c>DataPlane</c> serves, and the live state of its clusters.</summary>
-internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluster> clusters, CertificateStore certificates)
+internal sealed class ServiceReport(ProxySnapshot snapshot, ClusterLookup? clusters, CertificateStore certificates)
 {
+    /// <summary>Listing a target compiles its routes, so the report of a large mesh leaves out most of the unused ones.</summary>
+    private const int UnusedQueriesMax = 1024;
+
+    private HashSet<InstanceQuery> Omitted => field ??=
+        [.. snapshot.Config.Clusters.Queries.Where(IsUnused).OrderBy(static it => it.Name, StringComparer.Ordinal).Skip(UnusedQueriesMax)];
+
     public ServiceStatus Build()
     {
         ProxyConfig config = snapshot.Config;
         IEnumerable<RouteTable> upstreams =
             config.Listeners.SelectMany(UpstreamsOf).Distinct<RouteTable>(ReferenceEqualityComparer.Instance);
+        ClusterConfig[] targets = [.. config.Clusters.Queries.Where(query => !Omitted.Contains(query)).SelectMany(config.Clusters.Of)];
+        string[] omission = Omitted.Count == 0 ? [] : [$"{Omitted.Count} more targets are not listed until their first call"];
         LinkTable? links = LinkTable.Of(config);
         IEnumerable<PublicListenerConfig> inbound =
             links?.Services.Select(static link => link.Inbound) ?? config.Listeners.OfType<PublicListenerConfig>();
@@ -30,20 +38,33 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
             ListenerCertificates = [.. GatewayReport.Certificates(config.Listeners.OfType<ApiListenerConfig>(), certificates)],
             Rules = [.. GatewayReport.Rules(config.Listeners.OfType<ApiListenerConfig>())],
             Routes = [.. upstreams.Concat(links?.Upstreams ?? []).SelectMany(Describe)],
-            Targets = [.. clusters.Select(Describe).OrderBy(static target => target.Name, StringComparer.Ordinal)],
+            Targets = [.. targets.Select(Describe).OrderBy(static target => target.Name, StringComparer.Ordinal)],
             Warnings =
             [
-                .. config.Warnings,
+                .. config.AllWarnings,
                 .. snapshot.Links.Problems,
-                .. clusters.Select(BypassWarning).OfType<string>().Distinct(StringComparer.Ordinal),
+                .. targets.Select(BypassWarning).OfType<string>().Distinct(StringComparer.Ordinal),
+                .. omission,
             ],
         };
     }
 
-    private static IEnumerable<RouteTable> UpstreamsOf(ListenerConfig listener) => listener switch
+    private bool IsUnused(InstanceQuery query) => !snapshot.Instances.ContainsKey(query) && !snapshot.Config.Clusters.IsEager(query);
+
+    private bool IsListed(RouteGroup group) => group.Queries.Length == 0 || !Array.TrueForAll(group.Queries, Omitted.Contains);
+
+    private string Describe(DestinationTable table)
+    {
+        IEnumerable<string> addresses = table.List(IsListed).Select(static listed =>
+            $"{listed.Address} => {string.Join(" or ", listed.Destination.Upstreams.Select(static upstream => upstream.Name))}");
+        return string.Join(", ", addresses.Concat(table.Egress.Descriptions));
+    }
+
+    private IEnumerable<RouteTable> UpstreamsOf(ListenerConfig listener) => listener switch
     {
         UpstreamListenerConfig upstream => [upstream.Upstream],
-        TransparentListenerConfig transparent => transparent.Destinations.Upstreams,
+        TransparentListenerConfig { Destinations: var table } =>
+            table.List(IsListed).SelectMany(static listed => listed.Destination.Upstreams).Concat(table.Egress.Upstreams),
         IngressListenerConfig ingress => ingress.Hosts.Select(static host => host.Upstream),
 
         // The tables of backends outside of the mesh would only repeat the gateway's rules.
@@ -60,14 +81,14 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
         Expires = credentials.Expires,
     };
 
-    private static ListenerStatus Describe(ListenerConfig listener)
+    private ListenerStatus Describe(ListenerConfig listener)
     {
         (string Kind, Protocol? Protocol, string Destination) parts = listener switch
         {
             PublicListenerConfig inbound => ("public", inbound.Protocol, NameOf(inbound.Application.Address)),
             ExposeListenerConfig expose => ("expose", expose.Protocol, NameOf(expose.Application.Address) + expose.Path),
             UpstreamListenerConfig upstream => ("upstream", upstream.Upstream.Protocol, upstream.Upstream.Name),
-            TransparentListenerConfig transparent => ("transparent", null, transparent.Destinations.ToString()),
+            TransparentListenerConfig transparent => ("transparent", null, Describe(transparent.Destinations)),
             IngressListenerConfig ingress =>
                 ("ingress", ingress.Protocol, string.Join(", ", ingress.Hosts.Select(static h => $"{h.Pattern} => {h.Upstream.Name}"))),
             ApiListenerConfig api => ("api", api.Protocol, GatewayReport.Describe(api)),
@@ -114,22 +135,22 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
             Problem = split.Clusters.Length == 0 ? split.NoClusters.Text : string.Empty,
         };
 
-    private TargetStatus Describe(Cluster cluster)
+    private TargetStatus Describe(ClusterConfig cluster)
     {
-        InstanceQuery query = cluster.Config.Query;
-        var live = cluster.Balancer.Inspect().ToDictionary(static state => state.Backend.Address);
-        bool isUnused = !snapshot.Instances.ContainsKey(query) && snapshot.Config.OnDemand.Contains(query);
+        InstanceQuery query = cluster.Query;
+        var live = clusters?.Find(cluster)?.Balancer.Inspect().ToDictionary(static state => state.Backend.Address) ?? [];
+        bool isUnused = IsUnused(query);
         IReadOnlyList<CatalogInstance> instances = snapshot.Instances.GetValueOrDefault(query) ?? [];
-        instances = cluster.Config.Selection?.Apply(instances) ?? instances;
-        if (GatewayChoice.Of(cluster.Config, snapshot.Instances) is { Gateways.Count: > 0 } choice && instances.Count > 0)
+        instances = cluster.Selection?.Apply(instances) ?? instances;
+        if (GatewayChoice.Of(cluster, snapshot.Instances) is { Gateways.Count: > 0 } choice && instances.Count > 0)
         {
             instances = [.. choice.InFrontOf(instances).DistinctBy(static gateway => gateway.Address), .. instances];
         }
 
         return new TargetStatus
         {
-            Name = NameOf(cluster.Config),
-            Problem = isUnused ? "not watched until its first call" : snapshot.WhyNoInstance(cluster.Config)?.Text ?? string.Empty,
+            Name = NameOf(cluster),
+            Problem = isUnused ? "not watched until its first call" : snapshot.WhyNoInstance(cluster)?.Text ?? string.Empty,
             Instances =
             [
                 .. from listed in instances
@@ -146,8 +167,8 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, IReadOnlyList<Cluste
         };
     }
 
-    private string? BypassWarning(Cluster cluster) => GatewayChoice.Of(cluster.Config, snapshot.Instances)?.Missing is { } missing
-        ? $"{NameOf(cluster.Config.Query)} is dialed directly: {missing.Datacenter} has no healthy mesh gateway"
+    private string? BypassWarning(ClusterConfig cluster) => GatewayChoice.Of(cluster, snapshot.Instances)?.Missing is { } missing
+        ? $"{NameOf(cluster.Query)} is dialed directly: {missing.Datacenter} has no healthy mesh gateway"
         : null;
 
     private string NameOf(ClusterConfig cluster) =>

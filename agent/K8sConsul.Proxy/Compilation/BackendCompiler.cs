@@ -80,7 +80,7 @@ internal sealed class BackendCompiler(GatewayModel model, ProxyFeed feed, RouteC
             ? new Selection(frontend with { IsNodeLocal = false }, Node: null)
             : null;
         FeedUpstream[] selected = [.. backend.Services.Select(name => UpstreamOf(name, backend.Peer))];
-        FeedUpstream[] entryPoints = DestinationCompiler.EntryPoints(selected, feed.Datacenter);
+        FeedUpstream[] entryPoints = EntryPoints.Of(selected, feed.Datacenter);
         return [.. entryPoints.Select(it => routes.Compile(it, selection: selection, permits: target => MayReach(backend, target)))];
     }
 

@@ -19,7 +19,6 @@ internal sealed partial class ConfigCompiler
     /// <summary>With more implicit upstreams, watching them all from every pod would exhaust the agent's views.</summary>
     private const int EagerQueriesMax = 32;
 
-    private readonly HashSet<InstanceQuery> _implicit = [];
     private readonly ProxyFeed _feed;
     private readonly FeedProxy _proxy;
     private readonly MeshEntry _mesh;
@@ -32,20 +31,28 @@ internal sealed partial class ConfigCompiler
 
     /// <summary>Those of the warnings that leave calls unserved.</summary>
     private readonly List<string> _defects = [];
+    private RouteIndex _groups = RouteIndex.Empty;
 
     private ConfigCompiler(ProxyFeed feed)
     {
-        _feed = feed;
+        // Only the compiler of a transparent proxy reads packed upstreams. The others read each upstream several times.
+        bool isTransparent = feed.Service is { Kind: ServiceKinds.Sidecar, Proxy.Mode: "transparent" };
+        _feed = feed.Upstreams is PackedUpstreams && !isTransparent ? feed with { Upstreams = [.. feed.Upstreams] } : feed;
         _proxy = feed.Service.Proxy;
         _mesh = feed.Entries.OfType<MeshEntry>().FirstOrDefault() ?? new();
         _settings = ReadSettings();
-        _routes = new RouteCompiler(feed, _warnings);
+        _routes = new RouteCompiler(_feed, _warnings);
         _bindHost = _settings.BindAddress ?? (IsBindable(feed.Service.Address) ? feed.Service.Address : string.Empty);
         _protocol = ConfigValues.ProtocolOf(_settings.Protocol);
     }
 
     /// <exception cref="FormatException">The service is neither a sidecar nor an ingress gateway.</exception>
-    public static ProxyConfig Compile(ProxyFeed feed) => new ConfigCompiler(feed).Compile();
+    public static ProxyConfig Compile(ProxyFeed feed) => Compile(feed, new MeshCompilers());
+
+    /// <inheritdoc cref="Compile(ProxyFeed)"/>
+    public static ProxyConfig Compile(ProxyFeed feed, MeshCompilers compilers) => new ConfigCompiler(feed).Compile(compilers);
+
+    public static bool HasListener(FeedUpstream upstream) => upstream.Upstream is not { LocalBindPort: 0, LocalBindSocketPath: "" };
 
     private static bool IsBindable(string host) => host == "localhost" || IPAddress.TryParse(host, out _);
 
@@ -57,15 +64,15 @@ internal sealed partial class ConfigCompiler
         }
     }
 
-    private ProxyConfig Compile()
+    private ProxyConfig Compile(MeshCompilers compilers)
     {
         string service = _feed.Service.Kind switch
         {
             ServiceKinds.ApiGateway => AddApiGateway(ModelOfEntries()),
-            "connect-proxy" => AddSidecar(),
+            "connect-proxy" => AddSidecar(compilers),
             ServiceKinds.TerminatingGateway => AddTerminatingGateway(),
             ConfigEntryKinds.IngressGateway => AddGateway(),
-            ServiceKinds.MeshGateway => AddMeshGateway(),
+            ServiceKinds.MeshGateway => AddMeshGateway(compilers.ServerNames),
             var kind => throw new FormatException($"a service of the kind \"{kind}\" cannot be run"),
         };
         return Complete(service, JwtProviderCompiler.Compile(_feed, _warnings));
@@ -105,8 +112,7 @@ internal sealed partial class ConfigCompiler
             ProxyId = _feed.Service.Id,
             Defect = _defects.FirstOrDefault(),
             Listeners = _listeners,
-            Clusters = [.. _routes.Clusters],
-            OnDemand = _implicit.Count > EagerQueriesMax || _feed.Service.Kind == ServiceKinds.MeshGateway ? _implicit : [],
+            Clusters = new ClusterTable(_routes.Clusters, _groups, _feed.Service.Kind == ServiceKinds.MeshGateway ? 0 : EagerQueriesMax),
             Normalization = _mesh.Http?.Incoming?.RequestNormalization,
             JwtProviders = jwtProviders,
             OutgoingTls = TlsPolicy.Of(_mesh.Tls?.Outgoing, _warnings),
@@ -131,7 +137,7 @@ internal sealed partial class ConfigCompiler
         return ProxySettings.Read(others, _feed.Service.Kind, _warnings);
     }
 
-    private string AddSidecar()
+    private string AddSidecar(MeshCompilers compilers)
     {
         TimeSpan connectTimeout = ConfigValues.Timeout(_settings.LocalConnectTimeout) ?? ClusterConfig.DefaultConnectTimeout;
         if ((_settings.BindPort ?? _feed.Service.Port) is > 0 and int port)
@@ -148,19 +154,18 @@ internal sealed partial class ConfigCompiler
                 new ApplicationConfig(EndPoints.Dial(_proxy.LocalServiceAddress, path.LocalPathPort), connectTimeout)));
         }
 
-        foreach (FeedUpstream upstream in _feed.Upstreams.Where(u => u.Upstream is not { LocalBindPort: 0, LocalBindSocketPath: "" }))
+        DestinationCompiler? destinations = _proxy.Mode == "transparent" ? compilers.Destinations : null;
+        destinations?.Update(_feed);
+        foreach (FeedUpstream upstream in destinations?.ListenerUpstreams ?? _feed.Upstreams.Where(HasListener))
         {
             Add($"upstream {upstream.Upstream.DestinationName}", () => UpstreamListener(upstream));
         }
 
-        if (_proxy.Mode == "transparent")
+        if (destinations is not null)
         {
-            InstanceQuery[] declared = [.. _routes.Clusters.Select(static cluster => cluster.Query)];
-            Add("the transparent listener", TransparentListener);
-            _implicit.UnionWith(_routes.Clusters.Where(static c => !c.DialedDirectly).Select(static c => c.Query).Except(declared));
+            Add("the transparent listener", () => TransparentListener(destinations));
             if (_listeners is [.., TransparentListenerConfig { Address: IPEndPoint address } transparent])
             {
-                _implicit.ExceptWith(transparent.Destinations.NeededQueries);
                 _listeners.Add(transparent with { Address = new IPEndPoint(IPAddress.IPv6Loopback, address.Port) });
             }
         }
@@ -232,12 +237,13 @@ internal sealed partial class ConfigCompiler
         return new UpstreamListenerConfig(address, _routes.Compile(upstream), mode);
     }
 
-    private TransparentListenerConfig TransparentListener()
+    private TransparentListenerConfig TransparentListener(DestinationCompiler destinations)
     {
         RequireLinux("transparent mode");
-        DestinationTable destinations = new DestinationCompiler(_feed, _routes, _warnings).Compile();
+        _groups = destinations.Groups;
         int port = _proxy.TransparentProxy.OutboundListenerPort is > 0 and int given ? given : TransparentListenerConfig.DefaultPort;
-        return new TransparentListenerConfig(EndPoints.Bind("localhost", port), destinations, _mesh.TransparentProxy.MeshDestinationsOnly);
+        return new TransparentListenerConfig(
+            EndPoints.Bind("localhost", port), destinations.Table, _mesh.TransparentProxy.MeshDestinationsOnly);
     }
 
     private string AddGateway()

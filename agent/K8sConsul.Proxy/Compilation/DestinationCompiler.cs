@@ -1,116 +1,148 @@
+using System.Collections.Immutable;
 using System.Net;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 
 namespace K8sConsul.Proxy.Compilation;
 
-/// <summary>Compiles the <see cref="DestinationTable"/> of a transparent proxy. It is used once.</summary>
-internal sealed class DestinationCompiler(ProxyFeed feed, RouteCompiler routes, ICollection<string> warnings)
+/// <summary>
+/// Compiles the <see cref="DestinationTable"/>s of a transparent proxy's successive feeds. It replaces only the groups that a changed
+/// upstream belongs to. For one caller at a time.
+/// </summary>
+internal sealed class DestinationCompiler
 {
-    private readonly Dictionary<IPEndPoint, Destination> _byFrontend = [];
-    private readonly Dictionary<IPAddress, Destination> _byAddress = [];
-    private readonly HashSet<InstanceQuery> _needed = [];
+    /// <summary>By the reference of their JSON.</summary>
+    private readonly Dictionary<byte[], UpstreamGroup> _groups = [];
+    private IReadOnlyList<byte[]> _upstreams = [];
+    private byte[] _contextJson = [];
+    private ProxyFeed _context = new();
+    private ImmutableDictionary<IPAddress, AddressRoutes> _addresses = [];
+    private EgressTable _egress = new([]);
+    private CompiledGroup? _egressGroup;
 
-    public DestinationTable Compile()
+    // In the order of the feed.
+    private UpstreamGroup[] _withListeners = [];
+    private UpstreamGroup[] _withEgress = [];
+
+    public DestinationTable Table => new(_addresses, _egress);
+
+    public RouteIndex Groups { get; private set; } = RouteIndex.Empty;
+
+    /// <summary>Those that have a listener of their own.</summary>
+    public IEnumerable<FeedUpstream> ListenerUpstreams => _withListeners.Select(static upstream => upstream.Unpack());
+
+    /// <exception cref="MeshFormatException">An upstream is malformed. Nothing has changed then.</exception>
+    public void Update(ProxyFeed feed)
     {
-        (Frontend Frontend, FeedUpstream Upstream)[] claims =
-        [
-            .. from upstream in feed.Upstreams
-               from frontend in upstream.Frontends.Select(Frontend.Parse).OfType<Frontend>()
-               select (frontend, upstream),
-        ];
-        AddAddresses([.. claims.Select(static claim => claim.Frontend.Address.Address)]);
-        AddFrontends(claims.Where(static claim => !claim.Frontend.IsHeadless));
-        _needed.UnionWith(claims.Where(static claim => claim.Frontend.IsHeadless).Select(it => routes.CompileDirect(it.Upstream).Query));
-        EgressTable egress = new EgressCompiler(feed, routes, warnings).Compile();
-        _needed.UnionWith(egress.Queries);
-        return new DestinationTable(_byFrontend, _byAddress, egress, _needed);
+        IReadOnlyList<byte[]> upstreams = PackedUpstreams.Pack(feed.Upstreams);
+        ProxyFeed context = ContextOf(feed);
+        byte[] contextJson = MeshJson.Serialize(context);
+        bool isSameContext = contextJson.AsSpan().SequenceEqual(_contextJson);
+        context = isSameContext ? _context : context;
+        (byte[][] Removed, byte[][] Added) changes =
+            isSameContext ? ListChanges.Between(_upstreams, upstreams) : (_upstreams.ToArray(), upstreams.ToArray());
+        HashSet<UpstreamGroup> removed = [.. changes.Removed.Select(json => _groups[json])];
+        UpstreamGroup[] added = [.. changes.Added.Select(json => new UpstreamGroup(json, context))];
+
+        _upstreams = upstreams;
+        _context = context;
+        _contextJson = contextJson;
+        Replace(removed, added);
     }
 
-    /// <summary>
-    /// Of the upstreams that one Service selects, those that take its calls. One to which another routes, splits or fails over gets
-    /// only what that configuration gives it. Otherwise a canary with a weight of 0 would get its pods' share of the calls.
-    /// </summary>
-    /// <remarks>Upstreams that lead to each other, as by a mutual failover, all take calls, or none of them would get any.</remarks>
-    public static FeedUpstream[] EntryPoints(FeedUpstream[] selected, string datacenter)
+    /// <summary>All that routes may read of a feed besides their upstreams. If it changes, all of them are compiled again.</summary>
+    private static ProxyFeed ContextOf(ProxyFeed feed) => new()
     {
-        ILookup<string, string> targets = selected
-            .SelectMany(
-                static upstream => upstream.Chain?.Targets.Values ?? [],
-                static (upstream, target) => (Source: upstream.Upstream.DestinationName, Target: target))
-            .Where(edge => edge.Target.Datacenter == datacenter && edge.Target.Service != edge.Source)
-            .ToLookup(static edge => edge.Source, static edge => edge.Target.Service, StringComparer.Ordinal);
-        Dictionary<string, HashSet<string>> reached =
-            targets.ToDictionary(static edges => edges.Key, edges => ReachedFrom(edges.Key, targets), StringComparer.Ordinal);
-        return Array.FindAll(selected, upstream => !IsOnlyTarget(upstream.Upstream.DestinationName));
-
-        bool IsOnlyTarget(string name) =>
-            reached.Any(other => other.Value.Contains(name) && reached.GetValueOrDefault(name)?.Contains(other.Key) != true);
-    }
-
-    private static HashSet<string> ReachedFrom(string source, ILookup<string, string> targets)
-    {
-        var reached = new HashSet<string>(StringComparer.Ordinal);
-        var pending = new Stack<string>(targets[source]);
-        while (pending.TryPop(out string? next))
+        Datacenter = feed.Datacenter,
+        TrustDomain = feed.TrustDomain,
+        ListsMeshGateways = feed.ListsMeshGateways,
+        Peers = [.. feed.Peers.Select(static peer => peer with { Exports = [] })],
+        Service = new FeedService
         {
-            if (reached.Add(next))
+            Locality = feed.Service.Locality,
+            Meta = feed.Service.Meta.Where(static it => it.Key is PodMeta.ClusterId or PodMeta.Node).ToDictionary(StringComparer.Ordinal),
+        },
+    };
+
+    private void Replace(HashSet<UpstreamGroup> removed, UpstreamGroup[] added)
+    {
+        foreach (UpstreamGroup upstream in removed)
+        {
+            _groups.Remove(upstream.Json);
+        }
+
+        foreach (UpstreamGroup upstream in added)
+        {
+            _groups.Add(upstream.Json, upstream);
+        }
+
+        List<RouteGroup> oldGroups = [.. removed];
+        List<RouteGroup> newGroups = [.. added];
+        ReplaceAddresses(removed, added, oldGroups, newGroups);
+        _withListeners = Merge(_withListeners, removed, added.Where(static upstream => upstream.HasListener));
+        UpstreamGroup[] withEgress = Merge(_withEgress, removed, added.Where(static upstream => upstream.IsEgress));
+        if (!withEgress.SequenceEqual(_withEgress))
+        {
+            _withEgress = withEgress;
+            ReplaceEgress(oldGroups, newGroups);
+        }
+
+        Groups = Groups.With(oldGroups, newGroups);
+    }
+
+    private void ReplaceAddresses(
+        HashSet<UpstreamGroup> removed, UpstreamGroup[] added, List<RouteGroup> oldGroups, List<RouteGroup> newGroups)
+    {
+        ILookup<IPAddress, UpstreamGroup> joining = added
+            .SelectMany(static upstream => upstream.Addresses, static (upstream, address) => (Upstream: upstream, Address: address))
+            .ToLookup(static pair => pair.Address, static pair => pair.Upstream);
+        var addresses = _addresses.ToBuilder();
+        foreach (IPAddress address in removed.Concat(added).SelectMany(static upstream => upstream.Addresses).Distinct())
+        {
+            var old = (AddressGroup?)_addresses.GetValueOrDefault(address);
+            if (old is not null)
             {
-                foreach (string target in targets[next])
-                {
-                    pending.Push(target);
-                }
+                oldGroups.Add(old);
+                addresses.Remove(address);
+            }
+
+            if (Merge(old?.Upstreams ?? [], removed, joining[address]) is { Length: > 0 } upstreams)
+            {
+                var group = new AddressGroup(address, upstreams, _context);
+                newGroups.Add(group);
+                addresses.Add(address, group);
             }
         }
 
-        return reached;
+        _addresses = addresses.ToImmutable();
     }
 
-    private void AddAddresses(HashSet<IPAddress> clusterIps)
+    private void ReplaceEgress(List<RouteGroup> oldGroups, List<RouteGroup> newGroups)
     {
-        foreach (FeedUpstream upstream in feed.Upstreams)
+        if (_egressGroup is not null)
         {
-            RouteTable table = routes.Compile(upstream);
-            foreach (string text in upstream.VirtualIps)
-            {
-                if (!IPAddress.TryParse(text, out IPAddress? ip) || !(clusterIps.Contains(ip) || TryAdd(ip, table)))
-                {
-                    warnings.Add($"upstream {table.Name}: the virtual address {text} is invalid or belongs to another upstream");
-                }
-            }
+            oldGroups.Add(_egressGroup);
         }
 
-        bool TryAdd(IPAddress ip, RouteTable table) =>
-            _byAddress.TryAdd(ip, new Destination([table])) || _byAddress[ip].Upstreams[0].Name == table.Name;
+        List<string> warnings = [];
+        var routes = new RouteCompiler(_context, warnings);
+        ProxyFeed feed = _context with { Upstreams = [.. _withEgress.Select(static upstream => upstream.Unpack())] };
+        _egress = new EgressCompiler(feed, routes, warnings).Compile();
+        _egressGroup = new CompiledGroup([.. routes.Clusters], _egress.Queries, warnings);
+        newGroups.Add(_egressGroup);
     }
 
-    private void AddFrontends(IEnumerable<(Frontend Frontend, FeedUpstream Upstream)> claims)
+    /// <summary>Changes a list of upstreams, and keeps it in the order of the feed. Both lists are in that order.</summary>
+    private UpstreamGroup[] Merge(UpstreamGroup[] old, HashSet<UpstreamGroup> removed, IEnumerable<UpstreamGroup> added)
     {
-        // A proxy outside of Kubernetes has no cluster, and takes the addresses of all clusters.
-        string? cluster = feed.Service.Meta.GetValueOrDefault(PodMeta.ClusterId);
-        string? node = feed.Service.Meta.GetValueOrDefault(PodMeta.Node);
-
-        // During an upgrade, the instances of some upstreams have only the address of their Service, without its ports.
-        ILookup<string, FeedUpstream> withoutPorts = feed.Upstreams
-            .Where(static upstream => upstream.Frontends.Count == 0)
-            .SelectMany(static upstream => upstream.VirtualIps, static (upstream, ip) => (upstream, ip))
-            .ToLookup(static claim => claim.ip, static claim => claim.upstream, StringComparer.Ordinal);
-        foreach (IGrouping<IPEndPoint, (Frontend Frontend, FeedUpstream Upstream)> same in
-            claims.Where(claim => cluster is null || claim.Frontend.Cluster == cluster).GroupBy(static claim => claim.Frontend.Address))
+        UpstreamGroup[] kept = Array.FindAll(old, upstream => !removed.Contains(upstream));
+        UpstreamGroup[] all = [.. kept, .. added];
+        if (kept.Length == 0 || kept.Length == all.Length)
         {
-            var selection = new Selection(same.First().Frontend, node);
-            FeedUpstream[] selected =
-            [
-                .. same.Select(static claim => claim.Upstream).Concat(withoutPorts[same.Key.Address.ToString()])
-                    .DistinctBy(static upstream => upstream.Upstream.DestinationName, StringComparer.Ordinal),
-            ];
-            RouteTable[] tables = [.. EntryPoints(selected, feed.Datacenter).Select(it => routes.Compile(it, selection: selection))];
-            _byFrontend.Add(same.Key, new Destination(tables, selection.Frontend.IsSticky));
-            if (tables.Length > 1)
-            {
-                IEnumerable<Split> splits = tables.SelectMany(static table => table.Routes[^1].Splits);
-                _needed.UnionWith(splits.SelectMany(static split => split.Clusters, static (_, target) => target.Query));
-            }
+            return all;
         }
+
+        HashSet<byte[]> members = [.. all.Select(static upstream => upstream.Json)];
+        return [.. _upstreams.Where(members.Contains).Select(json => _groups[json])];
     }
 }

@@ -8,12 +8,12 @@ namespace K8sConsul.Proxy.Compilation;
 /// <summary>Compiles the targets of a discovery chain that are services of peers. Calls to them always go through mesh gateways.</summary>
 internal sealed class PeerTargets(ProxyFeed feed, ICollection<string> warnings)
 {
-    private readonly PeerSet _peers = PeerSet.Of(feed);
+    private PeerSet Peers => field ??= PeerSet.Of(feed);
 
     /// <returns>Null if the target can be called.</returns>
     public NoInstanceReason? FindObstacle(ChainTarget target)
     {
-        if (_peers.Named(target.Peer) is not { } peer)
+        if (Peers.Named(target.Peer) is not { } peer)
         {
             return NoInstanceReason.OfUntrustedPeer(target.Peer);
         }
@@ -27,7 +27,7 @@ internal sealed class PeerTargets(ProxyFeed feed, ICollection<string> warnings)
     /// <param name="cluster">With the settings of the upstream and the resolver.</param>
     public ClusterConfig Compile(ClusterConfig cluster, ChainTarget target)
     {
-        TrustedPeer peer = _peers.Named(target.Peer) ?? throw new ArgumentException("The peer is unknown.", nameof(target));
+        TrustedPeer peer = Peers.Named(target.Peer) ?? throw new ArgumentException("The peer is unknown.", nameof(target));
         if (target.MeshGateway.Mode == MeshGatewayModes.None)
         {
             warnings.Add($"target {target.Id} uses the mesh gateway mode remote: a peer cannot be called with the mode none");

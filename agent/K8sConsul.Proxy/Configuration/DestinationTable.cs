@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 using K8sConsul.Mesh;
 
@@ -8,31 +9,32 @@ namespace K8sConsul.Proxy.Configuration;
 /// The address of a Kubernetes Service counts together with its port. Any other virtual address counts with every port: that of
 /// <c>NAME.virtual.consul</c>, and a tagged address <c>virtual</c> for which no instance has registered a <see cref="PortMapping"/>.
 /// </remarks>
-internal sealed class DestinationTable(
-    Dictionary<IPEndPoint, Destination> byFrontend,
-    Dictionary<IPAddress, Destination> byAddress,
-    EgressTable egress,
-    IReadOnlySet<InstanceQuery> needed)
+internal sealed class DestinationTable(ImmutableDictionary<IPAddress, AddressRoutes> addresses, EgressTable egress)
 {
     /// <summary>The addresses outside of the mesh. They count only if no upstream has the address.</summary>
     public EgressTable Egress => egress;
 
-    /// <summary>The queries whose instances decide where a connection goes, so that they cannot wait for their first use.</summary>
-    public IReadOnlySet<InstanceQuery> NeededQueries => needed;
-
-    public IEnumerable<RouteTable> Upstreams =>
-        byAddress.Values.Concat(byFrontend.Values).SelectMany(static it => it.Upstreams).Concat(Egress.Upstreams);
-
+    /// <summary>Compiles the routes of the address at their first use, from what the table holds.</summary>
     /// <returns>Null if it is no upstream's address.</returns>
-    public Destination? Find(IPEndPoint dialed) => byFrontend.GetValueOrDefault(dialed) ?? byAddress.GetValueOrDefault(dialed.Address);
+    public Destination? Find(IPEndPoint dialed) => addresses.TryGetValue(dialed.Address, out AddressRoutes? routes)
+        ? routes.AtAnyPort ?? routes.ByPort.GetValueOrDefault(dialed.Port)
+        : null;
 
-    public override string ToString()
+    /// <summary>Compiles the included addresses, and lists their destinations in a fixed order.</summary>
+    public IEnumerable<(string Address, Destination Destination)> List(Predicate<RouteGroup> includes)
     {
-        IEnumerable<string> addresses = byAddress.Select(static pair => Describe(pair.Key, pair.Value));
-        IEnumerable<string> frontends = byFrontend.Select(static pair => Describe(pair.Key, pair.Value));
-        return string.Join(", ", addresses.Concat(frontends).Concat(Egress.Descriptions));
+        foreach ((IPAddress address, AddressRoutes routes) in addresses.Where(pair => includes(pair.Value))
+            .OrderBy(static pair => pair.Value.AtAnyPort is null).ThenBy(static pair => pair.Key.ToString(), StringComparer.Ordinal))
+        {
+            if (routes.AtAnyPort is { } anyPort)
+            {
+                yield return (address.ToString(), anyPort);
+            }
 
-        static string Describe(object address, Destination destination) =>
-            $"{address} => {string.Join(" or ", destination.Upstreams.Select(static upstream => upstream.Name))}";
+            foreach ((int port, Destination destination) in routes.ByPort)
+            {
+                yield return (new IPEndPoint(address, port).ToString(), destination);
+            }
+        }
     }
 }

@@ -25,10 +25,7 @@ internal sealed record ProxyConfig(string Service)
 
     public IReadOnlyList<ListenerConfig> Listeners { get; init; } = [];
 
-    public IReadOnlyList<ClusterConfig> Clusters { get; init; } = [];
-
-    /// <summary>Queries that are watched only from their first use.</summary>
-    public IReadOnlySet<InstanceQuery> OnDemand { get; init; } = new HashSet<InstanceQuery>();
+    public ClusterTable Clusters { get; init; } = ClusterTable.Empty;
 
     public RequestNormalization? Normalization { get; init; }
 
@@ -41,11 +38,24 @@ internal sealed record ProxyConfig(string Service)
 
     public StatsTags StatsTags { get; init; } = StatsTags.None;
 
-    /// <summary>Settings that have no effect.</summary>
+    /// <summary>Settings that have no effect. Each <see cref="RouteGroup"/> has its own.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>With those of the groups.</summary>
+    public IEnumerable<string> AllWarnings =>
+        Warnings.Union(Clusters.Groups.Warnings.Order(StringComparer.Ordinal), StringComparer.Ordinal);
 
     /// <summary>Why a listener is missing or refuses all its callers; null if none does.</summary>
     public string? Defect { get; init; }
+
+    /// <summary>Those of <see cref="AllWarnings"/> that are new.</summary>
+    public IEnumerable<string> WarningsSince(ProxyConfig? earlier)
+    {
+        RouteIndex groups = earlier?.Clusters.Groups ?? RouteIndex.Empty;
+        return Warnings.Concat(Clusters.Groups.WarningsSince(groups))
+            .Except(earlier?.Warnings ?? [], StringComparer.Ordinal)
+            .Where(warning => !groups.HasWarning(warning));
+    }
 }
 
 internal abstract record ListenerConfig(EndPoint Address)

@@ -14,10 +14,13 @@ internal sealed record ProxySnapshot(
     /// <summary>The reasons for the empty lists in <see cref="Instances"/>.</summary>
     public ImmutableDictionary<InstanceQuery, NoInstanceReason> Absences { get; init; } = [];
 
+    /// <summary>Saves work in <see cref="ChangedSince"/>. It is ignored unless it is about the two versions in question.</summary>
+    public InstanceChanges? Changes { get; init; }
+
     /// <summary>Of a terminating gateway.</summary>
     public LinkResources Links { get; init; } = LinkResources.None;
 
-    /// <summary>Asks for a later snapshot with a query of <see cref="ProxyConfig.OnDemand"/>.</summary>
+    /// <summary>Asks for a later snapshot with a query that is watched only from its first use.</summary>
     public Action<InstanceQuery>? Demand { get; init; }
 
     /// <summary>The proxy is useful without the agent, so its readiness depends neither on its certificate nor on the catalog.</summary>
@@ -25,6 +28,19 @@ internal sealed record ProxySnapshot(
 
     /// <summary>The proxy is not ready and cannot tell its agent, so it closes its inbound listeners to fail its check.</summary>
     public bool RefusesCallers { get; init; }
+
+    /// <returns>At least the queries whose instances differ.</returns>
+    public HashSet<InstanceQuery> ChangedSince(ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> earlier)
+    {
+        if (ReferenceEquals(earlier, Instances))
+        {
+            return [];
+        }
+
+        return Changes is { } known && ReferenceEquals(known.Before, earlier) && ReferenceEquals(known.After, Instances)
+            ? [.. known.Queries]
+            : [.. Instances.Keys, .. earlier.Keys];
+    }
 
     /// <summary>The name of a query's service in reports.</summary>
     public string NameOf(InstanceQuery query)

@@ -10,13 +10,14 @@ namespace K8sConsul.Proxy.Control;
 
 /// <param name="Instances">Null if the agent answered the query with an error.</param>
 /// <param name="Absence">The reason to give if the query is left without instances.</param>
-internal sealed record InstanceUpdate(IReadOnlyList<CatalogInstance>? Instances, NoInstanceReason Absence);
+internal sealed record InstanceUpdate(InstanceQuery Query, IReadOnlyList<CatalogInstance>? Instances, NoInstanceReason Absence);
 
-/// <summary>Watches all upstream services in one blocking query, and polls prepared queries, which cannot block.</summary>
+/// <summary>Watches many upstream services in each blocking query, and polls prepared queries, which cannot block.</summary>
+/// <remarks>A service stays in its batch and keeps its index, so a change repeats one request, and reads only what is new.</remarks>
 internal sealed class InstanceWatcher : IAsyncDisposable
 {
-    /// <summary>The agent takes 4,096. A mesh gateway can need more.</summary>
-    private const int TargetsPerRequestMax = 1024;
+    /// <summary>Each change makes the agent check all targets of its request. Each request holds a connection.</summary>
+    public const int TargetsPerRequestMax = 256;
 
     private const string HealthWatch = "upstream instances";
 
@@ -24,13 +25,15 @@ internal sealed class InstanceWatcher : IAsyncDisposable
 
     private readonly AgentSession _session;
     private readonly JobBoard _jobs;
-    private readonly Action<InstanceQuery, InstanceUpdate> _publish;
-    private readonly KeyedTasks<InstanceQuery[]> _health;
+    private readonly Action<IReadOnlyList<InstanceUpdate>> _publish;
+    private readonly KeyedTasks<Target[]> _health;
     private readonly KeyedTasks<InstanceQuery> _preparedQueries;
-    private InstanceQuery[] _services = [];
-    private IReadOnlySet<InstanceQuery> _queries = new HashSet<InstanceQuery>();
+    private readonly HashSet<InstanceQuery> _polled = [];
 
-    public InstanceWatcher(AgentSession session, JobBoard jobs, Action<InstanceQuery, InstanceUpdate> publish)
+    /// <summary>None is empty. A batch that changes is replaced by a new array, which restarts its task.</summary>
+    private readonly List<Target[]> _batches = [];
+
+    public InstanceWatcher(AgentSession session, JobBoard jobs, Action<IReadOnlyList<InstanceUpdate>> publish)
     {
         _session = session;
         _jobs = jobs;
@@ -39,27 +42,26 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         _preparedQueries = new(PollAsync);
     }
 
-    public async Task SetAsync(IReadOnlySet<InstanceQuery> queries)
+    /// <param name="added">Queries that are not watched.</param>
+    /// <param name="removed">Queries that are watched.</param>
+    public async Task ChangeAsync(IReadOnlyList<InstanceQuery> added, IReadOnlyList<InstanceQuery> removed)
     {
-        HashSet<InstanceQuery> services = [.. queries.Where(static query => !query.IsPreparedQuery)];
-        if (!services.SetEquals(_services))
-        {
-            _services = [.. services];
-            await _health.SetAsync([.. _services.Chunk(TargetsPerRequestMax)]);
-        }
+        RemoveTargets([.. removed]);
+        AddTargets([.. added.Where(static query => !query.IsPreparedQuery).Select(static query => new Target(query))]);
+        await _health.SetAsync(_batches);
 
-        await _preparedQueries.SetAsync([.. queries.Except(services)]);
-        foreach (InstanceQuery ended in _queries.Except(queries))
+        _polled.ExceptWith(removed);
+        _polled.UnionWith(added.Where(static query => query.IsPreparedQuery));
+        await _preparedQueries.SetAsync(_polled);
+        foreach (InstanceQuery ended in removed)
         {
             Record(ended, error: null);
         }
 
-        if (services.Count == 0)
+        if (_batches.Count == 0)
         {
             _jobs.Remove(JobKinds.ProxyConfig, HealthWatch);
         }
-
-        _queries = queries;
     }
 
     public async ValueTask DisposeAsync()
@@ -68,14 +70,51 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         await _preparedQueries.DisposeAsync();
     }
 
-    private Task WatchHealthAsync(InstanceQuery[] queries, CancellationToken stop)
+    private void RemoveTargets(HashSet<InstanceQuery> removed)
+    {
+        Predicate<Target> stays = target => !removed.Contains(target.Query);
+        for (int i = 0; i < _batches.Count && removed.Count > 0; i++)
+        {
+            if (!Array.TrueForAll(_batches[i], stays))
+            {
+                _batches[i] = Array.FindAll(_batches[i], stays);
+            }
+        }
+
+        _batches.RemoveAll(static batch => batch.Length == 0);
+    }
+
+    private void AddTargets(Target[] added)
+    {
+        int placed = 0;
+        for (int i = 0; i < _batches.Count; i++)
+        {
+            int count = Math.Min(TargetsPerRequestMax - _batches[i].Length, added.Length - placed);
+            if (count > 0)
+            {
+                _batches[i] = [.. _batches[i], .. added.AsSpan(placed, count)];
+                placed += count;
+            }
+        }
+
+        _batches.AddRange(added.Skip(placed).Chunk(TargetsPerRequestMax));
+    }
+
+    private async Task WatchHealthAsync(Target[] all, CancellationToken stop)
     {
         TimeProvider time = _session.Runtime.Time;
-        Target[] all = [];
-        return new AgentWatch(HealthWatch, _session) { Job = _jobs.Job(JobKinds.ProxyConfig, HealthWatch) }.RunAsync(
+        var watch = new AgentWatch(HealthWatch, _session) { Job = _jobs.Job(JobKinds.ProxyConfig, HealthWatch) };
+        bool isFirst = true;
+        await watch.RunAsync(
             async (client, isFresh, cancellationToken) =>
             {
-                all = isFresh ? [.. queries.Select(static query => new Target(query))] : all;
+                // The first request continues the last task of the batch, which has reset the targets if it was failing.
+                if (isFresh && !isFirst)
+                {
+                    Array.ForEach(all, static target => target.Reset());
+                }
+
+                isFirst = false;
 
                 // A failing target would end every request at once, so it is left out for a while.
                 Target[] due = Array.FindAll(all, target => target.Error is null || time.GetElapsedTime(target.FailedAt) >= _pollInterval);
@@ -89,15 +128,21 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                     due.Select(static target => target.ToRequest()), due.Length < all.Length ? _pollInterval : _session.WaitTime);
                 request = ProxyApi.WithAbsences(request, due.Select(static target => target.Absence));
                 using var results = JsonDocument.Parse((await client.SendAsync(request, cancellationToken)).Value);
-                foreach (JsonElement result in results.RootElement.EnumerateArray())
+                InstanceUpdate[] updates =
+                    [.. results.RootElement.EnumerateArray().Select(result => Apply(due[result.GetProperty("Target").GetInt32()], result))];
+                if (updates.Length > 0)
                 {
-                    Apply(due[result.GetProperty("Target").GetInt32()], result);
+                    _publish(updates);
                 }
             },
             stop);
+        if (watch.Error is not null)
+        {
+            Array.ForEach(all, static target => target.Reset());
+        }
     }
 
-    private void Apply(Target target, JsonElement result)
+    private InstanceUpdate Apply(Target target, JsonElement result)
     {
         InstanceQuery query = target.Query;
         if (result.GetProperty("Status").GetInt32() == 200)
@@ -108,8 +153,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                 ? CatalogReader.Gateways(result.Member("Instances"), query)
                 : CatalogReader.Instances(result.Member("Instances"), query.Name, query.Datacenter);
             Record(query, error: null);
-            _publish(query, new InstanceUpdate(instances, NoInstanceReason.OfAbsence(target.Absence, query)));
-            return;
+            return new InstanceUpdate(query, instances, NoInstanceReason.OfAbsence(target.Absence, query));
         }
 
         string error = result.Text("Error") ?? string.Empty;
@@ -121,7 +165,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
 
         (target.Index, target.Error, target.FailedAt) = (0, error, _session.Runtime.Time.GetTimestamp());
         Record(query, error);
-        _publish(query, new InstanceUpdate(Instances: null, NoInstanceReason.OfLookupError(error)));
+        return new InstanceUpdate(query, Instances: null, NoInstanceReason.OfLookupError(error));
     }
 
     /// <summary>A query has a job only while it fails, because a mesh gateway can have thousands.</summary>
@@ -151,17 +195,17 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                     List<CatalogInstance> instances =
                         CatalogReader.Instances(root.Member("Nodes"), root.Text("Service") ?? "", root.Text("Datacenter") ?? "");
                     Record(query, error: null);
-                    _publish(query, new InstanceUpdate(instances, NoInstanceReason.NoQueryResult));
+                    _publish([new InstanceUpdate(query, instances, NoInstanceReason.NoQueryResult)]);
                 }
                 catch (ConsulException failure) when (failure.StatusCode != 0)
                 {
                     InstanceUpdate update = failure.StatusCode == 404
-                        ? new([], NoInstanceReason.NoSuchQuery)
-                        : new(Instances: null, NoInstanceReason.OfLookupError(failure.Body));
+                        ? new(query, [], NoInstanceReason.NoSuchQuery)
+                        : new(query, Instances: null, NoInstanceReason.OfLookupError(failure.Body));
 
                     // Like a service that does not exist, a missing query fails only the calls to it.
                     Record(query, update.Instances is null ? failure.Body : null);
-                    _publish(query, update);
+                    _publish([update]);
                     throw;
                 }
             },
@@ -178,6 +222,13 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         public string? Error { get; set; }
 
         public long FailedAt { get; set; }
+
+        public void Reset()
+        {
+            Index = 0;
+            Absence = InstanceAbsence.None;
+            Error = null;
+        }
 
         public ProxyHealthTarget ToRequest() => new()
         {

@@ -17,6 +17,11 @@ public abstract class ProxySource
     private protected static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(10);
     private protected static readonly TimeSpan FailingInterval = TimeSpan.FromSeconds(2);
 
+    private readonly MeshCompilers _compilers = new();
+
+    /// <summary>The last feed of a registration, as the agent sent it.</summary>
+    private ProxyFeed? _known;
+
     /// <summary>Whether ACLs apply to the token. It is asked once, because a proxy that waits looks for its registration often.</summary>
     private bool? _isRestricted;
 
@@ -27,7 +32,7 @@ public abstract class ProxySource
     internal abstract Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="ConfigCompiler.Compile(ProxyFeed)"/>
-    internal virtual ProxyConfig Compile(ProxyFeed feed) => ConfigCompiler.Compile(feed);
+    internal virtual ProxyConfig Compile(ProxyFeed feed) => ConfigCompiler.Compile(feed, _compilers);
 
     /// <summary>Runs from when the proxy is ready until it begins to stop, for a proxy that registers itself.</summary>
     /// <param name="health">The present result of the proxy's check.</param>
@@ -81,21 +86,35 @@ public abstract class ProxySource
             : string.Empty;
     }
 
-    /// <summary>States this proxy's format version, so that the agent sends no field that the proxy would skip.</summary>
+    /// <summary>Reads the feed of a registration. With the hash of the last one, it asks only for the changes.</summary>
+    private protected async Task<ProxyFeed> ReadRegisteredAsync(
+        ConsulClient client, string id, string? hash, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        ProxyFeed? known = _known;
+        ConsulRequest<byte[]> request = ProxyApi.Config(id, hash, wait);
+        bool asksForChanges = hash is not null && hash == known?.Hash;
+        byte[] json = await SendAsync(client, asksForChanges ? ProxyApi.WithChanges(request) : request, cancellationToken);
+        _known = await LongWork.RunAsync(() => FeedReader.Read(json, known), CancellationToken.None);
+        return _known;
+    }
+
     private protected static async Task<ProxyFeed> FetchAsync(
         ConsulClient client, ConsulRequest<byte[]> request, CancellationToken cancellationToken)
     {
-        request = ProxyApi.WithFormatVersion(request, (int)FormatVersions.Current);
-        byte[] json = (await client.SendAsync(request, cancellationToken)).Value;
+        byte[] json = await SendAsync(client, request, cancellationToken);
         return await LongWork.RunAsync(() => MeshJson.Parse<ProxyFeed>(json), CancellationToken.None);
     }
+
+    /// <summary>States this proxy's format version, so that the agent sends no field that the proxy would skip.</summary>
+    private static async Task<byte[]> SendAsync(ConsulClient client, ConsulRequest<byte[]> request, CancellationToken cancellationToken) =>
+        (await client.SendAsync(ProxyApi.WithFormatVersion(request, (int)FormatVersions.Current), cancellationToken)).Value;
 }
 
 /// <summary>A sidecar or a gateway that is registered with the agent.</summary>
 public sealed class RegisteredProxy(string id) : ProxySource
 {
     internal override Task<ProxyFeed> ReadAsync(ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
-        FetchAsync(client, ProxyApi.Config(id, hash, wait), cancellationToken);
+        ReadRegisteredAsync(client, id, hash, wait, cancellationToken);
 }
 
 /// <summary>The only sidecar of a service instance.</summary>
@@ -127,6 +146,5 @@ public sealed class SidecarOf(string serviceId) : ProxySource
 
     internal override async Task<ProxyFeed> ReadAsync(
         ConsulClient client, string? hash, TimeSpan wait, CancellationToken cancellationToken) =>
-        await new RegisteredProxy(_proxyId ?? await FindProxyIdAsync(client, cancellationToken))
-            .ReadAsync(client, hash, wait, cancellationToken);
+        await ReadRegisteredAsync(client, _proxyId ?? await FindProxyIdAsync(client, cancellationToken), hash, wait, cancellationToken);
 }

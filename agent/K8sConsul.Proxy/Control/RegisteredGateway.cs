@@ -20,7 +20,7 @@ public sealed class RegisteredGateway(string kind, string id, string name) : Pro
             _id = await FindIdAsync(client, cancellationToken);
         }
 
-        ProxyFeed feed = await FetchAsync(client, ProxyApi.Config(_id, hash, wait), cancellationToken);
+        ProxyFeed feed = await ReadRegisteredAsync(client, _id, hash, wait, cancellationToken);
         return Matches(feed.Service.Kind, feed.Service.Service)
             ? feed
             : throw new FormatException($"\"{_id}\" is the {feed.Service.Kind} {feed.Service.Service}, which the flags do not ask for");

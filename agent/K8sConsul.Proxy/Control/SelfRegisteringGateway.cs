@@ -34,7 +34,7 @@ public sealed class SelfRegisteringGateway(ServiceRegistration registration) : P
         {
             if (_hasRegistered && _registeredPort == _port)
             {
-                return await FetchAsync(client, ProxyApi.Config(_id, hash, wait), cancellationToken);
+                return await ReadRegisteredAsync(client, _id, hash, wait, cancellationToken);
             }
         }
         catch (ConsulException failure) when (failure.StatusCode == 404 && !_hasLeft)
@@ -50,7 +50,7 @@ public sealed class SelfRegisteringGateway(ServiceRegistration registration) : P
 
         await RegisterAsync(client, cancellationToken);
         _hasRegistered = true;
-        return await FetchAsync(client, ProxyApi.Config(_id, hash: null, wait), cancellationToken);
+        return await ReadRegisteredAsync(client, _id, hash: null, wait, cancellationToken);
     }
 
     internal override ProxyConfig Compile(ProxyFeed feed)

@@ -32,13 +32,20 @@ internal sealed class ServiceWatcher : IProxyWatcher
 
     // Guards the fields below, and keeps snapshots in order.
     private readonly Lock _lock = new();
+    private readonly HashSet<InstanceQuery> _watched = [];
     private volatile ProxyConfig? _config;
-    private HashSet<InstanceQuery> _watched = [];
     private ConnectRoots? _roots;
     private ConnectLeaf? _leaf;
     private Credentials? _credentials;
     private ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> _instances = [];
     private ImmutableDictionary<InstanceQuery, NoInstanceReason> _absences = [];
+
+    /// <summary>The queries that a new configuration has changed, and that <see cref="_watched"/> does not reflect yet.</summary>
+    private HashSet<InstanceQuery> _reconfigured = [];
+
+    /// <summary>The instances of the last snapshot, and the queries that have changed since.</summary>
+    private ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> _published = [];
+    private HashSet<InstanceQuery> _unpublished = [];
 
     /// <param name="waits">Whether the first read of the configuration is repeated if it fails. Later ones always are.</param>
     public ServiceWatcher(ProxySource source, AgentSession session, JobBoard jobs, bool waits, Action<ProxySnapshot> publish)
@@ -104,7 +111,11 @@ internal sealed class ServiceWatcher : IProxyWatcher
     private ProxyConfig Configure(ProxyFeed feed)
     {
         ProxyConfig config = _feed.Source.Compile(feed);
-        Change(() => _config = config);
+        Change(() =>
+        {
+            _reconfigured.UnionWith(config.Clusters.ChangedSince(_config?.Clusters ?? ClusterTable.Empty));
+            _config = config;
+        });
         return config;
     }
 
@@ -113,20 +124,29 @@ internal sealed class ServiceWatcher : IProxyWatcher
         await using var watcher = new InstanceWatcher(_session, _jobs, SetInstances);
         while (await _queriesChanged.Reader.WaitToReadAsync() && _queriesChanged.Reader.TryRead(out _))
         {
-            lock (_lock)
-            {
-                // A query stays watched while a route has it: its cluster is loaded, and would not ask again.
-                _watched =
-                [
-                    .. _config!.Clusters.SelectMany(static cluster => cluster.Queries)
-                        .Where(static query => !query.IsFixed)
-                        .Where(query => _demanded.TryRemove(query, out _) || _watched.Contains(query) || !_config.OnDemand.Contains(query)),
-                ];
-                _instances = _instances.RemoveRange(_instances.Keys.Except(_watched));
-                _absences = _absences.RemoveRange(_absences.Keys.Except(_watched));
-            }
+            (List<InstanceQuery> added, List<InstanceQuery> removed) = UpdateWatched();
+            await watcher.ChangeAsync(added, removed);
+        }
+    }
 
-            await watcher.SetAsync(_watched);
+    /// <summary>A query stays watched while a route has it: its cluster is loaded, and would not ask again.</summary>
+    private (List<InstanceQuery> Added, List<InstanceQuery> Removed) UpdateWatched()
+    {
+        lock (_lock)
+        {
+            ClusterTable clusters = _config!.Clusters;
+            InstanceQuery[] demanded = [.. _demanded.Keys.Where(query => _demanded.TryRemove(query, out _))];
+            List<InstanceQuery> added =
+            [
+                .. _reconfigured.Where(clusters.IsEager).Concat(demanded.Where(clusters.Has))
+                    .Where(query => !query.IsFixed && _watched.Add(query)),
+            ];
+            List<InstanceQuery> removed = [.. _reconfigured.Where(query => !clusters.Has(query) && _watched.Remove(query))];
+            _reconfigured = [];
+            _instances = _instances.RemoveRange(removed);
+            _absences = _absences.RemoveRange(removed);
+            _unpublished.UnionWith(removed);
+            return (added, removed);
         }
     }
 
@@ -176,12 +196,14 @@ internal sealed class ServiceWatcher : IProxyWatcher
     }
 
     /// <summary>A failed query keeps its instances. Without any it counts as empty, so that failover and readiness proceed.</summary>
-    private void SetInstances(InstanceQuery query, InstanceUpdate update) => Change(() =>
+    private void SetInstances(IReadOnlyList<InstanceUpdate> updates) => Change(() =>
     {
-        if (_watched.Contains(query))
+        foreach (InstanceUpdate update in updates.Where(update => _watched.Contains(update.Query)))
         {
+            InstanceQuery query = update.Query;
             _instances = _instances.SetItem(query, update.Instances ?? _instances.GetValueOrDefault(query) ?? []);
             _absences = _instances[query].Count == 0 ? _absences.SetItem(query, update.Absence) : _absences.Remove(query);
+            _unpublished.Add(query);
         }
     });
 
@@ -195,9 +217,12 @@ internal sealed class ServiceWatcher : IProxyWatcher
                 var snapshot = new ProxySnapshot(_config, _credentials, _instances)
                 {
                     Absences = _absences,
+                    Changes = new InstanceChanges(_published, _instances, _unpublished),
                     Demand = Demand,
                     RefusesCallers = _lockout.IsLockedOut && _feed.Source.IsCheckedByAgent,
                 };
+                _published = _instances;
+                _unpublished = [];
                 _links.Update(snapshot, _roots!);
             }
         }

@@ -12,14 +12,14 @@ using K8sConsul.Proxy.Transport;
 namespace K8sConsul.Proxy.Upstreams;
 
 /// <summary>Sends connections and requests to upstreams, under one configuration.</summary>
-internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary<ClusterConfig, Cluster> clusters)
+internal sealed partial class Router(ServiceContext service, ClusterLookup clusters)
 {
     private readonly ProxyRuntime _runtime = service.Runtime;
     private readonly ConcurrentDictionary<Split, Cluster[]> _resolved = new(ReferenceEqualityComparer.Instance);
     private readonly RouteCounters _counters = new(service);
 
     /// <summary>False while an upstream's instances are unknown. With many upstreams, they are read only at the first call.</summary>
-    public bool KnowsAllInstances => clusters.Values.All(static cluster => cluster.IsLoaded);
+    public bool KnowsAllInstances => clusters.IsLoaded;
 
     public Task ServeAsync(Connection connection, RouteTable upstream)
     {
@@ -32,7 +32,11 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
     public async Task<bool> TryRelayDirectlyAsync(Connection connection, IPEndPoint dialed)
     {
         (Cluster Cluster, InstanceAddress Instance)[] claims =
-            [.. DirectInstancesAt(dialed, connection.Remote?.Address).DistinctBy(static claim => claim.Instance)];
+        [
+            .. DirectInstancesAt(dialed, connection.Remote?.Address)
+                .OrderBy(static claim => claim.Instance.Service, StringComparer.Ordinal)
+                .DistinctBy(static claim => claim.Instance),
+        ];
         foreach ((Cluster cluster, InstanceAddress instance) in claims)
         {
             (Link, Greeting) callee;
@@ -62,7 +66,7 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
     /// <returns>The name of an upstream with an instance whose application has this address and port, or null if none is known.</returns>
     public string? UpstreamWithInstanceAt(IPEndPoint dialed)
     {
-        return clusters.Values.FirstOrDefault(cluster => cluster.Catalog.Any(IsDialed))?.Config.Query.Name;
+        return clusters.All.FirstOrDefault(cluster => cluster.Catalog.Any(IsDialed))?.Config.Query.Name;
 
         bool IsDialed(CatalogInstance listed) => dialed.Address.Equals((listed.Address.EndPoint as IPEndPoint)?.Address)
             && (listed.ServicePort == dialed.Port || listed.Mappings.Any(mapping => mapping.TargetPort == dialed.Port));
@@ -112,7 +116,7 @@ internal sealed partial class Router(ServiceContext service, IReadOnlyDictionary
         bool IsDialed(CatalogInstance listed) =>
             dialed.Address.Equals((listed.Address.EndPoint as IPEndPoint)?.Address) || listed.Mappings.Any(IsHeadless);
 
-        foreach (Cluster cluster in clusters.Values.Where(static cluster => cluster.Config.Selection is null))
+        foreach (Cluster cluster in clusters.All.Where(static cluster => cluster.Config.Selection is null))
         {
             if (cluster.Catalog.FirstOrDefault(IsDialed) is { } instance
                 && (instance.DialedDirectly || cluster.Config.DialedDirectly || instance.Mappings.Any(IsHeadless)))

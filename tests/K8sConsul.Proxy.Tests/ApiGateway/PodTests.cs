@@ -338,7 +338,9 @@ public sealed class PodTests : GatewayTest
             return;
         }
 
-        if (query.ContainsKey("hash") || query.ContainsKey("index") || query["target"].Any(target => target!.Contains("index=1")))
+        // An agent responds at once if any target is new.
+        bool knowsAllTargets = query.ContainsKey("target") && query["target"].All(target => target!.Contains("index=1"));
+        if (query.ContainsKey("hash") || query.ContainsKey("index") || knowsAllTargets)
         {
             await Task.Delay(Timeout.Infinite, context.RequestAborted);
         }

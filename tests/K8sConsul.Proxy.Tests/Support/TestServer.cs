@@ -19,6 +19,9 @@ internal sealed class TestServer : IHttpApplication<HttpContext>, IAsyncDisposab
     public TestServer(RequestDelegate handle, bool http2, IPAddress? address = null)
     {
         var options = new KestrelServerOptions();
+
+        // A scripted agent gets hundreds of targets in one URL.
+        options.Limits.MaxRequestLineSize = 64 * 1024;
         HttpProtocols protocols = http2 ? HttpProtocols.Http2 : HttpProtocols.Http1;
         options.Listen(address ?? IPAddress.Loopback, Port, listen => listen.Protocols = protocols);
         NullLoggerFactory loggers = NullLoggerFactory.Instance;

@@ -42,7 +42,9 @@ public sealed partial record FeedChanges
         return whole with { MeshGateway = gateway with { Services = services } };
     }
 
-    private static IReadOnlyList<T> Splice<T>(IReadOnlyList<T> earlier, IReadOnlyList<FeedSplice> splices, IReadOnlyList<T> added)
+    /// <summary>Makes one of the whole lists, for a reader that keeps its items in another form.</summary>
+    /// <exception cref="MeshFormatException">The splices do not fit the two lists.</exception>
+    public static IReadOnlyList<T> Splice<T>(IReadOnlyList<T> earlier, IReadOnlyList<FeedSplice> splices, IReadOnlyList<T> added)
     {
         if (splices.Count == 0 && added.Count == 0)
         {

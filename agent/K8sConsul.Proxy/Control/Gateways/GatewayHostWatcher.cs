@@ -22,6 +22,18 @@ internal sealed class GatewayHostWatcher
     private ProxySnapshot? _snapshot;
     private string[] _failing = [];
 
+    // The instances as they were last received, and as they were last published.
+    private ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> _received = [];
+    private ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> _published = [];
+
+    /// <summary>The received lists that have host names.</summary>
+    private ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> _named = [];
+    private ImmutableDictionary<string, Loaded<IPAddress[]>>? _addresses;
+
+    /// <summary>The result of applying <see cref="_addresses"/> to <see cref="_named"/>.</summary>
+    private ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> _resolved = [];
+    private ImmutableDictionary<InstanceQuery, NoInstanceReason> _unresolved = [];
+
     public GatewayHostWatcher(ProxyRuntime runtime, Action<ProxySnapshot> publish)
     {
         _runtime = runtime;
@@ -58,14 +70,56 @@ internal sealed class GatewayHostWatcher
         lock (_lock)
         {
             ProxySnapshot all = _snapshot!;
-            var lists = all.Instances.Where(static list => HasNamedGateway(list.Value)).ToImmutableDictionary();
-            ProxySnapshot named = all with { Instances = lists };
-            _hosts.Follow([.. ResolvedInstances.HostsOf(named).Take(HostResolver.HostsMax)]);
-            ImmutableDictionary<string, Loaded<IPAddress[]>> hosts = _hosts.Current;
-            LogNewFailures(hosts);
-            ProxySnapshot resolved = ResolvedInstances.Apply(named, hosts);
-            _publish(resolved with { Instances = all.Instances.RemoveRange(lists.Keys).AddRange(resolved.Instances) });
+            HashSet<InstanceQuery> changed = all.ChangedSince(_received);
+            _received = all.Instances;
+            bool hasOtherNames = UpdateNamed(changed);
+            if (hasOtherNames || !ReferenceEquals(_addresses, _hosts.Current))
+            {
+                Resolve(all);
+                changed.UnionWith(_named.Keys);
+            }
+
+            var before = _published;
+            foreach (InstanceQuery query in changed)
+            {
+                IReadOnlyList<CatalogInstance>? instances = (_named.ContainsKey(query) ? _resolved : _received).GetValueOrDefault(query);
+                _published = instances is null ? _published.Remove(query) : _published.SetItem(query, instances);
+            }
+
+            _publish(all with
+            {
+                Instances = _published,
+                Absences = all.Absences.SetItems(_unresolved),
+                Changes = new InstanceChanges(before, _published, changed),
+            });
+            if (hasOtherNames)
+            {
+                _hosts.Follow([.. ResolvedInstances.HostsOf(all with { Instances = _named }).Take(HostResolver.HostsMax)]);
+            }
         }
+    }
+
+    /// <returns>Whether a list with host names is new, different or gone.</returns>
+    private bool UpdateNamed(HashSet<InstanceQuery> changed)
+    {
+        var before = _named;
+        foreach (InstanceQuery query in changed)
+        {
+            _named = _received.TryGetValue(query, out IReadOnlyList<CatalogInstance>? instances) && HasNamedGateway(instances)
+                ? _named.SetItem(query, instances)
+                : _named.Remove(query);
+        }
+
+        return !ReferenceEquals(before, _named);
+    }
+
+    private void Resolve(ProxySnapshot all)
+    {
+        _addresses = _hosts.Current;
+        LogNewFailures(_addresses);
+        ProxySnapshot resolved = ResolvedInstances.Apply(all with { Instances = _named, Absences = [] }, _addresses);
+        _resolved = resolved.Instances;
+        _unresolved = resolved.Absences;
     }
 
     private void LogNewFailures(ImmutableDictionary<string, Loaded<IPAddress[]>> hosts)

@@ -17,8 +17,7 @@ namespace K8sConsul.Proxy.Gateways.Mesh;
 /// The listener of a mesh gateway. It chooses a target by the TLS server name, and relays all bytes, the ClientHello first. It decrypts
 /// nothing, so identities and intentions stay between the two sidecars.
 /// </summary>
-internal sealed class MeshGatewayHandler(
-    MeshListenerConfig config, IReadOnlyDictionary<ClusterConfig, Cluster> clusters, ServiceContext service) : ListenerHandler
+internal sealed class MeshGatewayHandler(MeshListenerConfig config, ClusterLookup clusters, ServiceContext service) : ListenerHandler
 {
     /// <summary>
     /// A connection of this age has authenticated. Otherwise its sidecar would have ended the handshake, and the kernel would have given

@@ -19,8 +19,7 @@ namespace K8sConsul.Proxy.Gateways.Terminating;
 /// Only what no instance has received goes to the next one. Retries are the caller's business. If no instance is reached, the caller is
 /// told so, and can use another gateway or fail over.
 /// </remarks>
-internal sealed class LinkedTarget(LinkRoute route, IReadOnlyDictionary<ClusterConfig, Cluster> clusters, ServiceContext gateway)
-    : IInboundTarget
+internal sealed class LinkedTarget(LinkRoute route, ClusterLookup clusters, ServiceContext gateway) : IInboundTarget
 {
     private readonly Cluster[] _clusters = [.. route.Split.Clusters.Select(config => clusters[config])];
 

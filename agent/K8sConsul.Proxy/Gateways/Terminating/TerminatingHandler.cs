@@ -21,8 +21,7 @@ internal sealed class TerminatingHandler : HttpListenerHandler, IInboundListener
     private readonly ServiceContext _gateway;
     private readonly Dictionary<LinkKey, PublicHandler> _handlers;
 
-    public TerminatingHandler(
-        TerminatingListenerConfig config, IReadOnlyDictionary<ClusterConfig, Cluster> clusters, ServiceContext gateway)
+    public TerminatingHandler(TerminatingListenerConfig config, ClusterLookup clusters, ServiceContext gateway)
     {
         _config = config;
         _gateway = gateway;
