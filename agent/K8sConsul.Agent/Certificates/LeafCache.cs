@@ -32,7 +32,7 @@ internal sealed partial class LeafCache(
     /// <summary>How long a reader waits for a renewal when the present leaf would do.</summary>
     private static readonly TimeSpan RenewalWait = TimeSpan.FromSeconds(2);
 
-    /// <summary>Readers check the wall clock this often, since timers stand still while a machine is suspended.</summary>
+    /// <summary>A blocked reader marks its leaf as in use this often.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan InUsePeriod = TimeSpan.FromMinutes(15);
@@ -43,6 +43,9 @@ internal sealed partial class LeafCache(
 
     /// <summary>An entry without a valid leaf makes room for a new one, or else the least recently read.</summary>
     public int Capacity { get; init; } = 4096;
+
+    /// <summary>Leaves that are not in use are kept for an outage, but most of them belonged to pods that have gone.</summary>
+    public int UnusedMax { get; init; } = 256;
 
     /// <summary>Blocking readers renew at a random time within this period after a rotation.</summary>
     public TimeSpan RotationSpread { get; init; }
@@ -89,7 +92,7 @@ internal sealed partial class LeafCache(
 
             // Timers round down to milliseconds, and would wake the reader just too early.
             TimeSpan timeout = Min(pause, WaitMax) + TimeSpan.FromMilliseconds(1);
-            await FirstTask.WaitAsync([changed, ca.Replaced], timeout, time, cancellationToken).ConfigureAwait(false);
+            await DueTime.After(timeout, time).WaitAsync([changed, ca.Replaced], cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
@@ -116,6 +119,7 @@ internal sealed partial class LeafCache(
             return entry;
         }
 
+        ForgetUnused();
         if (_entries.Count >= Capacity)
         {
             // Denied tokens leave entries without a leaf, and replaced tokens leave leaves that expire. Those go first.
@@ -130,6 +134,23 @@ internal sealed partial class LeafCache(
         }
 
         return _entries[key] = new Entry();
+    }
+
+    private void ForgetUnused()
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        Key[] surplus =
+        [
+            .. _entries
+                .Where(pair => pair.Value.Signing is null && now - pair.Value.LastRead > InUsePeriod)
+                .OrderByDescending(pair => (now < pair.Value.Leaf?.NotAfter, pair.Value.LastRead))
+                .Skip(UnusedMax)
+                .Select(static pair => pair.Key),
+        ];
+        foreach (Key key in surplus)
+        {
+            _entries.Remove(key);
+        }
     }
 
     /// <summary>Starts a renewal if one is due, and decides whether the reader is served now. Runs under the lock.</summary>

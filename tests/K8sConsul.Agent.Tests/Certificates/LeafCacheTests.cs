@@ -65,6 +65,24 @@ public sealed class LeafCacheTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Only_the_latest_unused_leaves_are_kept()
+    {
+        var source = new ApiSource("n1", "dc1", string.Empty);
+        await using var cache = new LeafCache(_watch, SignAsync, source, _time, () => _random, NullLogger.Instance) { UnusedMax = 1 };
+        foreach (string service in (string[])["first", "second", "third"])
+        {
+            await IsHitAsync(service);
+            _time.Advance(TimeSpan.FromHours(1));
+        }
+
+        Assert.True(await IsHitAsync("second"));
+        Assert.False(await IsHitAsync("first"));
+
+        async Task<bool> IsHitAsync(string service) =>
+            (await cache.GetAsync(service, string.Empty, 0, TimeSpan.Zero, CancellationToken.None).InTimeAsync()).IsHit;
+    }
+
+    [Fact]
     public async Task Without_servers_a_leaf_is_served_until_it_expires()
     {
         Leaf leaf = await ReadAsync();
@@ -158,14 +176,15 @@ public sealed class LeafCacheTests : IAsyncDisposable
     [Fact]
     public async Task A_rotation_renews_within_the_spread()
     {
+        _random = 0.25;
         Leaf leaf = await ReadAsync();
         using var stop = new CancellationTokenSource();
         Task watching = _watch.RunAsync(stop.Token);
         Task<Leaf> blocked = ReadAsync(after: leaf);
         _status = _status with { Index = 2, RootsIndex = 2, Roots = [new CaRootRecord { Id = "second", Active = true }] };
         _rotations.Writer.TryWrite(true);
-        await Eventually.TrueAsync(() => _time.NextDue?.TotalSeconds is > 14 and < 16, "the reader waits for half the spread");
-        _time.Advance(TimeSpan.FromSeconds(16));
+        await Eventually.TrueAsync(() => _time.NextDue?.TotalSeconds is > 7 and < 8, "the reader waits for a quarter of the spread");
+        _time.Advance(TimeSpan.FromSeconds(8));
         Assert.Same(await blocked, await ReadAsync());
         Assert.Equal(2, _requests);
         await stop.EndAsync(watching);
