@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using K8sConsul.TemplateRunner.Data;
 using K8sConsul.TemplateRunner.Dependencies;
 using K8sConsul.TemplateRunner.Watching;
+using K8sConsul.Timing;
 using K8sConsul.Vault;
 using Microsoft.Extensions.Logging;
 
@@ -13,14 +14,11 @@ internal abstract partial class VaultFetcher(VaultSource source, Dependency depe
     /// <summary>Shorter values, such as <c>1h</c>, would match parts of any message.</summary>
     private const int HiddenLengthMin = 4;
 
-    /// <summary>A timer lasts at most 49 days, and a certificate may last years.</summary>
-    private static readonly TimeSpan TimerMax = TimeSpan.FromDays(1);
-
     private VaultData? _data;
     private SecretStep _step;
 
-    /// <summary>The timestamp from which the step's times count. It is taken before the request, so no lease is overestimated.</summary>
-    private long _stepBase;
+    /// <summary>The moment from which the step's times count. It is taken before the request, so no lease is overestimated.</summary>
+    private DueTime _stepBase = DueTime.After(TimeSpan.Zero, source.Time);
 
     /// <summary>The generation of the token that got the data.</summary>
     private int _tokenGeneration;
@@ -34,8 +32,6 @@ internal abstract partial class VaultFetcher(VaultSource source, Dependency depe
 
     /// <summary>Whether Vault revokes the present data together with the token that got it.</summary>
     protected virtual bool EndsWithToken => false;
-
-    private TimeSpan Elapsed => source.Time.GetElapsedTime(_stepBase);
 
     private bool HasLostToken => EndsWithToken && source.Session.TokenGeneration != _tokenGeneration;
 
@@ -55,7 +51,7 @@ internal abstract partial class VaultFetcher(VaultSource source, Dependency depe
 
             // After a failure, the next call gets the secret at once.
             _step = default;
-            _stepBase = source.Time.GetTimestamp();
+            _stepBase = DueTime.After(TimeSpan.Zero, source.Time);
             _tokenGeneration = source.Session.TokenGeneration;
             (_data, _step) = await GetAsync(cancellationToken).ConfigureAwait(false);
             return new FetchAnswer(_data, request.Index + 1, TimeSpan.Zero);
@@ -116,18 +112,16 @@ internal abstract partial class VaultFetcher(VaultSource source, Dependency depe
 
     private async Task WaitAsync(CancellationToken cancellationToken)
     {
+        DueTime due = _stepBase.Plus(_step.Wait);
         while (true)
         {
             Task nextToken = source.Session.NextToken;
-            TimeSpan left = _step.Wait - Elapsed;
-            if (left < TimeSpan.FromMilliseconds(1) || HasLostToken)
+            if (due.HasPassed || HasLostToken)
             {
                 return;
             }
 
-            await nextToken.WaitAsync(left < TimerMax ? left : TimerMax, source.Time, cancellationToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellationToken.ThrowIfCancellationRequested();
+            await due.WaitAsync([nextToken], cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -135,12 +129,12 @@ internal abstract partial class VaultFetcher(VaultSource source, Dependency depe
     /// <exception cref="VaultException">Vault is unavailable. The renewal is tried again as long as the lease lasts.</exception>
     private async Task<bool> TryRenewAsync(CancellationToken cancellationToken)
     {
-        if (!_step.Renews || HasLostToken || Elapsed >= _step.Lease)
+        if (!_step.Renews || HasLostToken || _stepBase.Plus(_step.Lease).HasPassed)
         {
             return false;
         }
 
-        long start = source.Time.GetTimestamp();
+        var start = DueTime.After(TimeSpan.Zero, source.Time);
         try
         {
             VaultResponse renewed = await RenewAsync(cancellationToken).ConfigureAwait(false);

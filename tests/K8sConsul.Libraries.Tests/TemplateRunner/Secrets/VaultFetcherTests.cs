@@ -5,6 +5,7 @@ using K8sConsul.TemplateRunner.Dependencies;
 using K8sConsul.TemplateRunner.Engine;
 using K8sConsul.TemplateRunner.Secrets;
 using K8sConsul.TemplateRunner.Watching;
+using K8sConsul.Timing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -34,6 +35,27 @@ public sealed class VaultFetcherTests
         _hasLapsed = true;
 
         Assert.Equal(403, (await Assert.ThrowsAsync<DependencyFailedException>(() => next.InTimeAsync())).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_lease_that_has_ended_during_a_suspend_is_replaced()
+    {
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using WebApplication vault = builder.Build();
+        vault.Run(RespondAsync);
+        await vault.StartAsync();
+        await using var session = new VaultSession(new() { Address = vault.Urls.Single() }, TimeProvider.System, _logger);
+        var time = new ManualTime();
+        IDependencyFetcher fetcher = new VaultSource(session, new VaultConfig(), new RenderedCertificates([]), time, _logger)
+            .Open(VaultDependencies.TryCreate(DependencyKind.VaultRead, "db/creds/app", [])!);
+        FetchAnswer first = await fetcher.FetchAsync(default, CancellationToken.None);
+        Task<FetchAnswer> next = fetcher.FetchAsync(default, CancellationToken.None).AsTask();
+
+        time.Suspend(TimeSpan.FromHours(1));
+        time.Advance(DueTime.CheckInterval);
+
+        Assert.NotSame(first.Data, (await next.InTimeAsync()).Data);
     }
 
     [Fact]
