@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Contracts.Model;
@@ -8,6 +7,7 @@ using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using ApiRequest = K8sConsul.Api.ApiRequest;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Peering;
 
@@ -25,7 +25,7 @@ internal sealed class PeerExchange(
     string datacenter,
     TimeProvider time)
 {
-    private readonly ConcurrentDictionary<string, DateTimeOffset> _answered = new(StringComparer.OrdinalIgnoreCase);
+    private readonly RecentMap<string, DateTimeOffset> _answered = new(PeerLinks.IdleTime, time, StringComparer.OrdinalIgnoreCase);
 
     private static ApiRefusedException NoSuchPeering => new(403, "there is no such peering any more");
 
@@ -125,7 +125,7 @@ internal sealed class PeerExchange(
                     : throw NoSuchPeering,
             },
             cancellationToken).ConfigureAwait(false);
-        _answered[peer] = time.GetUtcNow();
+        _answered.Set(peer, time.GetUtcNow());
         return answer;
     }
 

@@ -1,7 +1,7 @@
-using System.Collections.Concurrent;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Rpc;
 using K8sConsul.State.Records;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Peering;
 
@@ -9,16 +9,19 @@ namespace K8sConsul.Server.Peering;
 /// <param name="seed">Decides which of a peer's servers is asked first.</param>
 internal sealed class PeerLinks(ulong seed, TimeProvider time)
 {
+    /// <summary>What is kept for a peer, or for an address of one, is forgotten after this time without use.</summary>
+    public static readonly TimeSpan IdleTime = TimeSpan.FromDays(1);
+
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>The caller learns soon that a peer is cut off: no other server is tried after this time.</summary>
     private static readonly TimeSpan _longestSearch = TimeSpan.FromSeconds(3);
 
     /// <summary>By peering. One that was replaced is left to the requests that still use it.</summary>
-    private readonly ConcurrentDictionary<string, Link> _links = new(StringComparer.OrdinalIgnoreCase);
+    private readonly RecentMap<string, Link> _links = new(IdleTime, time, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>When a peer last answered this server; null for never.</summary>
-    public DateTimeOffset? LastAnswerOf(string peer) => _links.GetValueOrDefault(peer)?.LastAnswer;
+    public DateTimeOffset? LastAnswerOf(string peer) => _links.TryGetValue(peer, out Link? link) ? link.LastAnswer : null;
 
     /// <param name="peer">Its addresses and authorities are used, and none of its secrets.</param>
     /// <param name="request">What is asked.</param>
@@ -60,22 +63,20 @@ internal sealed class PeerLinks(ulong seed, TimeProvider time)
 
     private Link LinkTo(PeeringRecord peer)
     {
-        while (true)
+        Link link = _links.GetOrAdd(peer.Name, _ => new Link(peer, new ServerOrder(seed), time));
+        if (!link.LeadsTo(peer))
         {
-            Link link = _links.GetOrAdd(peer.Name, _ => new Link(peer, new ServerOrder(seed), time));
-            if (link.LeadsTo(peer))
-            {
-                return link;
-            }
-
-            _links.TryUpdate(peer.Name, new Link(peer, new ServerOrder(seed), time), link);
+            link = new Link(peer, new ServerOrder(seed), time);
+            _links.Set(peer.Name, link);
         }
+
+        return link;
     }
 
     /// <summary>Connections to the servers of one peer.</summary>
     private sealed class Link(PeeringRecord peer, ServerOrder order, TimeProvider time)
     {
-        private readonly ConcurrentDictionary<string, PatientClient> _clients = new(StringComparer.Ordinal);
+        private readonly RecentMap<string, PatientClient> _clients = new(IdleTime, time, StringComparer.Ordinal);
         private long _lastAnswer;
 
         public ServerOrder Order => order;

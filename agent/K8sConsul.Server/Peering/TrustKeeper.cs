@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Certificates;
@@ -21,10 +20,11 @@ internal sealed partial class TrustKeeper(ServerContext server) : IDisposable
     private const int ChangesBurst = 10;
 
     private readonly ILogger _logger = server.Loggers.CreateLogger<TrustKeeper>();
-    private readonly ConcurrentDictionary<string, RateLimiter> _changes = new(StringComparer.Ordinal);
+    private readonly RecentMap<string, RateLimiter> _changes = new(PeerLinks.IdleTime, server.Time, StringComparer.Ordinal);
 
     /// <summary>Why the last bundle of a peer was refused, by its name. It holds until the peering changes.</summary>
-    private readonly ConcurrentDictionary<string, (ulong PeeringIndex, Finding Finding)> _refusals = new(StringComparer.Ordinal);
+    private readonly RecentMap<string, (ulong PeeringIndex, Finding Finding)> _refusals =
+        new(PeerLinks.IdleTime, server.Time, StringComparer.Ordinal);
 
     /// <summary>Two peers that claim one trust domain at the same time must not both find it unused.</summary>
     private readonly SemaphoreSlim _storing = new(1, 1);
@@ -96,7 +96,7 @@ internal sealed partial class TrustKeeper(ServerContext server) : IDisposable
             Finding finding = TrustRules.RivalOf(peering, sent.TrustDomain, state.Peerings().Peerings) is { } rival
                 ? new Finding(Finding.TrustDomainTaken, peering.Name, rival.Name)
                 : new Finding(Finding.PeerUntrusted, peering.Name, refusal.Message);
-            _refusals[peering.Name] = (peering.ModifyIndex, finding);
+            _refusals.Set(peering.Name, (peering.ModifyIndex, finding));
             throw;
         }
     }
