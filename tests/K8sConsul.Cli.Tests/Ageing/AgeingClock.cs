@@ -1,0 +1,188 @@
+using System.Diagnostics;
+using K8sConsul.Timing;
+
+namespace K8sConsul.Cli.Tests.Ageing;
+
+/// <summary>
+/// A manual clock for whole programs. A step fires each timer at most once, and then waits until the process has done what follows from
+/// that. It can fire timers before they are due, so that a loop with a pause of a day wakes as often as one with a pause of a second.
+/// </summary>
+internal sealed class AgeingClock : TimeProvider
+{
+    private static readonly TimeSpan _realStep = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _gate = new();
+    private readonly HashSet<StepTimer> _armed = [];
+    private readonly HashSet<Type> _waiters = [];
+    private long _ticks = TimeProvider.System.GetUtcNow().UtcTicks;
+
+    /// <summary>The threads of the pool that the test runner blocks.</summary>
+    private int _blockedThreads;
+
+    private AgeingClock()
+    {
+    }
+
+    /// <summary>Makes <see cref="Waiters"/> record, which is slow.</summary>
+    public bool RecordsWaiters { get; set; }
+
+    /// <summary>The types whose code has armed a timer.</summary>
+    public Type[] Waiters
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return [.. _waiters];
+            }
+        }
+    }
+
+    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+    private static int BusyThreads
+    {
+        get
+        {
+            ThreadPool.GetMaxThreads(out int all, out _);
+            ThreadPool.GetAvailableThreads(out int available, out _);
+            return all - available;
+        }
+    }
+
+    public static Task<AgeingClock> CreateAsync() => LongWork.RunAsync(
+        static () => new AgeingClock { _blockedThreads = SpinWait.SpinUntil(static () => BusyThreads == 0, 1000) ? 0 : BusyThreads },
+        CancellationToken.None);
+
+    public override long GetTimestamp() => Volatile.Read(ref _ticks);
+
+    public override DateTimeOffset GetUtcNow() => new(GetTimestamp(), TimeSpan.Zero);
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    {
+        var timer = new StepTimer(this, callback, state);
+        timer.Change(dueTime, period);
+        return timer;
+    }
+
+    /// <summary>Fires the timers that become due.</summary>
+    public Task AdvanceAsync(TimeSpan by) => LongWork.RunAsync(() => Step(by, wakesAll: false), CancellationToken.None);
+
+    /// <summary>Fires all timers, once for each second that passes. Only the deadlines of requests wait until they are due.</summary>
+    public Task WakeAllAsync(int times) => LongWork.RunAsync(
+        () =>
+        {
+            for (int i = 0; i < times; i++)
+            {
+                Step(TimeSpan.FromSeconds(1), wakesAll: true);
+            }
+        },
+        CancellationToken.None);
+
+    /// <summary>Follows the real time until the work has ended, because that may wait for a timer.</summary>
+    public async Task RunUntilAsync(Task work)
+    {
+        Task limited = work.InTimeAsync();
+        while (await FirstTask.WaitAsync([limited], _realStep, TimeProvider.System, CancellationToken.None) is null)
+        {
+            await AdvanceAsync(_realStep);
+        }
+
+        await limited;
+    }
+
+    private static Type Outermost(Type type) => type.DeclaringType is { } outer ? Outermost(outer) : type;
+
+    private void Step(TimeSpan by, bool wakesAll)
+    {
+        StepTimer[] timers;
+        lock (_gate)
+        {
+            Interlocked.Add(ref _ticks, by.Ticks);
+            timers = [.. _armed.OrderBy(static timer => timer.Due)];
+        }
+
+        foreach (StepTimer timer in timers)
+        {
+            timer.FireIfDue(mayBeEarly: wakesAll);
+        }
+
+        // A loop that waits for a response on a socket uses no thread, so its timer is the only sign that it is back.
+        WaitUntilQuiet();
+        if (_armed.Count < timers.Length)
+        {
+            _ = SpinWait.SpinUntil(() => _armed.Count >= timers.Length, millisecondsTimeout: 1);
+            WaitUntilQuiet();
+        }
+    }
+
+    private void WaitUntilQuiet() => Assert.True(
+        SpinWait.SpinUntil(() => ThreadPool.PendingWorkItemCount == 0 && BusyThreads <= _blockedThreads, Eventually.Timeout),
+        "the thread pool does not come to rest");
+
+    private sealed class StepTimer(AgeingClock clock, TimerCallback callback, object? state) : ITimer
+    {
+        private TimeSpan _period;
+        private bool _isDisposed;
+
+        public long Due { get; private set; }
+
+        public bool Change(TimeSpan dueTime, TimeSpan period)
+        {
+            lock (clock._gate)
+            {
+                clock._armed.Remove(this);
+                if (_isDisposed || dueTime < TimeSpan.Zero)
+                {
+                    return !_isDisposed;
+                }
+
+                Due = clock._ticks + dueTime.Ticks;
+                _period = period;
+                clock._armed.Add(this);
+                if (clock.RecordsWaiters)
+                {
+                    IEnumerable<Type?> callers = new StackTrace().GetFrames().Select(static frame => frame.GetMethod()?.DeclaringType);
+                    clock._waiters.UnionWith(callers.OfType<Type>().Select(Outermost));
+                }
+
+                return true;
+            }
+        }
+
+        public void FireIfDue(bool mayBeEarly)
+        {
+            lock (clock._gate)
+            {
+                bool isDue = Due <= clock._ticks || (mayBeEarly && state is not CancellationTokenSource);
+                if (!isDue || !clock._armed.Contains(this))
+                {
+                    return;
+                }
+
+                Due = clock._ticks + _period.Ticks;
+                if (_period <= TimeSpan.Zero)
+                {
+                    clock._armed.Remove(this);
+                }
+            }
+
+            callback(state);
+        }
+
+        public void Dispose()
+        {
+            lock (clock._gate)
+            {
+                _isDisposed = true;
+                clock._armed.Remove(this);
+            }
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            Dispose();
+            return ValueTask.CompletedTask;
+        }
+    }
+}
