@@ -51,8 +51,10 @@ public sealed class KubeApi : IDisposable
         Namespace = "default";
     }
 
+#pragma warning disable MA0046 // Handlers need no sender. It is an event because tasks subscribe concurrently.
     /// <summary>Raised with an object's path when a request to delete it has ended, whether or not it has succeeded.</summary>
     internal event Action<string>? DeletionSent;
+#pragma warning restore MA0046
 
     /// <summary>For reads that repeat. The methods of this class always ask the API server.</summary>
     public ReadCache Cache { get; }
