@@ -34,6 +34,7 @@ public sealed partial class AclReconciler(
         }
 
         var warnings = new PolicyWarnings(logger);
+        var expiries = new TokenExpiries(token => token.Local || !options.HasPrimaryElsewhere);
         while (true)
         {
             warnings.Check(store.Current);
@@ -44,27 +45,24 @@ public sealed partial class AclReconciler(
                 await (HasBegun(store.Current) ? StoreBuiltinPoliciesAsync() : BeginAsync()).ConfigureAwait(false);
             }
 
-            await DeleteExpiredAsync(cancellationToken).ConfigureAwait(false);
+            await DeleteExpiredAsync(expiries, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async Task DeleteExpiredAsync(CancellationToken cancellationToken)
+    private async Task DeleteExpiredAsync(TokenExpiries expiries, CancellationToken cancellationToken)
     {
-        if (!ExpiredAt(time.GetUtcNow()).Any())
+        if (!expiries.ExpiredIn(store.Current, time.GetUtcNow()).Any())
         {
             return;
         }
 
         DateTimeOffset confirmed = await clock.ConfirmedTimeAsync(cancellationToken).ConfigureAwait(false);
-        string[] expired = [.. ExpiredAt(confirmed).Take(DeletedAtOnceMax).Select(token => token.AccessorId)];
+        string[] expired = [.. expiries.ExpiredIn(store.Current, confirmed).Take(DeletedAtOnceMax).Select(token => token.AccessorId)];
         if (expired.Length > 0)
         {
             await log.ApplyAsync(new AclDeleteCommand(CommandType.AclTokenDelete, expired)).ConfigureAwait(false);
         }
     }
-
-    private IEnumerable<TokenRecord> ExpiredAt(DateTimeOffset now) =>
-        store.Current.AclTokens().Tokens.Where(token => token.IsExpiredAt(now) && (token.Local || !options.HasPrimaryElsewhere));
 
     private async Task BeginAsync()
     {

@@ -11,6 +11,7 @@ internal sealed partial class PolicyWarnings(ILogger logger)
 {
     private const int ProblemsShownMax = 5;
 
+    private readonly TokenFollower _tokens = new();
     private (int Restores, ulong Index) _checked;
 
     /// <summary>Reports each version of a record once.</summary>
@@ -23,12 +24,9 @@ internal sealed partial class PolicyWarnings(ILogger logger)
             Report("policy " + policy.Name, policy.Rules, isLegacy: false);
         }
 
-        if (state.AclTokens() is var (index, tokens) && index > since)
+        foreach (TokenRecord token in _tokens.MoveTo(state).Added.Where(static token => token.LegacyType == TokenRecord.ClientType))
         {
-            foreach (TokenRecord token in tokens.Where(token => token.ModifyIndex > since && token.LegacyType == TokenRecord.ClientType))
-            {
-                Report(token.ToString(), token.LegacyRules, isLegacy: true);
-            }
+            Report(token.ToString(), token.LegacyRules, isLegacy: true);
         }
     }
 

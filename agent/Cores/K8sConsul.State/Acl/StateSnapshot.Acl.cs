@@ -14,6 +14,8 @@ public sealed partial class StateSnapshot
     /// <summary>The index of the last bootstrap; 0 while there was none.</summary>
     public ulong AclBootstrapIndex => IndexOf(IndexNames.AclBootstrap);
 
+    internal RadixTree<TokenRecord> AclTokenTree => _tables.Tree(Schema.Tokens);
+
     private bool HasTemplatedPolicies =>
         AclBindingRules().Rules.Any(static rule => rule.BindType == BindingRuleRecord.TemplatedPolicyType)
         || AclRoles().Roles.Any(static role => role.TemplatedPolicies.Count > 0)

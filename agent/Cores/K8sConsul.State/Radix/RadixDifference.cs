@@ -5,10 +5,10 @@ public static class RadixDifference
 {
     /// <summary>Returns the values that only one of the trees has. A value that was replaced appears in both of its versions.</summary>
     /// <remarks>No two keys of one tree may have equal values.</remarks>
-    public static HashSet<T> Between<T>(RadixTree<T> before, RadixTree<T> after)
+    public static HashSet<T> Between<T>(RadixTree<T> before, RadixTree<T> after, IEqualityComparer<T>? comparer = null)
         where T : class
     {
-        HashSet<T> difference = [];
+        var difference = new HashSet<T>(comparer);
         Compare(before.Root, after.Root, difference);
         return difference;
     }
