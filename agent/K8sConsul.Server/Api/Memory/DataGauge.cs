@@ -2,7 +2,7 @@ namespace K8sConsul.Api.Memory;
 
 /// <summary>
 /// Knows how much memory the agent's data takes, and decides whether it may grow. The data is all that survives a garbage collection and
-/// belongs to no request: the state, views, caches, and the program's own objects. Any thread may call it.
+/// belongs to no request or subscription: the state, views, caches, and the program's own objects. Any thread may call it.
 /// </summary>
 /// <remarks>
 /// The size is what the last collection left, plus the estimates of the writes since. That errs on the high side, because it includes old
@@ -18,6 +18,9 @@ public sealed class DataGauge
 
     /// <summary>The least time between a full collection and one that <see cref="Report"/> starts.</summary>
     private static readonly TimeSpan ReportPauseMin = TimeSpan.FromSeconds(20);
+
+    /// <summary>For how long <see cref="Confirm"/> relies on a full collection.</summary>
+    private static readonly TimeSpan _confirmedPeriod = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
     private readonly IHeap _heap;
@@ -94,6 +97,22 @@ public sealed class DataGauge
             }
 
             return usage;
+        }
+    }
+
+    /// <summary>The size without garbage, for a decision that cannot wait for a collection but can be taken again.</summary>
+    /// <returns>Null if no full collection is recent enough. One is started then.</returns>
+    public long? Confirm()
+    {
+        lock (_lock)
+        {
+            if (_full is { IsCompletedSuccessfully: true, Result: var last } && _time.GetElapsedTime(last.Ended) < _confirmedPeriod)
+            {
+                return last.DataBytes;
+            }
+
+            _ = CollectAsync();
+            return null;
         }
     }
 

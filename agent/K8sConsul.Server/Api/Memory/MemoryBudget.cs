@@ -2,7 +2,7 @@ namespace K8sConsul.Api.Memory;
 
 /// <summary>
 /// The one memory budget of an agent. Request bodies are admitted against <see cref="Writes"/>, responses against <see cref="Reads"/>, and
-/// proposals against <see cref="Data"/>. The three are separate, so that readers cannot take what writes need.
+/// proposals against <see cref="Data"/>. These and <see cref="Subscriptions"/> are separate, so that readers cannot take what writes need.
 /// </summary>
 public sealed class MemoryBudget
 {
@@ -25,6 +25,7 @@ public sealed class MemoryBudget
     {
         Shares = new MemoryShares(heap.LimitBytes);
         Data = new DataGauge(heap, Shares, BytesOfRequests, time);
+        Subscriptions = new SubscriptionMemory(Shares, Data);
         Reads = new RequestPool("large responses", RequestBytesMax, time);
         Writes = new RequestPool("large request bodies", RequestBytesMax, time);
         _essentialWrites = new RequestPool("essential writes", () => Shares.EssentialWriteBytesMax, time);
@@ -37,6 +38,8 @@ public sealed class MemoryBudget
     public RequestPool Reads { get; }
 
     public RequestPool Writes { get; }
+
+    public SubscriptionMemory Subscriptions { get; }
 
     /// <summary>What all large request bodies hold, including those of essential writes.</summary>
     public long BodyBytes => Writes.UsedBytes + _essentialWrites.UsedBytes;
@@ -55,5 +58,5 @@ public sealed class MemoryBudget
     /// Leases are upper bounds, and subtracting too much hides data. Those of reads count in full all the same, so that readers never
     /// cause a write to be refused. Those of writes count half, because a part of a write remains as data.
     /// </summary>
-    private long BytesOfRequests() => Reads.UsedBytes + (BodyBytes / 2);
+    private long BytesOfRequests() => Reads.UsedBytes + Subscriptions.UsedBytes + (BodyBytes / 2);
 }

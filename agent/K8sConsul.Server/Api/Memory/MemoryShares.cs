@@ -3,7 +3,7 @@ namespace K8sConsul.Api.Memory;
 /// <summary>How an agent divides its heap: 72 % for data, 7 % each for writes and reads in progress, and a reserve of 14 %.</summary>
 /// <remarks>
 /// Consensus uses the reserve for its log cache and its messages, and the garbage collector needs room to work. Of all requests, only
-/// essential writes get a part of it.
+/// essential writes and subscriptions get a part of it.
 /// </remarks>
 /// <param name="HeapBytes">The runtime's limit for the heap. In a container, that is three quarters of the container's limit.</param>
 public readonly record struct MemoryShares(long HeapBytes)
@@ -43,6 +43,12 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <summary>The part of the reserve for the large bodies of check results, deregistrations, sessions and logins.</summary>
     public long EssentialWriteBytesMax => HeapBytes / 32;
 
+    /// <summary>The part of the reserve for the large responses that subscription streams are writing.</summary>
+    public long SubscriptionSendBytesMax => HeapBytes / 64;
+
+    /// <summary>The part of a client agent's data for the records of its views. Their rendered responses get a quarter as much.</summary>
+    public long ViewBytesMax => DataBytesMax / 3;
+
     /// <summary>The smallest heap in which a restore may need so many bytes.</summary>
     public static long HeapForRestore(long bytes) => ((bytes * 100) + RestorePercent - 1) / RestorePercent;
 
@@ -54,6 +60,9 @@ public readonly record struct MemoryShares(long HeapBytes)
 
     /// <summary>What the reads in progress may hold, and the writes separately. Each may borrow a quarter of what the data leaves.</summary>
     public long RequestBytesMax(long dataBytes) => Percent(RequestsPercent) + (Math.Max(DataBytesMax - dataBytes, 0) / 4);
+
+    /// <summary>What a server may hold for subscriptions: a part of the reserve, and half of what the data leaves.</summary>
+    public long SubscriptionBytesMax(long dataBytes) => (HeapBytes / 32) + (Math.Max(DataBytesMax - dataBytes, 0) / 2);
 
     private long Percent(int percent) => (long)((Int128)HeapBytes * percent / 100);
 }
