@@ -43,14 +43,7 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
         {
             // Watch first, then compare: a change in between fires the watch.
             using var watches = new WatchSet();
-            StateSnapshot state = store.Current;
-            state.WatchRestore(watches);
-            TokenRecord? token = FindToken(state, secret, watches);
-            if (token is not null)
-            {
-                _ = TokenGrants.Linked(state, token, watches);
-            }
-
+            TokenRecord? token = Watch(secret, watches);
             if (!await this.IsUnchangedAsync(secret, known, cancellationToken).ConfigureAwait(false))
             {
                 return;
@@ -93,6 +86,21 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
     {
         TokenRecord? token = state.AclTokenBySecret(secret.Length == 0 ? TokenRecord.AnonymousSecret : secret, watches);
         return token is null || token.IsExpiredAt(time.GetUtcNow()) ? null : token;
+    }
+
+    /// <summary>Watches all in this server's state that decides what a token may do, and no other token.</summary>
+    /// <returns>The token, unless it is not in the state or has expired.</returns>
+    internal TokenRecord? Watch(string secret, WatchSet watches)
+    {
+        StateSnapshot state = store.Current;
+        state.WatchRestore(watches);
+        TokenRecord? token = FindToken(state, secret, watches);
+        if (token is not null)
+        {
+            _ = TokenGrants.Linked(state, token, watches);
+        }
+
+        return token;
     }
 
     /// <returns>Null when the token is unknown, or the primary datacenter must be asked.</returns>

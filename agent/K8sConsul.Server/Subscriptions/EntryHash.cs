@@ -8,8 +8,6 @@ namespace K8sConsul.Server.Subscriptions;
 /// <summary>Identifies an entry by its content. It is cryptographic, because a collision would show a token another record.</summary>
 public static class EntryHash
 {
-    public const int SizeBytes = 16;
-
     public static UInt128 Of(Entry entry)
     {
         int length = sizeof(int) + entry.Key.Length + entry.Value.Length;

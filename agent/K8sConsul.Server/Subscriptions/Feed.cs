@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using K8sConsul.Api.Memory;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
 
@@ -8,10 +9,14 @@ namespace K8sConsul.Server.Subscriptions;
 /// One topic and subject, shared by all its subscribers. A write only wakes their sessions; the first session that asks runs the read and
 /// computes the changes for all.
 /// </summary>
-internal sealed class Feed(StateStore store, Topic topic, string subject, TimeProvider time) : IDisposable
+internal sealed class Feed(StateStore store, Topic topic, string subject, SubscriptionMemory memory, TimeProvider time) : IDisposable
 {
+    private const int OwnBytes = 768;
+    private const int WatchBytes = 64;
+
     private readonly Lock _refreshing = new();
     private volatile Result? _last;
+    private volatile bool _hasEnded;
 
     // Only for a topic with a refresh interval: the timer ends the rest that follows each read.
     private volatile bool _isResting;
@@ -19,13 +24,26 @@ internal sealed class Feed(StateStore store, Topic topic, string subject, TimePr
 
     public (Topic Topic, string Subject) Key => (topic, subject);
 
-    /// <summary>Each with the action that tells its session to read the feed.</summary>
-    public ConcurrentDictionary<FeedCursor, Action> Subscribers { get; } = new(concurrencyLevel: 1, capacity: 1);
+    /// <summary>A set; the values mean nothing.</summary>
+    public ConcurrentDictionary<SessionFeed, bool> Subscribers { get; } = new(concurrencyLevel: 1, capacity: 1);
+
+    /// <summary>What it counts in the memory of subscriptions.</summary>
+    public long SizeBytes => _last?.SizeBytes ?? 0;
+
+    /// <summary>For a subscriber, this means that the feed does not fit into memory.</summary>
+    public bool HasEnded => _hasEnded;
 
     /// <param name="minAppliedIndex">The store has reached it. Watches fire just after that, so they alone do not tell.</param>
-    /// <returns>Null while another thread refreshes the feed and nothing usable is there; that thread wakes all subscribers.</returns>
+    /// <returns>
+    /// Null if the feed has ended. Also while another thread refreshes it and nothing usable is there; that thread wakes all subscribers.
+    /// </returns>
     public FeedVersion? TryRead(ulong minAppliedIndex)
     {
+        if (_hasEnded)
+        {
+            return null;
+        }
+
         Result? last = _last;
         if (_isResting && last is not null && last.Restores == store.Current.Restores)
         {
@@ -46,7 +64,7 @@ internal sealed class Feed(StateStore store, Topic topic, string subject, TimePr
 
         try
         {
-            return Refresh();
+            return _hasEnded ? null : Refresh();
         }
         finally
         {
@@ -57,20 +75,35 @@ internal sealed class Feed(StateStore store, Topic topic, string subject, TimePr
 
     public void Dispose()
     {
-        _rest?.Dispose();
-        _last?.Watches.Dispose();
+        lock (_refreshing)
+        {
+            _hasEnded = true;
+            _rest?.Dispose();
+            Replace(null);
+        }
+
+        WakeSubscribers();
     }
 
-    private FeedVersion Refresh()
+    private FeedVersion? Refresh()
     {
-        FeedVersion previous = _last?.Version ?? FeedVersion.Empty;
+        FeedVersion? previous = _last?.Version;
         var watches = new WatchSet(WakeSubscribers);
         StateSnapshot state = store.Current;
         state.WatchRestore(watches);
-        (ulong index, List<FeedEntry> entries, List<FeedChange> changes) = topic.Diff(state, subject, previous.Entries, watches);
-        FeedVersion version = previous.Next(Math.Max(index, 1), entries, changes);
-        _last?.Watches.Dispose();
-        _last = new Result(version, state.AppliedIndex, state.Restores, watches);
+        (ulong index, List<FeedEntry> entries, List<FeedChange> changes) = topic.Diff(state, subject, previous?.Entries ?? [], watches);
+        FeedVersion version = previous?.Next(Math.Max(index, 1), entries, changes) ?? FeedVersion.First(Math.Max(index, 1), entries);
+        long sizeBytes = OwnBytes + (sizeof(char) * subject.Length) + ((long)WatchBytes * watches.Count) + version.SizeBytes;
+
+        // A feed that has subscribers may grow. If that takes too much, the hub chooses which feeds end.
+        if (previous is null && !memory.HasRoomFor(sizeBytes))
+        {
+            watches.Dispose();
+            _hasEnded = true;
+            return null;
+        }
+
+        Replace(new Result(version, state.AppliedIndex, state.Restores, watches, sizeBytes));
         if (topic.RefreshInterval > TimeSpan.Zero)
         {
             _isResting = true;
@@ -79,6 +112,13 @@ internal sealed class Feed(StateStore store, Topic topic, string subject, TimePr
         }
 
         return version;
+    }
+
+    private void Replace(Result? next)
+    {
+        memory.Count((next?.SizeBytes ?? 0) - SizeBytes);
+        _last?.Watches.Dispose();
+        _last = next;
     }
 
     private void EndRest()
@@ -92,11 +132,11 @@ internal sealed class Feed(StateStore store, Topic topic, string subject, TimePr
 
     private void WakeSubscribers()
     {
-        foreach ((_, Action wake) in Subscribers)
+        foreach ((SessionFeed subscriber, _) in Subscribers)
         {
-            wake();
+            subscriber.Wake();
         }
     }
 
-    private sealed record Result(FeedVersion Version, ulong AppliedIndex, int Restores, WatchSet Watches);
+    private sealed record Result(FeedVersion Version, ulong AppliedIndex, int Restores, WatchSet Watches, long SizeBytes);
 }

@@ -10,7 +10,10 @@ internal sealed class SubscriptionModule : IServerModule<SubscriptionModule>
     public SubscriptionModule(ServerContext server, ClusterParts cluster, params Topic[] topics)
     {
         Topic[] all = [.. Topics.All, new DnsReserveTopic(), .. topics];
-        var hub = new SubscriptionHub(server.Store, all, cluster.Authorizers, () => cluster.Raft.Freshness, server.Time);
+        var hub = new SubscriptionHub(server.Store, all, cluster.Authorizers, () => cluster.Raft.Freshness, server.Time)
+        {
+            Memory = server.Options.Memory.Subscriptions,
+        };
         Service = server.Options.EnableStreaming ? new SubscriptionService(hub, cluster.Gate.TryBecomeFreshAsync, server.Time) : null;
     }
 

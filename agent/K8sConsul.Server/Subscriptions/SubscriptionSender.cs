@@ -1,5 +1,6 @@
 using Grpc.Core;
 using K8sConsul.Server.Subscriptions.Wire;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
 
@@ -9,7 +10,13 @@ namespace K8sConsul.Server.Subscriptions;
 /// </summary>
 internal sealed class SubscriptionSender : IAsyncDisposable
 {
+    /// <summary>A response with more bytes of entries waits for a turn. A smaller one fits the buffer that a stream has anyway.</summary>
+    private const int SmallBytesMax = 4096;
+
     private static readonly TimeSpan BusyHeartbeatInterval = SubscriptionLimits.HeartbeatInterval / 2;
+
+    /// <summary>An agent gives up a stream that is silent for this long, so one that reads nothing must not keep its turn either.</summary>
+    private static readonly TimeSpan _turnTimeout = 4 * SubscriptionLimits.HeartbeatInterval;
 
     private readonly SubscriptionHub _hub;
     private readonly IAsyncStreamWriter<SubscribeResponse> _stream;
@@ -54,11 +61,12 @@ internal sealed class SubscriptionSender : IAsyncDisposable
             held = response;
         }
 
-        _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         if (held is not null)
         {
             await SendAsync(held, before).ConfigureAwait(false);
         }
+
+        _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Waits for a heartbeat that is being written.</summary>
@@ -71,12 +79,50 @@ internal sealed class SubscriptionSender : IAsyncDisposable
         _writing.Dispose();
     }
 
-    private async Task SendAsync(SubscribeResponse response, Sample? completed)
+    private static bool IsSmall(SubscribeResponse response)
     {
-        await _writing.WaitAsync(_ended).ConfigureAwait(false);
+        int bytes = 0;
+        for (int update = 0; update < response.Updates.Count && bytes <= SmallBytesMax; update++)
+        {
+            IList<Entry> entries = response.Updates[update].Entries;
+            for (int at = 0; at < entries.Count; at++)
+            {
+                bytes += entries[at].Key.Length + entries[at].Value.Length;
+            }
+        }
+
+        return bytes <= SmallBytesMax;
+    }
+
+    private Task SendAsync(SubscribeResponse response, Sample? completed) =>
+        IsSmall(response) ? SendAsync(response, completed, _ended) : SendInTurnAsync(response, completed);
+
+    /// <summary>Until its turn, a response only refers to entries that all streams share.</summary>
+    private async Task SendInTurnAsync(SubscribeResponse response, Sample? completed)
+    {
+        await _hub.Memory.BeginSendAsync(_ended).ConfigureAwait(false);
+        try
+        {
+            using var deadline = new Deadline(_turnTimeout, _time, _ended);
+            await SendAsync(response, completed, deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!_ended.IsCancellationRequested)
+        {
+            // With any other status, the agent would conclude that this server takes no streams.
+            throw new RpcException(new Status(StatusCode.Unavailable, "the agent does not read its stream"));
+        }
+        finally
+        {
+            _hub.Memory.EndSend();
+        }
+    }
+
+    private async Task SendAsync(SubscribeResponse response, Sample? completed, CancellationToken cancellationToken)
+    {
+        await _writing.WaitAsync(cancellationToken).ConfigureAwait(false);
         _delivered = completed ?? _delivered;
         _appliedIndex = response.AppliedIndex;
-        await WriteAndReleaseAsync(response).ConfigureAwait(false);
+        await WriteAndReleaseAsync(response, cancellationToken).ConfigureAwait(false);
     }
 
     private void OnTimer()
@@ -84,17 +130,18 @@ internal sealed class SubscriptionSender : IAsyncDisposable
         // A response that is being written serves as a heartbeat.
         if (_writing.Wait(TimeSpan.Zero, CancellationToken.None))
         {
-            _heartbeat = WriteAndReleaseAsync(new SubscribeResponse { AppliedIndex = _appliedIndex, AclsEnabled = _hub.AclsEnabled });
+            var heartbeat = new SubscribeResponse { AppliedIndex = _appliedIndex, AclsEnabled = _hub.AclsEnabled };
+            _heartbeat = WriteAndReleaseAsync(heartbeat, _ended);
         }
     }
 
-    private async Task WriteAndReleaseAsync(SubscribeResponse response)
+    private async Task WriteAndReleaseAsync(SubscribeResponse response, CancellationToken cancellationToken)
     {
         try
         {
             response.KnownLeader = _hub.Freshness.KnownLeader;
             response.LastContactMs = (long)(_delivered.Age + _time.GetElapsedTime(_delivered.TakenAt)).TotalMilliseconds;
-            await _stream.WriteAsync(response, _ended).ConfigureAwait(false);
+            await _stream.WriteAsync(response, cancellationToken).ConfigureAwait(false);
         }
         finally
         {

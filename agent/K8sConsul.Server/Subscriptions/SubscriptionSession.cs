@@ -1,51 +1,65 @@
 using System.Collections.Concurrent;
-using K8sConsul.Acl;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.State;
-using K8sConsul.State.Watching;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
 
 /// <summary>The subscriptions of one agent: requests in, responses out, without I/O. Used by one task at a time.</summary>
-/// <remarks>A poll visits only the subscriptions whose feed or token has changed.</remarks>
+/// <remarks>A poll visits only the tokens that have changed, and the subscriptions whose feed or token has changed.</remarks>
 public sealed class SubscriptionSession : IDisposable
 {
+    /// <summary>About the encoded size of an update without entries, or of one member.</summary>
+    private const int UpdateBytes = 24;
+
     private readonly SubscriptionHub _hub;
     private readonly StateStore _store;
     private readonly TokenAuthorizers _authorizers;
-    private readonly Func<ReadFreshness> _freshness;
     private readonly TimeProvider _time;
     private readonly ulong _minAppliedIndex;
     private readonly ITimer _heartbeat;
+    private readonly Action<SessionToken> _onTokenDue;
     private readonly ChangeSignal _changed = new();
+    private readonly CopyPlanner _planner = new();
     private readonly Dictionary<ulong, SessionSubscription> _subscriptions = [];
-    private readonly ConcurrentQueue<SessionSubscription> _due = new();
     private readonly Dictionary<string, SessionToken> _tokens = new(StringComparer.Ordinal);
+
+    /// <summary>Empty unless the agent shares copies.</summary>
+    private readonly Dictionary<(Topic Topic, string Subject), SessionFeed> _sharedFeeds = [];
+    private readonly ConcurrentQueue<SessionFeed> _dueFeeds = new();
+    private readonly ConcurrentQueue<SessionToken> _dueTokens = new();
     private SubscribeResponse _response = new();
     private int _responseBytes;
-    private WatchSet? _aclWatches;
-    private volatile bool _isHeartbeatDue = true;
-    private bool _areTokensDue;
 
-    internal SubscriptionSession(
-        SubscriptionHub hub, StateStore store, TokenAuthorizers authorizers, Func<ReadFreshness> freshness, TimeProvider time)
+    /// <summary>Null before the first request.</summary>
+    private bool? _sharesCopies;
+    private volatile bool _isHeartbeatDue = true;
+    private bool _isUpkeepDue;
+
+    internal SubscriptionSession(SubscriptionHub hub, StateStore store, TokenAuthorizers authorizers, TimeProvider time)
     {
-        (_hub, _store, _authorizers, _freshness, _time) = (hub, store, authorizers, freshness, time);
+        _hub = hub;
+        _store = store;
+        _authorizers = authorizers;
+        _time = time;
         _minAppliedIndex = store.Current.AppliedIndex;
+        _onTokenDue = OnTokenDue;
         _heartbeat = time.CreateTimer(_ => OnHeartbeat(), null, SubscriptionLimits.HeartbeatInterval, SubscriptionLimits.HeartbeatInterval);
     }
 
     /// <summary>Taken before <see cref="Poll"/>: completes when there may be more to send.</summary>
     public Task Changed => _changed.Next;
 
-    /// <summary>The number of subscriptions that the next poll visits.</summary>
-    internal int DueCount => _due.Count;
+    /// <summary>The number of feeds and tokens that the next poll visits.</summary>
+    internal int DueCount => _dueFeeds.Count + _dueTokens.Count;
+
+    private bool SharesCopies => _sharesCopies == true;
 
     public void Handle(SubscribeRequest request)
     {
+        _sharesCopies ??= request.SharesCopies;
         foreach (ulong id in request.Remove)
         {
             Remove(id);
@@ -54,9 +68,13 @@ public sealed class SubscriptionSession : IDisposable
         foreach (Subscription subscription in request.Add)
         {
             Remove(subscription.Id);
-            if (!TryAdd(subscription))
+            if (FindTopic(subscription) is not { } topic)
             {
                 _response.Closed.Add(subscription.Id);
+            }
+            else if (!TryAdd(subscription, topic))
+            {
+                RefuseForMemory(subscription.Id);
             }
         }
     }
@@ -64,53 +82,42 @@ public sealed class SubscriptionSession : IDisposable
     /// <summary>The responses that bring the agent up to date. Each is built when the caller has sent the one before.</summary>
     public IEnumerable<SubscribeResponse> Poll()
     {
-        ReviewTokens();
+        DoUpkeepIfDue();
 
         // What becomes due from here on has set the signal for the next poll.
-        for (int turns = _due.Count; turns > 0 && _due.TryDequeue(out SessionSubscription? subscription); turns--)
+        for (int turns = _dueTokens.Count; turns > 0 && _dueTokens.TryDequeue(out SessionToken? token); turns--)
         {
-            if (!subscription.TakeTurn())
+            token.Review();
+        }
+
+        for (int turns = _dueFeeds.Count; turns > 0 && _dueFeeds.TryDequeue(out SessionFeed? due); turns--)
+        {
+            if (Read(due) is not { } version)
             {
                 continue;
             }
 
-            (ulong id, FeedCursor cursor, SessionToken token) = (subscription.Id, subscription.Cursor, subscription.Token);
-            FeedVersion? version = cursor.Feed.TryRead(_minAppliedIndex);
-
-            // The token is resolved again after the read: data written after a revocation never meets the rights from before it.
-            if (version is null || (token.Authorizer is { } known && cursor.IsAt(version, known)) || !Resolve(token))
+            foreach (CopyUpdate update in _planner.Plan(due.Subscriptions, version))
             {
-                continue;
-            }
+                AddPart(update.Head, update, due, update.Joining);
+                foreach (Entry entry in update.Entries)
+                {
+                    if (_responseBytes >= SubscriptionLimits.ResponseBytes)
+                    {
+                        yield return TakeResponse();
+                        AddPart(new Update(), update, due, joining: []);
+                    }
 
-            if (token.Authorizer is not { } authorizer)
-            {
-                Remove(id);
-                _response.Closed.Add(id);
-                continue;
-            }
+                    _response.Updates[^1].Entries.Add(entry);
+                    _responseBytes += entry.Key.Length + entry.Value.Length;
+                }
 
-            (bool isSnapshot, IEnumerable<Entry> entries) = cursor.Advance(version, authorizer);
-            _response.Updates.Add(new Update { Id = id, Reset = isSnapshot });
-            foreach (Entry entry in entries)
-            {
+                _response.Updates[^1].Commit = CommitOf(update, due, version);
                 if (_responseBytes >= SubscriptionLimits.ResponseBytes)
                 {
                     yield return TakeResponse();
-                    _response.Updates.Add(new Update { Id = id });
                 }
-
-                _response.Updates[^1].Entries.Add(entry);
-                _responseBytes += entry.Key.Length + entry.Value.Length;
             }
-
-            var commit = new Commit { Index = version.Index, FilteredByAcls = cursor.IsFilteredByAcls };
-            if (_authorizers.ExpiresIn(token.Secret) is { } left)
-            {
-                commit.TokenExpiresInMs = (long)left.TotalMilliseconds;
-            }
-
-            _response.Updates[^1].Commit = commit;
         }
 
         if (_isHeartbeatDue || _response.Updates.Count + _response.Closed.Count > 0)
@@ -122,34 +129,80 @@ public sealed class SubscriptionSession : IDisposable
     public void Dispose()
     {
         _heartbeat.Dispose();
-        _aclWatches?.Dispose();
         foreach (ulong id in _subscriptions.Keys)
         {
             Remove(id);
         }
     }
 
-    private bool TryAdd(Subscription subscription)
+    /// <returns>Null if the subscription is not valid, or one too many.</returns>
+    private Topic? FindTopic(Subscription subscription)
     {
-        if (_subscriptions.Count >= SubscriptionLimits.SubscriptionsPerStreamMax
-            || subscription.Token.Length > SubscriptionLimits.TextLengthMax
-            || _hub.FindTopic(subscription.Topic) is not { } topic
-            || subscription.Subject.Length > topic.SubjectLengthMax)
+        int countMax = SharesCopies ? SubscriptionLimits.SharingSubscriptionsPerStreamMax : SubscriptionLimits.SubscriptionsPerStreamMax;
+        Topic? topic = _hub.FindTopic(subscription.Topic);
+        bool isValid = subscription.Token.Length <= SubscriptionLimits.TextLengthMax
+            && subscription.Subject.Length <= topic?.SubjectLengthMax;
+        return isValid && _subscriptions.Count < countMax ? topic : null;
+    }
+
+    /// <returns>False if there is no memory for it.</returns>
+    private bool TryAdd(Subscription subscription, Topic topic)
+    {
+        long sizeBytesMax = SessionSubscription.SizeBytes + SessionFeed.SizeBytes + SessionToken.SizeOf(subscription.Token);
+        if (!_hub.Memory.HasRoomFor(sizeBytesMax) || FindOrAddFeed(topic, subscription.Subject) is not { } feed)
         {
             return false;
         }
 
-        if (!_tokens.TryGetValue(subscription.Token, out SessionToken? token))
+        SessionToken token = FindOrAddToken(subscription.Token);
+        var added = new SessionSubscription(subscription.Id, token, feed);
+        if (SharesCopies && BucketDigests.BucketCountOf(subscription.HeldDigests.Span) > 0)
         {
-            token = new SessionToken(new TrackedToken(_authorizers, subscription.Token, _time));
-            _tokens.Add(token.Secret, token);
+            added.HeldDigests = subscription.HeldDigests;
         }
 
-        var added = new SessionSubscription(this, subscription.Id, token, topic, subscription.Subject);
-        token.Subscriptions.Add(added);
+        _hub.Memory.Count(SessionSubscription.SizeBytes);
         _subscriptions.Add(added.Id, added);
-        added.Wake();
+        token.Subscriptions.Add(added);
+        feed.Subscriptions.Add(added);
+        feed.Wake();
         return true;
+    }
+
+    private SessionFeed? FindOrAddFeed(Topic topic, string subject)
+    {
+        if (_sharedFeeds.TryGetValue((topic, subject), out SessionFeed? known))
+        {
+            return known;
+        }
+
+        var added = new SessionFeed(_dueFeeds, _changed);
+        added.Feed = _hub.Subscribe(topic, subject, added);
+        if (added.Feed is null)
+        {
+            return null;
+        }
+
+        _hub.Memory.Count(SessionFeed.SizeBytes);
+        if (SharesCopies)
+        {
+            _sharedFeeds.Add(added.Feed.Key, added);
+        }
+
+        return added;
+    }
+
+    private SessionToken FindOrAddToken(string secret)
+    {
+        if (!_tokens.TryGetValue(secret, out SessionToken? token))
+        {
+            token = new SessionToken(_authorizers, secret, _onTokenDue, _time);
+            _hub.Memory.Count(SessionToken.SizeOf(secret));
+            _tokens.Add(secret, token);
+            token.Watch();
+        }
+
+        return token;
     }
 
     private void Remove(ulong id)
@@ -159,147 +212,137 @@ public sealed class SubscriptionSession : IDisposable
             return;
         }
 
-        _hub.Unsubscribe(removed.Cursor);
-        removed.IsRemoved = true;
+        removed.Leave();
+        _hub.Memory.Count(-SessionSubscription.SizeBytes);
+        removed.Feed.Subscriptions.Remove(removed);
+        if (removed.Feed is { Subscriptions.Count: 0, Feed: { } feed })
+        {
+            _hub.Memory.Count(-SessionFeed.SizeBytes);
+            _hub.Unsubscribe(feed, removed.Feed);
+            _sharedFeeds.Remove(feed.Key);
+            removed.Feed.Feed = null;
+        }
+
         removed.Token.Subscriptions.Remove(removed);
         if (removed.Token.Subscriptions.Count == 0)
         {
+            _hub.Memory.Count(-SessionToken.SizeOf(removed.Token.Secret));
             _tokens.Remove(removed.Token.Secret);
+            removed.Token.Dispose();
         }
     }
 
-    /// <summary>Resolves all tokens after a change of the ACLs or a remote lookup, and at each heartbeat, because tokens expire.</summary>
-    private void ReviewTokens()
+    private void RefuseForMemory(ulong id)
     {
-        bool isDue = Interlocked.Exchange(ref _areTokensDue, value: false);
-        if (RenewAclWatches() || (isDue && _authorizers.IsEnabled))
+        Remove(id);
+        _response.Closed.Add(id);
+        _response.OutOfMemory.Add(id);
+        _hub.Memory.OnRefused?.Invoke();
+    }
+
+    /// <summary>Reads a feed that is due, and ends the subscriptions that may not have the result.</summary>
+    /// <returns>Null if there is nothing to send now.</returns>
+    private FeedVersion? Read(SessionFeed due)
+    {
+        due.TakeTurn();
+        FeedVersion? version = due.Feed?.TryRead(_minAppliedIndex);
+        bool isRefused = due.Feed is { HasEnded: true };
+        for (int at = due.Subscriptions.Count - 1; at >= 0; at--)
         {
-            foreach (SessionToken token in _tokens.Values)
+            SessionSubscription subscription = due.Subscriptions[at];
+            if (isRefused)
             {
-                Resolve(token);
+                RefuseForMemory(subscription.Id);
+                continue;
+            }
+
+            // The token is resolved again after the read: data written after a revocation never meets the rights from before it.
+            bool isBehind = version is not null && !(subscription.IsPlaced && subscription.Copy!.IsAt(version));
+            if (isBehind && subscription.Token.Resolve() && subscription.Token.Authorizer is null)
+            {
+                Remove(subscription.Id);
+                _response.Closed.Add(subscription.Id);
+            }
+        }
+
+        return version;
+    }
+
+    private void AddPart(Update part, CopyUpdate update, SessionFeed feed, IReadOnlyList<SessionSubscription> joining)
+    {
+        _response.Updates.Add(part);
+        _responseBytes += UpdateBytes * (1 + joining.Count);
+        if (!SharesCopies)
+        {
+            part.Id = feed.Subscriptions[0].Id;
+            return;
+        }
+
+        part.Copy = update.Copy.Id;
+        foreach (SessionSubscription subscription in joining)
+        {
+            var member = new CopyMember { Id = subscription.Id };
+            if (_authorizers.ExpiresIn(subscription.Token.Secret) is { } left)
+            {
+                member.TokenExpiresInMs = (long)left.TotalMilliseconds;
+            }
+
+            part.Members.Add(member);
+        }
+    }
+
+    private Commit CommitOf(CopyUpdate update, SessionFeed feed, FeedVersion version)
+    {
+        var commit = new Commit { Index = version.Index, FilteredByAcls = update.Copy.Hidden.Count > 0 };
+        if (!SharesCopies && _authorizers.ExpiresIn(feed.Subscriptions[0].Token.Secret) is { } left)
+        {
+            commit.TokenExpiresInMs = (long)left.TotalMilliseconds;
+        }
+
+        return commit;
+    }
+
+    /// <summary>At each heartbeat, looks for what no watch reports: tokens that have expired, and data that needs the memory.</summary>
+    private void DoUpkeepIfDue()
+    {
+        if (!Interlocked.Exchange(ref _isUpkeepDue, value: false))
+        {
+            return;
+        }
+
+        _hub.EndFeedsBeyondMemory();
+        DateTimeOffset now = _time.GetUtcNow();
+        foreach (SessionToken token in _tokens.Values)
+        {
+            if (token.MayHaveLapsedAt(now))
+            {
+                token.Review();
             }
         }
     }
 
-    /// <summary>Makes the token's subscriptions due if its rights have changed, or if they had to wait for them.</summary>
-    /// <returns>False while the primary datacenter is being asked; the session is woken afterwards.</returns>
-    private bool Resolve(SessionToken token)
+    private void OnTokenDue(SessionToken token)
     {
-        if (!token.Rights.TryGet(out Authorizer? authorizer))
-        {
-            token.WasPending = true;
-            WakeAfter(token.Rights.Settled);
-            return false;
-        }
-
-        if (token.WasPending || !ReferenceEquals(authorizer, token.Authorizer))
-        {
-            token.WasPending = false;
-            token.Authorizer = authorizer;
-            foreach (SessionSubscription subscription in token.Subscriptions)
-            {
-                subscription.Wake();
-            }
-        }
-
-        return true;
-    }
-
-    /// <returns>Whether the ACLs may have changed since the last call.</returns>
-    private bool RenewAclWatches()
-    {
-        if (!_authorizers.IsEnabled || _aclWatches is { Signalled.IsCompleted: false })
-        {
-            return false;
-        }
-
-        _aclWatches?.Dispose();
-        _aclWatches = new WatchSet();
-        StateSnapshot state = _store.Current;
-        state.WatchRestore(_aclWatches);
-        _ = state.AclTokens(_aclWatches);
-        _ = state.AclPolicies(_aclWatches);
-        _ = state.AclRoles(_aclWatches);
-        WakeAfter(_aclWatches.Signalled);
-        return true;
-    }
-
-    private void WakeAfter(Task task) => task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(WakeForTokens);
-
-    private void WakeForTokens()
-    {
-        Volatile.Write(ref _areTokensDue, value: true);
+        _dueTokens.Enqueue(token);
         _changed.Set();
     }
 
     private void OnHeartbeat()
     {
         _isHeartbeatDue = true;
-        WakeForTokens();
+        Volatile.Write(ref _isUpkeepDue, value: true);
+        _changed.Set();
     }
 
     private SubscribeResponse TakeResponse()
     {
         SubscribeResponse response = _response;
         (_response, _responseBytes, _isHeartbeatDue) = (new SubscribeResponse(), 0, false);
-        ReadFreshness freshness = _freshness();
+        ReadFreshness freshness = _hub.Freshness;
         response.AppliedIndex = _store.Current.AppliedIndex;
         response.KnownLeader = freshness.KnownLeader;
         response.LastContactMs = (long)freshness.LastContact.TotalMilliseconds;
         response.AclsEnabled = _authorizers.IsEnabled;
         return response;
-    }
-
-    private sealed class SessionToken(TrackedToken rights)
-    {
-        public string Secret => rights.Secret;
-
-        public TrackedToken Rights => rights;
-
-        public Authorizer? Authorizer { get; set; }
-
-        /// <summary>Whether the last attempt to resolve it had to wait for the primary datacenter.</summary>
-        public bool WasPending { get; set; }
-
-        public HashSet<SessionSubscription> Subscriptions { get; } = [];
-    }
-
-    private sealed class SessionSubscription
-    {
-        private readonly SubscriptionSession _session;
-        private bool _isQueued;
-
-        public SessionSubscription(SubscriptionSession session, ulong id, SessionToken token, Topic topic, string subject)
-        {
-            (_session, Id, Token) = (session, id, token);
-            Cursor = session._hub.Subscribe(topic, subject, Wake);
-        }
-
-        public ulong Id { get; }
-
-        public SessionToken Token { get; }
-
-        public FeedCursor Cursor { get; }
-
-        public bool IsRemoved { get; set; }
-
-        /// <summary>Queues it for the next poll, at most once. Thread-safe.</summary>
-        public void Wake()
-        {
-            if (!Interlocked.Exchange(ref _isQueued, value: true))
-            {
-                _session._due.Enqueue(this);
-            }
-
-            _session._changed.Set();
-        }
-
-        /// <summary>Call it before reading the feed, so that a change during the read queues it again.</summary>
-        /// <returns>False if it was removed while it was queued.</returns>
-        public bool TakeTurn()
-        {
-            Interlocked.Exchange(ref _isQueued, value: false);
-            return !IsRemoved;
-        }
     }
 }

@@ -84,12 +84,10 @@ public abstract class Topic<T>(string name) : Topic(name)
 
     protected abstract byte[] Encode(T record);
 
-    private sealed class RecordEntry(Topic<T> topic, ByteString key, T record) : FeedEntry(key)
+    private sealed class RecordEntry(Topic<T> topic, ByteString key, T record) : FeedEntry(key, topic.Encode(record))
     {
         public T Record => record;
 
         public override bool IsVisibleTo(Authorizer authorizer) => topic.IsVisible(record, authorizer);
-
-        protected override byte[] Encode() => topic.Encode(record);
     }
 }

@@ -14,6 +14,9 @@ public sealed class WatchSet(Action? onSignal = null) : IDisposable
 
     public Task Signalled => _signal.Task;
 
+    /// <summary>The number of parts that it waits for.</summary>
+    public int Count => _links.Count;
+
     public void Dispose()
     {
         foreach (WatchLink link in _links)

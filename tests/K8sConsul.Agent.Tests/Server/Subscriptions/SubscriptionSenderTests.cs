@@ -1,8 +1,11 @@
+using Google.Protobuf;
 using Grpc.Core;
+using K8sConsul.Api.Memory;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
+using K8sConsul.Server.Tests.Support;
 using K8sConsul.State;
 
 namespace K8sConsul.Server.Tests.Subscriptions;
@@ -18,7 +21,11 @@ public sealed class SubscriptionSenderTests
     {
         var store = new StateStore();
         var authorizers = new TokenAuthorizers(new AclOptions { IsEnabled = true }, store, "dc1", _time);
-        _hub = new SubscriptionHub(store, Topics.All, authorizers, () => new ReadFreshness(KnownLeader: true, _age), _time);
+        _hub = new SubscriptionHub(store, Topics.All, authorizers, () => new ReadFreshness(KnownLeader: true, _age), _time)
+        {
+            // There is room for one large response.
+            Memory = new MemoryBudget(new FakeHeap(4 * 1024 * 1024), _time).Subscriptions,
+        };
     }
 
     [Fact]
@@ -53,11 +60,49 @@ public sealed class SubscriptionSenderTests
         Assert.Equal([10_000, 10_000, 0], _stream.Sent.Select(sent => sent.LastContactMs));
     }
 
+    [Fact]
+    public async Task Large_responses_take_turns_and_a_stalled_stream_loses_its_turn()
+    {
+        var entry = new Entry { Value = ByteString.CopyFrom(new byte[SubscriptionLimits.ResponseBytes]) };
+        var large = new SubscribeResponse { Updates = { new Update { Entries = { entry } } } };
+        var other = new RecordingStream();
+        await using var stalled = new SubscriptionSender(_hub, new StalledStream(), appliedIndex: 0, _time, CancellationToken.None);
+        await using var waiting = new SubscriptionSender(_hub, _stream, appliedIndex: 0, _time, CancellationToken.None);
+        await using var small = new SubscriptionSender(_hub, other, appliedIndex: 0, _time, CancellationToken.None);
+
+        Task stalling = stalled.SendAsync(() => [large]);
+        Task sending = waiting.SendAsync(() => [large]);
+        await small.SendAsync(static () => [new SubscribeResponse { Closed = { 1 } }]).InTimeAsync();
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Single(other.Sent);
+        Assert.Equal([0, 0], _stream.Sent.Select(static heartbeat => heartbeat.Updates.Count));
+
+        _time.Advance(TimeSpan.FromSeconds(3));
+        RpcException ended = await Assert.ThrowsAsync<RpcException>(() => stalling.InTimeAsync());
+        Assert.Equal(StatusCode.Unavailable, ended.StatusCode);
+        await sending.InTimeAsync();
+        Assert.Contains(large, _stream.Sent);
+        Assert.Equal(0, _hub.Memory.UsedBytes);
+    }
+
+    /// <summary>It has room for heartbeats only.</summary>
+    private sealed class StalledStream : IAsyncStreamWriter<SubscribeResponse>
+    {
+        public WriteOptions? WriteOptions { get; set; }
+
+        public Task WriteAsync(SubscribeResponse message) => WriteAsync(message, CancellationToken.None);
+
+        public Task WriteAsync(SubscribeResponse message, CancellationToken cancellationToken) =>
+            message.Updates.Count == 0 ? Task.CompletedTask : new TaskCompletionSource().Task.WaitAsync(cancellationToken);
+    }
+
     private sealed class RecordingStream : IAsyncStreamWriter<SubscribeResponse>
     {
         public List<SubscribeResponse> Sent { get; } = [];
 
         public WriteOptions? WriteOptions { get; set; }
+
+        public Task WriteAsync(SubscribeResponse message, CancellationToken cancellationToken) => WriteAsync(message);
 
         public Task WriteAsync(SubscribeResponse message)
         {
