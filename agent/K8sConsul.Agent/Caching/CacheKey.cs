@@ -14,13 +14,18 @@ internal static class CacheKey
     }
 
     /// <summary>Two tokens never share a response, because they may not see the same.</summary>
+    public static string Of(ApiRequest request) => Of(request, request.Token);
+
+    /// <summary>For responses that are rendered from data which the caller's token is known to see.</summary>
+    public static string OfQuestion(ApiRequest request) => Of(request, token: string.Empty);
+
     /// <remarks>
     /// Each part begins with its length. With separators, a caller could spell the key of another request, and fill its entry.
     /// </remarks>
-    public static string Of(ApiRequest request)
+    private static string Of(ApiRequest request, string token)
     {
         var key = new StringBuilder(request.Pretty ? "1" : "0");
-        Append(request.Token);
+        Append(token);
         Append(request.Path);
         foreach ((string name, string value) in Question(request).OrderBy(static parameter => parameter.Key, StringComparer.Ordinal))
         {

@@ -19,8 +19,6 @@ internal sealed class HealthViewApi(
     private const string ConnectPath = "/v1/health/connect/";
     private const int JitterFraction = 16;
 
-    private readonly ResponseBodies _bodies = new();
-
     public ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken) =>
         Parse(request) is { } read && views.Open(read.Topic, read.Service, request.Token) is { } view
             ? ReadAsync(request, read, view, cancellationToken)
@@ -117,7 +115,8 @@ internal sealed class HealthViewApi(
     private ApiResponse Respond(
         ApiRequest request, HealthRead read, ViewSnapshot<HealthRecord> snapshot, ViewFreshness freshness, bool isHit)
     {
-        byte[] body = _bodies.GetOrRender(request, snapshot, () => InstanceFilter.Render(request, read.Filter.Apply(snapshot.Records)));
+        byte[] body = snapshot.Bodies.GetOrRender(
+            request, views.Bodies, () => InstanceFilter.Render(request, read.Filter.Apply(snapshot.Records)));
         string consistency = read.Options.Consistency == Consistency.Stale ? "stale" : "leader";
         var meta = new ReadMeta(snapshot.Index, freshness.KnownLeader, freshness.LastContact, consistency)
         {

@@ -1,35 +1,55 @@
-using System.Runtime.CompilerServices;
 using K8sConsul.Agent.Caching;
 using K8sConsul.Api;
 
 namespace K8sConsul.Agent.Views;
 
-/// <summary>Renders a response once for all watchers of a snapshot. The bodies live as long as the snapshot.</summary>
+/// <summary>
+/// Renders a response once for all readers of one snapshot. Their tokens do not matter, because each got the snapshot from its own view.
+/// A body that does not fit the allowance is shared only while a response uses it. Thread-safe.
+/// </summary>
 internal sealed class ResponseBodies
 {
-    /// <summary>Different filters per snapshot; further ones are rendered for each request.</summary>
-    private const int BodiesMax = 4;
+    /// <summary>Different filters; further ones are rendered for each request.</summary>
+    private const int BodiesMax = 16;
 
-    private readonly ConditionalWeakTable<object, Dictionary<string, byte[]>> _bySnapshot = [];
+    private const long Released = -1;
 
-    public byte[] GetOrRender(ApiRequest request, object snapshot, Func<ApiResponse> render)
+    /// <summary>It is locked while a body is rendered, so that other readers wait for that body.</summary>
+    private Dictionary<string, Body>? _bodies;
+    private volatile BodyAllowance? _allowance;
+
+    /// <summary>What it has taken from the allowance, or <see cref="Released"/>.</summary>
+    private long _heldBytes;
+
+    public byte[] GetOrRender(ApiRequest request, BodyAllowance allowance, Func<ApiResponse> render)
     {
-        string key = CacheKey.Of(request);
-        Dictionary<string, byte[]> bodies = _bySnapshot.GetValue(snapshot, static _ => new(StringComparer.Ordinal));
+        string key = CacheKey.OfQuestion(request);
+        Dictionary<string, Body> bodies = LazyInitializer.EnsureInitialized(ref _bodies, static () => new(StringComparer.Ordinal));
         lock (bodies)
         {
-            if (bodies.TryGetValue(key, out byte[]? body))
+            if (bodies.TryGetValue(key, out Body? known) && known.InUse.TryGetTarget(out byte[]? body))
             {
                 return body;
             }
 
-            if (bodies.Count < BodiesMax)
+            if (known is not null || bodies.Count < BodiesMax)
             {
-                return bodies[key] = BodyOf(render);
+                body = BodyOf(render);
+                bodies[key] = new Body(new WeakReference<byte[]>(body), TryHold(allowance, body.Length) ? body : null);
+                return body;
             }
         }
 
         return BodyOf(render);
+    }
+
+    /// <summary>The snapshot was replaced, so its bodies end with their last reader. This does not wait for a rendering.</summary>
+    public void Release()
+    {
+        if (Interlocked.Exchange(ref _heldBytes, Released) is > 0 and var held)
+        {
+            _allowance!.GiveBack(held);
+        }
     }
 
     private static byte[] BodyOf(Func<ApiResponse> render)
@@ -37,4 +57,48 @@ internal sealed class ResponseBodies
         using ApiResponse response = render();
         return response.Body.ToArray();
     }
+
+    private bool TryHold(BodyAllowance allowance, long bytes)
+    {
+        _allowance = allowance;
+        long held = Volatile.Read(ref _heldBytes);
+        if (held == Released || !allowance.TryTake(bytes))
+        {
+            return false;
+        }
+
+        // Only a release can have come in between.
+        if (Interlocked.CompareExchange(ref _heldBytes, held + bytes, held) == held)
+        {
+            return true;
+        }
+
+        allowance.GiveBack(bytes);
+        return false;
+    }
+
+    /// <param name="InUse">Finds the body for as long as anything refers to it.</param>
+    /// <param name="Kept">The same body, if it fits the allowance.</param>
+    private sealed record Body(WeakReference<byte[]> InUse, byte[]? Kept);
+}
+
+/// <summary>Bounds the rendered responses that the snapshots of all views keep. Thread-safe.</summary>
+internal sealed class BodyAllowance(long bytesMax)
+{
+    private long _usedBytes;
+
+    public long UsedBytes => Volatile.Read(ref _usedBytes);
+
+    public bool TryTake(long bytes)
+    {
+        if (Interlocked.Add(ref _usedBytes, bytes) <= bytesMax)
+        {
+            return true;
+        }
+
+        GiveBack(bytes);
+        return false;
+    }
+
+    public void GiveBack(long bytes) => Interlocked.Add(ref _usedBytes, -bytes);
 }

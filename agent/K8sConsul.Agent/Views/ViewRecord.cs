@@ -10,6 +10,9 @@ internal abstract class ViewRecord(byte[] key, UInt128 hash, long sizeBytes)
     public UInt128 Hash => hash;
 
     public long SizeBytes => sizeBytes;
+
+    /// <summary>The number of copies that have it. <see cref="RecordPool"/> counts them.</summary>
+    public int Holders { get; set; }
 }
 
 /// <inheritdoc/>

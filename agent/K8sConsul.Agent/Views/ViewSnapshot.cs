@@ -20,6 +20,9 @@ internal abstract class ViewSnapshot(RadixTree<ViewRecord> tree)
 
     /// <summary>A hash of the records. A restore or an ACL change alters them without raising the index.</summary>
     public required long Digest { get; init; }
+
+    /// <summary>The responses that were rendered from it.</summary>
+    public ResponseBodies Bodies { get; } = new();
 }
 
 /// <inheritdoc/>

@@ -9,37 +9,66 @@ namespace K8sConsul.Agent.Views;
 /// The views of a client agent. Readers open them; <see cref="ViewStream"/> takes the requests for the server and delivers its responses.
 /// Whenever there is no usable view, the reader forwards its request to a server. Thread-safe, without I/O.
 /// </summary>
-internal sealed class ViewStore(ViewOptions options, TimeProvider time)
+internal sealed partial class ViewStore
 {
     private const int AdditionsPerRequestMax = 256;
-    private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
 
-    private readonly long _created = time.GetTimestamp();
+    private readonly ViewOptions _options;
+    private readonly TimeProvider _time;
+    private readonly long _created;
     private readonly ConcurrentDictionary<ViewKey, View> _byKey = new();
     private readonly ChangeSignal _requested = new();
 
     // The lock guards all writes, and the fields below.
     private readonly Lock _gate = new();
     private readonly Dictionary<ulong, View> _byId = [];
-    private readonly HashSet<View> _empty = [];
+    private readonly ViewCopies _copies;
 
     // What the server has yet to be told. A removal cancels an unsent addition, so both are bounded by the number of views.
     private readonly HashSet<View> _toAdd = [];
     private readonly List<ulong> _toRemove = [];
-    private ServerContact _contact = new(time);
+    private ServerContact _contact;
     private View? _pinned;
     private bool _isDown;
+    private bool _serverSharesCopies;
     private ulong _lastId;
     private ulong _appliedIndex;
-    private long _sizeBytes;
-    private long _swept = time.GetTimestamp();
+
+    /// <summary>The sum of <see cref="View.SizeBytes"/>.</summary>
+    private long _viewBytes;
+
+    public ViewStore(ViewOptions options, TimeProvider time)
+    {
+        _options = options;
+        _time = time;
+        _created = time.GetTimestamp();
+        _copies = new ViewCopies(_byId);
+        _contact = new ServerContact(time);
+        Bodies = new BodyAllowance(options.SizeBytesMax / 4);
+    }
 
     public int Count => _byKey.Count;
+
+    public BodyAllowance Bodies { get; }
+
+    /// <summary>What the store holds. Each record counts once, however many copies have it.</summary>
+    public (int Copies, int Records, long SizeBytes) Held
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return (_copies.All.Count, _copies.RecordCount, SizeBytes);
+            }
+        }
+    }
 
     /// <summary>Taken before <see cref="TakeRequest"/>: completes when there may be another request.</summary>
     public Task Requested => _requested.Next;
 
-    private IEnumerable<View> Evictable => _byId.Values.Where(view => view != _pinned);
+    private long SizeBytes => _viewBytes + _copies.SizeBytes;
+
+    private TimeSpan Now => _time.GetElapsedTime(_created);
 
     /// <summary>Finds or creates a view. A new one has no content yet.</summary>
     /// <returns>Null when there is none and none can be created now.</returns>
@@ -53,29 +82,7 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
 
         lock (_gate)
         {
-            if (_byKey.TryGetValue(key, out known))
-            {
-                return (View<T>)known;
-            }
-
-            bool isTooLong = subject.Length > topic.SubjectLengthMax || token.Length > SubscriptionLimits.TextLengthMax;
-            if (_isDown || isTooLong || !options.MaySubscribe())
-            {
-                return null;
-            }
-
-            // Views that wait for their first snapshot may be of random names too.
-            if (_byId.Count >= options.ViewsMax)
-            {
-                Drop(Evictable.MinBy(static view => (view.SizeBytes > 0, view.LastUsed))!);
-            }
-
-            var created = new View<T>(++_lastId, key, topic) { LastUsed = time.GetTimestamp() };
-            _byKey[key] = created;
-            _byId.Add(created.Id, created);
-            _toAdd.Add(created);
-            _requested.Set();
-            return created;
+            return FindOrAdd(topic, key, needsRoom: true);
         }
     }
 
@@ -90,7 +97,7 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
                 Drop(former);
             }
 
-            View<T>? view = Open(topic, string.Empty, token);
+            View<T>? view = FindOrAdd(topic, new ViewKey(topic, string.Empty, token), needsRoom: false);
             _pinned = view;
             return view;
         }
@@ -105,10 +112,10 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
         }
 
         Task changed = view.Changed.Next;
-        TimeSpan left = options.SnapshotTimeout - time.GetElapsedTime(view.LastUsed);
+        TimeSpan left = _options.SnapshotTimeout - _time.GetElapsedTime(view.LastUsed);
         if (view.Contact is null && !view.IsClosed && left > TimeSpan.Zero)
         {
-            await changed.WaitAsync(left, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WaitAsync(left, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
@@ -123,11 +130,11 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
             return null;
         }
 
-        long now = time.GetTimestamp();
+        long now = _time.GetTimestamp();
         view.LastUsed = now;
         freshness = contact.FreshnessAt(now);
-        bool isDenied = time.GetElapsedTime(_created, now) >= view.TokenExpiry
-            || (contact.AclsEnabled && !freshness.IsFollowing && freshness.Age > options.AclTimeout);
+        bool isDenied = _time.GetElapsedTime(_created, now) >= view.TokenExpiry
+            || (contact.AclsEnabled && !freshness.IsFollowing && freshness.Age > _options.AclTimeout);
         return isDenied ? null : view.Current;
     }
 
@@ -139,11 +146,13 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
     {
         lock (_gate)
         {
-            _contact = new ServerContact(time);
+            _contact = new ServerContact(_time);
+            _copies.EndStream();
             _toRemove.Clear();
             _toAdd.UnionWith(_byId.Values);
             SubscribeRequest first = TakeRequest() ?? new SubscribeRequest();
             first.MinAppliedIndex = _appliedIndex;
+            first.SharesCopies = true;
             return first;
         }
     }
@@ -164,8 +173,14 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
             // The server sends in this order, and the large pinned view must not delay those that are being read.
             foreach (View view in _toAdd.OrderBy(one => one == _pinned).Take(AdditionsPerRequestMax).ToArray())
             {
-                (Topic topic, string subject, string token) = view.Key;
-                request.Add.Add(new Subscription { Id = view.Id, Topic = topic.Name, Subject = subject, Token = token });
+                request.Add.Add(new Subscription
+                {
+                    Id = view.Id,
+                    Topic = view.Key.Topic.Name,
+                    Subject = view.Key.Subject,
+                    Token = view.Key.Token,
+                    HeldDigests = _copies.Offer(view),
+                });
                 _toAdd.Remove(view);
             }
 
@@ -180,20 +195,20 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
             _isDown = false;
             _appliedIndex = response.AppliedIndex;
             _contact.Record(response);
-            foreach (Update update in response.Updates)
+            foreach (View view in ViewsOf(response.OutOfMemory))
             {
-                if (_byId.TryGetValue(update.Id, out View? view))
-                {
-                    Apply(view, update);
-                }
+                NoteUnfit(view, SubscriptionLimits.RefusalPeriod);
             }
 
-            foreach (ulong id in response.Closed)
+            // A token that has ended must not see the updates of the copy that it shared.
+            foreach (View view in ViewsOf(response.Closed))
             {
-                if (_byId.TryGetValue(id, out View? view))
-                {
-                    Drop(view);
-                }
+                Drop(view);
+            }
+
+            foreach (Update update in response.Updates)
+            {
+                Apply(update);
             }
 
             EnforceLimits();
@@ -207,6 +222,7 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
         {
             _isDown = true;
             _contact.MarkLost();
+            _copies.EndStream();
             DropAll(static view => view.Contact is null);
         }
     }
@@ -220,41 +236,49 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
         }
     }
 
-    private void Apply(View view, Update update)
+    private View<T>? FindOrAdd<T>(Topic<T> topic, ViewKey key, bool needsRoom)
     {
-        if (update.Commit is { } commit)
+        if (_byKey.TryGetValue(key, out View? known))
         {
-            view.TokenExpiry = commit.HasTokenExpiresInMs
-                ? time.GetElapsedTime(_created) + TimeSpan.FromMilliseconds(commit.TokenExpiresInMs)
-                : TimeSpan.MaxValue;
+            return (View<T>)known;
         }
 
-        long before = view.SizeBytes;
-        view.Apply(update, _contact);
-        _sizeBytes += view.SizeBytes - before;
-        _ = view is { SizeBytes: 0, Contact: not null } ? _empty.Add(view) : _empty.Remove(view);
+        bool isTooLong = key.Subject.Length > topic.SubjectLengthMax || key.Token.Length > SubscriptionLimits.TextLengthMax;
+        if (_isDown || isTooLong || IsUnfit(key))
+        {
+            return null;
+        }
+
+        var created = new View<T>(++_lastId, key, topic) { LastUsed = _time.GetTimestamp() };
+        if (needsRoom && !TryMakeRoomFor(created))
+        {
+            _options.OnRefused();
+            return null;
+        }
+
+        if (!_options.MaySubscribe())
+        {
+            return null;
+        }
+
+        _byKey[key] = created;
+        _byId.Add(created.Id, created);
+        _viewBytes += created.SizeBytes;
+        _toAdd.Add(created);
+        _requested.Set();
+        return created;
     }
 
-    private void EnforceLimits()
+    private View[] ViewsOf(IReadOnlyList<ulong> ids) =>
+        ids.Count == 0 ? [] : [.. ids.Distinct().Select(id => _byId.GetValueOrDefault(id)).OfType<View>()];
+
+    private void Apply(Update update)
     {
-        while (_empty.Count > options.EmptyViewsMax)
+        _serverSharesCopies = update.Copy != 0;
+        if (_copies.Apply(update, _contact, Now) is [var first, ..] stranded)
         {
-            Drop(_empty.MinBy(static view => view.LastUsed)!);
-        }
-
-        if (_sizeBytes > options.SizeBytesMax)
-        {
-            IEnumerable<View> oldest = Evictable.Where(static view => view.SizeBytes > 0).OrderBy(static view => view.LastUsed);
-            foreach (View view in oldest.SkipLast(1).TakeWhile(_ => _sizeBytes > options.SizeBytesMax))
-            {
-                Drop(view);
-            }
-        }
-
-        if (time.GetElapsedTime(_swept) >= SweepInterval)
-        {
-            _swept = time.GetTimestamp();
-            DropAll(view => view != _pinned && time.GetElapsedTime(view.LastUsed) >= options.IdleTimeout);
+            // The server would also send the views that wait to that copy, and would keep it for as long as any of them stays.
+            DropAll(view => stranded.Contains(view) || (view.Contact is null && view.Key.Source == first.Key.Source));
         }
     }
 
@@ -270,8 +294,8 @@ internal sealed class ViewStore(ViewOptions options, TimeProvider time)
     {
         _byKey.TryRemove(view.Key, out _);
         _byId.Remove(view.Id);
-        _empty.Remove(view);
-        _sizeBytes -= view.SizeBytes;
+        _copies.Leave(view);
+        _viewBytes -= view.SizeBytes;
         if (!_toAdd.Remove(view))
         {
             _toRemove.Add(view.Id);

@@ -18,7 +18,14 @@ internal sealed class ClientViews
         _agent = agent;
         AclConfig acl = agent.Config.Acl;
         TimeSpan aclTimeout = acl.DownPolicy == "deny" ? acl.TokenTtl : TimeSpan.MaxValue;
-        Store = new ViewStore(new ViewOptions { AclTimeout = aclTimeout, MaySubscribe = client.TryStartCall }, agent.Time);
+        var options = new ViewOptions
+        {
+            SizeBytesMax = agent.Memory.Shares.ViewBytesMax,
+            AclTimeout = aclTimeout,
+            MaySubscribe = client.TryStartCall,
+            OnRefused = () => agent.Memory.Subscriptions.OnRefused?.Invoke(),
+        };
+        Store = new ViewStore(options, agent.Time);
         agent.Telemetry.Registry.Gauge("client.views", () => Store.Count);
         var stream = new ViewStream(
             Store,
