@@ -302,10 +302,26 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     }
 
     /// <summary>Gives an entry its new result, and drops the entries that exceed a limit because of it.</summary>
-    private void Store(CacheEntry entry, CachedAnswer answer)
+    /// <returns>The result as it is kept.</returns>
+    private CachedAnswer Store(CacheEntry entry, CachedAnswer answer)
     {
-        bool hasGrown = answer.SizeBytes > entry.SizeBytes;
-        entry.Set(answer);
+        if (entry is { IsKeptFresh: false, SizeBytes: 0 })
+        {
+            Evict(() => SpareEntries.SurplusOfUnrefreshed(_entries, _options, _time));
+        }
+
+        bool hasGrown;
+        lock (_gate)
+        {
+            CachedAnswer? twin = CacheSize.FindTwin(entry, answer, _entries.Values);
+            answer = twin is null ? answer : answer.SharingBodyOf(twin);
+
+            // The former body is not freed if other entries have it too.
+            hasGrown = twin is null
+                && (answer.SizeBytes > entry.SizeBytes || CacheSize.FindTwin(entry, entry.Answer, _entries.Values) is not null);
+            entry.Set(answer);
+        }
+
         if (!answer.IsFromServerWithoutLeader)
         {
             Evict(() => SpareEntries.Surplus(entry, _entries, _options, _time));
@@ -315,6 +331,8 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         {
             Evict(() => CacheSize.Surplus(entry, _entries, _options.SizeBytesMax));
         }
+
+        return answer;
     }
 
     /// <param name="choose">Runs under the lock.</param>
@@ -353,7 +371,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
                 CachedAnswer answer = await FetchAsync(CacheKey.ToFetch(entry.Question, index, wait), entry.Ended).ConfigureAwait(false);
                 if (answer.IsGood)
                 {
-                    Store(entry, answer);
+                    answer = Store(entry, answer);
 
                     // Back off only from a server that returns the same result without blocking: no ACL change is seen during a pause.
                     bool isNews = index == 0 || answer.Index > index || !answer.HasSameBody(last);

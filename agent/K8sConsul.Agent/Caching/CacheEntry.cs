@@ -58,6 +58,9 @@ internal sealed class CacheEntry
 
     public bool IsEmpty => Volatile.Read(ref _value) is { IsEmpty: true };
 
+    /// <summary>Null before the first result. Unlike <see cref="Peek"/>, it does not count as a read.</summary>
+    public CachedAnswer? Answer => Volatile.Read(ref _value);
+
     /// <summary>The size of the result; 0 before the first one.</summary>
     public int SizeBytes => Volatile.Read(ref _value)?.SizeBytes ?? 0;
 

@@ -1,31 +1,48 @@
 namespace K8sConsul.Agent.Caching;
 
-/// <summary>Limits the total size of the cached results. Each token and each filter has its own copy of a large service.</summary>
+/// <summary>Limits the total size of the cached results. Each token has its own entry, but equal bodies are kept once.</summary>
 internal static class CacheSize
 {
+    /// <summary>A smaller body costs less than its entry, and is not worth a search.</summary>
+    private const int SharedBytesMin = 4096;
+
+    /// <returns>The result of another entry with the same path and the same large body, if there is one.</returns>
+    public static CachedAnswer? FindTwin(CacheEntry entry, CachedAnswer? answer, IEnumerable<CacheEntry> entries) =>
+        answer is { SizeBytes: >= SharedBytesMin }
+            ? entries
+                .Where(other => other != entry && other.Question.Path == entry.Question.Path)
+                .Select(static other => other.Answer)
+                .FirstOrDefault(answer.HasSameBody)
+            : null;
+
     /// <param name="grown">The entry that has just got a larger result. It stays.</param>
     /// <returns>The least recently read entries, as many as must go for the others to fit.</returns>
     public static KeyValuePair<string, CacheEntry>[] Surplus(
         CacheEntry grown, IReadOnlyDictionary<string, CacheEntry> entries, long sizeBytesMax)
     {
-        long excessBytes = entries.Values.Sum(static entry => (long)entry.SizeBytes) - sizeBytesMax;
-        if (excessBytes <= 0)
+        if (entries.Values.Sum(static entry => (long)entry.SizeBytes) <= sizeBytesMax)
         {
             return [];
         }
 
+        KeyValuePair<string, CacheEntry>[][] bodies =
+        [
+            .. entries
+                .Where(static other => other.Value.SizeBytes > 0)
+                .GroupBy(static other => other.Value.Answer!.BodyIdentity)
+                .Select(static holders => holders.ToArray()),
+        ];
+        long excessBytes = bodies.Sum(static holders => (long)holders[0].Value.SizeBytes) - sizeBytesMax;
+
         // A caller that waits for a dropped entry would create it again at once.
-        IEnumerable<KeyValuePair<string, CacheEntry>> droppable =
-            entries.Where(other => other.Value != grown && other.Value is { HasReaders: false, SizeBytes: > 0 });
+        IEnumerable<KeyValuePair<string, CacheEntry>[]> droppable = bodies
+            .Where(holders => Array.TrueForAll(holders, other => other.Value != grown && !other.Value.HasReaders))
+            .OrderBy(static holders => holders.Max(static other => other.Value.LastRead));
         List<KeyValuePair<string, CacheEntry>> surplus = [];
-        foreach (KeyValuePair<string, CacheEntry> other in droppable.OrderBy(static other => other.Value.LastRead))
+        foreach (KeyValuePair<string, CacheEntry>[] holders in droppable.TakeWhile(_ => excessBytes > 0))
         {
-            surplus.Add(other);
-            excessBytes -= other.Value.SizeBytes;
-            if (excessBytes <= 0)
-            {
-                break;
-            }
+            surplus.AddRange(holders);
+            excessBytes -= holders[0].Value.SizeBytes;
         }
 
         return [.. surplus];

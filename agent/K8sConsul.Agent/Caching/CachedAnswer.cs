@@ -45,6 +45,9 @@ internal sealed class CachedAnswer
 
     public int SizeBytes => _body.Length;
 
+    /// <summary>The same object for the answers that share their memory.</summary>
+    public object BodyIdentity => _body;
+
     /// <summary>Whether the body is an empty list or object, as it is for a name that does not exist.</summary>
     public bool IsEmpty => _body.AsSpan().TrimEnd((byte)'\n') is [(byte)'[', (byte)']'] or [(byte)'{', (byte)'}'];
 
@@ -67,6 +70,12 @@ internal sealed class CachedAnswer
     }
 
     public bool HasSameBody(CachedAnswer? other) => other is not null && _body.AsSpan().SequenceEqual(other._body);
+
+    /// <summary>The same answer in the memory of another one that has the same body.</summary>
+    public CachedAnswer SharingBodyOf(CachedAnswer twin) => new(Status, _code, _contentType, _headers, twin._body)
+    {
+        AgeAtServer = AgeAtServer,
+    };
 
     /// <param name="consistency">What the caller asked for, which is not what the cache asked for.</param>
     /// <param name="unconfirmedAge">The age of the data if the agent has lost contact with a leader; otherwise zero.</param>

@@ -433,6 +433,24 @@ public sealed class AgentCacheTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Equal_large_results_are_kept_and_counted_once()
+    {
+        string large = $"[{new string('1', 5000)}]";
+        _options = _options with { SizeBytesMax = 2 * large.Length };
+        string[] tags = ["a", "b", "c"];
+        foreach (string tag in tags)
+        {
+            Task<string> read = Ask("/v1/health/service/web?cached&tag=" + tag);
+            (await _cluster.NextAsync()).Reply(7, large);
+            await read;
+            await _cluster.NextAsync();
+        }
+
+        await WatchAsync("other", "[1]");
+        Assert.Equal(4, _cache!.Count);
+    }
+
+    [Fact]
     public async Task The_rate_of_fetches_has_a_limit()
     {
         _options = _options with { FetchRate = 0.5, FetchBurst = 2 };
@@ -500,6 +518,22 @@ public sealed class AgentCacheTests : IAsyncDisposable
         Assert.Equal(expected, await second);
         Assert.Equal(expected, await third);
         Assert.Equal(2, _cluster.Asked);
+    }
+
+    [Fact]
+    public async Task Only_the_latest_unread_results_of_prepared_queries_are_kept()
+    {
+        _options = _options with { SpareEntriesMax = 1 };
+        foreach (string name in (string[])["a", "b", "c", "d"])
+        {
+            _time.Advance(_options.UnreadTime);
+            Task<string> asked = Ask($"/v1/query/{name}/execute?cached");
+            (await _cluster.NextAsync()).Answer.SetResult(ApiResponse.Text(200, name));
+            await asked;
+        }
+
+        Assert.Equal(2, _cache!.Count);
+        Assert.Equal("200 c HIT age=600", await Ask("/v1/query/c/execute?cached"));
     }
 
     [Fact]
