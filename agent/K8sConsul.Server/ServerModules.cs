@@ -82,7 +82,7 @@ public static class ServerModules
             new FailureTimes(server.Store, () => cluster.Raft.Freshness, server.Time),
             new StartingServices(server.Store, () => cluster.Raft.Freshness, server.Time),
             modules.Get<TimelineModule>().Timeline));
-        modules.Add((server, cluster) => new SubscriptionModule(server, cluster, modules.Get<MeshCatalogModule>().ProxyInputs));
+        modules.Add((server, cluster) => new SubscriptionModule(server, cluster, modules.Get<MeshCatalogModule>().Topics));
     }
 
     /// <summary>For a module that sends requests to other datacenters or to peers. Those need the routes, but no local handlers.</summary>

@@ -3,6 +3,7 @@ using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Modules;
+using K8sConsul.Server.Subscriptions;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging;
 
@@ -12,6 +13,8 @@ namespace K8sConsul.Server.MeshCatalog;
 internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<MeshCatalogModule>
 {
     public ProxyInputTopic ProxyInputs { get; } = new(server.Options.Mesh, server.Loggers.CreateLogger<ProxyInputTopic>());
+
+    public Topic[] Topics => [ProxyInputs, ProxyInputs.Directory];
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<MeshCatalogModule> bind)
     {

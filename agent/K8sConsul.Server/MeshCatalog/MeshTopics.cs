@@ -7,6 +7,11 @@ namespace K8sConsul.Server.MeshCatalog;
 /// <summary>The topics of the mesh, as subscribers use them. A server publishes instances that have its own options.</summary>
 public static class MeshTopics
 {
+    private static readonly ProxyInputTopic _proxyInputs = new(new MeshOptions(), NullLogger.Instance);
+
     /// <summary>Intentions and config entries for one proxy.</summary>
-    public static Topic<ProxyInput> ProxyInputs { get; } = new ProxyInputTopic(new MeshOptions(), NullLogger.Instance);
+    public static Topic<ProxyInput> ProxyInputs => _proxyInputs;
+
+    /// <inheritdoc cref="DirectoryTopic"/>
+    public static Topic<ProxyInput> Directory => _proxyInputs.Directory;
 }

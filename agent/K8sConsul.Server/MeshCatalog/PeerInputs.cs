@@ -10,7 +10,7 @@ namespace K8sConsul.Server.MeshCatalog;
 /// <summary>Finds the peers that may call a proxy or that it calls. A proxy gets the roots of no others.</summary>
 internal sealed class PeerInputs
 {
-    private readonly PeerGrants _grants = new();
+    private readonly PeerGrants _grants = new(TimeProvider.System);
 
     /// <param name="upstreams">The proxy's <see cref="ProxyInput.Upstream"/> inputs, whose resolvers may name peers.</param>
     /// <param name="links">Its <see cref="ProxyInput.Link"/> inputs, whose services may be exported.</param>
@@ -63,11 +63,7 @@ internal sealed class PeerInputs
             .Where(static name => name != MeshNames.Wildcard);
 
     private static IEnumerable<string> TargetsOf(IEnumerable<ProxyInput> upstreams) =>
-        from upstream in upstreams
-        from resolver in upstream.Entries.OfType<ServiceResolverEntry>()
-        from target in resolver.Failover.Values.SelectMany(static failover => failover.Targets).Append(resolver.Redirect)
-        where target is { Peer.Length: > 0 }
-        select target.Peer;
+        upstreams.SelectMany(static upstream => upstream.Entries.OfType<ServiceResolverEntry>()).SelectMany(UpstreamInputs.PeersOf);
 
     private static FeedPeer TrustOf(PeeringRecord peering) => new()
     {

@@ -5,6 +5,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
+using K8sConsul.Server.ConfigEntries;
 
 namespace K8sConsul.Server.MeshCatalog;
 
@@ -16,6 +17,15 @@ namespace K8sConsul.Server.MeshCatalog;
 /// <param name="Service">The proxy's service, or an upstream.</param>
 public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<ConfigEntry> Entries)
 {
+    /// <summary>The <c>proxy-defaults</c>, in <see cref="MeshTopics.Directory"/>. It has no service.</summary>
+    public const string Defaults = "defaults";
+
+    /// <summary>Says that each destination in <see cref="MeshTopics.Directory"/> is an implicit upstream, if no input names it.</summary>
+    public const string Directory = "directory";
+
+    /// <summary>A destination in that directory which the proxy may not call.</summary>
+    public const string Excluded = "excluded";
+
     /// <summary>The intentions whose destination is the service or the wildcard.</summary>
     public const string Intentions = "intentions";
 
@@ -42,6 +52,9 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
 
     /// <summary>The entries of an upstream's discovery chain.</summary>
     public const string Upstream = "upstream";
+
+    /// <summary>Text doubles in memory, and each string, list and record has a header.</summary>
+    private const int BytesPerJsonByte = 4;
 
     /// <summary>Room for the deepest entry that <see cref="MeshJson"/> reads, within a list of inputs.</summary>
     private static readonly JsonDocumentOptions _jsonOptions = new() { MaxDepth = 128 };
@@ -70,8 +83,17 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     /// <summary>An implicit upstream that the proxy may not call. It is a destination, whose gateway must refuse the call.</summary>
     public bool IsDenied { get; init; }
 
-    /// <summary>Identifies the input in a feed. It is ASCII, so that the ordinal order is that of the bytes.</summary>
-    internal string Key => $"{Kind}/{Uri.EscapeDataString(Service)}";
+    /// <summary>Of <see cref="Directory"/>: a directory with a lower index may lack destinations that the proxy has had.</summary>
+    public ulong DirectoryIndexMin { get; init; }
+
+    /// <inheritdoc cref="KeyOf"/>
+    public string Key => KeyOf(Kind, Service);
+
+    /// <summary>An estimate of the memory of an input that was parsed.</summary>
+    internal long SizeBytes { get; private init; }
+
+    /// <summary>Identifies an input in a feed. It is ASCII, so that the ordinal order is that of the bytes.</summary>
+    public static string KeyOf(string kind, string service) => $"{kind}/{Uri.EscapeDataString(service)}";
 
     /// <exception cref="JsonException">The text is no JSON.</exception>
     public static ProxyInput Parse(ReadOnlySpan<byte> json) => Read(JsonElement.Parse(json, _jsonOptions));
@@ -116,18 +138,38 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
             json.Bool(input.IsDenied);
         }
 
+        if (input.DirectoryIndexMin > 0)
+        {
+            json.Name("DirectoryIndexMin"u8);
+            json.Number(input.DirectoryIndexMin);
+        }
+
         json.EndObject();
     }
 
-    internal bool IsVisibleTo(Authorizer authorizer) =>
-        authorizer.May(AclAccess.Read, Kind == Intentions ? AclResource.Intention : AclResource.Service, Service)
-        && (Kind != JwtProviders || JwtInputs.AreVisibleTo(authorizer))
-        && (Kind != Link || authorizer.May(AclAccess.Read, AclResource.Intention, Service))
-        && (Kind != Routes || authorizer.May(AclAccess.Read, AclResource.Mesh, string.Empty));
+    /// <summary>The input as a reader of that format version gets it.</summary>
+    internal ProxyInput For(FormatVersion reader, EntryDowngrader downgrader) =>
+        reader >= FormatVersions.Current ? this : this with { Entries = downgrader.For(reader, Entries) };
+
+    internal bool IsVisibleTo(Authorizer authorizer)
+    {
+        return Kind switch
+        {
+            // Every token may read proxy-defaults.
+            Defaults => true,
+            Intentions => MayRead(AclResource.Intention),
+            JwtProviders => MayRead(AclResource.Service) && JwtInputs.AreVisibleTo(authorizer),
+            Link => MayRead(AclResource.Service) && MayRead(AclResource.Intention),
+            Routes => MayRead(AclResource.Service) && authorizer.May(AclAccess.Read, AclResource.Mesh, string.Empty),
+            _ => MayRead(AclResource.Service),
+        };
+
+        bool MayRead(AclResource resource) => authorizer.May(AclAccess.Read, resource, Service);
+    }
 
     internal bool IsSame(ProxyInput other) =>
         (Kind, Service, AllowsByDefault, IsImplicit) == (other.Kind, other.Service, other.AllowsByDefault, other.IsImplicit)
-        && IsDenied == other.IsDenied
+        && (IsDenied, DirectoryIndexMin) == (other.IsDenied, other.DirectoryIndexMin)
         && Entries.SequenceEqual<ConfigEntry>(other.Entries, ReferenceEqualityComparer.Instance)
         && Peers.SequenceEqual(other.Peers)
         && VirtualIps.SequenceEqual(other.VirtualIps, StringComparer.Ordinal)
@@ -145,6 +187,8 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
             Frontends = Items("Frontends", static frontend => frontend.GetString()!),
             IsImplicit = IsTrue("Implicit"),
             IsDenied = IsTrue("Denied"),
+            DirectoryIndexMin = json.TryGetProperty("DirectoryIndexMin", out JsonElement index) ? index.GetUInt64() : 0,
+            SizeBytes = (long)BytesPerJsonByte * JsonMarshal.GetRawUtf8Value(json).Length,
         };
 
         bool IsTrue(string name) => json.TryGetProperty(name, out JsonElement flag) && flag.GetBoolean();

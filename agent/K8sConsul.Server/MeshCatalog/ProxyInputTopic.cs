@@ -1,12 +1,9 @@
-using K8sConsul.Acl;
 using K8sConsul.Api;
-using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
 using K8sConsul.Mesh.ApiEntries;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Settings;
-using K8sConsul.Server.Subscriptions;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
 using Microsoft.Extensions.Logging;
@@ -14,18 +11,19 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.MeshCatalog;
 
 /// <summary>The inputs of one proxy's configuration, from one version of the state. The subject is a <see cref="ProxyQuery"/>.</summary>
-internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Topic<ProxyInput>("proxy-inputs")
+internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : MeshTopic("proxy-inputs")
 {
     private readonly UpstreamInputs _upstreams = new();
     private readonly PeerInputs _peers = new();
     private readonly EntryDowngrader _downgrader = new("proxies or agents", logger);
 
+    /// <summary>The topic that these inputs refer to.</summary>
+    public DirectoryTopic Directory => field ??= new DirectoryTopic(_upstreams, _downgrader);
+
     public override int SubjectLengthMax => 8 * 1024;
 
     /// <summary>ACL rules and the sources of intentions are case-sensitive.</summary>
     public override string Normalize(string subject) => subject;
-
-    public override ProxyInput Decode(ReadOnlySpan<byte> value) => ProxyInput.Parse(value);
 
     public (ulong Index, IReadOnlyList<ProxyInput> Inputs) Read(StateSnapshot state, ProxyQuery query, WatchSet? watches)
     {
@@ -44,8 +42,9 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
         (ulong linksIndex, ProxyInput[] links) = LinkInputs.Of(query, state, watches);
         ApiGatewayEntries? api = query.Kind == ServiceKinds.ApiGateway ? ApiGatewayEntries.Find(service, entries) : null;
         ProxyInput[] routes = query.Kind == ServiceKinds.ApiGateway ? [new(ProxyInput.Routes, service, [.. api?.All ?? []])] : [];
-        IEnumerable<ProxyInput> upstreams =
-            api is null ? ImplicitUpstreams(state, query, allowsByDefault, watches) : UpstreamInputs.Implicit(api.Services, state, watches);
+        (IEnumerable<ProxyInput> upstreams, IReadOnlySet<string>? excluded) = api is null
+            ? ImplicitUpstreamsOf(query, allowsByDefault, state, watches)
+            : new ImplicitUpstreams(UpstreamInputs.Implicit(api.Services, state, watches));
         if (query.Upstreams.Count > 0)
         {
             IEnumerable<ProxyInput> registered = query.Upstreams.Select(name => UpstreamInputs.Of(name, state, watches));
@@ -54,7 +53,8 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
         }
 
         upstreams = [.. upstreams];
-        (ulong peersIndex, IReadOnlyList<ProxyInput> peers) = _peers.Of(query, upstreams, links, state, watches);
+        IEnumerable<ProxyInput> peered = excluded is null ? [] : UpstreamInputs.LeadingToPeers(excluded, state, watches);
+        (ulong peersIndex, IReadOnlyList<ProxyInput> peers) = _peers.Of(query, upstreams.Concat(peered), links, state, watches);
 
         ProxyInput intentions = new(ProxyInput.Intentions, service, state.IntentionEntriesTo(service, watches))
         {
@@ -64,6 +64,7 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
         // The kinds are in the order of their keys.
         IEnumerable<ProxyInput> inputs =
         [
+            .. excluded is null ? [] : DirectoryReference(service, excluded, state),
             intentions,
             .. JwtInputs.Of(query, [intentions, .. links, .. routes], entries),
             .. links,
@@ -74,38 +75,31 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
             .. upstreams,
         ];
         ulong index = Math.Max(state.MeshIndex(), Math.Max(peersIndex, linksIndex));
-        return (index, [.. inputs.Select(input => ForReader(JwtInputs.Guarded(input, query, allowsByDefault, entries), query))]);
+        inputs = inputs.Select(input => JwtInputs.Guarded(input, query, allowsByDefault, entries).For(query.Format, _downgrader));
+        return (index, [.. inputs]);
     }
 
     protected override (ulong Index, IReadOnlyList<ProxyInput> Records) Read(StateSnapshot state, string subject, WatchSet watches) =>
         Read(state, ProxyQuery.Parse(ApiQuery.Parse(subject) ?? ApiQuery.Empty), watches);
 
-    protected override string KeyOf(ProxyInput record) => record.Key;
+    /// <summary>Each exception is an input of its own, so that ACLs hide it with its service.</summary>
+    private static ProxyInput[] DirectoryReference(string service, IReadOnlySet<string> excluded, StateSnapshot state) =>
+    [
+        new(ProxyInput.Directory, service, []) { DirectoryIndexMin = state.MeshServicesIndex },
+        .. excluded.Select(static name => new ProxyInput(ProxyInput.Excluded, name, []))
+            .OrderBy(static input => input.Key, StringComparer.Ordinal),
+    ];
 
-    protected override bool IsUnchanged(ProxyInput before, ProxyInput after) => before.IsSame(after);
-
-    protected override bool IsVisible(ProxyInput record, Authorizer authorizer) => record.IsVisibleTo(authorizer);
-
-    protected override byte[] Encode(ProxyInput record)
-    {
-        using var json = new PooledBuffer();
-        ProxyInput.Write(new GoJsonWriter(json, pretty: false), record);
-        return json.Span.ToArray();
-    }
-
-    private ProxyInput ForReader(ProxyInput input, ProxyQuery query) =>
-        query.Format >= FormatVersions.Current ? input : input with { Entries = _downgrader.For(query.Format, input.Entries) };
-
-    private IEnumerable<ProxyInput> ImplicitUpstreams(StateSnapshot state, ProxyQuery query, bool allowsByDefault, WatchSet? watches)
+    private ImplicitUpstreams ImplicitUpstreamsOf(ProxyQuery query, bool allowsByDefault, StateSnapshot state, WatchSet? watches)
     {
         if (query.Kind == ServiceKinds.IngressGateway)
         {
-            return UpstreamInputs.ExposedBy(query.Service, state, watches);
+            return new ImplicitUpstreams(UpstreamInputs.ExposedBy(query.Service, state, watches));
         }
 
         if (new CentralConfig(state.ConfigEntryView(watches)).ModeOf(query.Service, query.Mode) != "transparent")
         {
-            return [];
+            return new ImplicitUpstreams([]);
         }
 
         // A proxy of 2.0 does not recognize destinations. A declared upstream is an input whatever the intentions say.
@@ -114,9 +108,15 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Top
             .. UpstreamInputs.DeniedDestinations(query.Service, allowsByDefault, state, watches)
                 .Where(input => !query.Upstreams.Contains(input.Service, StringComparer.Ordinal)),
         ];
-        IEnumerable<ProxyInput> callable = _upstreams.CallableFrom(query.Service, allowsByDefault, state, watches);
-        return denied.Length == 0
-            ? callable
-            : callable.UnionBy(denied, KeyOf, StringComparer.Ordinal).OrderBy(KeyOf, StringComparer.Ordinal);
+        ImplicitUpstreams callable = _upstreams.CallableFrom(query, allowsByDefault, state, watches);
+        if (denied.Length == 0)
+        {
+            return callable;
+        }
+
+        return callable with
+        {
+            Listed = callable.Listed.UnionBy(denied, KeyOf, StringComparer.Ordinal).OrderBy(KeyOf, StringComparer.Ordinal),
+        };
     }
 }

@@ -10,6 +10,8 @@ public sealed record ProxyQuery(string Service)
     /// <summary>Agents and servers of 2.0 know only this parameter, and not the kind.</summary>
     private const string IngressParameter = "ingress";
 
+    private const string DirectoryParameter = "directory";
+
     /// <summary>One of <see cref="ServiceKinds"/>. Each kind of gateway has inputs of its own.</summary>
     public string Kind { get; init; } = ServiceKinds.Sidecar;
 
@@ -27,6 +29,9 @@ public sealed record ProxyQuery(string Service)
     /// <summary>The highest format version that both the agent and its proxy read. The server leaves out what is newer.</summary>
     public FormatVersion Format { get; init; } = FormatVersions.Current;
 
+    /// <summary>The result may refer to <see cref="MeshTopics.Directory"/> in place of a list. Servers before 2.3 ignore this.</summary>
+    public bool UsesDirectory { get; init; }
+
     public static ProxyQuery Of(string service, ServiceRecord proxy) => new(service)
     {
         Kind = proxy.Kind,
@@ -43,6 +48,7 @@ public sealed record ProxyQuery(string Service)
         new("mode", Mode),
         new("default", DefaultPolicy),
         new(FormatVersions.Parameter, Format.ToNumber()),
+        .. UsesDirectory ? [KeyValuePair.Create(DirectoryParameter, "1")] : Array.Empty<KeyValuePair<string, string>>(),
         .. Upstreams.Select(static name => KeyValuePair.Create("u", name)),
         .. Peers.Select(static name => KeyValuePair.Create("p", name)),
     ]);
@@ -53,6 +59,7 @@ public sealed record ProxyQuery(string Service)
         Mode = parameters["mode"],
         DefaultPolicy = parameters["default"],
         Format = FormatVersions.Negotiate(parameters[FormatVersions.Parameter]),
+        UsesDirectory = parameters[DirectoryParameter] == "1",
         Upstreams = [.. parameters.All("u")],
         Peers = [.. parameters.All("p")],
     };

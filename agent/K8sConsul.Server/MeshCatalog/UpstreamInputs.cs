@@ -8,14 +8,20 @@ namespace K8sConsul.Server.MeshCatalog;
 /// <summary>Finds the <see cref="ProxyInput.Upstream"/> inputs of proxies. Each read watches only what can change its result.</summary>
 internal sealed class UpstreamInputs
 {
+    /// <summary>Up to this many exceptions, it is not worth reading the directory to compare its length.</summary>
+    private const int FewExceptions = 64;
+
     private static readonly string[] ChainKinds =
     [
         ConfigEntryKinds.ServiceDefaults, ConfigEntryKinds.ServiceRouter,
         ConfigEntryKinds.ServiceSplitter, ConfigEntryKinds.ServiceResolver,
     ];
 
-    // Where proxies may call every service, one change wakes all their feeds, and all need the same list.
-    private readonly ConditionalWeakTable<StateSnapshot, ProxyInput[]> _allServices = [];
+    // One change wakes all feeds that list every service, and all need the same list.
+    private readonly ConditionalWeakTable<StateSnapshot, ProxyInput[]> _directories = [];
+
+    // The next list reuses its records, so that feeds which were opened at different times share them too.
+    private volatile ProxyInput[] _latest = [];
 
     /// <summary>One upstream, with the entries of every service that its chain can reach.</summary>
     public static ProxyInput Of(string name, StateSnapshot state, WatchSet? watches)
@@ -59,30 +65,75 @@ internal sealed class UpstreamInputs
         return Implicit(state.GatewayServices(gateway).Services.Select(static link => link.Service), state, hasWildcard ? null : watches);
     }
 
-    /// <summary>The services that intentions let a transparent proxy call, in the order of <see cref="ProxyInput.Key"/>.</summary>
+    /// <summary>The services that intentions let a transparent proxy call.</summary>
     /// <remarks>
     /// Intentions are evaluated only for the destinations whose entries name the source or the wildcard. All other destinations have one
     /// verdict: that of the wildcard destination, or the default.
     /// </remarks>
-    public IEnumerable<ProxyInput> CallableFrom(string source, bool allowsByDefault, StateSnapshot state, WatchSet? watches)
+    public ImplicitUpstreams CallableFrom(ProxyQuery query, bool allowsByDefault, StateSnapshot state, WatchSet? watches)
     {
+        string source = query.Service;
         IEnumerable<string> naming = state.DestinationsWithSource(source, watches);
-        ServiceIntentionsEntry? wildcard = state.ServiceIntentions(MeshNames.Wildcard, watches);
-        if (!Allows(source, MeshNames.Wildcard, wildcard is null ? [] : [wildcard], allowsByDefault))
+        ServiceIntentionsEntry[] wildcard = state.ServiceIntentions(MeshNames.Wildcard, watches) is { } entry ? [entry] : [];
+        if (!Allows(source, MeshNames.Wildcard, wildcard, allowsByDefault))
         {
             IEnumerable<string> allowed = naming.Concat(state.DestinationsOpenToAll(watches))
-                .Where(destination => state.IsMeshService(destination, watches) && MayCall(destination, watches));
-            return Implicit(allowed, state, watches);
+                .Where(name => state.IsMeshService(name, watches))
+                .Where(name => Allows(source, name, state.IntentionEntriesTo(name, watches), allowsByDefault));
+            return new ImplicitUpstreams(Implicit(allowed, state, watches));
         }
 
-        WatchAllServices(state, watches);
-        HashSet<string> denied =
-            [.. naming.Concat(state.DestinationsWithSource(MeshNames.Wildcard, watches)).Where(name => !MayCall(name, entryWatches: null))];
-        return _allServices.GetValue(state, AllServices).Where(input => !denied.Contains(input.Service));
+        // A service that denies all callers for an unenforced setting is not in the directory, so only intentions count here.
+        HashSet<string> denied = naming.Concat(state.DestinationsWithSource(MeshNames.Wildcard, watches))
+            .Where(name => !Allows(source, name, [state.ServiceIntentions(name)!, .. wildcard], allowsByDefault))
+            .ToHashSet(StringComparer.Ordinal);
 
-        bool MayCall(string destination, WatchSet? entryWatches) =>
-            Allows(source, destination, state.IntentionEntriesTo(destination, entryWatches), allowsByDefault);
+        // Where most services deny the caller, a list of the others is shorter than the exceptions.
+        if (query.UsesDirectory && (denied.Count <= FewExceptions || 2 * denied.Count <= Directory(state, watches: null).Length))
+        {
+            IEnumerable<string> declared = query.Upstreams.Where(name => !denied.Contains(name) && IsInDirectory(name, state, watches));
+            return new ImplicitUpstreams(Implicit(declared, state, watches), denied);
+        }
+
+        return new ImplicitUpstreams(Directory(state, watches).Where(input => !denied.Contains(input.Service)));
     }
+
+    /// <summary>The services that a caller may call if no intention forbids it, in the order of <see cref="ProxyInput.Key"/>.</summary>
+    public ProxyInput[] Directory(StateSnapshot state, WatchSet? watches)
+    {
+        WatchAllServices(state, watches);
+        return _directories.GetValue(state, ReadDirectory);
+    }
+
+    /// <summary>The destinations of the directory whose chains reach a peer. It reads and watches only once it is enumerated.</summary>
+    public static IEnumerable<ProxyInput> LeadingToPeers(IReadOnlySet<string> excluded, StateSnapshot state, WatchSet? watches)
+    {
+        IEnumerable<string> peered = state.ConfigEntries(ConfigEntryKinds.ServiceResolver, watches).Entries
+            .OfType<ServiceResolverEntry>()
+            .Where(static resolver => PeersOf(resolver).Any())
+            .Select(static resolver => resolver.Name);
+        var pending = new Queue<string>(peered);
+        var seen = new HashSet<string>(pending, StringComparer.Ordinal);
+        while (pending.TryDequeue(out string? service))
+        {
+            IEnumerable<string> referrers = state.ConfigEntryView(watches).RelatedTo(service).Select(static entry => entry.Name);
+            foreach (string referrer in referrers.Where(seen.Add))
+            {
+                pending.Enqueue(referrer);
+            }
+
+            if (!excluded.Contains(service) && IsInDirectory(service, state, watches))
+            {
+                yield return Of(service, state, watches);
+            }
+        }
+    }
+
+    /// <summary>The peers that a resolver redirects or fails over to.</summary>
+    public static IEnumerable<string> PeersOf(ServiceResolverEntry resolver) =>
+        from target in resolver.Failover.Values.SelectMany(static failover => failover.Targets).Append(resolver.Redirect)
+        where target is { Peer.Length: > 0 }
+        select target.Peer;
 
     /// <summary>The linked destinations whose intentions deny a transparent proxy by its name.</summary>
     /// <remarks>
@@ -108,9 +159,18 @@ internal sealed class UpstreamInputs
             .Any(gateway => gateway.Services.Any(link => link.Name == name || link.Name == MeshNames.Wildcard));
     }
 
-    /// <summary>The services that a caller may call if no intention forbids it.</summary>
-    private static ProxyInput[] AllServices(StateSnapshot state) =>
-        Implicit(state.MeshServices().Where(name => !state.DeniesAllCallers(name)), state, watches: null);
+    private static bool IsInDirectory(string name, StateSnapshot state, WatchSet? watches) =>
+        state.IsMeshService(name, watches) && UnenforcedSettings.DenialFor(name, state.ConfigEntryView(watches)) is null;
+
+    private ProxyInput[] ReadDirectory(StateSnapshot state)
+    {
+        var former = _latest.ToDictionary(static input => input.Service, StringComparer.Ordinal);
+        ProxyInput[] inputs = Implicit(state.MeshServices().Where(name => !state.DeniesAllCallers(name)), state, watches: null);
+        return _latest = Array.ConvertAll(inputs, Reuse);
+
+        ProxyInput Reuse(ProxyInput input) =>
+            former.TryGetValue(input.Service, out ProxyInput? known) && known.IsSame(input) ? known : input;
+    }
 
     /// <summary>A few wide watches, in place of several for each service.</summary>
     private static void WatchAllServices(StateSnapshot state, WatchSet? watches)

@@ -10,6 +10,9 @@ namespace K8sConsul.State;
 /// <content>Virtual IPs, and the services of gateways.</content>
 public sealed partial class StateSnapshot
 {
+    /// <summary>The part of <see cref="MeshIndex"/> that <see cref="WatchMeshServices"/> watches.</summary>
+    public ulong MeshServicesIndex => IndexOf(StateTransaction.MeshServicesIndex);
+
     /// <summary>Moves with config entries, <see cref="MeshServices"/>, their addresses and frontends, and ingress services.</summary>
     public ulong MeshIndex(WatchSet? watches = null) =>
         Math.Max(IndexOf(Schema.ConfigEntries, watches), IndexOf(StateTransaction.MeshServicesIndex, watches));
