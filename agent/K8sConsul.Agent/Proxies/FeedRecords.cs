@@ -7,6 +7,8 @@ namespace K8sConsul.Agent.Proxies;
 /// <summary>Converts parts of a registration to the records of a <see cref="ProxyFeed"/>.</summary>
 internal static class FeedRecords
 {
+    public static UpstreamRecord ImplicitUpstream(string service) => new() { DestinationType = "service", DestinationName = service };
+
     public static UpstreamDefinition Of(UpstreamRecord upstream) => new()
     {
         DestinationType = upstream.DestinationType,

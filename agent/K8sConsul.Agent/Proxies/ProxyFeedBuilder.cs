@@ -2,28 +2,25 @@ using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Local;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Go;
 using K8sConsul.Mesh;
-using K8sConsul.Server.MeshCatalog;
+using K8sConsul.Server.Catalog;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Proxies;
 
 /// <summary>Makes a proxy's <see cref="ProxyFeed"/> from its registration and what the servers have sent for it.</summary>
-internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, string trustDomain)
+internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, string trustDomain, CompiledDirectories directories)
 {
-    /// <inheritdoc cref="ProxyFeed.InheritsMutualTlsMode"/>
-    public bool InheritsMutualTlsMode { get; init; }
-
     /// <inheritdoc cref="ProxyFeed.MeshGateway"/>
     public FeedMeshGateway? MeshGateway { get; init; }
 
     /// <summary>Makes the feed's JSON.</summary>
+    /// <param name="registered">The proxy as it was registered.</param>
     /// <param name="proxy">With central configuration merged.</param>
-    /// <param name="merge">Applies central configuration to an implicit upstream.</param>
+    /// <param name="central">Null if central configuration is not merged.</param>
     /// <exception cref="ApiRefusedException">The inputs are incomplete, or a <c>Config</c> cannot be read.</exception>
-    public EncodedFeed Build(ServiceRecord proxy, Func<UpstreamRecord, UpstreamRecord> merge)
+    public EncodedFeed Build(ServiceRecord registered, ServiceRecord proxy, CentralConfig? central)
     {
         IReadOnlyList<ConfigEntry> intentions = inputs.Intentions.Entries;
         IReadOnlyList<FeedPeer> peers = inputs.Peers();
@@ -37,14 +34,6 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             peers = [.. peers.Select(static peer => peer with { Exports = [] })];
         }
 
-        UpstreamDefinition[] registered = [.. proxy.Proxy?.Upstreams.Select(FeedRecords.Of) ?? []];
-
-        // Of the destinations that share an address, the proxy takes the first. So those that it may call come first.
-        IEnumerable<UpstreamDefinition> implied = inputs.Upstreams
-            .OrderBy(static input => input.IsDenied)
-            .Where(input => input.IsImplicit && !registered.Any(own => IsLocalService(own) && own.DestinationName == input.Service))
-            .Select(input => FeedRecords.Of(merge(new UpstreamRecord { DestinationType = "service", DestinationName = input.Service })));
-        var byName = inputs.Upstreams.ToDictionary(static input => input.Service, StringComparer.Ordinal);
         var feed = new ProxyFeed
         {
             Datacenter = datacenter,
@@ -52,7 +41,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
             ListsMeshGateways = true,
             MeshGateway = MeshGateway,
             DefaultAllow = inputs.Intentions.AllowsByDefault,
-            InheritsMutualTlsMode = InheritsMutualTlsMode,
+            InheritsMutualTlsMode = string.IsNullOrEmpty(registered.Proxy?.MutualTlsMode),
             Peers = peers,
             RateLimits = inputs.Settings.Entries.OfType<ServiceDefaultsEntry>().FirstOrDefault()?.RateLimits ?? new(),
             TargetPorts = [.. proxy.PortMappings().Select(static mapping => mapping.TargetPort).Distinct().Order()],
@@ -65,9 +54,10 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
                 .. inputs.Settings.Entries.OfType<IngressGatewayEntry>().Select(IngressSds.Without),
             ],
             Links = FeedLinks.Of(inputs),
-            Upstreams = [.. registered.Concat(implied).Select(u => Compile(u, byName.GetValueOrDefault(u.DestinationName)))],
         };
-        return new EncodedFeed(feed, Encode(proxy), proxy.Kind == ConfigEntryKinds.ApiGateway ? inputs.Routes.EncodedRoutes : []);
+        IReadOnlyList<byte[]> routes = proxy.Kind == ConfigEntryKinds.ApiGateway ? inputs.Routes.EncodedRoutes : [];
+        var upstreams = new UpstreamListBuilder(inputs, registered, central, new UpstreamCompiler(datacenter, trustDomain));
+        return new EncodedFeed(feed, Encode(proxy), routes, upstreams.Build(proxy, directories));
     }
 
     /// <summary>The whole registration, as the agent's API shows it.</summary>
@@ -86,57 +76,4 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
         ? UnenforcedSettings.DenialFor(proxy.DestinationServiceName, inputs.Entries)
             ?? UnenforcedSettings.DenialForProxy(proxy.DestinationServiceName, OpaqueProxyConfig.Parse(proxy.ConfigJson))
         : null;
-
-    private bool IsLocalService(UpstreamDefinition upstream) =>
-        upstream is { DestinationType: not UpstreamDefinition.PreparedQuery, DestinationPeer: "" }
-        && (upstream.Datacenter.Length == 0 || upstream.Datacenter == datacenter);
-
-    /// <summary>A declared upstream that intentions deny leaves a shared frontend to the services that the proxy may call.</summary>
-    private IReadOnlyList<string> FrontendsOf(ProxyInput input)
-    {
-        IEnumerable<string> callable = inputs.Upstreams.Where(static other => other.IsImplicit).SelectMany(static other => other.Frontends);
-        return input.IsImplicit ? input.Frontends : [.. input.Frontends.Except(callable, StringComparer.Ordinal)];
-    }
-
-    /// <summary>An upstream that fails has an error of its own, so that the others and inbound traffic still work.</summary>
-    private FeedUpstream Compile(UpstreamDefinition definition, ProxyInput? input)
-    {
-        FeedUpstream upstream = input is not null && IsLocalService(definition)
-            ? new() { Upstream = definition, VirtualIps = input.VirtualIps, Frontends = FrontendsOf(input) }
-            : new() { Upstream = definition };
-        if (input is not null && IsLocalService(definition))
-        {
-            upstream = upstream with { Destination = inputs.Entries.ServiceDefaults(input.Service)?.Destination };
-        }
-
-        if (EscapeHatches.Find(EscapeHatches.Outbound, definition.Config) is { } key)
-        {
-            // Proxies look for an error only in an upstream of the type service.
-            return upstream with
-            {
-                Upstream = definition with { DestinationType = "service" },
-                Error = $"the proxy cannot enforce {key} of its Config",
-            };
-        }
-
-        if (definition.DestinationType == UpstreamDefinition.PreparedQuery)
-        {
-            return upstream;
-        }
-
-        if (input is null && definition.DestinationPeer.Length == 0)
-        {
-            return upstream with { Error = $"{AclDenial.Denied}: token lacks service:read on {GoText.Quote(definition.DestinationName)}" };
-        }
-
-        var request = new ChainRequest(definition.DestinationName, datacenter, trustDomain)
-        {
-            EvaluateInDatacenter = definition.Datacenter,
-            Peer = definition.DestinationPeer,
-            Overrides = UpstreamSettings.OverridesOf(definition),
-        };
-        return ChainCompiler.TryCompile(inputs.Entries, request, out DiscoveryChain? chain, out string? error)
-            ? upstream with { Chain = chain }
-            : upstream with { Error = error };
-    }
 }

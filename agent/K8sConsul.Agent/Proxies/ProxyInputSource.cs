@@ -1,35 +1,93 @@
 using System.Globalization;
 using K8sConsul.Agent.Views;
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.Server.MeshCatalog;
+using K8sConsul.Server.Subscriptions;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Proxies;
 
 /// <summary>Reads a proxy's inputs with the caller's token: from a view if there is one, else from a server.</summary>
 /// <param name="views">Null on servers, and without streaming.</param>
-internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster)
+internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster, TimeProvider time)
 {
     /// <summary>Short, so that a waiting read returns to its view soon after the stream is back.</summary>
     private const string ForwardedWait = "10s";
 
+    /// <summary>How long a read waits for a directory that is behind the proxy's own inputs, before it is forwarded.</summary>
+    private static readonly TimeSpan _directoryLagMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>Reads only the proxy's own inputs, which may lack its implicit upstreams.</summary>
     /// <param name="known">If given, waits until the inputs may differ from these.</param>
     /// <exception cref="ApiRefusedException">There is no view, and no server provides the inputs.</exception>
     public async Task<ProxyInputs> ReadAsync(ApiRequest request, ProxyQuery query, ProxyInputs? known, CancellationToken cancellationToken)
     {
-        if (views?.Open(MeshTopics.ProxyInputs, query.ToParameters().Encode(), request.Token) is { } view)
+        return await ReadViewsAsync(request, query, known, withDirectory: false, cancellationToken).ConfigureAwait(false)
+            ?? await ForwardAsync(request, query, known, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Also reads the directory that the inputs refer to. Without a view of both, a server lists all upstreams.</summary>
+    /// <inheritdoc cref="ReadAsync"/>
+    public async Task<ProxyInputs> ReadWholeAsync(
+        ApiRequest request, ProxyQuery query, ProxyInputs? known, CancellationToken cancellationToken)
+    {
+        return await ReadViewsAsync(request, query, known, withDirectory: true, cancellationToken).ConfigureAwait(false)
+            ?? await ForwardAsync(request, query with { UsesDirectory = false }, known, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <returns>Null if a view is missing or cannot be used.</returns>
+    private async Task<ProxyInputs?> ReadViewsAsync(
+        ApiRequest request, ProxyQuery query, ProxyInputs? known, bool withDirectory, CancellationToken cancellationToken)
+    {
+        while (await ReadViewAsync(MeshTopics.ProxyInputs, query.ToParameters().Encode()).ConfigureAwait(false) is { } own)
         {
-            await views.WaitForSnapshotAsync(view, cancellationToken).ConfigureAwait(false);
-            for (Task changed = view.Changed.Next; views.Read(view, out _) is { } snapshot; changed = view.Changed.Next)
+            IReadOnlyList<ProxyInput> parts = own.Snapshot.Records;
+            Task[] changes = [own.Changed];
+            MeshDirectory? directory = null;
+            bool isBehind = false;
+            if (withDirectory && parts is [{ Kind: ProxyInput.Directory } reference, ..])
             {
-                if (known is null || !known.ConsistsOf(snapshot.Records))
+                if (await ReadViewAsync(MeshTopics.Directory, query.Format.ToNumber()).ConfigureAwait(false) is not { } shared)
                 {
-                    return new ProxyInputs(query.Service, snapshot.Index, snapshot.Records);
+                    return null;
                 }
 
-                await changed.WaitAsync(cancellationToken).ConfigureAwait(false);
+                changes = [own.Changed, shared.Changed];
+                directory = new MeshDirectory(shared.Snapshot);
+                isBehind = shared.Snapshot.Index < reference.DirectoryIndexMin;
+            }
+
+            if (!isBehind && known?.ConsistsOf(parts, directory) != true)
+            {
+                return new ProxyInputs(query, own.Snapshot.Index, parts, directory);
+            }
+
+            TimeSpan timeout = isBehind ? _directoryLagMax : Timeout.InfiniteTimeSpan;
+            if (await FirstTask.WaitAsync(changes, timeout, time, cancellationToken).ConfigureAwait(false) is null)
+            {
+                return null;
             }
         }
 
+        return null;
+
+        async ValueTask<(ViewSnapshot<ProxyInput> Snapshot, Task Changed)?> ReadViewAsync(Topic<ProxyInput> topic, string subject)
+        {
+            if (views?.Open(topic, subject, request.Token) is not { } view)
+            {
+                return null;
+            }
+
+            await views.WaitForSnapshotAsync(view, cancellationToken).ConfigureAwait(false);
+            Task changed = view.Changed.Next;
+            return views.Read(view, out _) is { } snapshot ? (snapshot, changed) : null;
+        }
+    }
+
+    private async Task<ProxyInputs> ForwardAsync(
+        ApiRequest request, ProxyQuery query, ProxyInputs? known, CancellationToken cancellationToken)
+    {
         // Not a stale read: a server that is still replaying its log would leave out intentions that deny.
         string index = (known?.Index ?? 0).ToString(CultureInfo.InvariantCulture);
         var forwarded = new ApiRequest
@@ -43,7 +101,7 @@ internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster)
         using ApiResponse response = await cluster.InvokeAsync(forwarded, cancellationToken).ConfigureAwait(false);
         return response.Status switch
         {
-            200 => new ProxyInputs(query.Service, LongPoll.IndexOf(response), ProxyInput.ParseList(response.Body)),
+            200 => new ProxyInputs(query, LongPoll.IndexOf(response), ProxyInput.ParseList(response.Body)),
             404 => throw ApiRefusedException.Failed("The servers have no service mesh; upgrade all servers first"),
             _ => throw ApiRefusedException.From(response),
         };

@@ -1,14 +1,26 @@
 using K8sConsul.Api;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
+using K8sConsul.Server.Catalog;
 using K8sConsul.Server.MeshCatalog;
 
 namespace K8sConsul.Agent.Proxies;
 
 /// <summary>The result of a <see cref="ProxyQuery"/>. A part that ACLs hide is an error (403), never a default.</summary>
-internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<ProxyInput> parts)
+/// <param name="directory">The directory that the parts refer to, if they do and it was asked for.</param>
+internal sealed class ProxyInputs(ProxyQuery query, ulong index, IReadOnlyList<ProxyInput> parts, MeshDirectory? directory = null)
 {
+    public ProxyQuery Query => query;
+
     public ulong Index => index;
+
+    public MeshDirectory? Directory => directory;
+
+    /// <summary>The services for which <see cref="Directory"/> does not count: those that the parts exclude, or have themselves.</summary>
+    public IReadOnlySet<string> Exceptions => field ??= parts
+        .Where(static part => part.Kind is ProxyInput.Excluded or ProxyInput.Upstream)
+        .Select(static part => part.Service)
+        .ToHashSet(StringComparer.Ordinal);
 
     public ProxyInput Intentions => Require(ProxyInput.Intentions);
 
@@ -16,7 +28,7 @@ internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<Pro
 
     /// <summary>Only an API gateway has them.</summary>
     public ProxyInput Routes => parts.FirstOrDefault(static part => part.Kind == ProxyInput.Routes)
-        ?? throw AclDenial.Deny($"the routes of {GoText.Quote(service)} need a token with mesh:read, and servers of release 2.1");
+        ?? throw AclDenial.Deny($"the routes of {GoText.Quote(query.Service)} need a token with mesh:read, and servers of release 2.1");
 
     /// <summary>If ACLs hide them, the proxy refuses the requests that need a token.</summary>
     public IEnumerable<ConfigEntry> JwtProviders =>
@@ -24,11 +36,25 @@ internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<Pro
 
     public IEnumerable<ProxyInput> Links => parts.Where(static part => part.Kind == ProxyInput.Link);
 
+    /// <summary>Without those of <see cref="Directory"/>.</summary>
     public IEnumerable<ProxyInput> Upstreams => parts.Where(static part => part.Kind == ProxyInput.Upstream);
+
+    /// <summary>With those of <see cref="Directory"/>.</summary>
+    public IEnumerable<ProxyInput> ImplicitUpstreams => Upstreams
+        .Where(static part => part.IsImplicit)
+        .Concat(directory?.Destinations.Where(destination => !Exceptions.Contains(destination.Service)) ?? []);
 
     public IEnumerable<ProxyInput> Targets => parts.Where(static part => part.Kind == ProxyInput.Target);
 
     public ConfigEntrySet Entries => field ??= new ConfigEntrySet(parts.SelectMany(static part => part.Entries));
+
+    /// <summary>An upstream that ACLs hide gets no defaults, also if the chain of another upstream has them.</summary>
+    public CentralConfig ToCentralConfig()
+    {
+        IEnumerable<ConfigEntry> own =
+            parts.SelectMany(static part => part.Entries.Where(entry => part.Kind != ProxyInput.Upstream || entry.Name == part.Service));
+        return new CentralConfig(new ConfigEntrySet(own));
+    }
 
     /// <summary>An export that ACLs hide is left out, so the proxy refuses that peer's callers.</summary>
     public IReadOnlyList<FeedPeer> Peers()
@@ -41,8 +67,9 @@ internal sealed class ProxyInputs(string service, ulong index, IReadOnlyList<Pro
     }
 
     /// <summary>A view keeps the records that an update did not change.</summary>
-    public bool ConsistsOf(IReadOnlyList<ProxyInput> others) => parts.SequenceEqual<ProxyInput>(others, ReferenceEqualityComparer.Instance);
+    public bool ConsistsOf(IReadOnlyList<ProxyInput> otherParts, MeshDirectory? otherDirectory) =>
+        directory == otherDirectory && parts.SequenceEqual<ProxyInput>(otherParts, ReferenceEqualityComparer.Instance);
 
     private ProxyInput Require(string kind) => parts.FirstOrDefault(part => part.Kind == kind)
-        ?? throw AclDenial.Deny($"the token may not read the {kind} of {GoText.Quote(service)}");
+        ?? throw AclDenial.Deny($"the token may not read the {kind} of {GoText.Quote(query.Service)}");
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Certificates;
@@ -29,9 +30,17 @@ internal sealed class ServiceConfigEndpoints(
     /// <summary>How long <c>/v1/agent/service/:id</c> waits for central configuration, and how often it tries again.</summary>
     private static readonly TimeSpan CentralTimeout = TimeSpan.FromSeconds(2);
 
+    private readonly CompiledDirectories _directories = new();
+
+    // A change may come between two requests of a proxy. The last feed of its registration then tells what the proxy has.
+    private readonly ConditionalWeakTable<ServiceRecord, EncodedFeed> _lastFeeds = [];
+
+    /// <param name="previous">The result that the request has waited on. It has the hash that the request states.</param>
+    private delegate Task<Result> Read(ApiRequest request, Result? previous, CancellationToken cancellationToken);
+
     public IEnumerable<ApiRoute> Routes() =>
     [
-        Route("/v1/agent/service/", AclAccess.Read, ServiceAsync),
+        Route("/v1/agent/service/", AclAccess.Read, (request, _, stop) => ServiceAsync(request, stop)),
         Route("/v1/agent/connect/proxy-config/", AclAccess.Write, ProxyConfigAsync),
     ];
 
@@ -60,20 +69,20 @@ internal sealed class ServiceConfigEndpoints(
         return false;
     }
 
-    private ApiRoute Route(string path, AclAccess access, Func<ApiRequest, CancellationToken, Task<Result>> read)
+    private ApiRoute Route(string path, AclAccess access, Read read)
     {
         var permission = Permission.CheckedByHandler(access, AclResource.Service);
         return new ApiRoute(path, new ApiOperation("GET", ApiScope.Agent, permission, (request, stop) => PollAsync(request, read, stop)));
     }
 
-    private async ValueTask<ApiResponse> PollAsync(
-        ApiRequest request, Func<ApiRequest, CancellationToken, Task<Result>> read, CancellationToken cancellationToken)
+    private async ValueTask<ApiResponse> PollAsync(ApiRequest request, Read read, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(LongPoll.WaitOf(request, config().Queries), time, cancellationToken);
+        Result? result = null;
         while (true)
         {
             Task[] registration = request.Argument.Length > 0 ? [registry.NextServiceChange(request.Argument)] : [];
-            Result result = await read(request, cancellationToken).ConfigureAwait(false);
+            result = await read(request, result, cancellationToken).ConfigureAwait(false);
             if (result.Hash != request.Query["hash"] || deadline.Token.IsCancellationRequested)
             {
                 return ApiResponse.Json(request, result.Write).WithHeader("X-Consul-Contenthash", result.Hash);
@@ -104,7 +113,7 @@ internal sealed class ServiceConfigEndpoints(
         try
         {
             ProxyInputs inputs = await source.ReadAsync(request, query, known: null, deadline.Token).ConfigureAwait(false);
-            return Show(new CentralConfig(inputs.Entries).Merge(registered), stop => source.ReadAsync(request, query, inputs, stop));
+            return Show(inputs.ToCentralConfig().Merge(registered), stop => source.ReadAsync(request, query, inputs, stop));
         }
         catch (Exception e) when (e is ApiRefusedException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
@@ -119,7 +128,7 @@ internal sealed class ServiceConfigEndpoints(
         }
     }
 
-    private async Task<Result> ProxyConfigAsync(ApiRequest request, CancellationToken cancellationToken)
+    private async Task<Result> ProxyConfigAsync(ApiRequest request, Result? previous, CancellationToken cancellationToken)
     {
         ServiceRecord registered = request.Argument.Length > 0 ? Registered(request.Argument) : Unregistered(request.Query);
         string service = CentralConfig.SubjectOf(registered) ?? registered.Service;
@@ -132,28 +141,41 @@ internal sealed class ServiceConfigEndpoints(
         string trustDomain = await certificates.TrustDomainAsync(cancellationToken).ConfigureAwait(false);
         FormatVersion format = FormatVersions.Negotiate(request.Query[FormatVersions.Parameter]);
         ProxyQuery query = QueryOf(service, registered) with { Format = format };
-        ProxyInputs inputs = await source.ReadAsync(request, query, known: null, cancellationToken).ConfigureAwait(false);
-        CentralConfig? central = config().Mesh.MergesCentralConfig ? new CentralConfig(inputs.Entries) : null;
-        var builder = new ProxyFeedBuilder(inputs, request.Source.Datacenter, trustDomain)
+        ProxyInputs inputs = await source.ReadWholeAsync(request, query, known: null, cancellationToken).ConfigureAwait(false);
+        CentralConfig? central = config().Mesh.MergesCentralConfig ? inputs.ToCentralConfig() : null;
+        var builder = new ProxyFeedBuilder(inputs, request.Source.Datacenter, trustDomain, _directories)
         {
-            InheritsMutualTlsMode = string.IsNullOrEmpty(registered.Proxy?.MutualTlsMode),
             MeshGateway = query.Kind == ServiceKinds.MeshGateway
                 ? await meshGateways.ReadAsync(request, inputs, cancellationToken).ConfigureAwait(false)
                 : null,
         };
         ServiceRecord merged = WithLocality(
             await WithExposedChecksAsync(central?.Merge(registered) ?? registered, cancellationToken).ConfigureAwait(false));
-        EncodedFeed feed = builder.Build(merged, upstream => central?.Merge(registered, upstream) ?? upstream);
-        return new Result(feed.Hash, feed.Write, stop => source.ReadAsync(request, query, inputs, stop))
+        EncodedFeed feed = builder.Build(registered, merged, central);
+        EncodedFeed? last = request.Argument.Length > 0 ? Remember(registered, feed) : null;
+        EncodedFeed? since = request.Query.Has("changes")
+            ? Array.Find<EncodedFeed?>([feed, previous?.Feed, last], candidate => candidate?.Hash == request.Query["hash"])
+            : null;
+        return new Result(feed.Hash, json => feed.Write(json, since), stop => source.ReadWholeAsync(request, query, inputs, stop))
         {
+            Feed = feed,
             WaitForOtherChange = builder.MeshGateway is { } known ? stop => meshGateways.WaitForChangeAsync(request, known, stop) : null,
         };
+    }
+
+    /// <returns>The feed that was remembered before.</returns>
+    private EncodedFeed? Remember(ServiceRecord registered, EncodedFeed feed)
+    {
+        EncodedFeed? last = _lastFeeds.TryGetValue(registered, out EncodedFeed? found) ? found : null;
+        _lastFeeds.AddOrUpdate(registered, feed);
+        return last;
     }
 
     private ProxyQuery QueryOf(string service, ServiceRecord registered)
     {
         ProxyQuery query = ProxyQuery.Of(service, registered) with { DefaultPolicy = config().Mesh.DefaultIntentionPolicy };
-        return query.Mode.Length == 0 && !config().Mesh.MergesCentralConfig ? query with { Mode = "direct" } : query;
+        string mode = query.Mode.Length == 0 && !config().Mesh.MergesCentralConfig ? "direct" : query.Mode;
+        return query with { Mode = mode, UsesDirectory = mode != "direct" };
     }
 
     private ServiceRecord WithLocality(ServiceRecord service)
@@ -209,6 +231,8 @@ internal sealed class ServiceConfigEndpoints(
 
     private sealed record Result(string Hash, Action<GoJsonWriter> Write, Func<CancellationToken, Task> WaitForCentralChange)
     {
+        public EncodedFeed? Feed { get; init; }
+
         public Func<CancellationToken, Task>? WaitForOtherChange { get; init; }
 
         public Task[] StartWaits(CancellationToken stop) =>
