@@ -1,8 +1,10 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
 using K8sConsul.Timing;
@@ -49,7 +51,7 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         return ApiResponse.Json(request, json =>
         {
             json.BeginArray();
-            Array.ForEach(outcomes, outcome => outcome?.Write(json));
+            json.Items(outcomes.OfType<Outcome>().SelectMany(static outcome => outcome.Pieces()), static (output, write) => write(output));
             json.EndArray();
         });
     }
@@ -67,20 +69,10 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         {
             for (bool hasWaited = false; ; hasWaited = true)
             {
-                // A blocking read would miss that the index has gone back since the last request, as it may after a restore.
-                using ApiResponse present = await cluster.InvokeAsync(instances.ToRequest(request), stop).ConfigureAwait(false);
-                List<HealthRead> reads = [instances with { Index = LongPoll.IndexOf(present) }];
-                string absence = knownAbsence is not null && !listsGateways && IsEmpty(present)
-                    ? await ExplainAsync(request, present, reads, stop).ConfigureAwait(false)
-                    : InstanceAbsence.None;
-                bool isKnown = present.Status == 200
-                    && reads[0].Index.ToString(CultureInfo.InvariantCulture) == target["index"]
-                    && (knownAbsence is null || knownAbsence == absence);
-
-                // Returning after one wait leaves the pace to the proxy, even if a blocking read fails at once.
-                if (!isKnown || hasWaited)
+                List<HealthRead> reads = [];
+                if (await ReadNewsAsync(reads, hasWaited).ConfigureAwait(false) is { } outcome)
                 {
-                    return Outcome.Of(position, present, absence);
+                    return outcome;
                 }
 
                 await WaitForChangeAsync(request, reads, stop).ConfigureAwait(false);
@@ -89,6 +81,23 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             return null;
+        }
+
+        // A method of its own, so that no body is kept during the wait.
+        async Task<Outcome?> ReadNewsAsync(List<HealthRead> reads, bool hasWaited)
+        {
+            // A blocking read would miss that the index has gone back since the last request, as it may after a restore.
+            using ApiResponse present = await cluster.InvokeAsync(instances.ToRequest(request), stop).ConfigureAwait(false);
+            reads.Add(instances with { Index = LongPoll.IndexOf(present) });
+            string absence = knownAbsence is not null && !listsGateways && IsEmpty(present)
+                ? await ExplainAsync(request, present, reads, stop).ConfigureAwait(false)
+                : InstanceAbsence.None;
+            bool isKnown = present.Status == 200
+                && reads[0].Index.ToString(CultureInfo.InvariantCulture) == target["index"]
+                && (knownAbsence is null || knownAbsence == absence);
+
+            // Returning after one wait leaves the pace to the proxy, even if a blocking read fails at once.
+            return !isKnown || hasWaited ? Outcome.Of(position, present, absence) : null;
         }
     }
 
@@ -190,16 +199,34 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         }
     }
 
-    private sealed record Outcome(int Target, int Status, ulong Index, GoJsonValue Body, string Absence)
+    /// <param name="Body">A JSON array with status 200, and otherwise the text of the error.</param>
+    private sealed record Outcome(int Target, int Status, ulong Index, ReadOnlyMemory<byte> Body, string Absence)
     {
+        private const int PieceBytes = 8 * 1024;
+
+        /// <summary>The body of a view or of the cache is not copied, since all sidecars of a node may be sent it at once.</summary>
         public static Outcome Of(int target, ApiResponse response, string absence) => new(
             target,
             response.Status,
             LongPoll.IndexOf(response),
-            response.Status == 200 ? GoJsonParser.Parse(response.Body.Span) : GoJsonValue.Of(Encoding.UTF8.GetString(response.Body.Span)),
+            response is { Resource: null, FixedBody.IsEmpty: false } ? response.FixedBody : response.Body.ToArray(),
             absence);
 
-        public void Write(GoJsonWriter json)
+        /// <summary>The steps that write it. Most of them run only while the response is sent.</summary>
+        public IEnumerable<Action<GoJsonWriter>> Pieces()
+        {
+            yield return Begin;
+            ReadOnlyMemory<byte> items = Status == 200 ? Body.Trim(" \n"u8)[1..^1] : ReadOnlyMemory<byte>.Empty;
+            for (int start = 0; start < items.Length; start += PieceBytes)
+            {
+                ReadOnlyMemory<byte> piece = items.Slice(start, Math.Min(PieceBytes, items.Length - start));
+                yield return json => json.Output.Write(piece.Span);
+            }
+
+            yield return End;
+        }
+
+        private void Begin(GoJsonWriter json)
         {
             json.BeginObject();
             json.Name("Target"u8);
@@ -208,8 +235,25 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
             json.Number(Status);
             json.Name("Index"u8);
             json.Number(Index);
-            json.Name(Status == 200 ? "Instances"u8 : "Error"u8);
-            json.Value(Body);
+            if (Status == 200)
+            {
+                json.Name("Instances"u8);
+                json.BeginArray();
+            }
+            else
+            {
+                json.Name("Error"u8);
+                json.String(Encoding.UTF8.GetString(Body.Span));
+            }
+        }
+
+        private void End(GoJsonWriter json)
+        {
+            if (Status == 200)
+            {
+                json.EndArray();
+            }
+
             if (Absence != InstanceAbsence.None)
             {
                 json.Name("Absence"u8);
