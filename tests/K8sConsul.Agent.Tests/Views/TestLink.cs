@@ -20,6 +20,17 @@ internal sealed class TestLink : IDisposable
 
     public Task Changed => _session.Changed;
 
+    /// <summary>The number of feeds and tokens that the server's next poll visits.</summary>
+    public int DueCount => _session.DueCount;
+
+    /// <summary>A stream on which one end is of 2.2. That release neither sets nor reads the flag, and so ignores the digests.</summary>
+    public static TestLink WithoutSharing(ViewStore views, TestReplica replica)
+    {
+        SubscribeRequest first = views.Connect();
+        first.SharesCopies = false;
+        return new TestLink(views, replica, first);
+    }
+
     /// <summary>Delivers the agent's requests, and returns the server's responses without delivering them.</summary>
     public List<SubscribeResponse> Poll()
     {

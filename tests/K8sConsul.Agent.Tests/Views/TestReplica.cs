@@ -1,3 +1,4 @@
+using K8sConsul.Api.Memory;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.MeshCatalog;
@@ -20,11 +21,14 @@ internal sealed class TestReplica
 
     private ulong _index;
 
-    public TestReplica(TimeProvider time, int reserveRecordsMax = DnsReserveTopic.RecordsMax)
+    public TestReplica(TimeProvider time, int reserveRecordsMax = DnsReserveTopic.RecordsMax, MemoryBudget? memory = null)
     {
         Authorities = new TokenAuthorizers(new AclOptions { IsEnabled = true, AllowsByDefault = false }, Store, "dc1", time);
-        Topic[] topics = [.. Topics.All, new DnsReserveTopic(reserveRecordsMax), MeshTopics.ProxyInputs];
-        Hub = new SubscriptionHub(Store, topics, Authorities, () => new ReadFreshness(KnownLeader: true, Lag), time);
+        Topic[] topics = [.. Topics.All, new DnsReserveTopic(reserveRecordsMax), MeshTopics.ProxyInputs, MeshTopics.Directory];
+        Hub = new SubscriptionHub(Store, topics, Authorities, () => new ReadFreshness(KnownLeader: true, Lag), time)
+        {
+            Memory = (memory ?? MemoryBudget.OfProcess(time)).Subscriptions,
+        };
         Apply(SetRules(ReadAll));
         Apply(SetToken());
     }
@@ -44,6 +48,15 @@ internal sealed class TestReplica
     public static StateCommand SetToken(DateTimeOffset? expiry = null) => new AclSetCommand(
         new TokenRecord { AccessorId = "accessor", SecretId = Token, Policies = [new AclLink("policy", "p")], ExpirationTime = expiry });
 
+    /// <summary>A token with a policy of its own, which has the same name.</summary>
+    public static StateCommand SetOwnToken(string name, DateTimeOffset? expiry = null) => new AclSetCommand(
+        new TokenRecord { AccessorId = name, SecretId = name, Policies = [new AclLink(name, name)], ExpirationTime = expiry });
+
+    public static StateCommand SetOwnRules(string name, string rules) =>
+        new AclSetCommand(new PolicyRecord { Id = name, Name = name, Rules = rules });
+
+    public static StateCommand DeleteOwnToken(string name) => new AclDeleteCommand(CommandType.AclTokenDelete, [name]);
+
     public static RegisterCommand Register(int node, string service = "web", string status = CheckStatus.Passing) => new()
     {
         Node = new NodeRecord { Node = $"n{node}", Address = $"10.0.{node / 256}.{node % 256}", Datacenter = "dc1" },
@@ -55,6 +68,13 @@ internal sealed class TestReplica
     {
         Store.Apply(++_index, StateCommand.Decode(command.Encode()));
         Store.Publish();
+    }
+
+    /// <summary>Adds a token that may read everything, by rules that no other token has.</summary>
+    public void AddReader(string name, DateTimeOffset? expiry = null)
+    {
+        Apply(SetOwnRules(name, $$"""{{ReadAll}} key "{{name}}" { policy = "read" }"""));
+        Apply(SetOwnToken(name, expiry));
     }
 
     public void Restore(StateSnapshot state)

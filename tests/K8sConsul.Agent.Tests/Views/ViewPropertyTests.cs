@@ -12,21 +12,30 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Agent.Tests.Views;
 
 /// <summary>
-/// Random writes, restores, ACL changes, lagging servers, delayed messages and disconnects. After every step each view must equal what
-/// the leader's own read returned at one position of the log, and that position must never go back.
+/// Random writes, restores, ACL changes, lagging servers, delayed messages, dropped views, disconnects and peers that do not share copies.
+/// After every single update, each token's view must equal what the leader's own read returned to that token at one position of the log,
+/// and that position must never go back.
 /// </summary>
 public sealed class ViewPropertyTests
 {
     private static readonly ApiRequest Request = new() { Method = "GET", Path = "/", Source = new ApiSource("n", "dc1", string.Empty) };
 
-    private static readonly (Topic<HealthRecord> Topic, string Service)[] Reads =
-        [(Topics.ServiceHealth, "web"), (Topics.ServiceHealth, "db"), (Topics.ConnectHealth, "web")];
+    private static readonly string[] _tokens = ["t0", "t1", "t2", "t3"];
+
+    private static readonly (Topic<HealthRecord> Topic, string Service, string Token)[] Reads =
+    [
+        .. _tokens.Select(static token => (Topics.ServiceHealth, "web", token)),
+        .. _tokens.Select(static token => (Topics.ServiceHealth, "db", token)),
+        .. _tokens.Select(static token => (Topics.ConnectHealth, "web", token)),
+    ];
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
     public void Each_view_equals_the_servers_response_at_its_index(int seed)
     {
         using var world = new World(new Random(seed));
@@ -37,16 +46,25 @@ public sealed class ViewPropertyTests
         }
 
         Assert.True(world.Compared > 50, $"only {world.Compared} snapshots were compared");
+        Assert.True(world.Forks > 0 && world.Resumes > 0, $"{world.Forks} copies were forked, and {world.Resumes} resumed");
+        Assert.Equal((0, 0, 0L), world.Clear());
     }
 
     private static string Describe(ulong index, bool isFiltered, IReadOnlyList<HealthRecord> instances)
     {
+        // A service without instances has an index that other services move, and its view does not wake for those.
+        if (instances.Count == 0 && !isFiltered)
+        {
+            return "no instances";
+        }
+
         using ApiResponse response = InstanceFilter.Render(Request, instances);
         return $"{Math.Max(index, 1)} {isFiltered} {Encoding.UTF8.GetString(response.Body.Span)}";
     }
 
     private sealed class World : IDisposable
     {
+        private readonly ManualTime _time = new();
         private readonly Random _random;
         private readonly TestReplica _leader;
         private readonly TestReplica[] _servers;
@@ -56,22 +74,31 @@ public sealed class ViewPropertyTests
         private readonly List<(StateSnapshot State, string?[] Responses)> _history = [];
         private readonly Queue<SubscribeResponse> _inFlight = new();
         private readonly (ViewSnapshot<HealthRecord>? Snapshot, string? Text, int Position)[] _seen =
-            new (ViewSnapshot<HealthRecord>?, string?, int)[3];
+            new (ViewSnapshot<HealthRecord>?, string?, int)[Reads.Length];
         private TestLink _link;
         private int _server;
+        private bool _sharesCopies = true;
 
         public World(Random random)
         {
-            var time = new ManualTime();
             _random = random;
-            _leader = new TestReplica(time);
-            _servers = [new(time), new(time), new(time)];
-            _views = new ViewStore(new ViewOptions(), time);
+            _leader = new TestReplica(_time);
+            _servers = [new(_time), new(_time), new(_time)];
+            _views = new ViewStore(new ViewOptions { IdleTimeout = TimeSpan.FromMinutes(1) }, _time);
             _link = new TestLink(_views, _servers[0]);
             Record();
+            foreach (string token in _tokens)
+            {
+                Append(replica => replica.Apply(TestReplica.SetOwnRules(token, TestReplica.ReadAll)));
+                Append(replica => replica.Apply(TestReplica.SetOwnToken(token)));
+            }
         }
 
         public int Compared { get; private set; }
+
+        public int Forks { get; private set; }
+
+        public int Resumes { get; private set; }
 
         public void Step()
         {
@@ -92,8 +119,11 @@ public sealed class ViewPropertyTests
                 case < 70:
                     _link.Poll().ForEach(_inFlight.Enqueue);
                     break;
-                case < 90:
+                case < 88:
                     Deliver();
+                    break;
+                case < 91:
+                    LetSomeViewsGoIdle();
                     break;
                 case < 95:
                     Reconnect();
@@ -108,7 +138,7 @@ public sealed class ViewPropertyTests
         {
             for (int read = 0; read < Reads.Length; read++)
             {
-                ViewSnapshot<HealthRecord>? snapshot = _views.Open(Reads[read].Topic, Reads[read].Service, TestReplica.Token)?.Current;
+                ViewSnapshot<HealthRecord>? snapshot = Open(read)?.Current;
                 if (snapshot is null)
                 {
                     _seen[read] = (null, null, _seen[read].Position);
@@ -124,7 +154,32 @@ public sealed class ViewPropertyTests
             }
         }
 
+        /// <returns>What the agent still holds.</returns>
+        public (int Copies, int Records, long SizeBytes) Clear()
+        {
+            _views.Disconnect();
+            _views.Clear();
+            return _views.Held;
+        }
+
         public void Dispose() => _link.Dispose();
+
+        private View<HealthRecord>? Open(int read) => _views.Open(Reads[read].Topic, Reads[read].Service, Reads[read].Token);
+
+        /// <summary>The next message drops them, while updates for their copies may be on the way.</summary>
+        private void LetSomeViewsGoIdle()
+        {
+            _time.Advance(TimeSpan.FromMinutes(1));
+            for (int read = 0; read < Reads.Length; read++)
+            {
+                if (Pick(true, false) && Open(read) is { } view)
+                {
+                    _views.Read(view, out _);
+                }
+            }
+
+            Deliver();
+        }
 
         private StateCommand RandomWrite()
         {
@@ -144,15 +199,21 @@ public sealed class ViewPropertyTests
                 Output = new string('o', _random.Next(12) == 0 ? SubscriptionLimits.ResponseBytes : 1),
             };
             string denied = Pick("node \"a\"", "node_prefix \"a\"", "service \"Web\"", "service \"db\"", "key \"k\"");
-            return _random.Next(40) switch
+
+            // A node that comes and goes, and that some tokens may not see, splits copies and lets them merge again.
+            string secretive = $$"""{{TestReplica.ReadAll}} node "n0" { policy = "deny" }""";
+            return _random.Next(64) switch
             {
                 < 12 => registration with { Service = service },
                 < 15 => registration with { Service = service with { Kind = "connect-proxy", Proxy = proxy } },
                 < 23 => registration with { Checks = [check] },
                 < 31 => new DeregisterCommand(node, Pick(id, string.Empty), Pick(check.CheckId, string.Empty)),
-                < 35 => TestReplica.SetRules($$"""{{TestReplica.ReadAll}} {{denied}} { policy = "deny" }"""),
-                < 36 => TestReplica.DeleteToken,
-                _ => TestReplica.SetToken(),
+                < 36 => TestReplica.SetOwnRules(Pick(_tokens), $$"""{{TestReplica.ReadAll}} {{denied}} { policy = "deny" }"""),
+                < 37 => TestReplica.DeleteOwnToken(Pick(_tokens)),
+                < 42 => TestReplica.SetOwnToken(Pick(_tokens)),
+                < 50 => TestReplica.SetOwnRules(Pick(_tokens), Pick(TestReplica.ReadAll, secretive)),
+                < 56 => TestReplica.Register(0, Pick("web", "db")),
+                _ => new DeregisterCommand("n0", string.Empty, string.Empty),
             };
         }
 
@@ -167,7 +228,7 @@ public sealed class ViewPropertyTests
 
         private void Record() => _history.Add((_leader.Store.Current, Array.ConvertAll(Reads, read =>
         {
-            if (_leader.Authorities.Find(TestReplica.Token) is not { } authority)
+            if (_leader.Authorities.Find(read.Token) is not { } authority)
             {
                 return null;
             }
@@ -194,7 +255,21 @@ public sealed class ViewPropertyTests
                 return false;
             }
 
+            // Readers take no lock, so they can see the views between any two updates.
+            Update[] updates = [.. response.Updates];
+            response.Updates.Clear();
             _views.Apply(response);
+            response.Closed.Clear();
+            foreach (Update update in updates)
+            {
+                Forks += update.Base == 0 ? 0 : 1;
+                Resumes += update.Resume is null ? 0 : 1;
+                response.Updates.Clear();
+                response.Updates.Add(update);
+                _views.Apply(response);
+                Check();
+            }
+
             return true;
         }
 
@@ -202,9 +277,11 @@ public sealed class ViewPropertyTests
         {
             _link.Dispose();
             _inFlight.Clear();
-            Assert.Equal(0, _servers[_server].Hub.FeedCount);
+            Assert.Equal((0, 0L), (_servers[_server].Hub.FeedCount, _servers[_server].Hub.Memory.UsedBytes));
             _server = _random.Next(_servers.Length);
             SubscribeRequest first = _views.Connect();
+            _sharesCopies = _random.Next(4) > 0;
+            first.SharesCopies = _sharesCopies;
             if (!_servers[_server].Hub.HasReached(first.MinAppliedIndex))
             {
                 Replicate(_server, _log.Count);
@@ -213,22 +290,28 @@ public sealed class ViewPropertyTests
             _link = new TestLink(_views, _servers[_server], first);
         }
 
-        /// <summary>Once all messages have arrived, the views show their server's present state.</summary>
+        /// <summary>Once all messages have arrived, the views show their server's present state, and equal ones are one object.</summary>
         private void Converge()
         {
-            _link.Poll().ForEach(_inFlight.Enqueue);
-            while (Deliver())
+            // The first round may drop views, which the second opens again. A heartbeat makes sure that the agent is connected.
+            for (int round = 0; round < 3; round++)
             {
-                Check();
+                _time.Advance(round == 0 ? SubscriptionLimits.HeartbeatInterval : TimeSpan.Zero);
+                _link.Poll().ForEach(_inFlight.Enqueue);
+                while (Deliver())
+                {
+                    Check();
+                }
             }
 
-            _link.Sync();
-            Check();
-            Assert.Equal(_history[_applied[_server]].Responses.Select(Comparable), _seen.Select(seen => Comparable(seen.Text)));
-
-            // A service without instances has an index that other services move, and its view does not wake for those.
-            static string? Comparable(string? text) =>
-                text?.EndsWith(" False []", StringComparison.Ordinal) == true ? "no instances" : text;
+            Assert.Equal(_history[_applied[_server]].Responses, _seen.Select(static seen => seen.Text));
+            if (_sharesCopies)
+            {
+                IEnumerable<int> reads = Enumerable.Range(0, Reads.Length);
+                Assert.All(
+                    reads.GroupBy(read => (Reads[read].Topic, Reads[read].Service, _seen[read].Text), read => _seen[read].Snapshot),
+                    static equal => Assert.Single(equal.Distinct()));
+            }
         }
     }
 }

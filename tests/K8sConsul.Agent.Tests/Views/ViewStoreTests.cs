@@ -2,6 +2,7 @@ using K8sConsul.Agent.Views;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.State;
+using K8sConsul.State.Commands;
 
 namespace K8sConsul.Agent.Tests.Views;
 
@@ -102,16 +103,69 @@ public sealed class ViewStoreTests
     }
 
     [Fact]
-    public void Beyond_the_size_limit_the_least_recently_used_view_is_dropped()
+    public void What_does_not_fit_is_refused_until_another_view_is_idle()
     {
-        _views = new ViewStore(new ViewOptions { SizeBytesMax = 1 }, _time);
-        using TestLink link = Connect(instances: 1);
-        _server.Apply(TestReplica.Register(0, "db"));
+        var options = new ViewOptions { SizeBytesMax = SizeOfOneService() * 3 / 2 };
+        _views = new ViewStore(options, _time);
+        using var link = new TestLink(_views, _server);
         View<HealthRecord> web = Open("web");
-        _time.Advance(TimeSpan.FromSeconds(1));
-        View<HealthRecord> db = Open("db");
         link.Sync();
-        Assert.Equal((true, false), (web.IsClosed, db.IsClosed));
+        View<HealthRecord> dba = Open("dba");
+        foreach (SubscribeResponse response in link.Poll())
+        {
+            _views.Apply(response);
+            Assert.InRange(_views.Held.SizeBytes, 1, options.SizeBytesMax);
+        }
+
+        Assert.Equal((false, true), (web.IsClosed, dba.IsClosed));
+        link.Sync();
+        Assert.Null(_views.Open(Topics.ServiceHealth, "dba", "another token"));
+        Assert.Null(_views.TakeRequest());
+
+        _time.Advance(options.InUsePeriod);
+        dba = Open("dba");
+        link.Sync();
+        Assert.Equal((true, 300), (web.IsClosed, dba.Current!.Count));
+    }
+
+    [Fact]
+    public void Beyond_the_number_of_views_none_that_is_in_use_gives_way()
+    {
+        var options = new ViewOptions { ViewsMax = 1 };
+        _views = new ViewStore(options, _time);
+        using TestLink link = Connect(instances: 1);
+        View<HealthRecord> web = Open("web");
+        link.Sync();
+        Assert.Null(_views.Open(Topics.ServiceHealth, "db", TestReplica.Token));
+        Assert.False(web.IsClosed);
+
+        _time.Advance(options.InUsePeriod);
+        Assert.NotNull(_views.Open(Topics.ServiceHealth, "db", TestReplica.Token));
+        Assert.True(web.IsClosed);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void The_changes_between_any_two_snapshots_are_their_difference(int seed)
+    {
+        var random = new Random(seed);
+        using TestLink link = Connect(instances: 0);
+        View<HealthRecord> view = Open("web");
+        List<ViewSnapshot<HealthRecord>> snapshots = [];
+        for (int step = 0; step < 400; step++)
+        {
+            // Few names with common beginnings, so that the branches of the tree come and go.
+            int node = random.GetItems([1, 10, 11, 110, 111, 1111, 1112, 2, 2220, 2221], 1)[0];
+            _server.Apply(random.Next(2) == 0 ? TestReplica.Register(node, status: $"s{step}") : new DeregisterCommand($"n{node}", "", ""));
+            link.Sync();
+            snapshots.Add(view.Current!);
+            ViewSnapshot<HealthRecord> older = snapshots[Math.Max(step - random.Next(6), 0)];
+            IReadOnlyList<ViewChange<HealthRecord>> changes = view.Current!.ChangesSince(older);
+            Assert.Equal(older.Records.Except(view.Current.Records), changes.Select(static one => one.Before).OfType<HealthRecord>());
+            Assert.Equal(view.Current.Records.Except(older.Records), changes.Select(static one => one.After).OfType<HealthRecord>());
+            Assert.All(changes, change => Assert.Same(change.After, view.Current.Find(change.Key)));
+        }
     }
 
     [Fact]
@@ -139,6 +193,24 @@ public sealed class ViewStoreTests
             .Select(id => new Subscription { Id = (ulong)id, Topic = "node" }));
         using var link = new TestLink(_views, _server, request);
         Assert.Equal([1, 2, 3, request.Add[^1].Id], link.Poll().SelectMany(response => response.Closed).Order().ToArray());
+    }
+
+    /// <summary>Registers two services of the same size.</summary>
+    private long SizeOfOneService()
+    {
+        using TestLink link = Connect(instances: 300);
+        for (int i = 0; i < 300; i++)
+        {
+            _server.Apply(TestReplica.Register(i, "dba"));
+        }
+
+        // The first record that a process decodes also allocates the decoder's tables.
+        Open("dba");
+        link.Sync();
+        long before = _views.Held.SizeBytes;
+        Open("web");
+        link.Sync();
+        return _views.Held.SizeBytes - before;
     }
 
     private TestLink Connect(int instances)
