@@ -1,17 +1,17 @@
-using System.Collections.Concurrent;
 using K8sConsul.Acl;
 using K8sConsul.Clustering.Members;
 using K8sConsul.Mesh;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Peering;
 
 /// <summary>What other clusters may see here: the services that are exported to them, with their nodes.</summary>
-internal sealed class PeerGrants
+internal sealed class PeerGrants(TimeProvider time)
 {
     /// <summary>By peering.</summary>
-    private readonly ConcurrentDictionary<string, Grant> _known = new(StringComparer.OrdinalIgnoreCase);
+    private readonly RecentMap<string, Grant> _known = new(PeerLinks.IdleTime, time, StringComparer.OrdinalIgnoreCase);
 
     /// <returns>The index of the list of exports, and what it grants.</returns>
     public (ulong Index, Authorizer Authorizer) Of(string peer, StateSnapshot state, WatchSet? watches)
@@ -19,7 +19,8 @@ internal sealed class PeerGrants
         (ulong index, ExportedServicesEntry? exports) = state.ExportedServices(watches);
         if (!_known.TryGetValue(peer, out Grant? grant) || !ReferenceEquals(grant.Exports, exports))
         {
-            _known[peer] = grant = new Grant(exports, Authorizer.Compile(RulesFor(peer, exports), allowsByDefault: false, "peer " + peer));
+            grant = new Grant(exports, Authorizer.Compile(RulesFor(peer, exports), allowsByDefault: false, "peer " + peer));
+            _known.Set(peer, grant);
         }
 
         return (index, grant.Authorizer);

@@ -26,7 +26,7 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
     public PeeringModule(ServerContext server, ClusterParts cluster, ApiRouter catalog)
     {
         ConsulServerOptions options = server.Options;
-        var grants = new PeerGrants();
+        var grants = new PeerGrants(server.Time);
         var links = new PeerLinks((ulong)Random.Shared.NextInt64(), server.Time);
         var reads = new PeerReads(server.Reader, links, options.ReadLimits);
         Read = new ApiOperation("GET", ApiScope.Server, Permission.CheckedByHandler(AclAccess.Read, AclResource.Service), reads.ReadAsync);
