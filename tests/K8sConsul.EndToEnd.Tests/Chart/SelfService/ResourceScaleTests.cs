@@ -52,7 +52,7 @@ public sealed class ResourceScaleTests(ITestOutputHelper output)
             },
             Spec = new() { Containers = [new() { Name = "app", Image = "app", Ports = [new() { ContainerPort = 8080 }] }] },
         };
-        return installation.RunPodAsync(pod, $"198.18.{number / 250}.{(number % 250) + 1}");
+        return ScaleInstallation.RunPodAsync(installation.Api, pod, $"198.18.{number / 250}.{(number % 250) + 1}");
     }
 
     private static async Task CreateApplicationAsync(KubeApi api, int number)

@@ -13,14 +13,16 @@ namespace K8sConsul.Chart.Tests.SelfService;
 internal sealed partial class ScaleInstallation : IAsyncDisposable
 {
     public const string Node = "node";
+    public const string Namespace = "consul";
 
-    private const string Namespace = "consul";
     private const string ServerName = "consul-server-0";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("k8sconsul-scale-").FullName;
     private readonly string _token = Guid.NewGuid().ToString();
     private readonly Stack<IAsyncDisposable> _started = new();
     private KubeApiServer _server = null!;
+
+    public KubeApiServer Server => _server;
 
     public KubeApi Api { get; private set; } = null!;
 
@@ -63,11 +65,11 @@ internal sealed partial class ScaleInstallation : IAsyncDisposable
             () => $"{status?.Message}\n{Operator.Log}");
     }
 
-    /// <summary>Creates a pod, and gives it the status of one that is ready.</summary>
-    public async Task RunPodAsync(V1Pod pod, string address)
+    /// <summary>Creates a pod, by default on <see cref="Node"/>, and gives it the status of one that is ready.</summary>
+    public static async Task RunPodAsync(KubeApi api, V1Pod pod, string address)
     {
-        pod.Spec.NodeName = Node;
-        pod = await Api.CreateAsync(KubeResources.Pods, pod, default);
+        pod.Spec.NodeName ??= Node;
+        pod = await api.CreateAsync(KubeResources.Pods, pod, default);
         pod.Status = new V1PodStatus
         {
             Phase = "Running",
@@ -81,7 +83,7 @@ internal sealed partial class ScaleInstallation : IAsyncDisposable
                 }),
             ],
         };
-        await Api.ReplaceAsync(KubeResources.Pods, pod, default, "status");
+        await api.ReplaceAsync(KubeResources.Pods, pod, default, "status");
     }
 
     /// <returns>How many requests the API server has completed, by verb and resource.</returns>
@@ -162,7 +164,7 @@ internal sealed partial class ScaleInstallation : IAsyncDisposable
         pod.Metadata.Name = ServerName;
         pod.Metadata.NamespaceProperty = Namespace;
         pod.Spec.Volumes.Add(new V1Volume { Name = "data", PersistentVolumeClaim = new() { ClaimName = claim.Metadata.Name } });
-        await RunPodAsync(pod, Consul.Address);
+        await RunPodAsync(Api, pod, Consul.Address);
         var ready = new JsonObject
         {
             ["status"] = new JsonObject { ["replicas"] = 1, ["readyReplicas"] = 1, ["observedGeneration"] = servers.Metadata.Generation },
