@@ -26,6 +26,7 @@ public enum Part
     Controllers,
     Faults,
     Integrations,
+    Size,
 }
 
 /// <summary>Puts tests into <see cref="Tier.Ci"/>.</summary>
