@@ -305,7 +305,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     /// <returns>The result as it is kept.</returns>
     private CachedAnswer Store(CacheEntry entry, CachedAnswer answer)
     {
-        if (entry is { IsKeptFresh: false, SizeBytes: 0 })
+        if (entry is { IsKeptFresh: false, SizeBytes: 0 } && !answer.IsFromServerWithoutLeader)
         {
             Evict(() => SpareEntries.SurplusOfUnrefreshed(_entries, _options, _time));
         }

@@ -537,6 +537,22 @@ public sealed class AgentCacheTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task No_unread_result_of_a_prepared_query_is_dropped_while_there_is_no_leader()
+    {
+        _options = _options with { SpareEntriesMax = 1 };
+        var meta = new ReadMeta(7, KnownLeader: false, TimeSpan.FromSeconds(15), "stale");
+        foreach (string name in (string[])["a", "b", "c", "d"])
+        {
+            _time.Advance(_options.UnreadTime);
+            Task<string> asked = Ask($"/v1/query/{name}/execute?cached");
+            (await _cluster.NextAsync()).Answer.SetResult(ApiResponse.Text(200, name).WithMeta(meta));
+            await asked;
+        }
+
+        Assert.Equal(4, _cache!.Count);
+    }
+
+    [Fact]
     public async Task Whoever_goes_away_takes_no_answer_from_others()
     {
         using var gone = new CancellationTokenSource();
