@@ -14,7 +14,6 @@ internal sealed class EncodedFeed
 
     private readonly byte[] _registration;
     private readonly byte[][] _entries;
-    private readonly FeedList _upstreams;
     private readonly FeedList _gatewayServices;
     private readonly byte[] _rest;
 
@@ -25,13 +24,13 @@ internal sealed class EncodedFeed
     {
         _registration = registration;
         _entries = [.. feed.Entries.Select(MeshJson.Serialize), .. routes];
-        _upstreams = upstreams;
+        Upstreams = upstreams;
         _gatewayServices = new FeedList([.. feed.MeshGateway?.Services.Select(ItemOf) ?? []]);
         FeedMeshGateway? gateway = feed.MeshGateway is { } whole ? whole with { Services = [] } : null;
         _rest = MeshJson.Serialize(feed with { Entries = [], MeshGateway = gateway });
 
         byte[] lists = new byte[2 * DigestBytes];
-        BinaryPrimitives.WriteUInt128LittleEndian(lists, _upstreams.Digest());
+        BinaryPrimitives.WriteUInt128LittleEndian(lists, upstreams.Digest());
         BinaryPrimitives.WriteUInt128LittleEndian(lists.AsSpan(DigestBytes), _gatewayServices.Digest());
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         foreach (byte[] part in _entries.Append(lists).Append(_rest).Append(_registration))
@@ -44,13 +43,15 @@ internal sealed class EncodedFeed
 
     public string Hash { get; }
 
+    public FeedList Upstreams { get; }
+
     /// <param name="known">If given, the long lists have only the <see cref="FeedChanges"/> since that feed.</param>
     public void Write(GoJsonWriter json, EncodedFeed? known)
     {
         json.BeginObject();
         json.Name(nameof(ProxyFeed.Hash));
         json.String(Hash);
-        (FeedList upstreams, FeedList gatewayServices) = known is null ? (_upstreams, _gatewayServices) : WriteChanges(json, known);
+        (FeedList upstreams, FeedList gatewayServices) = known is null ? (Upstreams, _gatewayServices) : WriteChanges(json, known);
         json.Name(nameof(ProxyFeed.Service));
         json.Value(GoJsonParser.Parse(_registration));
         json.Name(nameof(ProxyFeed.Entries));
@@ -97,7 +98,7 @@ internal sealed class EncodedFeed
     /// <returns>The items that the changes add.</returns>
     private (FeedList Upstreams, FeedList GatewayServices) WriteChanges(GoJsonWriter json, EncodedFeed known)
     {
-        (IReadOnlyList<FeedSplice> Splices, FeedList Added) upstreams = _upstreams.ChangesSince(known._upstreams);
+        (IReadOnlyList<FeedSplice> Splices, FeedList Added) upstreams = Upstreams.ChangesSince(known.Upstreams);
         (IReadOnlyList<FeedSplice> Splices, FeedList Added) services = _gatewayServices.ChangesSince(known._gatewayServices);
         var changes = new FeedChanges { Since = known.Hash, Upstreams = upstreams.Splices, GatewayServices = services.Splices };
         json.Name(nameof(ProxyFeed.Changes));

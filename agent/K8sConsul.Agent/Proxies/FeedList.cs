@@ -17,6 +17,8 @@ internal sealed class FeedList(List<FeedItem> items)
 
     public int Count => items.Count;
 
+    public IEnumerable<FeedItem> All => items;
+
     private ReadOnlySpan<FeedItem> Items => CollectionsMarshal.AsSpan(items);
 
     /// <summary>Combines the digests of the items, in their order.</summary>

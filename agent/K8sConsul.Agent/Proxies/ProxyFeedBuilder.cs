@@ -19,8 +19,9 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
     /// <param name="registered">The proxy as it was registered.</param>
     /// <param name="proxy">With central configuration merged.</param>
     /// <param name="central">Null if central configuration is not merged.</param>
+    /// <param name="held">The feed that the proxy has, if the agent still knows it.</param>
     /// <exception cref="ApiRefusedException">The inputs are incomplete, or a <c>Config</c> cannot be read.</exception>
-    public EncodedFeed Build(ServiceRecord registered, ServiceRecord proxy, CentralConfig? central)
+    public EncodedFeed Build(ServiceRecord registered, ServiceRecord proxy, CentralConfig? central, EncodedFeed? held)
     {
         IReadOnlyList<ConfigEntry> intentions = inputs.Intentions.Entries;
         IReadOnlyList<FeedPeer> peers = inputs.Peers();
@@ -57,7 +58,7 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
         };
         IReadOnlyList<byte[]> routes = proxy.Kind == ConfigEntryKinds.ApiGateway ? inputs.Routes.EncodedRoutes : [];
         var upstreams = new UpstreamListBuilder(inputs, registered, central, new UpstreamCompiler(datacenter, trustDomain));
-        return new EncodedFeed(feed, Encode(proxy), routes, upstreams.Build(proxy, directories));
+        return new EncodedFeed(feed, Encode(proxy), routes, upstreams.Build(proxy, directories, held?.Upstreams ?? FeedList.Empty));
     }
 
     /// <summary>The whole registration, as the agent's API shows it.</summary>

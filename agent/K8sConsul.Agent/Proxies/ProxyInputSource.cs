@@ -10,13 +10,10 @@ namespace K8sConsul.Agent.Proxies;
 
 /// <summary>Reads a proxy's inputs with the caller's token: from a view if there is one, else from a server.</summary>
 /// <param name="views">Null on servers, and without streaming.</param>
-internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster, TimeProvider time)
+internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster)
 {
     /// <summary>Short, so that a waiting read returns to its view soon after the stream is back.</summary>
     private const string ForwardedWait = "10s";
-
-    /// <summary>How long a read waits for a directory that is behind the proxy's own inputs, before it is forwarded.</summary>
-    private static readonly TimeSpan _directoryLagMax = TimeSpan.FromSeconds(5);
 
     /// <summary>Reads only the proxy's own inputs, which may lack its implicit upstreams.</summary>
     /// <param name="known">If given, waits until the inputs may differ from these.</param>
@@ -45,8 +42,7 @@ internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster, Ti
             IReadOnlyList<ProxyInput> parts = own.Snapshot.Records;
             Task[] changes = [own.Changed];
             MeshDirectory? directory = null;
-            bool isBehind = false;
-            if (withDirectory && parts is [{ Kind: ProxyInput.Directory } reference, ..])
+            if (withDirectory && parts is [{ Kind: ProxyInput.Directory }, ..])
             {
                 if (await ReadViewAsync(MeshTopics.Directory, query.Format.ToNumber()).ConfigureAwait(false) is not { } shared)
                 {
@@ -55,19 +51,14 @@ internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster, Ti
 
                 changes = [own.Changed, shared.Changed];
                 directory = new MeshDirectory(shared.Snapshot);
-                isBehind = shared.Snapshot.Index < reference.DirectoryIndexMin;
             }
 
-            if (!isBehind && known?.ConsistsOf(parts, directory) != true)
+            if (known?.ConsistsOf(parts, directory) != true)
             {
                 return new ProxyInputs(query, own.Snapshot.Index, parts, directory);
             }
 
-            TimeSpan timeout = isBehind ? _directoryLagMax : Timeout.InfiniteTimeSpan;
-            if (await FirstTask.WaitAsync(changes, timeout, time, cancellationToken).ConfigureAwait(false) is null)
-            {
-                return null;
-            }
+            await FirstTask.WaitAsync(changes, cancellationToken).ConfigureAwait(false);
         }
 
         return null;

@@ -16,6 +16,9 @@ internal sealed class ProxyInputs(ProxyQuery query, ulong index, IReadOnlyList<P
 
     public MeshDirectory? Directory => directory;
 
+    /// <summary>Whether <see cref="Directory"/> may lack destinations or addresses that the proxy has had.</summary>
+    public bool IsDirectoryBehind => directory is { } shared && shared.Snapshot.Index < parts[0].DirectoryIndexMin;
+
     /// <summary>The services for which <see cref="Directory"/> does not count: those that the parts exclude, or have themselves.</summary>
     public IReadOnlySet<string> Exceptions => field ??= parts
         .Where(static part => part.Kind is ProxyInput.Excluded or ProxyInput.Upstream)

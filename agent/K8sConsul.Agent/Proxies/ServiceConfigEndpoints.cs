@@ -151,11 +151,16 @@ internal sealed class ServiceConfigEndpoints(
         };
         ServiceRecord merged = WithLocality(
             await WithExposedChecksAsync(central?.Merge(registered) ?? registered, cancellationToken).ConfigureAwait(false));
-        EncodedFeed feed = builder.Build(registered, merged, central);
-        EncodedFeed? last = request.Argument.Length > 0 ? Remember(registered, feed) : null;
-        EncodedFeed? since = request.Query.Has("changes")
-            ? Array.Find<EncodedFeed?>([feed, previous?.Feed, last], candidate => candidate?.Hash == request.Query["hash"])
-            : null;
+        string hash = request.Query["hash"];
+        EncodedFeed? held = previous?.Feed ?? LastFeed(registered, hash);
+        EncodedFeed feed = builder.Build(registered, merged, central, held);
+        if (request.Argument.Length > 0)
+        {
+            _lastFeeds.AddOrUpdate(registered, feed);
+        }
+
+        EncodedFeed? stated = feed.Hash == hash ? feed : held;
+        EncodedFeed? since = request.Query.Has("changes") ? stated : null;
         return new Result(feed.Hash, json => feed.Write(json, since), stop => source.ReadWholeAsync(request, query, inputs, stop))
         {
             Feed = feed,
@@ -163,13 +168,9 @@ internal sealed class ServiceConfigEndpoints(
         };
     }
 
-    /// <returns>The feed that was remembered before.</returns>
-    private EncodedFeed? Remember(ServiceRecord registered, EncodedFeed feed)
-    {
-        EncodedFeed? last = _lastFeeds.TryGetValue(registered, out EncodedFeed? found) ? found : null;
-        _lastFeeds.AddOrUpdate(registered, feed);
-        return last;
-    }
+    /// <summary>The last feed may have been made for another token, so it counts only for a request that states its hash.</summary>
+    private EncodedFeed? LastFeed(ServiceRecord registered, string hash) =>
+        _lastFeeds.TryGetValue(registered, out EncodedFeed? last) && last.Hash == hash ? last : null;
 
     private ProxyQuery QueryOf(string service, ServiceRecord registered)
     {

@@ -17,7 +17,8 @@ internal sealed class UpstreamListBuilder(ProxyInputs inputs, ServiceRecord regi
     private const string DeniedPrefix = "~";
 
     /// <param name="proxy">With central configuration merged.</param>
-    public FeedList Build(ServiceRecord proxy, CompiledDirectories directories)
+    /// <param name="held">What the proxy has. A directory that is behind only adds to it, or calls would leave in plain text.</param>
+    public FeedList Build(ServiceRecord proxy, CompiledDirectories directories, FeedList held)
     {
         UpstreamDefinition[] declared = [.. proxy.Proxy?.Upstreams.Select(FeedRecords.Of) ?? []];
         var local = declared.Where(compiler.IsLocalService).Select(static own => own.DestinationName).ToHashSet(StringComparer.Ordinal);
@@ -34,12 +35,27 @@ internal sealed class UpstreamListBuilder(ProxyInputs inputs, ServiceRecord regi
         FeedList shared = FeedList.Empty;
         if (inputs.Directory is { } directory)
         {
-            shared = directories.Get(registered, ProfileFor(string.Empty), directory);
+            shared = directories.Get(registered, ProfileFor(string.Empty), directory).With(Sorted(Overridden(directory)));
+            if (inputs.IsDirectoryBehind)
+            {
+                shared = shared.With(Sorted(held.All.Where(static item => item.Key != DeclaredKey).Select(AsInDirectory)));
+            }
+
             changes.AddRange(inputs.Exceptions.Select(static name => (ProxyInput.KeyOf(ProxyInput.Upstream, name), (FeedItem?)null)));
-            changes.AddRange(Overridden(directory));
         }
 
-        return shared.With([.. changes.OrderBy(static change => change.Key, StringComparer.Ordinal)]);
+        return shared.With(Sorted(changes));
+    }
+
+    private static (string Key, FeedItem? Item)[] Sorted(IEnumerable<(string Key, FeedItem? Item)> changes) =>
+        [.. changes.OrderBy(static change => change.Key, StringComparer.Ordinal)];
+
+    /// <summary>Under the directory's key, so that the proxy's own inputs replace or exclude it.</summary>
+    private static (string Key, FeedItem? Item) AsInDirectory(FeedItem item)
+    {
+        bool wasDenied = item.Key.StartsWith(DeniedPrefix, StringComparison.Ordinal);
+        FeedItem kept = wasDenied ? new FeedItem(item.Key[DeniedPrefix.Length..], item.ToJson()) : item;
+        return (kept.Key, kept);
     }
 
     private ServiceDefaultsEntry? OwnDefaults() => inputs.Settings.Entries.OfType<ServiceDefaultsEntry>().FirstOrDefault();

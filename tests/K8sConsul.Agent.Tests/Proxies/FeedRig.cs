@@ -68,14 +68,14 @@ internal sealed class FeedRig : IClusterApi, IDisposable
     }
 
     public Task<ProxyInputs> ReadViewsAsync(ProxyQuery query, string token = TestReplica.Token, ProxyInputs? known = null) =>
-        new ProxyInputSource(Views, this, Time).ReadWholeAsync(Request(token), query, known, TestContext.Current.CancellationToken);
+        new ProxyInputSource(Views, this).ReadWholeAsync(Request(token), query, known, TestContext.Current.CancellationToken);
 
     /// <summary>Reads as an agent without views does. The server then lists every upstream.</summary>
     public Task<ProxyInputs> ForwardAsync(ProxyQuery query, string token = TestReplica.Token) =>
-        new ProxyInputSource(views: null, this, Time)
+        new ProxyInputSource(views: null, this)
             .ReadWholeAsync(Request(token), query, known: null, TestContext.Current.CancellationToken);
 
-    public EncodedFeed Build(ServiceRecord proxy, ProxyInputs inputs, bool mergesCentralConfig = true)
+    public EncodedFeed Build(ServiceRecord proxy, ProxyInputs inputs, bool mergesCentralConfig = true, EncodedFeed? held = null)
     {
         CentralConfig? central = mergesCentralConfig ? inputs.ToCentralConfig() : null;
         var builder = new ProxyFeedBuilder(inputs, "dc1", "example.consul", _directories)
@@ -86,7 +86,7 @@ internal sealed class FeedRig : IClusterApi, IDisposable
                 Datacenters = ["dc2"],
             },
         };
-        return builder.Build(proxy, central?.Merge(proxy) ?? proxy, central);
+        return builder.Build(proxy, central?.Merge(proxy) ?? proxy, central, held);
     }
 
     public async ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)

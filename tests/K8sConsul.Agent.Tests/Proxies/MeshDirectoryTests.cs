@@ -112,31 +112,36 @@ public sealed class MeshDirectoryTests : IDisposable
         Assert.Equal((exceptions, upstreams), (inputs[ProxyInput.Excluded].Count(), inputs[ProxyInput.Upstream].Count()));
     }
 
-    /// <summary>The proxy has <c>db</c> from its own list, and then all services are allowed. The directory does not have it yet.</summary>
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_directory_that_is_behind_is_never_used(bool catchesUp)
+    /// <summary>The proxy has two services from its own list, and then all are allowed. The directory has neither of them yet.</summary>
+    [Fact]
+    public async Task A_directory_that_is_behind_delays_no_revocation_and_drops_no_destination()
     {
         Intention("*", "*", "deny");
         _rig.Sync(Query);
+        Intention("cache", "web", "allow");
         Intention("db", "web", "allow");
+        EncodedFeed held = _rig.Build(_web, await _rig.ForwardAsync(Query));
         Intention("*", "*", "allow");
+        Intention("cache", "web", "deny");
+        Intention("web", "api", "deny");
         Action deliverDirectory = DeliverAllBut(MeshTopics.Directory, Query.Format.ToNumber());
 
-        Task<ProxyInputs> read = _rig.ReadViewsAsync(Query);
-        Assert.False(read.IsCompleted);
-        if (catchesUp)
-        {
-            deliverDirectory();
-        }
-        else
-        {
-            _rig.Time.Advance(TimeSpan.FromSeconds(5));
-        }
+        ProxyInputs behind = await _rig.ReadViewsAsync(Query).InTimeAsync();
+        EncodedFeed feed = _rig.Build(_web, behind, held: held);
 
-        Assert.Equal(["db"], NamesOf(FeedRig.Parse(_rig.Build(_web, await read.InTimeAsync()))));
-        Assert.Equal(catchesUp ? 0 : 1, _rig.ForwardedReads);
+        Assert.True(behind.IsDirectoryBehind);
+        Assert.Contains(FeedRig.Parse(feed).Entries, static entry => entry is ServiceIntentionsEntry { Name: "web" });
+        Assert.Equal(["db"], NamesOf(FeedRig.Parse(feed)));
+        Assert.Equal(feed.Hash, _rig.Build(_web, behind, held: feed).Hash);
+
+        Task<ProxyInputs> next = _rig.ReadViewsAsync(Query, known: behind);
+        Assert.False(next.IsCompleted);
+        deliverDirectory();
+
+        ProxyInputs current = await next.InTimeAsync();
+        Assert.Equal(1, _rig.ForwardedReads);
+        Assert.False(current.IsDirectoryBehind);
+        Assert.Equal(_rig.Build(_web, await _rig.ForwardAsync(Query)).Hash, _rig.Build(_web, current, held: feed).Hash);
     }
 
     /// <summary>With the old global protocol, the redirect would not compile, and the proxy would pass the calls through.</summary>
