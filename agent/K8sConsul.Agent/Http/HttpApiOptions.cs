@@ -26,7 +26,7 @@ public sealed record HttpApiOptions
     /// <summary>Connections from one address; more are closed without an answer (<c>limits.http_max_conns_per_client</c>).</summary>
     public int ConnectionsPerClientMax { get; init; } = 200;
 
-    /// <summary>Connections of mesh proxies, from all addresses together, that do not count against that limit.</summary>
+    /// <summary>Connections of mesh proxies on this machine, all together, that do not count against that limit.</summary>
     public int ProxyConnectionsMax { get; init; }
 
     /// <summary>The token of requests that bring none (<c>acl.tokens.default</c>).</summary>

@@ -8,6 +8,10 @@ namespace K8sConsul.Grpc.Net;
 /// A bounded number of connections that do not count against <see cref="ConnectionsPerClient"/>. A connection is accepted under that
 /// limit, and moves here when a request shows its purpose. While the allowance is full, it goes on counting against the limit.
 /// </summary>
+/// <remarks>
+/// Anybody can send such a request, so only this machine's connections have the allowance. They all share one address, whereas each pod
+/// or other machine has its own, and with it its own limit.
+/// </remarks>
 /// <param name="most">For all addresses together. It is asked at each use, because a reload may change it; 0 is none.</param>
 public sealed class ConnectionAllowance(Func<int> most)
 {
@@ -29,9 +33,14 @@ public sealed class ConnectionAllowance(Func<int> most)
         }
     }
 
-    /// <returns>Must be disposed when the connection ends.</returns>
-    internal IDisposable Offer(ConnectionContext connection, IPAddress address)
+    /// <returns>Must be disposed when the connection ends. Null for a connection from another machine.</returns>
+    internal IDisposable? Offer(ConnectionContext connection, IPAddress address)
     {
+        if (!IPAddress.IsLoopback(address) && !address.Equals((connection.LocalEndPoint as IPEndPoint)?.Address))
+        {
+            return null;
+        }
+
         var ticket = new Ticket(this, address);
         connection.Features.Set(ticket);
         return ticket;

@@ -38,7 +38,7 @@ public sealed class ConnectionGuardTests
     }
 
     [Fact]
-    public async Task An_allowance_is_bounded_for_all_addresses_together_and_ends_with_a_reload()
+    public async Task An_allowance_is_bounded_for_all_local_addresses_together_and_ends_with_a_reload()
     {
         int allowed = 3;
         var guard = new ConnectionsPerClient(() => 1, "limit", new ManualTime(), new CollectingLogger<ConnectionsPerClient>())
@@ -53,7 +53,7 @@ public sealed class ConnectionGuardTests
             return served.Task;
         });
 
-        Assert.Equal([4, 1], [OpenAll("192.0.2.1"), OpenAll("192.0.2.2")]);
+        Assert.Equal([1, 4, 1], [OpenAll("192.0.2.1"), OpenAll("127.0.0.1"), OpenAll("192.0.2.2")]);
         served.SetResult();
         await Task.WhenAll(open);
 
@@ -68,7 +68,11 @@ public sealed class ConnectionGuardTests
 
         bool TryOpen(string address)
         {
-            open.Add(accept(new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Parse(address), 1) }));
+            open.Add(accept(new DefaultConnectionContext
+            {
+                LocalEndPoint = IPEndPoint.Parse("192.0.2.2:8500"),
+                RemoteEndPoint = new IPEndPoint(IPAddress.Parse(address), 1),
+            }));
             return !open[^1].IsCompleted;
         }
     }
