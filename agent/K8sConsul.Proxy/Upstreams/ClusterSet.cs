@@ -31,11 +31,15 @@ internal sealed class ClusterSet
         HashSet<InstanceQuery> answered = snapshot.ChangedSince(before);
         HashSet<InstanceQuery> rebuilt = snapshot.Config.Clusters.ChangedSince(Current.Table);
         rebuilt.UnionWith(answered.Where(query => !before.ContainsKey(query)));
+
+        // A socket thread may wait for the lock, so the groups are compiled before it is taken.
+        var compiled = rebuilt.Where(query => IsInUse(query, snapshot))
+            .ToDictionary(static query => query, query => snapshot.Config.Clusters.Of(query).ToArray());
         List<Cluster> removed;
         lock (_lock)
         {
             _snapshot = snapshot;
-            removed = Rebuild(rebuilt, snapshot);
+            removed = Rebuild(rebuilt, compiled, snapshot);
         }
 
         removed.ForEach(Retire);
@@ -116,16 +120,22 @@ internal sealed class ClusterSet
         return cluster;
     }
 
+    private bool IsInUse(InstanceQuery query, ProxySnapshot snapshot) =>
+        Current.Live.ContainsKey(query) || snapshot.Instances.ContainsKey(query) || snapshot.Config.Clusters.IsEager(query);
+
+    /// <param name="compiled">Lacks the queries whose first use has come in between.</param>
     /// <returns>The clusters that the configuration no longer has.</returns>
-    private List<Cluster> Rebuild(HashSet<InstanceQuery> queries, ProxySnapshot snapshot)
+    private List<Cluster> Rebuild(
+        HashSet<InstanceQuery> queries, Dictionary<InstanceQuery, ClusterConfig[]> compiled, ProxySnapshot snapshot)
     {
         ClusterTable table = snapshot.Config.Clusters;
         List<Cluster> removed = [];
         var live = Current.Live.ToBuilder();
-        foreach (InstanceQuery query in queries.Where(IsInUse))
+        foreach (InstanceQuery query in queries.Where(query => IsInUse(query, snapshot)))
         {
             var old = Current.Of(query).ToDictionary(static cluster => cluster.Config);
-            Cluster[] clusters = [.. table.Of(query).Select(config => old.Remove(config, out Cluster? kept) ? kept : Create(config))];
+            IEnumerable<ClusterConfig> configs = compiled.GetValueOrDefault(query) ?? table.Of(query);
+            Cluster[] clusters = [.. configs.Select(config => old.Remove(config, out Cluster? kept) ? kept : Create(config))];
             removed.AddRange(old.Values);
             if (clusters.Length > 0)
             {
@@ -147,7 +157,5 @@ internal sealed class ClusterSet
         }
 
         return removed;
-
-        bool IsInUse(InstanceQuery query) => live.ContainsKey(query) || snapshot.Instances.ContainsKey(query) || table.IsEager(query);
     }
 }
