@@ -20,8 +20,9 @@ internal sealed class AddressGroup : AddressRoutes
         Upstreams = upstreams;
         if (upstreams is [var only])
         {
-            // Only a shared address has warnings or needed queries of its own, so this one is compiled at its first use.
+            // Only a shared address has warnings or needed queries of its own, so this one can wait for its first use.
             Queries = only.Queries;
+            _compiled = only.HasRegex ? Compile() : null;
             return;
         }
 

@@ -7,7 +7,7 @@ namespace K8sConsul.Proxy.Compilation;
 /// <summary>One upstream of a transparent proxy.</summary>
 /// <remarks>
 /// It is compiled once to find its queries and warnings, and again at its first use. Most upstreams are never called, so only the JSON
-/// is kept until then.
+/// is kept until then. One that <see cref="HasRegex"/> is kept compiled.
 /// </remarks>
 internal sealed class UpstreamGroup : RouteGroup
 {
@@ -23,6 +23,8 @@ internal sealed class UpstreamGroup : RouteGroup
         FeedUpstream upstream = Unpack();
         List<string> warnings = [];
         Compiled compiled = Compile(upstream, warnings);
+        HasRegex = Array.Exists(compiled.Table.Routes, static route => NeedsRegex(route.Matcher.Conditions));
+        _compiled = HasRegex ? compiled : null;
         HasListener = ConfigCompiler.HasListener(upstream);
         IsEgress = upstream.Destination is not null;
         Addresses = AddressesOf(upstream, warnings);
@@ -34,6 +36,9 @@ internal sealed class UpstreamGroup : RouteGroup
     public byte[] Json { get; }
 
     public bool HasListener { get; }
+
+    /// <summary>Compiling a regular expression takes too long for the socket thread of a first call.</summary>
+    public bool HasRegex { get; }
 
     /// <summary>It has a <c>Destination</c> outside of the mesh.</summary>
     public bool IsEgress { get; }
@@ -65,6 +70,10 @@ internal sealed class UpstreamGroup : RouteGroup
     }
 
     public FeedUpstream Unpack() => PackedUpstreams.Unpack(Json);
+
+    private static bool NeedsRegex(HttpMatch match) => match.PathRegex.Length > 0
+        || match.Header.Any(static rule => rule.Regex.Length > 0)
+        || match.QueryParam.Any(static rule => rule.Regex.Length > 0);
 
     private static IPAddress[] AddressesOf(FeedUpstream upstream, List<string> warnings)
     {
