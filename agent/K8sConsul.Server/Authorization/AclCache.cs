@@ -21,8 +21,8 @@ public sealed class AclCache(
     /// <summary>Far more than the number of tokens in use at one agent.</summary>
     internal const int EntriesMax = 16_384;
 
-    /// <summary>Tokens that are not in use are kept for an outage, but most of them belonged to pods that have gone.</summary>
-    internal const int UnusedMax = 1024;
+    /// <summary>Unused tokens are kept for an outage. Beyond this number, the servers are asked which of them were deleted.</summary>
+    internal const int UncheckedMax = 1024;
 
     /// <summary>Anybody can send unknown secrets, so long ones are not kept.</summary>
     private const int UnknownSecretLengthMax = 128;
@@ -40,6 +40,9 @@ public sealed class AclCache(
     /// <summary>A token counts as unused when it has been due for a lookup for this long.</summary>
     private static readonly TimeSpan UnusedTime = TimeSpan.FromMinutes(15);
 
+    /// <summary>For an unused token that still exists.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromDays(1);
+
     private readonly long _started = time.GetTimestamp();
     private readonly ConcurrentDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
 
@@ -53,6 +56,9 @@ public sealed class AclCache(
     private HashSet<RuleSet> _shared = [];
     private int _sharedInUse;
     private TimeSpan _nextSweep = UnusedTime;
+
+    /// <summary>The latest search for deleted tokens. It is replaced under the lock, and ends when a server does not respond.</summary>
+    internal Task Sweeping { get; private set; } = Task.CompletedTask;
 
     private TimeSpan Now => time.GetElapsedTime(_started);
 
@@ -194,10 +200,13 @@ public sealed class AclCache(
     /// </summary>
     private void Trim()
     {
-        if (Now >= _nextSweep)
+        if (Now >= _nextSweep && Sweeping.IsCompleted)
         {
             _nextSweep = Now + UnusedTime;
-            ForgetUnused();
+            Sweeping = Task.Run(ForgetDeletedAsync, CancellationToken.None);
+
+            // This drops the policies of the tokens that the previous sweep has found.
+            _sharedInUse = 0;
         }
 
         if (_entries.Count >= EntriesMax)
@@ -217,24 +226,56 @@ public sealed class AclCache(
         }
     }
 
-    /// <summary>It runs only after a response, so nothing is forgotten during an outage.</summary>
-    private void ForgetUnused()
+    /// <summary>Most unused tokens belonged to pods that have gone, but only a server can tell them from those of rare callers.</summary>
+    private async Task ForgetDeletedAsync()
     {
-        TimeSpan since = Now - UnusedTime;
-        foreach ((string secret, _) in _entries.ToArray()
-            .Where(entry => entry.Value.FreshUntil < since)
-            .OrderByDescending(static entry => (entry.Value is { Authorizer: not null, HasExpired: false }, entry.Value.FreshUntil))
-            .Skip(UnusedMax))
+        TimeSpan now = Now;
+        IEnumerable<KeyValuePair<string, Entry>> due = _entries.ToArray()
+            .Where(entry => entry.Value.FreshUntil < now - UnusedTime)
+            .OrderByDescending(static entry => entry.Value.FreshUntil)
+            .Skip(UncheckedMax)
+            .Where(entry => entry.Value.NextCheck <= now);
+        foreach ((string secret, Entry entry) in due)
         {
-            Forget(secret);
+            int? status = entry.Authorizer is null || entry.HasExpired ? 403 : await StatusOfAsync(secret).ConfigureAwait(false);
+            if (status == 403)
+            {
+                _entries.TryRemove(KeyValuePair.Create(secret, entry));
+                continue;
+            }
+
+            // Also after a failure, so that one token cannot stop every sweep.
+            _entries.TryUpdate(secret, entry with { NextCheck = now + CheckInterval }, entry);
+            if (status != 200)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <returns>Null after the timeout.</returns>
+    private async Task<int?> StatusOfAsync(string secret)
+    {
+        using var timeout = new CancellationTokenSource(LookupTimeout, time);
+        try
+        {
+            using ApiResponse response = await fetch(secret, timeout.Token).ConfigureAwait(false);
+            return response.Status;
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            return null;
         }
     }
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
 
-    /// <summary>The authorizer is null for an unknown token. The time is on the scale of <see cref="Now"/>.</summary>
+    /// <summary>The authorizer is null for an unknown token. Times are on the scale of <see cref="Now"/>.</summary>
     private sealed record Entry(Authorizer? Authorizer, TimeSpan FreshUntil, DueTime? Expiry)
     {
+        /// <summary>While the token is unused, no sweep asks for it before this time.</summary>
+        public TimeSpan NextCheck { get; init; }
+
         public bool HasExpired => Expiry is { HasPassed: true };
     }
 }

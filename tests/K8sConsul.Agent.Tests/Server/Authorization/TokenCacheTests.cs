@@ -57,21 +57,29 @@ public sealed class TokenCacheTests
     }
 
     [Fact]
-    public async Task Only_the_latest_unused_tokens_are_kept_for_an_outage()
+    public async Task Unused_tokens_are_kept_for_an_outage_unless_they_were_deleted()
     {
         AclCache cache = Cache("extend-cache");
-        for (int i = 0; i <= AclCache.UnusedMax; i++)
+        for (int i = 0; i < AclCache.UncheckedMax + 2; i++)
         {
             await cache.ResolveAsync($"s{i}", default);
             _time.Advance(TimeSpan.FromMilliseconds(1));
         }
 
-        _time.Advance(TimeSpan.FromHours(1));
-        await cache.ResolveAsync("new", default);
+        _respond = static secret => secret is "s1" ? ApiResponse.EmptyWithStatus(403) : Response(new("t", [Policy], ExpiresIn: null));
+        _requests = 0;
+        foreach (string secret in (string[])["new", "newer"])
+        {
+            _time.Advance(TimeSpan.FromMinutes(16));
+            await cache.ResolveAsync(secret, default);
+            await cache.Sweeping.InTimeAsync();
+            cache.Forget(secret);
+        }
 
+        Assert.Equal(4, _requests);
         _respond = static _ => ApiResponse.EmptyWithStatus(500);
-        Assert.NotNull(await cache.ResolveAsync("s1", default));
-        await Assert.ThrowsAsync<ApiRefusedException>(async () => await cache.ResolveAsync("s0", default));
+        Assert.NotNull(await cache.ResolveAsync("s0", default));
+        await Assert.ThrowsAsync<ApiRefusedException>(async () => await cache.ResolveAsync("s1", default));
     }
 
     [Fact]
