@@ -45,7 +45,8 @@ internal sealed partial class LeafCache(
     public int Capacity { get; init; } = 4096;
 
     /// <summary>Leaves that are not in use are kept for an outage, but most of them belonged to pods that have gone.</summary>
-    public int UnusedMax { get; init; } = 256;
+    /// <remarks>They take about 7 MB, and are as many as a terminating gateway can need when it returns.</remarks>
+    public int UnusedMax { get; init; } = 1024;
 
     /// <summary>Blocking readers renew at a random time within this period after a rotation.</summary>
     public TimeSpan RotationSpread { get; init; }
@@ -119,7 +120,6 @@ internal sealed partial class LeafCache(
             return entry;
         }
 
-        ForgetUnused();
         if (_entries.Count >= Capacity)
         {
             // Denied tokens leave entries without a leaf, and replaced tokens leave leaves that expire. Those go first.
@@ -136,6 +136,7 @@ internal sealed partial class LeafCache(
         return _entries[key] = new Entry();
     }
 
+    /// <summary>Runs under the lock when a new leaf has been signed, so nothing is forgotten during an outage.</summary>
     private void ForgetUnused()
     {
         DateTimeOffset now = time.GetUtcNow();
@@ -233,6 +234,11 @@ internal sealed partial class LeafCache(
 
         lock (_lock)
         {
+            if (leaf is not null && entry.LastIndex == 0)
+            {
+                ForgetUnused();
+            }
+
             // After a denial, the token must not get its former leaf either.
             entry.Leaf = reader.Denial is null ? leaf ?? entry.Leaf : null;
             entry.LastIndex = leaf?.Index ?? entry.LastIndex;

@@ -65,7 +65,7 @@ public sealed class LeafCacheTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Only_the_latest_unused_leaves_are_kept()
+    public async Task Only_the_latest_unused_leaves_are_kept_and_none_is_lost_during_an_outage()
     {
         var source = new ApiSource("n1", "dc1", string.Empty);
         await using var cache = new LeafCache(_watch, SignAsync, source, _time, () => _random, NullLogger.Instance) { UnusedMax = 1 };
@@ -75,7 +75,11 @@ public sealed class LeafCacheTests : IAsyncDisposable
             _time.Advance(TimeSpan.FromHours(1));
         }
 
+        _signingStatus = 500;
+        await Assert.ThrowsAsync<ApiRefusedException>(() => IsHitAsync("fourth"));
         Assert.True(await IsHitAsync("second"));
+
+        _signingStatus = 200;
         Assert.False(await IsHitAsync("first"));
 
         async Task<bool> IsHitAsync(string service) =>
