@@ -35,14 +35,10 @@ internal static class SpareEntries
     }
 
     /// <summary>Call it when an entry that is not kept fresh has got its first response. Nothing else ends such entries.</summary>
-    /// <returns>The least recently read of those that are unread, beyond their limit.</returns>
+    /// <returns>Those that nobody has read for <see cref="CacheOptions.IdleTime"/>. Until then, they cost the servers nothing.</returns>
     public static KeyValuePair<string, CacheEntry>[] SurplusOfUnrefreshed(
         IReadOnlyDictionary<string, CacheEntry> entries, CacheOptions options, TimeProvider time) =>
-    [
-        .. entries.Where(other => !other.Value.IsKeptFresh && time.GetElapsedTime(other.Value.LastRead) >= options.UnreadTime)
-            .OrderByDescending(static other => other.Value.LastRead)
-            .Skip(options.SpareEntriesMax),
-    ];
+        [.. entries.Where(other => !other.Value.IsKeptFresh && time.GetElapsedTime(other.Value.LastRead) >= options.IdleTime)];
 
     private static Use UseOf(CacheEntry entry, CacheOptions options, TimeProvider time)
     {

@@ -521,9 +521,9 @@ public sealed class AgentCacheTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Only_the_latest_unread_results_of_prepared_queries_are_kept()
+    public async Task Unread_results_of_prepared_queries_are_kept_for_the_idle_time()
     {
-        _options = _options with { SpareEntriesMax = 1 };
+        _options = _options with { SpareEntriesMax = 1, IdleTime = 3 * _options.UnreadTime };
         foreach (string name in (string[])["a", "b", "c", "d"])
         {
             _time.Advance(_options.UnreadTime);
@@ -532,8 +532,8 @@ public sealed class AgentCacheTests : IAsyncDisposable
             await asked;
         }
 
-        Assert.Equal(2, _cache!.Count);
-        Assert.Equal("200 c HIT age=600", await Ask("/v1/query/c/execute?cached"));
+        Assert.Equal(3, _cache!.Count);
+        Assert.Equal("200 b HIT age=1200", await Ask("/v1/query/b/execute?cached"));
     }
 
     [Fact]
