@@ -1,17 +1,13 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
-using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Registrator.Pods;
 
 namespace K8sConsul.Operator;
 
 /// <summary>Warns the pods that ask for registration on a node without a registrator.</summary>
-/// <remarks>
-/// It lists pods and keeps none, because a watch of all pods would cost memory and CPU in proportion to the cluster. The agents' pods say
-/// which nodes are served, so it needs no permission for nodes.
-/// </remarks>
+/// <remarks>It lists pods and keeps none, because a watch of all pods would cost memory and CPU in proportion to the cluster.</remarks>
 /// <param name="clusters">Those of this installation. Unless one has registrators, nobody has promised to register a pod.</param>
 /// <param name="warn">Is told of each warning at every pass.</param>
 internal sealed partial class AgentlessPodWatcher(
@@ -22,12 +18,6 @@ internal sealed partial class AgentlessPodWatcher(
     TimeProvider time,
     ILogger logger)
 {
-    private const string Unfinished = "spec.nodeName!=,status.phase!=Succeeded,status.phase!=Failed";
-
-    /// <summary>The API server leaves out the pods of this many served nodes. More would make the URL too long for some proxies.</summary>
-    private const int ExcludedNodesMax = 64;
-
-    private static readonly Selection _agents = new($"{ClusterLayout.ClusterLabel},{ClusterLayout.ComponentLabel}=client", Unfinished);
     private static readonly TimeSpan _interval = TimeSpan.FromMinutes(1);
 
     /// <summary>Longer than a DaemonSet needs to make the pod of a new node, or to replace a pod.</summary>
@@ -36,15 +26,20 @@ internal sealed partial class AgentlessPodWatcher(
     /// <summary>How long a new agent's pod may pull its image. On a virtual node it stays pending.</summary>
     private static readonly TimeSpan _startMax = TimeSpan.FromMinutes(5);
 
+    private readonly AgentlessNodes _nodes = new(api, platform);
+
     /// <summary>The nodes that had pods and no registrator at the last pass.</summary>
     private HashSet<string> _unserved = new(StringComparer.Ordinal);
+
+    /// <summary>Returns the agents' pods of each cluster that has a watch. Until one has, it is not known which nodes are served.</summary>
+    public required Func<IEnumerable<IEnumerable<V1Pod>>> AgentPods { get; init; }
 
     /// <summary>Returns null if the namespace is not known. Its default annotations then do not count.</summary>
     public Func<string, V1Namespace?> NamespaceOf { get; init; } = static _ => null;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        // A new leader first lists what its reconciles need, and one that crashes soon does not list all pods at each start.
+        // A new leader first lists what its reconciles need, and one that crashes soon does not repeat a scan at each start.
         await Task.Delay(_interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (!cancellationToken.IsCancellationRequested)
         {
@@ -70,20 +65,19 @@ internal sealed partial class AgentlessPodWatcher(
     public async Task<TimeSpan> CheckAsync(CancellationToken cancellationToken)
     {
         ConsulCluster[] live = [.. clusters().Where(HasRegistrators)];
-        if (live.Length == 0)
+        IEnumerable<V1Pod>[] watches = [.. AgentPods()];
+        if (live.Length == 0 || watches.Length == 0)
         {
             _unserved.Clear();
             return _confirmation;
         }
 
-        HashSet<string> served = new(StringComparer.Ordinal);
-        TimeSpan pause = await api.ScanPodsAsync(platform, _agents, pod => AddIfServing(pod, served), cancellationToken);
-
+        var served = watches.SelectMany(static pods => pods).Where(IsServing).Select(NodeOf).ToHashSet(StringComparer.Ordinal);
         HashSet<string> unserved = new(StringComparer.Ordinal);
+        HashSet<string> servedByOthers = new(StringComparer.Ordinal);
         bool readsEnvironment = live.Any(ReadsEnvironment);
-        IEnumerable<string> excluded =
-            served.Order(StringComparer.Ordinal).Take(ExcludedNodesMax).Select(node => ",spec.nodeName!=" + node);
-        pause += await api.ScanPodsAsync(platform, new Selection(Fields: Unfinished + string.Concat(excluded)), Check, cancellationToken);
+        TimeSpan pause = await _nodes.ScanPodsAsync(served, Check, cancellationToken);
+        unserved.ExceptWith(servedByOthers);
 
         bool hasNew = !unserved.IsSubsetOf(_unserved);
         _unserved = unserved;
@@ -91,18 +85,28 @@ internal sealed partial class AgentlessPodWatcher(
 
         void Check(V1Pod pod)
         {
-            if (pod.Spec.NodeName is not { Length: > 0 } node || served.Contains(node) || pod.Metadata.DeletionTimestamp is not null)
+            if (NodeOf(pod) is not { Length: > 0 } node || served.Contains(node))
             {
                 return;
             }
 
-            unserved.Add(node);
-            if (_unserved.Contains(node))
+            // The watches lack the agents of other installations.
+            if (IsServing(pod))
             {
-                Warn(pod, readsEnvironment);
+                servedByOthers.Add(node);
+            }
+            else if (pod.Metadata.DeletionTimestamp is null)
+            {
+                unserved.Add(node);
+                if (_unserved.Contains(node))
+                {
+                    Warn(pod, readsEnvironment);
+                }
             }
         }
     }
+
+    private static string NodeOf(V1Pod pod) => pod.Spec.NodeName;
 
     /// <summary>Where they are turned off, a registrator of the user's own may serve the pods.</summary>
     private static bool HasRegistrators(ConsulCluster cluster) =>
@@ -111,13 +115,14 @@ internal sealed partial class AgentlessPodWatcher(
     private static bool ReadsEnvironment(ConsulCluster cluster) =>
         cluster.Spec?.Registrator?.Args?.Any(static argument => argument.TrimStart('-') is "read-env" or "read-env=true") == true;
 
-    private void AddIfServing(V1Pod pod, HashSet<string> served)
+    private bool IsServing(V1Pod pod)
     {
+        bool isAgent = pod.GetLabel(ClusterLayout.ClusterLabel) is not null && pod.GetLabel(ClusterLayout.ComponentLabel) == "client";
         bool isStarting = time.GetUtcNow().UtcDateTime - pod.Metadata.CreationTimestamp < _startMax;
-        if (pod.Spec.Containers.Any(static container => container.Name == "registrator") && (pod.Status?.Phase == "Running" || isStarting))
-        {
-            served.Add(pod.Spec.NodeName);
-        }
+        return isAgent
+            && !string.IsNullOrEmpty(NodeOf(pod))
+            && pod.Spec.Containers.Any(static container => container.Name == "registrator")
+            && (pod.Status?.Phase == "Running" || (isStarting && pod.Status?.Phase is null or "Pending"));
     }
 
     private void Warn(V1Pod pod, bool readsEnvironment)

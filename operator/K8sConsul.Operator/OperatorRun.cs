@@ -115,6 +115,7 @@ public static class OperatorRun
         var podEvents = new WarningEvents(new EventRecorder(api, OperatorIdentity.Name, time, loggers.CreateLogger("events")), time);
         var agentless = new AgentlessPodWatcher(api, platform, Own, podEvents.Tell, time, loggers.CreateLogger("pods"))
         {
+            AgentPods = () => scopes.SelectMany(static scope => scope.AgentPods),
             NamespaceOf = name => scopes[0].Namespaces?.Objects.GetValueOrDefault(new ObjectKey(string.Empty, name)),
         };
         await Task.WhenAll(

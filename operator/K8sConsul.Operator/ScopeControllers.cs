@@ -28,6 +28,7 @@ public sealed class ScopeControllers
     private readonly EntityClaims _claims;
     private readonly Informer<ConsulBackup> _backups;
     private readonly Informer<V1Service> _services;
+    private volatile AgentWatches? _agents;
 
     /// <param name="inNamespace">Null: all namespaces.</param>
     public ScopeControllers(KubeApi api, string? inNamespace, TimeProvider time, ILoggerFactory loggers)
@@ -52,6 +53,9 @@ public sealed class ScopeControllers
     /// <summary>Of the whole Kubernetes cluster. Null with namespaced RBAC.</summary>
     public Informer<V1Namespace>? Namespaces { get; init; }
 
+    /// <summary>See <see cref="AgentWatches.Latest"/>. None in a replica that does not lead.</summary>
+    internal IEnumerable<IEnumerable<V1Pod>> AgentPods => _agents?.Latest ?? [];
+
     /// <summary>Runs in every replica, because each of them serves the webhook.</summary>
     public Task WatchAsync(CancellationToken cancellationToken) => Task.WhenAll(
         Clusters.RunAsync(cancellationToken),
@@ -67,6 +71,7 @@ public sealed class ScopeControllers
         using var consul = new ConsulGateway(_loggers.CreateLogger<ConsulGateway>(), _time);
         await using var notes = new NoteWriter(() => _backups.Objects.Values, consul.TellAsync, _time);
         await using var agents = new AgentWatches(_api, _time, _loggers.CreateLogger(KubeResources.Pods.Plural));
+        _agents = agents;
         var controller = new ClusterController(_api, consul, _events, notes, image, _time, _loggers.CreateLogger<ClusterController>())
         {
             Platform = platform,

@@ -48,7 +48,8 @@ metadata:
   {{- else }}
   - {apiGroups: [rbac.authorization.k8s.io], resources: [clusterrolebindings, clusterroles], verbs: [get, create, patch, delete]}
   - {apiGroups: [""], resources: [namespaces], verbs: [get, list, watch]}
-  - {apiGroups: [""], resources: [nodes], verbs: [get]}
+  # "list" finds the nodes without an agent, so that the operator need not read the pods of all others.
+  - {apiGroups: [""], resources: [nodes], verbs: [get, list]}
   # Tells whether the operator of another namespace still runs.
   - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [consul-operator], verbs: [get]}
   {{- end }}

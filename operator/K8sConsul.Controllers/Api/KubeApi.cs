@@ -115,6 +115,17 @@ public sealed class KubeApi : IDisposable
         }
     }
 
+    /// <summary>Counts the objects of all namespaces, and reads only one of them.</summary>
+    /// <returns>Null if the server does not tell.</returns>
+    public async Task<long?> CountAsync<T>(KubeResource<T> resource, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        JsonNode page = await GetJsonAsync(resource.Path(null) + "?limit=1", cancellationToken).ConfigureAwait(false);
+        long listed = page["items"]?.AsArray().Count ?? 0;
+        JsonNode? metadata = page["metadata"];
+        return string.IsNullOrEmpty((string?)metadata?["continue"]) ? listed : listed + (long?)metadata?["remainingItemCount"];
+    }
+
     /// <exception cref="InvalidDataException">An object cannot be decoded; the caller must not take it for absent.</exception>
     public async Task<ResourceList<T>> ListAsync<T>(
         KubeResource<T> resource,

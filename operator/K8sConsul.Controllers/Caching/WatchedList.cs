@@ -30,6 +30,9 @@ public sealed class WatchedList<T>(
     private readonly ChangeSignal _changes = new();
     private volatile Watch? _watch;
 
+    /// <summary>What the watch has reported so far, which may be out of date. Any task may read it. Null: there is no watch.</summary>
+    public IEnumerable<T>? Latest => _watch?.Informer.Objects.Values;
+
     /// <param name="revision">Changes whenever the caller needs a list that is not behind the API server.</param>
     /// <returns>Objects that callers share, and must not change.</returns>
     /// <exception cref="InvalidDataException">An object cannot be decoded.</exception>

@@ -18,6 +18,9 @@ internal sealed class AgentWatches(KubeApi api, TimeProvider time, ILogger logge
     /// <summary>Gets the cluster of each pod that changes.</summary>
     public Action<ObjectKey>? Changed { get; set; }
 
+    /// <summary>The pods of each cluster that has a watch. Any task may read them, and they may be out of date.</summary>
+    public IEnumerable<IEnumerable<V1Pod>> Latest => _lists.Values.Select(static list => list.Latest).OfType<IEnumerable<V1Pod>>();
+
     /// <param name="certificate">The servers' Secret, which is written after that of the agents. Null: there is none.</param>
     public Task<IReadOnlyList<V1Pod>> ReadAsync(
         ClusterLayout layout, V1DaemonSet agents, V1Secret? certificate, CancellationToken cancellationToken)

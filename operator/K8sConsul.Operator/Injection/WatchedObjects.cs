@@ -8,7 +8,10 @@ namespace K8sConsul.Operator.Injection;
 internal static class WatchedObjects
 {
     /// <summary>The average rate of a scan that repeats, so that 150,000 pods are listed every 25 minutes.</summary>
-    private const int PodsPerSecond = 100;
+    private const int ObjectsPerSecond = 100;
+
+    /// <summary>How long to pause after a scan that repeats.</summary>
+    public static TimeSpan PauseAfter(int objects) => TimeSpan.FromSeconds(objects / ObjectsPerSecond);
 
     /// <summary>Lists the readable objects of all namespaces that the operator watches.</summary>
     /// <param name="unreadable">Receives the metadata of the others.</param>
@@ -52,6 +55,6 @@ internal static class WatchedObjects
             visit(pod);
             return null;
         });
-        return TimeSpan.FromSeconds(count / PodsPerSecond);
+        return PauseAfter(count);
     }
 }
