@@ -32,13 +32,15 @@ internal sealed class ObjectServer : IAsyncDisposable
     /// <summary>Such as "GET /version".</summary>
     public ConcurrentQueue<string> Requests { get; } = new();
 
+    public string Address => _server.Urls.Single();
+
     public KubeApi Api { get; private set; } = null!;
 
     public static async Task<ObjectServer> StartAsync(TimeProvider? cacheTime = null)
     {
         var started = new ObjectServer();
         await started._server.StartAsync();
-        started.Api = new KubeApi(new KubernetesClientConfiguration { Host = started._server.Urls.Single() }, "test", cacheTime);
+        started.Api = new KubeApi(new KubernetesClientConfiguration { Host = started.Address }, "test", cacheTime);
         return started;
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using k8s.Models;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
@@ -23,7 +24,8 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
     private readonly ChangedServices _changed = new();
     private readonly HashSet<(ObjectKey Service, string Uid, string Message)> _reported = [];
 
-    /// <summary>The node's instances after the last reconcile, so that a change needs no read of them all. Null after a failure.</summary>
+    /// <summary>The node's instances after the last reconcile, so that a change needs no read of them all.</summary>
+    /// <remarks>Null after any failure but a refused registration, which can repeat for ever.</remarks>
     private KnownCatalog? _known;
 
     /// <summary>When all Services were last compared with the catalog, and with which mesh.</summary>
@@ -77,7 +79,7 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
         known ??= await ReadAsync(consul, stop).ConfigureAwait(false);
         HashSet<ObjectKey> changed = _changed.Take(watches.Services.Objects.Values);
         IReadOnlyDictionary<ObjectKey, V1Service> services = watches.Services.Objects;
-        changed.UnionWith(isResync ? services.Keys : []);
+        changed.UnionWith(isResync ? services.Keys : known.Unsettled);
         var state = new KubeState(
             watches.Slices.Objects.Values.Where(slice => changed.Contains(KubeState.ServiceOf(slice))),
             watches.Nodes.Objects.Values,
@@ -87,17 +89,17 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
         };
 
         List<(V1Service Service, string Message)> warnings = [];
-        IEnumerable<CatalogPlan> plans = changed.Select(key => known.Plan(key, InstancesOf(key)));
-        bool isComplete = await ApplyAsync(consul, plans, isResync ? known.RemoveUnwanted : () => [], stop).ConfigureAwait(false);
+        IEnumerable<(ObjectKey, CatalogPlan)> plans = changed.Select(key => (key, known.Plan(key, InstancesOf(key))));
+        bool hasRemoved = await ApplyAsync(consul, known, plans, isResync, stop).ConfigureAwait(false);
         await ReportAsync(changed, warnings, stop).ConfigureAwait(false);
-        _known = isComplete ? known : null;
+        _known = hasRemoved ? known : null;
         if (isResync)
         {
             _resync = (context.Time.GetTimestamp(), mesh?.ToJson());
             _reported.RemoveWhere(one => !services.ContainsKey(one.Service));
         }
 
-        return isComplete;
+        return hasRemoved && known.Unsettled.Count == 0;
 
         List<CatalogInstance> InstancesOf(ObjectKey key) => services.TryGetValue(key, out V1Service? service)
             ? new ServiceInstances(service, _settings, message => warnings.Add((service, message))).Translate(state)
@@ -105,38 +107,52 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
     }
 
     /// <summary>Removals come after the registrations of all Services, because two of them can have the same name in Consul.</summary>
-    /// <param name="unwanted">Returns further IDs to deregister, after all plans are made.</param>
+    /// <param name="isResync">The plans are those of all Services, so every other own instance is removed.</param>
+    /// <returns>Whether all removals have succeeded.</returns>
     private async Task<bool> ApplyAsync(
-        ReloadableClient consul, IEnumerable<CatalogPlan> plans, Func<List<string>> unwanted, CancellationToken stop)
+        ReloadableClient consul, KnownCatalog known, IEnumerable<(ObjectKey, CatalogPlan)> plans, bool isResync, CancellationToken stop)
     {
-        bool isComplete = true;
-        List<CatalogInstance> batch = [];
+        List<(ObjectKey, CatalogInstance)> batch = [];
         List<string> checks = [];
         List<string> instances = [];
-        foreach (CatalogPlan plan in plans)
+        foreach ((ObjectKey service, CatalogPlan plan) in plans)
         {
             plan.Conflicts.ForEach(id => LogConflict(context.Logger, id));
-            isComplete &= plan.Conflicts.Count == 0;
-            batch.AddRange(plan.Register);
+            batch.AddRange(plan.Register.Select(instance => (service, instance)));
             checks.AddRange(plan.RemoveChecks);
             instances.AddRange(plan.Deregister);
             if (batch.Count >= BatchInstances)
             {
-                isComplete &= await RegisterAsync(consul, batch, stop).ConfigureAwait(false);
+                await RegisterAsync(consul, known, batch, stop).ConfigureAwait(false);
                 batch.Clear();
             }
         }
 
-        isComplete &= await RegisterAsync(consul, batch, stop).ConfigureAwait(false);
-        return await RemoveAsync(consul, checks, [.. instances, .. unwanted()], stop).ConfigureAwait(false) && isComplete;
+        await RegisterAsync(consul, known, batch, stop).ConfigureAwait(false);
+        instances.AddRange(isResync ? known.RemoveUnwanted() : []);
+        return await RemoveAsync(consul, checks, instances, stop).ConfigureAwait(false);
     }
 
-    private Task<bool> RegisterAsync(ReloadableClient consul, List<CatalogInstance> instances, CancellationToken stop) => _loop.WriteAsync(
-        "register",
-        instances,
-        instance => instance.Id,
-        (instance, cancellation) => consul.SendAsync(CatalogApi.Register(instance.ToRegistration(_settings.NodeName)), cancellation),
-        stop);
+    private async Task RegisterAsync(
+        ReloadableClient consul, KnownCatalog known, List<(ObjectKey Service, CatalogInstance Instance)> batch, CancellationToken stop)
+    {
+        ConcurrentBag<string> written = [];
+        await _loop.WriteAsync("register", batch.Select(static one => one.Instance), static one => one.Id, WriteAsync, stop)
+            .ConfigureAwait(false);
+        foreach ((ObjectKey service, CatalogInstance refused) in batch.ExceptBy(written, IdOf, StringComparer.Ordinal))
+        {
+            known.NoteRefusal(service, refused.Id);
+        }
+
+        static string IdOf((ObjectKey Service, CatalogInstance Instance) one) => one.Instance.Id;
+
+        async Task WriteAsync(CatalogInstance instance, CancellationToken cancellationToken)
+        {
+            CatalogRegistration registration = instance.ToRegistration(_settings.NodeName);
+            await consul.SendAsync(CatalogApi.Register(registration), cancellationToken).ConfigureAwait(false);
+            written.Add(instance.Id);
+        }
+    }
 
     private async Task<bool> RemoveAsync(ReloadableClient consul, List<string> checks, List<string> instances, CancellationToken stop)
     {

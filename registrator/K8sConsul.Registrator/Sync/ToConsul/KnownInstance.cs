@@ -9,6 +9,9 @@ namespace K8sConsul.Registrator.Sync.ToConsul;
 /// <param name="IsReady">The status of its readiness check; null if it has none.</param>
 internal sealed record KnownInstance(string Id, bool IsOwn, long Fingerprint, bool? IsReady)
 {
+    /// <summary>Matches no service.</summary>
+    public const long UnknownFingerprint = 0;
+
     public static KnownInstance Of(CatalogInstance instance, string owner) =>
         new(instance.Id, instance.Owner == owner, FingerprintOf(instance.Service), instance.IsReady);
 

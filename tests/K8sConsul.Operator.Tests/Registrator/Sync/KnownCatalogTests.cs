@@ -44,6 +44,26 @@ public sealed class KnownCatalogTests
         CatalogInstance RandomInstance(string id) => Instance(id, random.Next(2), new bool?[] { null, true, false }[random.Next(3)], "me");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_refused_instance_is_written_again_or_removed_because_the_write_may_have_had_its_effect(bool isStillWanted)
+    {
+        var service = new ObjectKey("shop", "web");
+        var known = new KnownCatalog(new(StringComparer.Ordinal), "me");
+        CatalogInstance accepted = Instance("accepted", port: 1, isReady: true, "me");
+        CatalogInstance refused = Instance("refused", port: 1, isReady: true, "me");
+        known.Plan(service, [accepted, refused]);
+        known.NoteRefusal(service, refused.Id);
+        Assert.Equal([service], known.Unsettled);
+
+        CatalogPlan plan = known.Plan(service, isStillWanted ? [accepted, refused] : [accepted]);
+
+        Assert.Equal(isStillWanted ? (1, 0) : (0, 1), (plan.Register.Count, plan.Deregister.Count));
+        Assert.Equal(["refused"], plan.Register.Select(static instance => instance.Id).Concat(plan.Deregister));
+        Assert.Empty(known.Unsettled);
+    }
+
     [Fact]
     public void A_change_marks_only_the_Services_that_it_can_affect()
     {
