@@ -9,7 +9,7 @@ public sealed class GossipChangeTests
     [InlineData("false")]
     public async Task A_new_agent_joins_while_a_rotation_of_the_gossip_key_waits_for_a_server(string encryption)
     {
-        using var world = new World(new SeededRandom(1), nodes: 3, hasLocalVolumes: true, "image: v1, agents: {maxUnavailable: 1}");
+        await using var world = new World(new SeededRandom(1), nodes: 3, hasLocalVolumes: true, "image: v1, agents: {maxUnavailable: 1}");
         await world.RunUntilAsync(() => world.Cluster.Status?.Phase == "Ready");
         ConsulProcess leader = world.Consul.Leader!;
         string former = leader.Keyring![0];
@@ -31,7 +31,7 @@ public sealed class GossipChangeTests
     [Fact]
     public async Task Encryption_is_turned_off_although_a_server_has_stored_the_key_before_the_first_election()
     {
-        using var world = new World(new SeededRandom(1), nodes: 3, hasLocalVolumes: true, "image: v1, agents: {maxUnavailable: 1}");
+        await using var world = new World(new SeededRandom(1), nodes: 3, hasLocalVolumes: true, "image: v1, agents: {maxUnavailable: 1}");
         world.Stop(world.Nodes[2]);
         await world.RunUntilAsync(() => world.Consul.Servers.Any());
 

@@ -14,7 +14,7 @@ public sealed class LostKubeletTests
     [InlineData(5)]
     public async Task The_stages_of_TLS_wait_for_the_server(int servers)
     {
-        using World world = await StartAsync(servers);
+        await using World world = await StartAsync(servers);
         SimulatedNode node = LastServer(world).Node!;
         world.StopKubelet(node);
 
@@ -31,7 +31,7 @@ public sealed class LostKubeletTests
     [Fact]
     public async Task It_is_found_that_stages_which_go_on_without_the_server_cut_it_off()
     {
-        using World world = await StartAsync(servers: 5);
+        await using World world = await StartAsync(servers: 5);
         world.Consul.HidesLiveServers = true;
         world.StopKubelet(LastServer(world).Node!);
 
@@ -44,7 +44,7 @@ public sealed class LostKubeletTests
     [Fact]
     public async Task A_new_image_reaches_four_of_five_servers()
     {
-        using World world = await StartAsync(servers: 5);
+        await using World world = await StartAsync(servers: 5);
         SimulatedPod left = LastServer(world);
         world.StopKubelet(left.Node!);
 
@@ -57,7 +57,7 @@ public sealed class LostKubeletTests
     [Fact]
     public async Task The_quorum_returns_after_a_removed_server_has_become_a_voter_again()
     {
-        using World world = await StartAsync(servers: 2);
+        await using World world = await StartAsync(servers: 2);
         SimulatedPod removed = LastServer(world);
         world.StopKubelet(removed.Node!);
         world.Change("servers: {replicas: 1}");

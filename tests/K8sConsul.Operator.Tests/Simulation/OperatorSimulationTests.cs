@@ -32,7 +32,7 @@ public sealed class OperatorSimulationTests
     [Fact]
     public async Task It_finds_that_one_absent_agent_stops_a_rollout_that_is_left_to_Kubernetes()
     {
-        using var scenario = new Scenario(seed: 2);
+        await using var scenario = new Scenario(seed: 2);
         LeaveAgentsToKubernetes(scenario.World);
 
         ViolationException found = await Assert.ThrowsAsync<ViolationException>(scenario.RunAsync);
@@ -43,6 +43,8 @@ public sealed class OperatorSimulationTests
     /// <summary>Plants the fault of release 2.2, whose operator replaced no working agent.</summary>
     private static void LeaveAgentsToKubernetes(World world)
     {
+        // A watch would wait for the deletions that are dropped here, on a clock that stands still.
+        world.Operator.WatchesAgents = false;
         Action<string> delete = world.Api.OnPodDeletion;
         world.Api.OnPodDeletion = name =>
         {
@@ -55,7 +57,7 @@ public sealed class OperatorSimulationTests
 
     private static async Task RunAsync(int seed)
     {
-        using var scenario = new Scenario((ulong)seed);
+        await using var scenario = new Scenario((ulong)seed);
         try
         {
             await scenario.RunAsync();

@@ -3,7 +3,7 @@ using K8sConsul.Gossip;
 namespace K8sConsul.Operator.Tests.Simulation;
 
 /// <summary>One run: random troubles, then a good spec while the nodes stay as they are, and then the return of all nodes.</summary>
-internal sealed class Scenario : IDisposable
+internal sealed class Scenario : IAsyncDisposable
 {
     private const int TroubledSteps = 150;
     private const int StepsPerTrouble = 10;
@@ -65,7 +65,7 @@ internal sealed class Scenario : IDisposable
         await ReachAsync(goals.LackOfRest, "the cluster does not catch up");
     }
 
-    public void Dispose() => World.Dispose();
+    public ValueTask DisposeAsync() => World.DisposeAsync();
 
     private async Task ReachAsync(Func<string?> lackOf, string violation)
     {

@@ -9,13 +9,14 @@ using K8sConsul.Controllers.Api;
 
 namespace K8sConsul.Operator.Tests.Simulation;
 
-/// <summary>An API server without a socket. It validates nothing, and has no watches.</summary>
+/// <summary>An API server without a socket. It validates nothing, and a watch begins at the present version.</summary>
 internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
 {
     public const string Namespace = "default";
     public const string TemplateGeneration = "deprecated.daemonset.template.generation";
 
     private readonly SortedDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly List<SimulatedWatch> _watches = [];
     private readonly Lock _lock = new();
 
     /// <summary>Grows with each change.</summary>
@@ -26,6 +27,9 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
 
     /// <summary>Called when a client's write has had its effect.</summary>
     public Action OnWrite { get; set; } = static () => { };
+
+    /// <summary>The label selector of each list.</summary>
+    public List<string> Lists { get; } = [];
 
     public KubeApi Connect() => new(new HttpClient(this, disposeHandler: false) { BaseAddress = new Uri("http://api.invalid/") }, "test");
 
@@ -54,6 +58,17 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
     public void Remove<T>(KubeResource<T> resource, string name)
         where T : class, IKubernetesObject<V1ObjectMeta> => Remove(resource.Path(Namespace, name));
 
+    public async Task DeliverChangesAsync()
+    {
+        foreach (SimulatedWatch watch in _watches.ToArray())
+        {
+            if (!await watch.DeliverAsync())
+            {
+                _watches.Remove(watch);
+            }
+        }
+    }
+
     public static JsonObject ToJson(object content) => JsonNode.Parse(KubernetesJson.Serialize(content))!.AsObject();
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -62,6 +77,12 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
         string? body = request.Content is null ? null : await request.Content.ReadAsStringAsync(cancellationToken);
         lock (_lock)
         {
+            if (request.RequestUri is { } uri && uri.Query.StartsWith("?watch=", StringComparison.Ordinal))
+            {
+                _watches.Add(new SimulatedWatch(FilterOf(uri)));
+                return new HttpResponseMessage(HttpStatusCode.OK) { Content = _watches[^1].Open() };
+            }
+
             (HttpStatusCode code, string text) = Handle(request, body is null ? [] : JsonNode.Parse(body)!.AsObject());
             if (request.Method != HttpMethod.Get)
             {
@@ -85,7 +106,7 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
         string path = string.Join('/', parts.Take(plural + 2));
         if (parts.Length == plural + 1)
         {
-            return request.Method == HttpMethod.Post ? Create(path, body) : List(path, uri);
+            return request.Method == HttpMethod.Post ? Create(path, body) : List(uri);
         }
 
         Entry? live = _entries.GetValueOrDefault(path);
@@ -123,15 +144,22 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
         return _entries.ContainsKey(path) ? Refusal(HttpStatusCode.Conflict) : (HttpStatusCode.Created, Store(path, body).Text);
     }
 
-    private (HttpStatusCode, string) List(string collection, Uri uri)
+    private (HttpStatusCode, string) List(Uri uri)
     {
-        string selector = HttpUtility.ParseQueryString(uri.Query)["labelSelector"] ?? "";
-        string[][] terms = [.. selector.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(static term => term.Split('='))];
-        IEnumerable<string> items = _entries
-            .Where(pair => pair.Key.StartsWith(collection + "/", StringComparison.Ordinal))
-            .Where(pair => terms.All(term => (string?)pair.Value.Json["metadata"]!["labels"]?[term[0]] == term[1]))
-            .Select(static pair => pair.Value.Text);
-        return (HttpStatusCode.OK, $$"""{"metadata": {}, "items": [{{string.Join(',', items)}}]}""");
+        Lists.Add(SelectorOf(uri));
+        Func<string, JsonObject, bool> selects = FilterOf(uri);
+        IEnumerable<string> items = _entries.Where(pair => selects(pair.Key, pair.Value.Json)).Select(static pair => pair.Value.Text);
+        return (HttpStatusCode.OK, $$"""{"metadata": {"resourceVersion": "{{Version}}"}, "items": [{{string.Join(',', items)}}]}""");
+    }
+
+    private static string SelectorOf(Uri uri) => HttpUtility.ParseQueryString(uri.Query)["labelSelector"] ?? "";
+
+    private static Func<string, JsonObject, bool> FilterOf(Uri uri)
+    {
+        string prefix = uri.AbsolutePath.TrimStart('/') + "/";
+        string[][] terms = [.. SelectorOf(uri).Split(',', StringSplitOptions.RemoveEmptyEntries).Select(static term => term.Split('='))];
+        return (path, content) => path.StartsWith(prefix, StringComparison.Ordinal)
+            && terms.All(term => (string?)content["metadata"]!["labels"]?[term[0]] == term[1]);
     }
 
     private (HttpStatusCode, string) Apply(string path, Entry? live, JsonObject body, bool isStatus)
@@ -192,12 +220,17 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
                 hasSameTemplate ? (string?)former!["annotations"]![TemplateGeneration] : metadata["generation"]!.ToString();
         }
 
+        _watches.ForEach(watch => watch.Note(live is null ? "ADDED" : "MODIFIED", path, content));
         return _entries[path] = new Entry(content) { Applied = live?.Applied };
     }
 
     private void Remove(string path)
     {
-        _entries.Remove(path);
+        if (_entries.Remove(path, out Entry? removed))
+        {
+            _watches.ForEach(watch => watch.Note("DELETED", path, removed.Json));
+        }
+
         Version++;
     }
 

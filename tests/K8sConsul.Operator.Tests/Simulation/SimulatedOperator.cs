@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Operator.Tests.Simulation;
 
 /// <summary>Runs the real <see cref="ClusterController"/>, and kills it between two writes. Its log goes into the history.</summary>
-internal sealed class SimulatedOperator(World world) : ILogger<ClusterController>, IDisposable
+internal sealed class SimulatedOperator(World world) : ILogger<ClusterController>, IAsyncDisposable
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(10);
 
@@ -16,6 +16,12 @@ internal sealed class SimulatedOperator(World world) : ILogger<ClusterController
     private DateTime _lastRun;
     private long _seenVersion;
     private int? _writesLeft;
+
+    /// <summary>False: each reconcile lists the agents' pods. Set it before the first step.</summary>
+    public bool WatchesAgents { get; set; } = true;
+
+    /// <summary>The watch of the agents' pods shows only what had happened at the end of the last reconcile.</summary>
+    public bool HasLateWatch { get; set; }
 
     public void KillAfter(int writes) => _writesLeft = writes;
 
@@ -30,6 +36,11 @@ internal sealed class SimulatedOperator(World world) : ILogger<ClusterController
         _seenVersion = world.Api.Version;
         _lastRun = world.Now;
         _controller ??= Start();
+        if (!HasLateWatch)
+        {
+            await world.Api.DeliverChangesAsync();
+        }
+
         using var life = new CancellationTokenSource();
         world.Api.OnWrite = () =>
         {
@@ -47,10 +58,11 @@ internal sealed class SimulatedOperator(World world) : ILogger<ClusterController
             // The controller has logged its failure, and the kill is logged below.
         }
 
+        await world.Api.DeliverChangesAsync();
         if (life.IsCancellationRequested)
         {
             world.Log("the operator is killed");
-            _controller = null;
+            await StopAsync();
             _writesLeft = null;
             _startsAt = world.Now + TimeSpan.FromSeconds(world.Random.Next(30));
         }
@@ -58,7 +70,11 @@ internal sealed class SimulatedOperator(World world) : ILogger<ClusterController
         return _controller is not null;
     }
 
-    public void Dispose() => _api.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        _api.Dispose();
+    }
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
@@ -73,6 +89,19 @@ internal sealed class SimulatedOperator(World world) : ILogger<ClusterController
     {
         var events = new EventRecorder(_api, "consul-operator", world.Time, this);
         var notes = new NoteWriter(static () => [], static (_, _, _) => Task.CompletedTask, world.Time);
-        return new ClusterController(_api, new SimulatedGateway(world), events, notes, "v0", world.Time, this);
+        return new ClusterController(_api, new SimulatedGateway(world), events, notes, "v0", world.Time, this)
+        {
+            AgentWatches = WatchesAgents ? new AgentWatches(_api, world.Time, this) : null,
+        };
+    }
+
+    private async Task StopAsync()
+    {
+        if (_controller?.AgentWatches is { } watches)
+        {
+            await watches.DisposeAsync();
+        }
+
+        _controller = null;
     }
 }

@@ -9,7 +9,7 @@ public sealed class TlsChangeTests
     public async Task A_pod_on_a_lost_node_brings_no_stage_back_when_the_StatefulSet_is_made_again()
     {
         const string Spec = "image: v1, servers: {replicas: 5}, tls: {mode: auto}, agents: {maxUnavailable: 1}";
-        using var world = new World(new SeededRandom(1), nodes: 5, hasLocalVolumes: true, Spec);
+        await using var world = new World(new SeededRandom(1), nodes: 5, hasLocalVolumes: true, Spec);
         await world.RunUntilAsync(() => world.Cluster.Status?.Phase == "Ready");
         world.Stop(world.Nodes[^1]);
         world.Change("tls: {mode: 'off'}");

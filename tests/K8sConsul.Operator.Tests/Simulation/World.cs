@@ -9,7 +9,7 @@ using K8sConsul.Operator.Tests.Reconciliation;
 namespace K8sConsul.Operator.Tests.Simulation;
 
 /// <summary>One ConsulCluster in a model of Kubernetes. Only the operator is real. All chance comes from the seed.</summary>
-internal sealed class World : IDisposable
+internal sealed class World : IAsyncDisposable
 {
     public const string Name = "consul";
     public const string Servers = Name + "-server";
@@ -256,9 +256,9 @@ internal sealed class World : IDisposable
         return parsed;
     }
 
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
-        Operator.Dispose();
+        await Operator.DisposeAsync();
         Api.Dispose();
     }
 
