@@ -25,6 +25,9 @@ namespace K8sConsul.Server.RpcServer;
 /// </summary>
 internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
 {
+    /// <summary>Three for each node of the largest Kubernetes cluster. The memory budget may allow fewer.</summary>
+    private const int ConnectionsMax = 15_000;
+
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ServiceProvider _services;
@@ -41,6 +44,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
         var application = new ApplicationBuilder(_services);
         application.UseRouting();
         application.Use(new RpcAuthorization(options, loggers.CreateLogger<RpcAuthorization>()).InvokeAsync);
+        application.Use(ConnectionAdmission.RefuseStreamsAsync);
         application.Use(new RpcBodyAdmission(options.Memory).InvokeAsync);
         application.UseEndpoints(endpoints =>
         {
@@ -64,6 +68,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
             listen.Use(new ConnectionsPerClient(
                 options.ConnectionsPerClientMax, "rpc_max_conns_per_client", TimeProvider.System, loggers.CreateLogger<RpcHost>()).Guard);
             listen.Use(new SilentConnections(options.HandshakeTimeout, TimeProvider.System).Guard);
+            listen.Use(new ConnectionAdmission(options, TimeProvider.System, loggers.CreateLogger<ConnectionAdmission>()).Guard);
             listen.Use(new HashiCorpConnections(options.Tls, TimeProvider.System, loggers.CreateLogger<HashiCorpConnections>()).Guard);
             if (options.Tls is { } tls)
             {
@@ -166,7 +171,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
         kestrel.Limits.Http2.InitialConnectionWindowSize = 4 * 1024 * 1024;
         kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
         kestrel.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
-        kestrel.Limits.MaxConcurrentConnections = 4096 + options.DirectCallsMax;
+        kestrel.Limits.MaxConcurrentConnections = ConnectionsMax + options.DirectCallsMax;
 
         // Kestrel's limits on slow and large HTTP requests do not suit streams, whose messages have their own size limit.
         kestrel.Limits.MaxRequestBodySize = null;

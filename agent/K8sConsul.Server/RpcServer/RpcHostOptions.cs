@@ -26,8 +26,11 @@ internal sealed record RpcHostOptions
     /// <summary>The limit of direct calls, each of which has a connection. Further callers use HTTP/2.</summary>
     public int DirectCallsMax { get; init; } = 512;
 
-    /// <summary>Admits the bodies of forwarded requests.</summary>
+    /// <summary>Admits connections, and the bodies of forwarded requests.</summary>
     public MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess(TimeProvider.System);
+
+    /// <summary>Whether a server of this datacenter has the address. Its connections are not refused for lack of memory.</summary>
+    public Predicate<IPAddress> IsServer { get; init; } = static _ => false;
 
     /// <summary>When this is null, only plaintext connections are accepted.</summary>
     public IRpcTls? Tls { get; init; }

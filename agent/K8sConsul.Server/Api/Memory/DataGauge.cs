@@ -2,7 +2,7 @@ namespace K8sConsul.Api.Memory;
 
 /// <summary>
 /// Knows how much memory the agent's data takes, and decides whether it may grow. The data is all that survives a garbage collection and
-/// belongs to no request or subscription: the state, views, caches, and the program's own objects. Any thread may call it.
+/// belongs to no request or subscription: the state, views, caches, connections, and the program's own objects. Thread-safe.
 /// </summary>
 /// <remarks>
 /// The size is what the last collection left, plus the estimates of the writes since. That errs on the high side, because it includes old
@@ -10,6 +10,9 @@ namespace K8sConsul.Api.Memory;
 /// </remarks>
 public sealed class DataGauge
 {
+    /// <summary>The heap that an agent keeps, as measured: 27 KiB for its connection, 5 for TLS, and 16 for its stream.</summary>
+    private const int ConnectionBytes = 48 * 1024;
+
     /// <summary>The least time between two full collections that writes ask for.</summary>
     private static readonly TimeSpan CollectionPauseMin = TimeSpan.FromMilliseconds(500);
 
@@ -40,6 +43,9 @@ public sealed class DataGauge
     /// <summary>The value of <see cref="IHeap.AllocatedBytes"/> after the last full collection that was asked for.</summary>
     private long _allocatedAfterFull;
 
+    private long _confirmedBytes;
+    private int _connections;
+
     /// <summary>The last full collection that was asked for; it may still run.</summary>
     private Task<FullCollection>? _full;
 
@@ -59,6 +65,11 @@ public sealed class DataGauge
 
     /// <summary>The size as last known. See <see cref="Refresh"/>.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
+
+    /// <summary>The size after the last full collection that was asked for, however old that is. Zero before the first.</summary>
+    public long ConfirmedBytes => Volatile.Read(ref _confirmedBytes);
+
+    private long ConnectionsBytes => (long)Volatile.Read(ref _connections) * ConnectionBytes;
 
     /// <summary>Less garbage is not worth a collection. So a heap that is full of live objects does not stop all large bodies.</summary>
     private long GarbageBytesMin => _shares.HeapBytes / 50;
@@ -106,14 +117,36 @@ public sealed class DataGauge
     {
         lock (_lock)
         {
-            if (_full is { IsCompletedSuccessfully: true, Result: var last } && _time.GetElapsedTime(last.Ended) < _confirmedPeriod)
+            if (!IsConfirmed())
             {
-                return last.DataBytes;
+                _ = CollectAsync();
+                return null;
             }
 
-            _ = CollectAsync();
+            return ConfirmedBytes;
+        }
+    }
+
+    /// <summary>Counts a connection of the RPC port that has opened, or with -1, one that has closed.</summary>
+    public void CountConnection(int change) => Interlocked.Add(ref _connections, change);
+
+    /// <summary>Decides whether a further agent may stay connected. Connections are measured as a part of the data.</summary>
+    /// <returns>Null if its connection fits; otherwise the cause.</returns>
+    public async ValueTask<string?> AdmitConnectionAsync()
+    {
+        long limit = _shares.DataBytesMaxForConnection;
+        if (ConnectionsBytes < _shares.ConnectionBytesMin || TryGrow(ConnectionBytes, limit))
+        {
             return null;
         }
+
+        // Refused agents try again and again, so they rely on a collection for longer than writes do.
+        if (!IsConfirmed() || ConfirmedBytes + ConnectionBytes <= limit)
+        {
+            await CollectAsync().ConfigureAwait(false);
+        }
+
+        return TryGrow(ConnectionBytes, limit) ? null : DescribeFull(limit, "add servers or delete data");
     }
 
     /// <summary>Counts the growth if it surely fits. This is the path of every write, so it takes no lock.</summary>
@@ -139,11 +172,17 @@ public sealed class DataGauge
         }
 
         CountRefusal();
+        throw new ApiRefusedException(503, DescribeFull(limit, remedy));
+    }
+
+    private string DescribeFull(long limit, string remedy)
+    {
         string container = MemoryText.Mebibytes(MemoryShares.ContainerForHeap(_shares.HeapBytes));
-        throw new ApiRefusedException(
-            503,
-            $"Not enough memory: the data has reached the {MemoryText.Mebibytes(limit)} that it may take with a memory limit of "
-            + $"{container}; {remedy}, or raise the limit of all servers");
+        string text = $"Not enough memory: the data has reached the {MemoryText.Mebibytes(limit)} that it may take with a memory limit of "
+            + $"{container}; {remedy}, or raise the limit of all servers";
+        return ConnectionsBytes < _shares.ConnectionBytesMin
+            ? text
+            : $"{text}. About {MemoryText.Mebibytes(ConnectionsBytes)} of the data are the connections of agents";
     }
 
     /// <summary>Counts a value that replaces another. That takes memory for as long as an older version of the state is in use.</summary>
@@ -250,6 +289,14 @@ public sealed class DataGauge
         }
     }
 
+    private bool IsConfirmed()
+    {
+        lock (_lock)
+        {
+            return _full is { IsCompletedSuccessfully: true, Result: var last } && _time.GetElapsedTime(last.Ended) < _confirmedPeriod;
+        }
+    }
+
     /// <summary>All callers share the next collection.</summary>
     private Task<FullCollection> CollectAsync()
     {
@@ -272,7 +319,9 @@ public sealed class DataGauge
         await _heap.CollectAsync().ConfigureAwait(false);
         Volatile.Write(ref _collections, _heap.Collections);
         Volatile.Write(ref _allocatedAfterFull, _heap.AllocatedBytes);
-        return new FullCollection(Measure(_heap.SurvivedBytes), _time.GetTimestamp(), _time.GetElapsedTime(started));
+        long dataBytes = Measure(_heap.SurvivedBytes);
+        Volatile.Write(ref _confirmedBytes, dataBytes);
+        return new FullCollection(dataBytes, _time.GetTimestamp(), _time.GetElapsedTime(started));
     }
 
     private TimeSpan PauseLeft(FullCollection last)

@@ -13,6 +13,7 @@ public readonly record struct MemoryShares(long HeapBytes)
 
     private const int DataPercent = 72;
     private const int LargeGrowthPercent = 68;
+    private const int ConnectionPercent = 70;
     private const int ReplacementPercent = 76;
     private const int GarbagePercent = 76;
 
@@ -24,6 +25,12 @@ public readonly record struct MemoryShares(long HeapBytes)
 
     /// <summary>The data does not grow beyond this size.</summary>
     public long DataBytesMax => Percent(DataPercent);
+
+    /// <summary>New connections of agents stop earlier than small writes, so that they leave room for registrations.</summary>
+    public long DataBytesMaxForConnection => Percent(ConnectionPercent);
+
+    /// <summary>Connections may always take this much, so that a full server can be reached, also to delete data.</summary>
+    public long ConnectionBytesMin => HeapBytes / 16;
 
     /// <summary>Sessions, logins and locks keep applications running, so they may take the data up to this size.</summary>
     public long EssentialDataBytesMax => Percent(EssentialGrowthPercent);
@@ -43,7 +50,7 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <summary>The part of the reserve for the large bodies of check results, deregistrations, sessions and logins.</summary>
     public long EssentialWriteBytesMax => HeapBytes / 32;
 
-    /// <summary>The part of the reserve for the large responses that subscription streams are writing.</summary>
+    /// <summary>The part of the reserve for the responses that subscription streams are writing. Beyond it, they are small.</summary>
     public long SubscriptionSendBytesMax => HeapBytes / 64;
 
     /// <summary>The part of a client agent's data for the records of its views. Their rendered responses get a quarter as much.</summary>
