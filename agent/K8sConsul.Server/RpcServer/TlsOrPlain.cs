@@ -17,7 +17,8 @@ internal sealed partial class TlsOrPlain(IRpcTls tls, TimeSpan timeout, ILogger<
 
     public ConnectionDelegate Guard(ConnectionDelegate next)
     {
-        ConnectionDelegate secured = new TlsConnections(tls.RpcServer, timeout, TimeProvider.System, logger).Guard(next);
+        ConnectionDelegate secured =
+            new TlsConnections(tls.RpcServer, timeout, TimeProvider.System, logger) { ReleasesIdleBuffers = true }.Guard(next);
         return async connection =>
         {
             byte? first = await FirstByte.PeekAsync(connection, connection.ConnectionClosed).ConfigureAwait(false);

@@ -26,6 +26,9 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
     /// </summary>
     public bool AlertsWithoutCertificate { get; init; }
 
+    /// <summary>For a port with thousands of connections, whose buffers are outside the heap and so outside the memory budget.</summary>
+    public bool ReleasesIdleBuffers { get; init; }
+
     public ConnectionDelegate Guard(ConnectionDelegate next) => context => ServeAsync(context, next);
 
     private async Task ServeAsync(ConnectionContext context, ConnectionDelegate next)
@@ -64,6 +67,11 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
                     LogHandshakeFailed(logger, context.RemoteEndPoint, refusal);
                     return;
                 }
+            }
+
+            if (ReleasesIdleBuffers)
+            {
+                OpenSslHandshake.ReleaseIdleBuffers(stream);
             }
 
             context.Features.Set<ITlsConnectionFeature>(new TlsConnection(stream));

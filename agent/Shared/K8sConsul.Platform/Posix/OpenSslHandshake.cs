@@ -5,11 +5,11 @@ using System.Security.Cryptography;
 
 namespace K8sConsul.Posix;
 
-/// <summary>Makes OpenSSL send the TLS alert to a client that shows no certificate.</summary>
+/// <summary>Sets the options of an OpenSSL connection that .NET does not offer.</summary>
 /// <remarks>
 /// On Linux, .NET 10 checks the certificate after the handshake, and then closes the connection without an alert (dotnet/runtime #18837).
 /// It has no option for this, so the flag is set on its private handle. Where that is not possible, only the alert is missing: the
-/// validation callback still refuses the client. Remove this class with the runtime that sends alerts itself.
+/// validation callback still refuses the client. Remove that method with the runtime that sends alerts itself.
 /// </remarks>
 public static partial class OpenSslHandshake
 {
@@ -17,6 +17,10 @@ public static partial class OpenSslHandshake
 
     /// <summary>SSL_VERIFY_FAIL_IF_NO_PEER_CERT.</summary>
     private const int FailWithoutCertificate = 0x02;
+
+    /// <summary>SSL_CTRL_MODE and SSL_MODE_RELEASE_BUFFERS.</summary>
+    private const int AddMode = 33;
+    private const int ReleaseBuffers = 0x10;
 
     /// <summary>ERR_LIB_SSL with SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE.</summary>
     private const int NoCertificateError = 0x0A0000C7;
@@ -31,16 +35,30 @@ public static partial class OpenSslHandshake
     /// <summary>Call during a server's handshake, after the ClientHello was read and before the client's next message is.</summary>
     public static void RequireClientCertificate(SslStream server)
     {
-        if (_context?.GetValue(server) is SafeHandle { IsInvalid: false, IsClosed: false } ssl && ssl.GetType().Name is "SafeSslHandle")
+        if (HandleOf(server) is { } ssl)
         {
             // Without a new callback, OpenSSL keeps that of the runtime.
             SetVerify(ssl, GetVerifyMode(ssl) | FailWithoutCertificate, callback: 0);
         }
     }
 
+    /// <summary>Frees the two record buffers of 16 KiB whenever they are empty. Call it right after the handshake.</summary>
+    public static void ReleaseIdleBuffers(SslStream stream)
+    {
+        if (HandleOf(stream) is { } ssl)
+        {
+            _ = Control(ssl, AddMode, ReleaseBuffers, pointer: 0);
+        }
+    }
+
     /// <summary>Whether a handshake failed because of <see cref="RequireClientCertificate"/>.</summary>
     public static bool IsMissingCertificate(Exception failure) =>
         failure.GetBaseException() is CryptographicException { HResult: NoCertificateError };
+
+    private static SafeHandle? HandleOf(SslStream stream) =>
+        _context?.GetValue(stream) is SafeHandle { IsInvalid: false, IsClosed: false } ssl && ssl.GetType().Name is "SafeSslHandle"
+            ? ssl
+            : null;
 
     /// <summary>The handle must go to the library that created it. A library that is missing would fail every handshake.</summary>
     private static bool IsKnownPlatform() => HostSystem.UsesLinuxCalls
@@ -56,4 +74,8 @@ public static partial class OpenSslHandshake
     [LibraryImport(Library, EntryPoint = "SSL_set_verify")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial void SetVerify(SafeHandle ssl, int mode, nint callback);
+
+    [LibraryImport(Library, EntryPoint = "SSL_ctrl")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial nint Control(SafeHandle ssl, int command, nint number, nint pointer);
 }
