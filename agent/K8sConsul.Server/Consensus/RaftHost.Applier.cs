@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using K8sConsul.Api.Memory;
 using K8sConsul.Raft;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -13,8 +14,9 @@ public sealed partial class RaftHost
     private readonly Channel<ApplyWork> _applyWork;
     private volatile AppliedPoint _applied = new(new StateStore().Current, default, RaftConfiguration.Empty, default, IsRestoring: false);
 
-    // Only the applier uses it.
+    // Only the applier uses these.
     private bool _isApplyingOwnProposal;
+    private bool _hasSecondState;
 
     /// <summary>
     /// The longest time that may have passed since the entry under way was committed. Entries have no time of their own. Only code that the
@@ -24,6 +26,9 @@ public sealed partial class RaftHost
 
     /// <summary>Called for each key whose holder was invalidated; the leader keeps it from being acquired for a while.</summary>
     public Action<LockDelay>? OnLockDelay { get; set; }
+
+    /// <summary>They give way while a restore or the leader's snapshot builds a second state.</summary>
+    public SubscriptionMemory? Subscriptions { get; set; }
 
     /// <summary>What readers can see, and where in the log that is.</summary>
     public AppliedPoint Applied => _applied;
@@ -207,6 +212,7 @@ public sealed partial class RaftHost
         long started = _time.GetTimestamp();
         CommandResult result = _store.Apply(index, command);
         long ended = _time.GetTimestamp();
+        NoteSecondState(_store.IsRestoring);
         _metrics.FsmApply.Between(started, ended);
         _stateMachineMetrics.Of(command)?.Between(started, ended);
         foreach (LockDelay delay in result.LockDelays)
@@ -215,6 +221,20 @@ public sealed partial class RaftHost
         }
 
         return result;
+    }
+
+    private void NoteSecondState(bool exists)
+    {
+        if (exists && !_hasSecondState)
+        {
+            Subscriptions?.BeginRestore();
+        }
+        else if (!exists && _hasSecondState)
+        {
+            Subscriptions?.EndRestore();
+        }
+
+        _hasSecondState = exists;
     }
 
     /// <summary>A snapshot to load, or entries to apply with the proposals that wait for them.</summary>

@@ -99,7 +99,9 @@ public sealed partial class RaftHost
     private void LoadSnapshot(SnapshotMeta meta)
     {
         long started = _time.GetTimestamp();
+        NoteSecondState(exists: true);
         _store.Replace(SnapshotLoading.Load(_storage.Snapshots, meta), meta.Last.Index.Value);
+        NoteSecondState(exists: false);
         _metrics.FsmRestore.Since(started);
         _applied = new AppliedPoint(_store.Current, meta.Last, meta.Configuration, meta.ConfigurationIndex, IsRestoring: false) { LogBytes = _applied.LogBytes };
         _lastSnapshot = new SnapshotPoint(_applied.LogBytes, _store.Current.Restores, meta.SizeBytes);

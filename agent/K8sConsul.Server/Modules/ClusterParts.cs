@@ -60,6 +60,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         Raft = new RaftHost(options.Raft, storage, store, _transport, time, loggers.CreateLogger<RaftHost>(), metrics)
         {
             Saves = options.Jobs.Job(JobKinds.RaftLog),
+            Subscriptions = options.Memory.Subscriptions,
         };
 
         Storage = storage;

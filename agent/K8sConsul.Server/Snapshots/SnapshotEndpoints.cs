@@ -17,7 +17,7 @@ namespace K8sConsul.Server.Snapshots;
 
 /// <summary><c>/v1/snapshot</c>: saves and restores the whole state as an archive.</summary>
 internal sealed class SnapshotEndpoints(
-    RaftHost raft, ReadableLog log, ArchiveImport import, ConsistencyGate gate, DataGauge data, TimeProvider time, RaftMetrics metrics)
+    RaftHost raft, ReadableLog log, ArchiveImport import, ConsistencyGate gate, MemoryBudget memory, TimeProvider time, RaftMetrics metrics)
     : IDisposable
 {
     /// <summary>The maximum size of an uploaded archive, and of the state that it unpacks to.</summary>
@@ -130,7 +130,7 @@ internal sealed class SnapshotEndpoints(
             await _restoreLock.WaitAsync(cancellationToken).ConfigureAwait(false);
             try
             {
-                return await ReplaceStateAsync(state, archive, cancellationToken).ConfigureAwait(false);
+                return await ReplaceStateIfItFitsAsync(state, archive, cancellationToken).ConfigureAwait(false);
             }
             finally
             {
@@ -159,12 +159,25 @@ internal sealed class SnapshotEndpoints(
     private static string? Unpack(FileStream archive, FileStream state) =>
         SnapshotArchive.TryRead(archive, state, StateBytesMax, out string error) is null ? error : null;
 
-    private async Task<ApiResponse> ReplaceStateAsync(FileStream state, FileStream archive, CancellationToken cancellationToken)
+    private async Task<ApiResponse> ReplaceStateIfItFitsAsync(FileStream state, FileStream archive, CancellationToken cancellationToken)
     {
         // This comes first, because the conversion and the version gate may build the state too.
         long stateBytes = await LongWork.RunAsync(() => StateFootprint.Estimate(state, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
-        await data.RequireRoomForRestoreAsync(stateBytes).ConfigureAwait(false);
+        await memory.Data.RequireRoomForRestoreAsync(stateBytes).ConfigureAwait(false);
+        memory.Subscriptions.BeginRestore();
+        try
+        {
+            return await ReplaceStateAsync(state, archive, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            memory.Subscriptions.EndRestore();
+        }
+    }
+
+    private async Task<ApiResponse> ReplaceStateAsync(FileStream state, FileStream archive, CancellationToken cancellationToken)
+    {
         state.Position = 0;
         List<string> warnings =
         [

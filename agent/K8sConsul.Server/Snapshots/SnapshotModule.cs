@@ -13,7 +13,7 @@ internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster)
         server.Log,
         new(server.Loggers.CreateLogger<ArchiveImport>()),
         cluster.Gate,
-        server.Options.Memory.Data,
+        server.Options.Memory,
         server.Time,
         server.Metrics.Raft);
 

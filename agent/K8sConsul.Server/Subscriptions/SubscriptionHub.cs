@@ -21,7 +21,15 @@ public sealed class SubscriptionHub(
     private long _refusedSince;
     private long? _lastEnded;
 
-    public SubscriptionMemory Memory { get; init; } = MemoryBudget.OfProcess(time).Subscriptions;
+    public SubscriptionMemory Memory
+    {
+        get;
+        init
+        {
+            field = value;
+            value.OnRestoreBegun = () => EndFeedsBeyondMemory(pause: TimeSpan.Zero);
+        }
+    } = MemoryBudget.OfProcess(time).Subscriptions;
 
     public ReadFreshness Freshness => freshness();
 
@@ -90,7 +98,8 @@ public sealed class SubscriptionHub(
     }
 
     /// <summary>When the feeds or the data have grown too much, ends the feeds that take the most for each agent that they serve.</summary>
-    internal void EndFeedsBeyondMemory()
+    /// <param name="pause">Since feeds ended last, whose sessions may not have given back their own memory yet.</param>
+    internal void EndFeedsBeyondMemory(TimeSpan pause)
     {
         long excessBytes = Memory.FindExcessBytes();
         if (excessBytes == 0)
@@ -101,8 +110,7 @@ public sealed class SubscriptionHub(
         Feed[] feeds;
         lock (_gate)
         {
-            // The sessions of the feeds that ended last may not have given back their own memory yet.
-            if (_lastEnded is { } last && time.GetElapsedTime(last) < SubscriptionLimits.HeartbeatInterval)
+            if (_lastEnded is { } last && time.GetElapsedTime(last) < pause)
             {
                 return;
             }

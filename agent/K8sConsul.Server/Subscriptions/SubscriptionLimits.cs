@@ -14,6 +14,9 @@ public static class SubscriptionLimits
     /// <summary>A response takes no further entry when it has this size, which keeps its buffers off the large object heap.</summary>
     public const int ResponseBytes = 32 * 1024;
 
+    /// <summary>The same while the memory for responses is in use. A stream has a buffer of this size anyway.</summary>
+    public const int SmallResponseBytes = 4 * 1024;
+
     public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>For how long a subject is not tried again after a server had no memory for it.</summary>

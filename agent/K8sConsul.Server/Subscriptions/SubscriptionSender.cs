@@ -1,6 +1,5 @@
 using Grpc.Core;
 using K8sConsul.Server.Subscriptions.Wire;
-using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
 
@@ -10,13 +9,10 @@ namespace K8sConsul.Server.Subscriptions;
 /// </summary>
 internal sealed class SubscriptionSender : IAsyncDisposable
 {
-    /// <summary>A response with more bytes of entries waits for a turn. A smaller one fits the buffer that a stream has anyway.</summary>
-    private const int SmallBytesMax = 4096;
+    /// <summary>While an entry is written, it is in the buffers of its stream and of its connection.</summary>
+    private const int BytesPerEntryByte = 2;
 
     private static readonly TimeSpan BusyHeartbeatInterval = SubscriptionLimits.HeartbeatInterval / 2;
-
-    /// <summary>An agent gives up a stream that is silent for this long, so one that reads nothing must not keep its turn either.</summary>
-    private static readonly TimeSpan _turnTimeout = 4 * SubscriptionLimits.HeartbeatInterval;
 
     private readonly SubscriptionHub _hub;
     private readonly IAsyncStreamWriter<SubscribeResponse> _stream;
@@ -50,23 +46,40 @@ internal sealed class SubscriptionSender : IAsyncDisposable
     {
         Sample before = TakeSample();
         SubscribeResponse? held = null;
+        long countedBytes = 0;
         _timer.Change(BusyHeartbeatInterval, BusyHeartbeatInterval);
-        foreach (SubscribeResponse response in poll())
+        try
         {
-            if (held is not null)
+            foreach (SubscribeResponse response in poll())
             {
-                await SendAsync(held, completed: null).ConfigureAwait(false);
+                long bytes = SendingBytesOf(response);
+                CountAs(countedBytes + bytes);
+                if (held is not null)
+                {
+                    await SendAsync(held, completed: null).ConfigureAwait(false);
+                    CountAs(bytes);
+                }
+
+                held = response;
             }
 
-            held = response;
+            if (held is not null)
+            {
+                await SendAsync(held, before).ConfigureAwait(false);
+            }
         }
-
-        if (held is not null)
+        finally
         {
-            await SendAsync(held, before).ConfigureAwait(false);
+            CountAs(0);
         }
 
         _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+
+        void CountAs(long bytes)
+        {
+            _hub.Memory.CountSending(bytes - countedBytes);
+            countedBytes = bytes;
+        }
     }
 
     /// <summary>Waits for a heartbeat that is being written.</summary>
@@ -79,10 +92,10 @@ internal sealed class SubscriptionSender : IAsyncDisposable
         _writing.Dispose();
     }
 
-    private static bool IsSmall(SubscribeResponse response)
+    private static long SendingBytesOf(SubscribeResponse response)
     {
-        int bytes = 0;
-        for (int update = 0; update < response.Updates.Count && bytes <= SmallBytesMax; update++)
+        long bytes = 0;
+        for (int update = 0; update < response.Updates.Count; update++)
         {
             IList<Entry> entries = response.Updates[update].Entries;
             for (int at = 0; at < entries.Count; at++)
@@ -91,38 +104,15 @@ internal sealed class SubscriptionSender : IAsyncDisposable
             }
         }
 
-        return bytes <= SmallBytesMax;
+        return bytes * BytesPerEntryByte;
     }
 
-    private Task SendAsync(SubscribeResponse response, Sample? completed) =>
-        IsSmall(response) ? SendAsync(response, completed, _ended) : SendInTurnAsync(response, completed);
-
-    /// <summary>Until its turn, a response only refers to entries that all streams share.</summary>
-    private async Task SendInTurnAsync(SubscribeResponse response, Sample? completed)
+    private async Task SendAsync(SubscribeResponse response, Sample? completed)
     {
-        await _hub.Memory.BeginSendAsync(_ended).ConfigureAwait(false);
-        try
-        {
-            using var deadline = new Deadline(_turnTimeout, _time, _ended);
-            await SendAsync(response, completed, deadline.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!_ended.IsCancellationRequested)
-        {
-            // With any other status, the agent would conclude that this server takes no streams.
-            throw new RpcException(new Status(StatusCode.Unavailable, "the agent does not read its stream"));
-        }
-        finally
-        {
-            _hub.Memory.EndSend();
-        }
-    }
-
-    private async Task SendAsync(SubscribeResponse response, Sample? completed, CancellationToken cancellationToken)
-    {
-        await _writing.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _writing.WaitAsync(_ended).ConfigureAwait(false);
         _delivered = completed ?? _delivered;
         _appliedIndex = response.AppliedIndex;
-        await WriteAndReleaseAsync(response, cancellationToken).ConfigureAwait(false);
+        await WriteAndReleaseAsync(response).ConfigureAwait(false);
     }
 
     private void OnTimer()
@@ -131,17 +121,17 @@ internal sealed class SubscriptionSender : IAsyncDisposable
         if (_writing.Wait(TimeSpan.Zero, CancellationToken.None))
         {
             var heartbeat = new SubscribeResponse { AppliedIndex = _appliedIndex, AclsEnabled = _hub.AclsEnabled };
-            _heartbeat = WriteAndReleaseAsync(heartbeat, _ended);
+            _heartbeat = WriteAndReleaseAsync(heartbeat);
         }
     }
 
-    private async Task WriteAndReleaseAsync(SubscribeResponse response, CancellationToken cancellationToken)
+    private async Task WriteAndReleaseAsync(SubscribeResponse response)
     {
         try
         {
             response.KnownLeader = _hub.Freshness.KnownLeader;
             response.LastContactMs = (long)(_delivered.Age + _time.GetElapsedTime(_delivered.TakenAt)).TotalMilliseconds;
-            await _stream.WriteAsync(response, cancellationToken).ConfigureAwait(false);
+            await _stream.WriteAsync(response, _ended).ConfigureAwait(false);
         }
         finally
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using K8sConsul.Acl;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Subscriptions.Wire;
@@ -57,6 +58,9 @@ public sealed class SubscriptionSession : IDisposable
 
     private bool SharesCopies => _sharesCopies == true;
 
+    private bool IsResponseFull =>
+        _responseBytes >= (_hub.Memory.HasRoomForLargeResponses ? SubscriptionLimits.ResponseBytes : SubscriptionLimits.SmallResponseBytes);
+
     public void Handle(SubscribeRequest request)
     {
         _sharesCopies ??= request.SharesCopies;
@@ -74,7 +78,7 @@ public sealed class SubscriptionSession : IDisposable
             }
             else if (!TryAdd(subscription, topic))
             {
-                RefuseForMemory(subscription.Id);
+                RefuseForMemory(subscription.Id, subscription.Token);
             }
         }
     }
@@ -102,7 +106,7 @@ public sealed class SubscriptionSession : IDisposable
                 AddPart(update.Head, update, due, update.Joining);
                 foreach (Entry entry in update.Entries)
                 {
-                    if (_responseBytes >= SubscriptionLimits.ResponseBytes)
+                    if (IsResponseFull)
                     {
                         yield return TakeResponse();
                         AddPart(new Update(), update, due, joining: []);
@@ -113,7 +117,7 @@ public sealed class SubscriptionSession : IDisposable
                 }
 
                 _response.Updates[^1].Commit = CommitOf(update, due, version);
-                if (_responseBytes >= SubscriptionLimits.ResponseBytes)
+                if (IsResponseFull)
                 {
                     yield return TakeResponse();
                 }
@@ -232,10 +236,16 @@ public sealed class SubscriptionSession : IDisposable
         }
     }
 
-    private void RefuseForMemory(ulong id)
+    /// <summary>An agent may keep the content of a refused subscription for an outage, so an invalid token is the cause first.</summary>
+    private void RefuseForMemory(ulong id, string secret)
     {
         Remove(id);
         _response.Closed.Add(id);
+        if (new TrackedToken(_authorizers, secret, _time).TryGet(out Authorizer? authorizer) && authorizer is null)
+        {
+            return;
+        }
+
         _response.OutOfMemory.Add(id);
         _hub.Memory.OnRefused?.Invoke();
     }
@@ -252,7 +262,7 @@ public sealed class SubscriptionSession : IDisposable
             SessionSubscription subscription = due.Subscriptions[at];
             if (isRefused)
             {
-                RefuseForMemory(subscription.Id);
+                RefuseForMemory(subscription.Id, subscription.Token.Secret);
                 continue;
             }
 
@@ -310,7 +320,7 @@ public sealed class SubscriptionSession : IDisposable
             return;
         }
 
-        _hub.EndFeedsBeyondMemory();
+        _hub.EndFeedsBeyondMemory(pause: SubscriptionLimits.HeartbeatInterval);
         DateTimeOffset now = _time.GetUtcNow();
         foreach (SessionToken token in _tokens.Values)
         {

@@ -93,6 +93,46 @@ public sealed class FeedMemoryTests
         Assert.InRange(_budget.Subscriptions.UsedBytes, 0, isGarbage ? used : _budget.Shares.SubscriptionBytesMax(full));
     }
 
+    [Fact]
+    public void Without_room_for_large_responses_a_snapshot_arrives_in_small_ones()
+    {
+        View<HealthRecord> view = OpenAll(count: 1)[0];
+        _budget.Subscriptions.CountSending(_budget.Shares.SubscriptionSendBytesMax);
+        using var link = new TestLink(_views, _server);
+        Assert.All(link.Sync(), static response => Assert.InRange(response.CalculateSize(), 1, 2 * SubscriptionLimits.SmallResponseBytes));
+        Assert.Equal(Instances, view.Current!.Count);
+    }
+
+    [Fact]
+    public void Garbage_refuses_no_feed_while_its_collection_runs()
+    {
+        _heap.Set(liveBytes: 0, garbageBytes: _budget.Shares.DataBytesMax);
+        _heap.Collection = new TaskCompletionSource().Task;
+        View<HealthRecord> view = OpenAll(count: 1)[0];
+        using var link = new TestLink(_views, _server);
+        link.Sync();
+        Assert.Equal(Instances, view.Current?.Count);
+        Assert.False(_budget.Subscriptions.HasRoomFor(_budget.Shares.HeapBytes / 10));
+    }
+
+    [Fact]
+    public void Feeds_give_way_before_a_restore_begins()
+    {
+        View<HealthRecord>[] views = OpenAll(count: 4);
+        using var link = new TestLink(_views, _server);
+        link.Sync();
+        long reserved = _budget.Shares.SubscriptionBytesMax(_budget.Shares.DataBytesMax);
+        Assert.InRange(_budget.Subscriptions.UsedBytes, 2 * reserved, long.MaxValue);
+
+        _budget.Subscriptions.BeginRestore();
+        Assert.InRange(_budget.Subscriptions.UsedBytes, 0, reserved + (views.Length * SessionFeed.SizeBytes * 2));
+        Assert.False(_budget.Subscriptions.HasRoomFor(reserved));
+        Assert.NotEmpty(link.Sync().SelectMany(static response => response.OutOfMemory));
+
+        _budget.Subscriptions.EndRestore();
+        Assert.True(_budget.Subscriptions.HasRoomFor(reserved));
+    }
+
     private View<HealthRecord>[] OpenAll(int count = Services) =>
         [.. Enumerable.Range(0, count).Select(service => _views.Open(Topics.ServiceHealth, $"s{service}", TestReplica.Token)!)];
 }

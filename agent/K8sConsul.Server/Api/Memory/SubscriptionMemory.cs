@@ -1,5 +1,3 @@
-using System.Threading.Channels;
-
 namespace K8sConsul.Api.Memory;
 
 /// <summary>
@@ -8,50 +6,82 @@ namespace K8sConsul.Api.Memory;
 /// </summary>
 public sealed class SubscriptionMemory
 {
-    /// <summary>A response while it is written: encoded, and in the buffer of its connection.</summary>
-    private const int SendBytes = 64 * 1024;
-
     private readonly MemoryShares _shares;
     private readonly DataGauge _data;
-
-    /// <summary>Has an item for each large response that is being written. Further writers wait, in their order.</summary>
-    private readonly Channel<bool> _sends;
     private long _heldBytes;
+    private long _sendingBytes;
+    private int _restores;
 
     internal SubscriptionMemory(MemoryShares shares, DataGauge data)
     {
         _shares = shares;
         _data = data;
-        _sends = Channel.CreateBounded<bool>((int)Math.Clamp(shares.SubscriptionSendBytesMax / SendBytes, 1, int.MaxValue));
     }
 
     /// <summary>Called for each subscription that is refused or ended for lack of memory.</summary>
     public Action? OnRefused { get; set; }
 
-    public long UsedBytes => HeldBytes + ((long)_sends.Reader.Count * SendBytes);
+    /// <summary>Gives back <see cref="FindExcessBytes"/> before it returns.</summary>
+    public Action? OnRestoreBegun { get; set; }
 
-    public long CapacityBytes => _shares.SubscriptionBytesMax(_data.Bytes) + _shares.SubscriptionSendBytesMax;
+    public long UsedBytes => HeldBytes + Volatile.Read(ref _sendingBytes);
+
+    public long CapacityBytes => HeldBytesMax(_data.Bytes) + _shares.SubscriptionSendBytesMax;
+
+    /// <summary>Otherwise streams send small responses. They never wait for memory, because that would delay a revocation.</summary>
+    public bool HasRoomForLargeResponses => Volatile.Read(ref _sendingBytes) < _shares.SubscriptionSendBytesMax;
 
     private long HeldBytes => Volatile.Read(ref _heldBytes);
+
+    private bool IsRestoring => Volatile.Read(ref _restores) > 0;
 
     /// <summary>Counts memory that is taken, or with a negative number, given back.</summary>
     public void Count(long bytes) => Interlocked.Add(ref _heldBytes, bytes);
 
+    /// <summary>The same for responses that are being written.</summary>
+    public void CountSending(long bytes) => Interlocked.Add(ref _sendingBytes, bytes);
+
     /// <summary>Large feeds stop at three quarters of the share, so that they leave room for the names that DNS asks for.</summary>
     public bool HasRoomFor(long bytes)
     {
-        long needed = bytes <= MemoryBudget.SmallBytesMax ? HeldBytes + bytes : (HeldBytes + bytes) / 3 * 4;
-        return needed <= _shares.SubscriptionBytesMax(_data.Refresh())
-            || (_data.Confirm() is { } dataBytes && needed <= _shares.SubscriptionBytesMax(dataBytes));
+        long held = HeldBytes + bytes;
+        long needed = bytes <= MemoryBudget.SmallBytesMax ? held : held / 3 * 4;
+        long measured = _data.Refresh();
+        if (needed <= HeldBytesMax(measured))
+        {
+            return true;
+        }
+
+        // Garbage looks like data. So the last full collection decides, for as long as the heap has room even if there is no garbage.
+        _data.Confirm();
+        return needed <= HeldBytesMax(_data.ConfirmedBytes) && measured + held <= _shares.RestoreBytesMax;
     }
 
-    /// <summary>How much must be given back. Garbage looks like data, so this is zero until a full collection has confirmed it.</summary>
-    public long FindExcessBytes() => HeldBytes > _shares.SubscriptionBytesMax(_data.Refresh()) && _data.Confirm() is { } dataBytes
-        ? Math.Max(HeldBytes - _shares.SubscriptionBytesMax(dataBytes), 0)
-        : 0;
+    /// <summary>How much must be given back. Garbage looks like data, so growth counts once a full collection has confirmed it.</summary>
+    public long FindExcessBytes()
+    {
+        long? dataBytes = _data.Refresh();
+        if (!IsRestoring && HeldBytes > HeldBytesMax(dataBytes.Value))
+        {
+            dataBytes = _data.Confirm();
+        }
 
-    /// <summary>Waits for the memory to write one large response. Call <see cref="EndSend"/> afterwards.</summary>
-    public ValueTask BeginSendAsync(CancellationToken cancellationToken) => _sends.Writer.WriteAsync(true, cancellationToken);
+        return dataBytes is { } known ? Math.Max(HeldBytes - HeldBytesMax(known), 0) : 0;
+    }
 
-    public void EndSend() => _sends.Reader.TryRead(out _);
+    /// <summary>
+    /// Call it before a second state is built, which may take all the room of the data. Until <see cref="EndRestore"/>, subscriptions
+    /// keep only their part of the reserve.
+    /// </summary>
+    public void BeginRestore()
+    {
+        if (Interlocked.Increment(ref _restores) == 1)
+        {
+            OnRestoreBegun?.Invoke();
+        }
+    }
+
+    public void EndRestore() => Interlocked.Decrement(ref _restores);
+
+    private long HeldBytesMax(long dataBytes) => _shares.SubscriptionBytesMax(IsRestoring ? _shares.DataBytesMax : dataBytes);
 }

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using K8sConsul.Api.Memory;
 using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -163,6 +164,28 @@ public sealed class RaftHostTests
         Assert.Equal((null, "yes"), (peer.Value("before"), peer.Value("restored")));
         await peer.Host.TakeSnapshotAsync(default).InTimeAsync();
         Assert.Single(peer.Storage.Snapshots.List());
+    }
+
+    [Fact]
+    public async Task Subscriptions_give_way_during_a_restore_and_before_a_snapshot_is_loaded()
+    {
+        SubscriptionMemory memory = new MemoryBudget(new FakeHeap(1024 * 1024), TimeProvider.System).Subscriptions;
+        long capacity = memory.CapacityBytes;
+        await using TestPeer peer = await TestPeer.AloneAsync();
+        peer.Host.Subscriptions = memory;
+        await peer.Host.ApplyAsync(new RestoreCommand("r1", RestoreStep.Begin, []));
+        Assert.InRange(memory.CapacityBytes, 0, capacity / 4);
+        await peer.Host.ApplyAsync(new RestoreCommand("r1", RestoreStep.Piece, Archive("restored", "yes")));
+        await peer.Host.ApplyAsync(new RestoreCommand("r1", RestoreStep.Commit, []));
+        Assert.Equal(capacity, memory.CapacityBytes);
+
+        await peer.Host.TakeSnapshotAsync(default).InTimeAsync();
+        StateSnapshot present = peer.Store.Current;
+        StateSnapshot? whenTold = null;
+        memory.OnRestoreBegun = () => whenTold = peer.Store.Current;
+        ((IRaftShell)peer.Host).Load(peer.Storage.Snapshots.List()[0]);
+        await Eventually.TrueAsync(() => peer.Store.IsAbandoned(present) && memory.CapacityBytes == capacity, "the snapshot is loaded");
+        Assert.Same(present, whenTold);
     }
 
     [Fact]

@@ -61,27 +61,22 @@ public sealed class SubscriptionSenderTests
     }
 
     [Fact]
-    public async Task Large_responses_take_turns_and_a_stalled_stream_loses_its_turn()
+    public async Task A_stalled_stream_makes_the_responses_of_others_small_and_delays_none()
     {
+        using var frozen = new CancellationTokenSource();
         var entry = new Entry { Value = ByteString.CopyFrom(new byte[SubscriptionLimits.ResponseBytes]) };
         var large = new SubscribeResponse { Updates = { new Update { Entries = { entry } } } };
-        var other = new RecordingStream();
-        await using var stalled = new SubscriptionSender(_hub, new StalledStream(), appliedIndex: 0, _time, CancellationToken.None);
-        await using var waiting = new SubscriptionSender(_hub, _stream, appliedIndex: 0, _time, CancellationToken.None);
-        await using var small = new SubscriptionSender(_hub, other, appliedIndex: 0, _time, CancellationToken.None);
+        var revocation = new SubscribeResponse { Closed = { 1 } };
+        await using var stalled = new SubscriptionSender(_hub, new StalledStream(), appliedIndex: 0, _time, frozen.Token);
+        await using var healthy = new SubscriptionSender(_hub, _stream, appliedIndex: 0, _time, CancellationToken.None);
 
         Task stalling = stalled.SendAsync(() => [large]);
-        Task sending = waiting.SendAsync(() => [large]);
-        await small.SendAsync(static () => [new SubscribeResponse { Closed = { 1 } }]).InTimeAsync();
-        _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Single(other.Sent);
-        Assert.Equal([0, 0], _stream.Sent.Select(static heartbeat => heartbeat.Updates.Count));
+        await healthy.SendAsync(() => [large, revocation]).InTimeAsync();
+        Assert.Equal([large, revocation], _stream.Sent);
+        Assert.False(_hub.Memory.HasRoomForLargeResponses);
 
-        _time.Advance(TimeSpan.FromSeconds(3));
-        RpcException ended = await Assert.ThrowsAsync<RpcException>(() => stalling.InTimeAsync());
-        Assert.Equal(StatusCode.Unavailable, ended.StatusCode);
-        await sending.InTimeAsync();
-        Assert.Contains(large, _stream.Sent);
+        await frozen.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stalling.InTimeAsync());
         Assert.Equal(0, _hub.Memory.UsedBytes);
     }
 

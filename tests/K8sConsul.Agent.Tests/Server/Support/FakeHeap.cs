@@ -18,6 +18,9 @@ internal sealed class FakeHeap(long limitBytes) : IHeap
 
     public int FullCollections { get; private set; }
 
+    /// <summary>A full collection waits for it.</summary>
+    public Task Collection { get; set; } = Task.CompletedTask;
+
     /// <summary>Acts as a collection of the young objects, which leaves the old garbage.</summary>
     public void Set(long liveBytes, long garbageBytes = 0)
     {
@@ -26,10 +29,10 @@ internal sealed class FakeHeap(long limitBytes) : IHeap
         Collections++;
     }
 
-    public Task CollectAsync()
+    public async Task CollectAsync()
     {
+        await Collection;
         Set(LiveBytes);
         FullCollections++;
-        return Task.CompletedTask;
     }
 }
