@@ -16,6 +16,9 @@ internal sealed class ServerContact(TimeProvider time)
 
     public void MarkLost() => _isLost = true;
 
+    /// <summary>For a view that the stream no longer updates.</summary>
+    public ServerContact AsLost() => new(time) { _last = _last, _isLost = true };
+
     public ViewFreshness FreshnessAt(long timestamp)
     {
         Report last = _last;

@@ -20,6 +20,7 @@ internal abstract class View(ulong id, ViewKey key)
 
     private volatile ServerContact? _contact;
     private volatile bool _isClosed;
+    private volatile bool _isSetAside;
 
     public ulong Id => id;
 
@@ -31,6 +32,9 @@ internal abstract class View(ulong id, ViewKey key)
     public ServerContact? Contact => _contact;
 
     public bool IsClosed => _isClosed;
+
+    /// <summary>A server had no memory for it. Its content is not updated, and is read only while no stream works.</summary>
+    public bool IsSetAside => _isSetAside;
 
     /// <summary>Its own memory, without that of the content.</summary>
     public long SizeBytes => OwnBytes + (sizeof(char) * (key.Subject.Length + key.Token.Length));
@@ -50,7 +54,14 @@ internal abstract class View(ulong id, ViewKey key)
     {
         SetContent(snapshot);
         _contact = contact;
+        _isSetAside = false;
         Changed.Set();
+    }
+
+    public void SetAside()
+    {
+        _isSetAside = true;
+        _contact = _contact?.AsLost();
     }
 
     /// <summary>Releases the content, since cached DNS answers may still refer to the view.</summary>

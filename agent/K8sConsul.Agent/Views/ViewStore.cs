@@ -27,9 +27,12 @@ internal sealed partial class ViewStore
     // What the server has yet to be told. A removal cancels an unsent addition, so both are bounded by the number of views.
     private readonly HashSet<View> _toAdd = [];
     private readonly List<ulong> _toRemove = [];
-    private ServerContact _contact;
+    private volatile ServerContact _contact;
     private View? _pinned;
-    private bool _isDown;
+
+    /// <summary>From when the pinned view, which is set aside, is subscribed again. Null once it has been.</summary>
+    private TimeSpan? _pinnedRetry;
+    private volatile bool _isDown;
     private bool _serverSharesCopies;
     private ulong _lastId;
     private ulong _appliedIndex;
@@ -99,6 +102,13 @@ internal sealed partial class ViewStore
 
             View<T>? view = FindOrAdd(topic, new ViewKey(topic, string.Empty, token), needsRoom: false);
             _pinned = view;
+            if (view is { IsSetAside: true } && Now >= _pinnedRetry)
+            {
+                _pinnedRetry = null;
+                _toAdd.Add(view);
+                _requested.Set();
+            }
+
             return view;
         }
     }
@@ -135,7 +145,8 @@ internal sealed partial class ViewStore
         freshness = contact.FreshnessAt(now);
         bool isDenied = _time.GetElapsedTime(_created, now) >= view.TokenExpiry
             || (contact.AclsEnabled && !freshness.IsFollowing && freshness.Age > _options.AclTimeout);
-        return isDenied ? null : view.Current;
+        bool isOutdated = view.IsSetAside && !_isDown && _contact.FreshnessAt(now).IsConnected;
+        return isDenied || isOutdated ? null : view.Current;
     }
 
     /// <summary>
@@ -150,6 +161,7 @@ internal sealed partial class ViewStore
             _copies.EndStream();
             _toRemove.Clear();
             _toAdd.UnionWith(_byId.Values);
+            _pinnedRetry = null;
             SubscribeRequest first = TakeRequest() ?? new SubscribeRequest();
             first.MinAppliedIndex = _appliedIndex;
             first.SharesCopies = true;
@@ -170,8 +182,10 @@ internal sealed partial class ViewStore
             var request = new SubscribeRequest { Remove = { _toRemove } };
             _toRemove.Clear();
 
-            // The server sends in this order, and the large pinned view must not delay those that are being read.
-            foreach (View view in _toAdd.OrderBy(one => one == _pinned).Take(AdditionsPerRequestMax).ToArray())
+            // The server sends in this order, and the large pinned view must not delay those that are being read. But a server
+            // before 2.3 closes the last ones if they are too many.
+            int pinnedPlace = _byId.Count > SubscriptionLimits.SubscriptionsPerStreamMax ? -1 : 1;
+            foreach (View view in _toAdd.OrderBy(one => one == _pinned ? pinnedPlace : 0).Take(AdditionsPerRequestMax).ToArray())
             {
                 request.Add.Add(new Subscription
                 {
@@ -195,15 +209,17 @@ internal sealed partial class ViewStore
             _isDown = false;
             _appliedIndex = response.AppliedIndex;
             _contact.Record(response);
-            foreach (View view in ViewsOf(response.OutOfMemory))
-            {
-                NoteUnfit(view, SubscriptionLimits.RefusalPeriod);
-            }
 
             // A token that has ended must not see the updates of the copy that it shared.
-            foreach (View view in ViewsOf(response.Closed))
+            View[] refused = ViewsOf(response.OutOfMemory);
+            foreach (View view in ViewsOf(response.Closed).Except(refused))
             {
                 Drop(view);
+            }
+
+            foreach (View view in refused)
+            {
+                EndRefused(view);
             }
 
             foreach (Update update in response.Updates)
@@ -271,6 +287,21 @@ internal sealed partial class ViewStore
 
     private View[] ViewsOf(IReadOnlyList<ulong> ids) =>
         ids.Count == 0 ? [] : [.. ids.Distinct().Select(id => _byId.GetValueOrDefault(id)).OfType<View>()];
+
+    /// <summary>The pinned view is what the agent has for an outage, so it outlasts a lack of memory at its server for a while.</summary>
+    private void EndRefused(View view)
+    {
+        NoteUnfit(view, SubscriptionLimits.RefusalPeriod);
+        if (view == _pinned && view.Contact?.FreshnessAt(_time.GetTimestamp()).Age < _options.IdleTimeout)
+        {
+            view.SetAside();
+            _pinnedRetry = Now + SubscriptionLimits.RefusalPeriod;
+        }
+        else
+        {
+            Drop(view);
+        }
+    }
 
     private void Apply(Update update)
     {

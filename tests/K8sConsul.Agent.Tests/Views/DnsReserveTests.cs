@@ -3,6 +3,7 @@ using System.Net;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Tests.Dns;
 using K8sConsul.Agent.Views;
+using K8sConsul.Api.Memory;
 using K8sConsul.Dns;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Subscriptions;
@@ -211,6 +212,58 @@ public sealed class DnsReserveTests : IDisposable
         Assert.Equal(RCode.NoError, await AskAsync(Web));
         LoseServer();
         Assert.Equal("service-health dns-reserve", string.Join(' ', _views.Connect().Add.Select(static added => added.Topic)));
+    }
+
+    [Fact]
+    public void The_reserve_is_not_among_the_views_that_are_too_many_for_an_older_server()
+    {
+        Start();
+        for (int name = 0; name < SubscriptionLimits.SubscriptionsPerStreamMax; name++)
+        {
+            _views.Open(Topics.ServiceHealth, $"s{name}", _token);
+        }
+
+        Assert.Equal("dns-reserve", _views.Connect().Add[0].Topic);
+    }
+
+    [Theory]
+    [InlineData(false, RCode.NoError)]
+    [InlineData(true, RCode.ServerFailure)]
+    public async Task A_reserve_that_a_full_server_refuses_is_kept_for_an_outage_unless_its_token_is_gone(bool isDeleted, RCode inOutage)
+    {
+        Start();
+        LoseServer();
+        if (isDeleted)
+        {
+            _server.Apply(TestReplica.DeleteToken);
+        }
+
+        _server.Hub.Memory.Count(2 * _server.Hub.Memory.CapacityBytes);
+        _link = new TestLink(_views, _server);
+        Assert.Equal(RCode.ServerFailure, await AskAsync(Web));
+        LoseServer();
+        Assert.Equal(inOutage, await AskAsync(Web));
+    }
+
+    [Fact]
+    public async Task A_refused_reserve_is_subscribed_again_when_the_server_has_room()
+    {
+        Start();
+        LoseServer();
+        SubscriptionMemory memory = _server.Hub.Memory;
+        long full = 2 * memory.CapacityBytes;
+        memory.Count(full);
+        _link = new TestLink(_views, _server);
+        _link.Sync();
+        memory.Count(-full);
+        _server.Apply(TestReplica.Register(1, "later"));
+        _reserve.Renew();
+        Assert.Null(_views.TakeRequest());
+
+        _time.Advance(SubscriptionLimits.RefusalPeriod);
+        _reserve.Renew();
+        LoseServer();
+        Assert.Equal(RCode.NoError, await AskAsync("later.service.consul"));
     }
 
     [Fact]
