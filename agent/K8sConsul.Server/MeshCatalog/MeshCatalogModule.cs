@@ -47,7 +47,7 @@ internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<Me
 
     private ValueTask<ApiResponse> ProxyInputsAsync(ApiRequest request, CancellationToken cancellationToken) => server.Reader.ReadAsync(
         request,
-        (state, watches) => ProxyInputs.Read(state.Whole, ProxyQuery.Parse(request.Query), watches),
+        (state, watches) => ProxyInputs.ReadForwarded(state.Whole, request.Query, watches),
         inputs => ApiResponse.Json(request, json =>
             RecordJson.WriteList(json, [.. inputs.Where(input => input.IsVisibleTo(request.Authorizer))], ProxyInput.Write)),
         tellConsistency: false,

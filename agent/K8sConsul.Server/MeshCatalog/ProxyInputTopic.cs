@@ -1,3 +1,4 @@
+using System.Globalization;
 using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Mesh.ApiEntries;
@@ -24,6 +25,14 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Mes
 
     /// <summary>ACL rules and the sources of intentions are case-sensitive.</summary>
     public override string Normalize(string subject) => subject;
+
+    /// <summary>For an agent without a view, whose waits are short and mostly end without a change.</summary>
+    public (ulong Index, IReadOnlyList<ProxyInput> Inputs) ReadForwarded(StateSnapshot state, ApiQuery parameters, WatchSet? watches)
+    {
+        (ulong index, IReadOnlyList<ProxyInput> inputs) = Read(state, ProxyQuery.Parse(parameters), watches);
+        bool isKnown = parameters[ProxyQuery.UnlessIndexParameter] == index.ToString(CultureInfo.InvariantCulture);
+        return (index, isKnown ? [] : inputs);
+    }
 
     public (ulong Index, IReadOnlyList<ProxyInput> Inputs) Read(StateSnapshot state, ProxyQuery query, WatchSet? watches)
     {
