@@ -98,7 +98,7 @@ internal sealed class AgentParts
         var control = new AgentControl(agent, gossip, server, client, _local.Registry.State, Departure, requests);
         ApiRoute[] ofPools = [.. new KeyringEndpoints(control, cluster).Routes(), .. new EventEndpoints(control, cluster, events, agent.Time).Routes()];
         IClusterApi reads = views?.InFrontOf(cached) ?? cached;
-        var proxyInputs = new ProxyInputSource(views?.Store, cluster);
+        var proxyInputs = new ProxyInputSource(views?.Store, cluster, agent.Time);
         var meshGateways = new MeshGatewayFeed(cluster, agent.Time);
         var proxyReports = new ProxyReports(() => _local.Registry.State.Current, agent.Time);
         AgentReporter reporter = Reporter(agent, cluster, proxyReports, registrator);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using K8sConsul.Agent.Views;
+using K8sConsul.Mesh;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.State.Records;
 
@@ -18,6 +19,11 @@ internal sealed class CompiledDirectories
 
     /// <param name="caller">As it was registered.</param>
     public FeedList Get(ServiceRecord caller, CallerProfile profile, MeshDirectory directory) => Find(caller, profile).At(directory);
+
+    /// <summary>For destinations that a server has listed for one caller. The lists of all callers share their equal items.</summary>
+    /// <param name="defaults">Has the <c>proxy-defaults</c> of the state that the list is from.</param>
+    public FeedItem[] Get(ServiceRecord caller, CallerProfile profile, IEnumerable<ProxyInput> listed, ProxyInput defaults) =>
+        Find(caller, profile).Of(listed, defaults);
 
     private Compiled Find(ServiceRecord caller, CallerProfile profile)
     {
@@ -41,6 +47,7 @@ internal sealed class CompiledDirectories
     {
         // One change wakes all sidecars at once. The first one compiles it, and the others wait for that.
         private readonly Lock _gate = new();
+        private readonly WeakPool<(UInt128 Destination, UInt128 Defaults), FeedItem> _listed = new();
         private MeshDirectory? _directory;
         private FeedList _upstreams = FeedList.Empty;
 
@@ -63,6 +70,12 @@ internal sealed class CompiledDirectories
             }
         }
 
+        public FeedItem[] Of(IEnumerable<ProxyInput> listed, ProxyInput defaults)
+        {
+            UInt128 digest = defaults.Entries is [var global] ? ProxyInput.DigestOf(MeshJson.Serialize(global)) : UInt128.Zero;
+            return [.. listed.Select(destination => _listed.GetOrAdd((destination.Digest, digest), () => Compile(destination, defaults)))];
+        }
+
         private FeedList CompileChanges(MeshDirectory directory)
         {
             ProxyInput defaults = directory.Defaults;
@@ -78,7 +91,7 @@ internal sealed class CompiledDirectories
         }
 
         private FeedItem Compile(ProxyInput destination, ProxyInput defaults) => keepsJson
-            ? new FeedItem(destination.Key, profile.Encode(destination, defaults))
-            : new FeedItem(destination.Key, () => profile.Encode(destination, defaults));
+            ? new FeedItem(destination.Key, profile.Encode(destination, defaults)) { Frontends = destination.Frontends }
+            : new FeedItem(destination.Key, () => profile.Encode(destination, defaults)) { Frontends = destination.Frontends };
     }
 }

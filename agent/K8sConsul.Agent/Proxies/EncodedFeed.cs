@@ -45,6 +45,9 @@ internal sealed class EncodedFeed
 
     public FeedList Upstreams { get; }
 
+    /// <summary>Whether <see cref="Upstreams"/> has the destinations of a transparent proxy.</summary>
+    public bool IsTransparent { get; init; }
+
     /// <param name="known">If given, the long lists have only the <see cref="FeedChanges"/> since that feed.</param>
     public void Write(GoJsonWriter json, EncodedFeed? known)
     {

@@ -1,6 +1,5 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using K8sConsul.Mesh;
+using K8sConsul.Server.MeshCatalog;
 
 namespace K8sConsul.Agent.Proxies;
 
@@ -13,7 +12,7 @@ internal sealed class FeedItem
     public FeedItem(string key, byte[] json)
     {
         Key = key;
-        Digest = DigestOf(json);
+        Digest = ProxyInput.DigestOf(json);
         _json = json;
     }
 
@@ -21,7 +20,7 @@ internal sealed class FeedItem
     public FeedItem(string key, Func<byte[]> encode)
     {
         Key = key;
-        Digest = DigestOf(encode());
+        Digest = ProxyInput.DigestOf(encode());
         _encode = encode;
     }
 
@@ -30,12 +29,8 @@ internal sealed class FeedItem
 
     public UInt128 Digest { get; }
 
-    public byte[] ToJson() => _json ?? _encode!();
+    /// <summary>Of an upstream.</summary>
+    public IReadOnlyList<string> Frontends { get; init; } = [];
 
-    private static UInt128 DigestOf(byte[] json)
-    {
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(json, hash);
-        return BinaryPrimitives.ReadUInt128LittleEndian(hash);
-    }
+    public byte[] ToJson() => _json ?? _encode!();
 }

@@ -58,7 +58,10 @@ internal sealed class ProxyFeedBuilder(ProxyInputs inputs, string datacenter, st
         };
         IReadOnlyList<byte[]> routes = proxy.Kind == ConfigEntryKinds.ApiGateway ? inputs.Routes.EncodedRoutes : [];
         var upstreams = new UpstreamListBuilder(inputs, registered, central, new UpstreamCompiler(datacenter, trustDomain));
-        return new EncodedFeed(feed, Encode(proxy), routes, upstreams.Build(proxy, directories, held?.Upstreams ?? FeedList.Empty));
+        return new EncodedFeed(feed, Encode(proxy), routes, upstreams.Build(proxy, directories, held?.Upstreams ?? FeedList.Empty))
+        {
+            IsTransparent = proxy is { Kind: ServiceKinds.Sidecar, Proxy.Mode: "transparent" },
+        };
     }
 
     /// <summary>The whole registration, as the agent's API shows it.</summary>

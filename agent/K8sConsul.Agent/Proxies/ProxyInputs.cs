@@ -7,17 +7,23 @@ using K8sConsul.Server.MeshCatalog;
 namespace K8sConsul.Agent.Proxies;
 
 /// <summary>The result of a <see cref="ProxyQuery"/>. A part that ACLs hide is an error (403), never a default.</summary>
-/// <param name="directory">The directory that the parts refer to, if they do and it was asked for.</param>
-internal sealed class ProxyInputs(ProxyQuery query, ulong index, IReadOnlyList<ProxyInput> parts, MeshDirectory? directory = null)
+internal sealed class ProxyInputs(ProxyQuery query, ulong index, IReadOnlyList<ProxyInput> parts)
 {
     public ProxyQuery Query => query;
 
     public ulong Index => index;
 
-    public MeshDirectory? Directory => directory;
+    public bool RefersToDirectory => parts is [{ Kind: ProxyInput.Directory }, ..];
 
-    /// <summary>Whether <see cref="Directory"/> may lack destinations or addresses that the proxy has had.</summary>
-    public bool IsDirectoryBehind => directory is { } shared && shared.Snapshot.Index < parts[0].DirectoryIndexMin;
+    /// <summary>The directory that the parts refer to, if it was asked for and has a view.</summary>
+    public MeshDirectory? Directory { get; private init; }
+
+    /// <summary>Stands in for a directory without a view: a server's later result of the same query, which lists all upstreams.</summary>
+    public ProxyInputs? Listing { get; private init; }
+
+    /// <summary>Whether the directory is missing, or may lack destinations or addresses that the proxy has had.</summary>
+    public bool IsDirectoryBehind =>
+        RefersToDirectory && Listing is null && (Directory is not { } shared || shared.Snapshot.Index < parts[0].DirectoryIndexMin);
 
     /// <summary>The services for which <see cref="Directory"/> does not count: those that the parts exclude, or have themselves.</summary>
     public IReadOnlySet<string> Exceptions => field ??= parts
@@ -42,11 +48,6 @@ internal sealed class ProxyInputs(ProxyQuery query, ulong index, IReadOnlyList<P
     /// <summary>Without those of <see cref="Directory"/>.</summary>
     public IEnumerable<ProxyInput> Upstreams => parts.Where(static part => part.Kind == ProxyInput.Upstream);
 
-    /// <summary>With those of <see cref="Directory"/>.</summary>
-    public IEnumerable<ProxyInput> ImplicitUpstreams => Upstreams
-        .Where(static part => part.IsImplicit)
-        .Concat(directory?.Destinations.Where(destination => !Exceptions.Contains(destination.Service)) ?? []);
-
     public IEnumerable<ProxyInput> Targets => parts.Where(static part => part.Kind == ProxyInput.Target);
 
     public ConfigEntrySet Entries => field ??= new ConfigEntrySet(parts.SelectMany(static part => part.Entries));
@@ -70,8 +71,14 @@ internal sealed class ProxyInputs(ProxyQuery query, ulong index, IReadOnlyList<P
     }
 
     /// <summary>A view keeps the records that an update did not change.</summary>
-    public bool ConsistsOf(IReadOnlyList<ProxyInput> otherParts, MeshDirectory? otherDirectory) =>
-        directory == otherDirectory && parts.SequenceEqual<ProxyInput>(otherParts, ReferenceEqualityComparer.Instance);
+    public bool ConsistsOf(IReadOnlyList<ProxyInput> otherParts) =>
+        parts.SequenceEqual<ProxyInput>(otherParts, ReferenceEqualityComparer.Instance);
+
+    public ProxyInputs With(MeshDirectory? directory, ProxyInputs? listing) =>
+        new(query, index, parts) { Directory = directory, Listing = listing };
+
+    /// <summary>For a wait, which must keep only what it shares with other proxies.</summary>
+    public ProxyInputs WithoutDerivedData() => With(Directory, Listing);
 
     private ProxyInput Require(string kind) => parts.FirstOrDefault(part => part.Kind == kind)
         ?? throw AclDenial.Deny($"the token may not read the {kind} of {GoText.Quote(query.Service)}");

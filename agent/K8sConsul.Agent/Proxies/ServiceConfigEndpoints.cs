@@ -90,6 +90,7 @@ internal sealed class ServiceConfigEndpoints(
 
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
             Task[] central = result.StartWaits(stop.Token);
+            result = result with { CentralWait = central[0] };
             await FirstTask.WaitAsync([.. central, .. registration], CancellationToken.None).ConfigureAwait(false);
             await stop.CancelAsync().ConfigureAwait(false);
 
@@ -141,7 +142,13 @@ internal sealed class ServiceConfigEndpoints(
         string trustDomain = await certificates.TrustDomainAsync(cancellationToken).ConfigureAwait(false);
         FormatVersion format = FormatVersions.Negotiate(request.Query[FormatVersions.Parameter]);
         ProxyQuery query = QueryOf(service, registered) with { Format = format };
-        ProxyInputs inputs = await source.ReadWholeAsync(request, query, known: null, cancellationToken).ConfigureAwait(false);
+        string subject = query.ToParameters().Encode();
+        string hash = request.Query["hash"];
+        EncodedFeed? held = previous?.Feed ?? LastFeed(registered, hash);
+        ProxyInputs inputs = previous is { CentralWait: Task<ProxyInputs> { IsCompletedSuccessfully: true } wait }
+            && previous.Subject == subject
+            ? await wait.ConfigureAwait(false)
+            : await source.ReadAsync(request, query, known: null, NeedOf(held), cancellationToken).ConfigureAwait(false);
         CentralConfig? central = config().Mesh.MergesCentralConfig ? inputs.ToCentralConfig() : null;
         var builder = new ProxyFeedBuilder(inputs, request.Source.Datacenter, trustDomain, _directories)
         {
@@ -151,8 +158,6 @@ internal sealed class ServiceConfigEndpoints(
         };
         ServiceRecord merged = WithLocality(
             await WithExposedChecksAsync(central?.Merge(registered) ?? registered, cancellationToken).ConfigureAwait(false));
-        string hash = request.Query["hash"];
-        EncodedFeed? held = previous?.Feed ?? LastFeed(registered, hash);
         EncodedFeed feed = builder.Build(registered, merged, central, held);
         if (request.Argument.Length > 0)
         {
@@ -161,12 +166,16 @@ internal sealed class ServiceConfigEndpoints(
 
         EncodedFeed? stated = feed.Hash == hash ? feed : held;
         EncodedFeed? since = request.Query.Has("changes") ? stated : null;
-        return new Result(feed.Hash, json => feed.Write(json, since), stop => source.ReadWholeAsync(request, query, inputs, stop))
+        ProxyInputs used = inputs.WithoutDerivedData();
+        return new Result(feed.Hash, json => feed.Write(json, since), stop => source.ReadAsync(request, query, used, NeedOf(feed), stop))
         {
             Feed = feed,
+            Subject = subject,
             WaitForOtherChange = builder.MeshGateway is { } known ? stop => meshGateways.WaitForChangeAsync(request, known, stop) : null,
         };
     }
+
+    private static DirectoryNeed NeedOf(EncodedFeed? held) => held is { IsTransparent: true } ? DirectoryNeed.Later : DirectoryNeed.Now;
 
     /// <summary>The last feed may have been made for another token, so it counts only for a request that states its hash.</summary>
     private EncodedFeed? LastFeed(ServiceRecord registered, string hash) =>
@@ -234,7 +243,13 @@ internal sealed class ServiceConfigEndpoints(
     {
         public EncodedFeed? Feed { get; init; }
 
+        /// <summary>The encoded query of the feed.</summary>
+        public string? Subject { get; init; }
+
         public Func<CancellationToken, Task>? WaitForOtherChange { get; init; }
+
+        /// <summary>The task of <see cref="WaitForCentralChange"/>, once the request has waited. It may have the next inputs.</summary>
+        public Task? CentralWait { get; init; }
 
         public Task[] StartWaits(CancellationToken stop) =>
             WaitForOtherChange is { } other ? [WaitForCentralChange(stop), other(stop)] : [WaitForCentralChange(stop)];

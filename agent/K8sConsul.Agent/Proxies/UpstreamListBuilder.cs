@@ -17,25 +17,17 @@ internal sealed class UpstreamListBuilder(ProxyInputs inputs, ServiceRecord regi
     private const string DeniedPrefix = "~";
 
     /// <param name="proxy">With central configuration merged.</param>
-    /// <param name="held">What the proxy has. A directory that is behind only adds to it, or calls would leave in plain text.</param>
+    /// <param name="held">What the proxy has. Unless the directory is current, it stays, or calls would leave in plain text.</param>
     public FeedList Build(ServiceRecord proxy, CompiledDirectories directories, FeedList held)
     {
         UpstreamDefinition[] declared = [.. proxy.Proxy?.Upstreams.Select(FeedRecords.Of) ?? []];
         var local = declared.Where(compiler.IsLocalService).Select(static own => own.DestinationName).ToHashSet(StringComparer.Ordinal);
-        var byName = inputs.Upstreams.ToDictionary(static input => input.Service, StringComparer.Ordinal);
         List<(string Key, FeedItem? Item)> changes =
-            [.. declared.Select(own => Change(DeclaredKey, own, byName.GetValueOrDefault(own.DestinationName)))];
-        foreach (ProxyInput input in inputs.Upstreams.Where(input => input.IsImplicit && !local.Contains(input.Service)))
-        {
-            UpstreamRecord upstream = FeedRecords.ImplicitUpstream(input.Service);
-            UpstreamDefinition definition = FeedRecords.Of(central?.Merge(registered, upstream) ?? upstream);
-            changes.Add(Change(input.IsDenied ? DeniedPrefix + input.Key : input.Key, definition, input));
-        }
-
+            [.. Listed(inputs.Upstreams.Where(input => input.IsImplicit && !local.Contains(input.Service)), inputs, directories)];
         FeedList shared = FeedList.Empty;
-        if (inputs.Directory is { } directory)
+        if (inputs.RefersToDirectory)
         {
-            shared = directories.Get(registered, ProfileFor(string.Empty), directory).With(Sorted(Overridden(directory)));
+            shared = Destinations(directories);
             if (inputs.IsDirectoryBehind)
             {
                 shared = shared.With(Sorted(held.All.Where(static item => item.Key != DeclaredKey).Select(AsInDirectory)));
@@ -44,7 +36,7 @@ internal sealed class UpstreamListBuilder(ProxyInputs inputs, ServiceRecord regi
             changes.AddRange(inputs.Exceptions.Select(static name => (ProxyInput.KeyOf(ProxyInput.Upstream, name), (FeedItem?)null)));
         }
 
-        return shared.With(Sorted(changes));
+        return WithDeclared(shared.With(Sorted(changes)), declared);
     }
 
     private static (string Key, FeedItem? Item)[] Sorted(IEnumerable<(string Key, FeedItem? Item)> changes) =>
@@ -63,28 +55,88 @@ internal sealed class UpstreamListBuilder(ProxyInputs inputs, ServiceRecord regi
     private CallerProfile ProfileFor(string destination) =>
         new(compiler, inputs.Query.Format, central is null ? null : CallerProfile.SettingsOf(registered, OwnDefaults(), destination));
 
-    /// <summary>The destinations of the directory for which the caller has settings of their own.</summary>
-    private IEnumerable<(string Key, FeedItem? Item)> Overridden(MeshDirectory directory)
+    /// <summary>The destinations for which the caller has settings of their own.</summary>
+    private HashSet<string> OverriddenNames() =>
+        new(OwnDefaults()?.UpstreamConfig?.Overrides.Select(static settings => settings.Name) ?? [], StringComparer.Ordinal);
+
+    /// <summary>Those of the directory, or of the listing that stands in for it. Empty without either.</summary>
+    private FeedList Destinations(CompiledDirectories directories)
     {
-        IEnumerable<string> names = OwnDefaults()?.UpstreamConfig?.Overrides.Select(static settings => settings.Name) ?? [];
-        foreach (string name in names.Except(inputs.Exceptions, StringComparer.Ordinal))
+        if (inputs.Directory is { } directory)
         {
-            if (directory.Find(name) is { } destination)
+            IEnumerable<ProxyInput> overridden = OverriddenNames().Select(directory.Find).OfType<ProxyInput>();
+            return directories.Get(registered, ProfileFor(string.Empty), directory)
+                .With(Sorted(overridden.Select(destination => Overridden(destination, directory.Defaults))));
+        }
+
+        if (inputs.Listing is not { } listing)
+        {
+            return FeedList.Empty;
+        }
+
+        IEnumerable<ProxyInput> callable = listing.Upstreams.Where(static input => input is { IsImplicit: true, IsDenied: false });
+        return FeedList.Empty.With(Sorted(Listed(callable, listing, directories)));
+    }
+
+    /// <param name="upstreams">Implicit ones of <paramref name="source"/>.</param>
+    private IEnumerable<(string Key, FeedItem? Item)> Listed(
+        IEnumerable<ProxyInput> upstreams, ProxyInputs source, CompiledDirectories directories)
+    {
+        HashSet<string> overridden = OverriddenNames();
+        var defaults = new ProxyInput(ProxyInput.Defaults, string.Empty, [.. source.Settings.Entries.OfType<ProxyDefaultsEntry>()]);
+        List<ProxyInput> shared = [];
+        foreach (ProxyInput input in upstreams)
+        {
+            if (input.IsDenied || registered.Kind != ServiceKinds.Sidecar)
             {
-                yield return (destination.Key, new FeedItem(destination.Key, ProfileFor(name).Encode(destination, directory.Defaults)));
+                UpstreamRecord upstream = FeedRecords.ImplicitUpstream(input.Service);
+                UpstreamDefinition definition = FeedRecords.Of(central?.Merge(registered, upstream) ?? upstream);
+                yield return Own(input.IsDenied ? DeniedPrefix + input.Key : input.Key, definition, input);
+            }
+            else if (overridden.Contains(input.Service))
+            {
+                yield return Overridden(input, defaults);
+            }
+            else
+            {
+                shared.Add(input);
             }
         }
-    }
 
-    private (string Key, FeedItem? Item) Change(string key, UpstreamDefinition definition, ProxyInput? input)
-    {
-        if (input is { IsImplicit: false, Frontends.Count: > 0 })
+        // A proxy without destinations must not take one of the few profiles that keep their JSON.
+        FeedItem[] items = shared.Count == 0 ? [] : directories.Get(registered, ProfileFor(string.Empty), shared, defaults);
+        foreach (FeedItem item in items)
         {
-            // A declared upstream that intentions deny leaves a shared frontend to the services that the proxy may call.
-            IEnumerable<string> callable = inputs.ImplicitUpstreams.SelectMany(static other => other.Frontends);
-            input = input with { Frontends = [.. input.Frontends.Except(callable, StringComparer.Ordinal)] };
+            yield return (item.Key, item);
         }
-
-        return (key, new FeedItem(key, MeshJson.Serialize(compiler.Compile(definition, input, inputs.Entries))));
     }
+
+    private (string Key, FeedItem? Item) Overridden(ProxyInput destination, ProxyInput defaults)
+    {
+        byte[] json = ProfileFor(destination.Service).Encode(destination, defaults);
+        return (destination.Key, new FeedItem(destination.Key, json) { Frontends = destination.Frontends });
+    }
+
+    private FeedList WithDeclared(FeedList undeclared, UpstreamDefinition[] declared)
+    {
+        var byName = inputs.Upstreams.ToDictionary(static input => input.Service, StringComparer.Ordinal);
+        return undeclared.With([.. declared.Select(own => Own(DeclaredKey, own, InputOf(own.DestinationName)))]);
+
+        ProxyInput? InputOf(string name)
+        {
+            ProxyInput? input = byName.GetValueOrDefault(name);
+            if (input is not { IsImplicit: false, Frontends.Count: > 0 })
+            {
+                return input;
+            }
+
+            // A declared upstream that intentions deny leaves a shared frontend to the services that the proxy may call.
+            IEnumerable<string> callable = undeclared.All.SelectMany(static item => item.Frontends)
+                .Concat(inputs.Upstreams.Where(static other => other.IsImplicit).SelectMany(static other => other.Frontends));
+            return input with { Frontends = [.. input.Frontends.Except(callable, StringComparer.Ordinal)] };
+        }
+    }
+
+    private (string Key, FeedItem? Item) Own(string key, UpstreamDefinition definition, ProxyInput? input) =>
+        (key, new FeedItem(key, MeshJson.Serialize(compiler.Compile(definition, input, inputs.Entries))));
 }

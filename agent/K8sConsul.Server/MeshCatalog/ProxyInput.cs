@@ -1,5 +1,7 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using System.Text.Json;
 using K8sConsul.Acl;
 using K8sConsul.Api.Json;
@@ -89,6 +91,9 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     /// <inheritdoc cref="KeyOf"/>
     public string Key => KeyOf(Kind, Service);
 
+    /// <summary>Of the JSON that the input was parsed from.</summary>
+    public UInt128 Digest { get; private init; }
+
     /// <summary>An estimate of the memory of an input that was parsed.</summary>
     internal long SizeBytes { get; private init; }
 
@@ -98,11 +103,22 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
     /// <exception cref="JsonException">The text is no JSON.</exception>
     public static ProxyInput Parse(ReadOnlySpan<byte> json) => Read(JsonElement.Parse(json, _jsonOptions));
 
+    /// <summary>Identifies a text, also against somebody who chooses it.</summary>
+    public static UInt128 DigestOf(ReadOnlySpan<byte> json)
+    {
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(json, hash);
+        return BinaryPrimitives.ReadUInt128LittleEndian(hash);
+    }
+
+    /// <param name="getOrParse">Returns a known input with that <see cref="Digest"/>, or else calls the function.</param>
     /// <inheritdoc cref="Parse"/>
-    public static ProxyInput[] ParseList(ReadOnlyMemory<byte> json)
+    public static ProxyInput[] ParseList(ReadOnlyMemory<byte> json, Func<UInt128, Func<ProxyInput>, ProxyInput> getOrParse)
     {
         using var list = JsonDocument.Parse(json, _jsonOptions);
-        return [.. list.RootElement.EnumerateArray().Select(Read)];
+        return [.. list.RootElement.EnumerateArray().Select(Get)];
+
+        ProxyInput Get(JsonElement item) => getOrParse(DigestOf(JsonMarshal.GetRawUtf8Value(item)), () => Read(item));
     }
 
     internal static void Write(GoJsonWriter json, ProxyInput input)
@@ -188,6 +204,7 @@ public sealed record ProxyInput(string Kind, string Service, IReadOnlyList<Confi
             IsImplicit = IsTrue("Implicit"),
             IsDenied = IsTrue("Denied"),
             DirectoryIndexMin = json.TryGetProperty("DirectoryIndexMin", out JsonElement index) ? index.GetUInt64() : 0,
+            Digest = DigestOf(JsonMarshal.GetRawUtf8Value(json)),
             SizeBytes = (long)BytesPerJsonByte * JsonMarshal.GetRawUtf8Value(json).Length,
         };
 

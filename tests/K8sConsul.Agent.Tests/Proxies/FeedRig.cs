@@ -1,3 +1,4 @@
+using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.Tests.Views;
@@ -9,6 +10,7 @@ using K8sConsul.Server.Catalog;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
+using K8sConsul.State.Watching;
 
 namespace K8sConsul.Agent.Tests.Proxies;
 
@@ -16,12 +18,16 @@ namespace K8sConsul.Agent.Tests.Proxies;
 internal sealed class FeedRig : IClusterApi, IDisposable
 {
     private readonly CompiledDirectories _directories = new();
+    private readonly ProxyInputSource _withViews;
+    private readonly ProxyInputSource _withoutViews;
 
     public FeedRig()
     {
         Server = new TestReplica(Time);
         Views = new ViewStore(new ViewOptions(), Time);
         Link = new TestLink(Views, Server);
+        _withViews = new ProxyInputSource(Views, this, Time);
+        _withoutViews = new ProxyInputSource(views: null, this, Time);
     }
 
     public ManualTime Time { get; } = new();
@@ -33,6 +39,11 @@ internal sealed class FeedRig : IClusterApi, IDisposable
     public TestLink Link { get; }
 
     public int ForwardedReads { get; private set; }
+
+    /// <summary>The responses to forwarded reads that had any input.</summary>
+    public int ForwardedLists { get; private set; }
+
+    public bool FailsForwardedReads { get; set; }
 
     public static ServiceRecord Sidecar(string service, params UpstreamRecord[] upstreams) => new()
     {
@@ -67,13 +78,13 @@ internal sealed class FeedRig : IClusterApi, IDisposable
         Link.Sync();
     }
 
-    public Task<ProxyInputs> ReadViewsAsync(ProxyQuery query, string token = TestReplica.Token, ProxyInputs? known = null) =>
-        new ProxyInputSource(Views, this).ReadWholeAsync(Request(token), query, known, TestContext.Current.CancellationToken);
+    public Task<ProxyInputs> ReadViewsAsync(
+        ProxyQuery query, string token = TestReplica.Token, ProxyInputs? known = null, DirectoryNeed need = DirectoryNeed.Now) =>
+        _withViews.ReadAsync(Request(token), query, known, need, TestContext.Current.CancellationToken);
 
     /// <summary>Reads as an agent without views does. The server then lists every upstream.</summary>
-    public Task<ProxyInputs> ForwardAsync(ProxyQuery query, string token = TestReplica.Token) =>
-        new ProxyInputSource(views: null, this)
-            .ReadWholeAsync(Request(token), query, known: null, TestContext.Current.CancellationToken);
+    public Task<ProxyInputs> ForwardAsync(ProxyQuery query, string token = TestReplica.Token, ProxyInputs? known = null) =>
+        _withoutViews.ReadAsync(Request(token), query, known, DirectoryNeed.Now, TestContext.Current.CancellationToken);
 
     public EncodedFeed Build(ServiceRecord proxy, ProxyInputs inputs, bool mergesCentralConfig = true, EncodedFeed? held = null)
     {
@@ -92,11 +103,26 @@ internal sealed class FeedRig : IClusterApi, IDisposable
     public async ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         ForwardedReads++;
+        if (FailsForwardedReads)
+        {
+            return ApiResponse.Text(500, "No known Consul servers");
+        }
+
         Authorizer? authorizer = await Server.Authorities.ResolveAsync(request.Token, cancellationToken);
-        IEnumerable<ProxyInput> inputs = ((ProxyInputTopic)MeshTopics.ProxyInputs)
-            .Read(Server.Store.Current, ProxyQuery.Parse(request.Query), watches: null).Inputs
-            .Where(input => input.IsVisibleTo(authorizer!));
-        return ApiResponse.Json(request, json => RecordJson.WriteList(json, [.. inputs], ProxyInput.Write));
+        var topic = (ProxyInputTopic)MeshTopics.ProxyInputs;
+        using var watches = new WatchSet();
+        (ulong index, IReadOnlyList<ProxyInput> all) = topic.ReadForwarded(Server.Store.Current, request.Query, watches);
+        if (Math.Max(index, 1) <= ulong.Parse(request.Query["index"], CultureInfo.InvariantCulture))
+        {
+            await Task.WhenAny(watches.Signalled, Task.Delay(ProxyInputSource.ForwardedWait, Time, cancellationToken));
+            cancellationToken.ThrowIfCancellationRequested();
+            (index, all) = topic.ReadForwarded(Server.Store.Current, request.Query, watches: null);
+        }
+
+        ForwardedLists += all.Count > 0 ? 1 : 0;
+        IEnumerable<ProxyInput> inputs = all.Where(input => input.IsVisibleTo(authorizer!));
+        return ApiResponse.Json(request, json => RecordJson.WriteList(json, [.. inputs], ProxyInput.Write))
+            .WithMeta(new ReadMeta(index, KnownLeader: true, TimeSpan.Zero, Consistency: null));
     }
 
     public void Dispose() => Link.Dispose();

@@ -2,6 +2,7 @@ using System.Text;
 using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.Tests.Views;
 using K8sConsul.Mesh;
+using K8sConsul.Server.Catalog;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Acl;
@@ -38,9 +39,17 @@ public sealed class MeshDirectoryPropertyTests
                 rig.Sync(query, caller.Token);
                 ProxyInputs inputs = await rig.ReadViewsAsync(query, caller.Token).InTimeAsync();
                 EncodedFeed feed = rig.Build(caller.Proxy, inputs, caller.Merges);
-                EncodedFeed listed = rig.Build(caller.Proxy, await rig.ForwardAsync(query, caller.Token), caller.Merges);
+                ProxyInputs listing = await rig.ForwardAsync(query, caller.Token);
+                EncodedFeed listed = rig.Build(caller.Proxy, listing, caller.Merges);
                 ProxyFeed whole = FeedRig.Parse(feed);
                 AssertSame(FeedRig.Parse(listed), whole, $"seed {seed}, step {step}, caller {at}");
+                AssertAsIfCompiledAlone(listed, caller, listing);
+                if (inputs.RefersToDirectory)
+                {
+                    // A proxy would be reconfigured without end if the ways to do without the directory differed.
+                    Assert.Equal(feed.Hash, rig.Build(caller.Proxy, inputs.With(directory: null, listing), caller.Merges).Hash);
+                    Assert.Equal(feed.Hash, rig.Build(caller.Proxy, inputs.With(directory: null, listing: null), caller.Merges, feed).Hash);
+                }
 
                 ProxyFeed applied = FeedChanges.Apply(last[at]?.AtProxy, FeedRig.Parse(feed, last[at]?.Encoded));
                 AssertSame(whole, applied, $"changes of seed {seed}, step {step}, caller {at}");
@@ -50,6 +59,22 @@ public sealed class MeshDirectoryPropertyTests
         }
 
         Assert.InRange(fromDirectory, 250, 250 * callers.Length);
+    }
+
+    /// <summary>Compiles each implicit upstream from all inputs of its caller, and shares nothing.</summary>
+    private static void AssertAsIfCompiledAlone(EncodedFeed feed, Caller caller, ProxyInputs inputs)
+    {
+        CentralConfig? central = caller.Merges ? inputs.ToCentralConfig() : null;
+        var compiler = new UpstreamCompiler("dc1", "example.consul");
+        foreach (ProxyInput input in inputs.Upstreams)
+        {
+            UpstreamRecord upstream = FeedRecords.ImplicitUpstream(input.Service);
+            UpstreamDefinition definition = FeedRecords.Of(central?.Merge(caller.Proxy, upstream) ?? upstream);
+            if (feed.Upstreams.All.FirstOrDefault(other => other.Key == input.Key) is { } item)
+            {
+                Assert.Equal(MeshJson.Serialize(compiler.Compile(definition, input, inputs.Entries)), item.ToJson());
+            }
+        }
     }
 
     private static void AssertSame(ProxyFeed expected, ProxyFeed actual, string place)

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.Tests.Views;
+using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Subscriptions;
@@ -144,6 +145,89 @@ public sealed class MeshDirectoryTests : IDisposable
         Assert.Equal(_rig.Build(_web, await _rig.ForwardAsync(Query)).Hash, _rig.Build(_web, current, held: feed).Hash);
     }
 
+    [Theory]
+    [InlineData("allow")]
+    [InlineData("deny")]
+    public async Task Sidecars_with_lists_of_their_own_share_the_inputs_and_the_compiled_destinations(string policy)
+    {
+        RegisterServices(0, 3);
+        Array.ForEach(["app-0", "app-1", "app-2"], destination => Intention(destination, "*", "allow"));
+        ServiceRecord api = FeedRig.Sidecar("api");
+
+        ProxyInputs first = await _rig.ForwardAsync(FeedRig.QueryOf(_web, policy));
+        ProxyInputs second = await _rig.ForwardAsync(FeedRig.QueryOf(api, policy));
+        FeedItem[] items = [.. _rig.Build(_web, first).Upstreams.All];
+
+        Assert.Equal(3, items.Length);
+        Assert.Equal<object>(first.Upstreams, second.Upstreams, ReferenceEquals);
+        Assert.Equal<object>(items, _rig.Build(api, second).Upstreams.All, ReferenceEquals);
+    }
+
+    [Fact]
+    public async Task A_forwarded_wait_gets_the_list_again_only_after_a_change()
+    {
+        RegisterServices(0, 1);
+        Task<ProxyInputs> next = _rig.ForwardAsync(Query, known: await _rig.ForwardAsync(Query));
+
+        _rig.Time.Advance(ProxyInputSource.ForwardedWait);
+        await Eventually.TrueAsync(() => _rig.ForwardedReads == 3, "the wait is repeated");
+        Assert.Equal((false, 1), (next.IsCompleted, _rig.ForwardedLists));
+        RegisterServices(1, 2);
+
+        Assert.Equal(2, (await next.InTimeAsync()).Upstreams.Count());
+        Assert.Equal(2, _rig.ForwardedLists);
+    }
+
+    [Fact]
+    public async Task A_revocation_does_not_wait_for_the_first_snapshot_of_the_directory()
+    {
+        RegisterServices(0, 2);
+        Intention("*", "*", "deny");
+        Intention("app-0", "web", "allow");
+        SyncOwnInputs();
+        ProxyInputs listed = await _rig.ReadViewsAsync(Query).InTimeAsync();
+        EncodedFeed held = _rig.Build(_web, listed);
+        Intention("*", "*", "allow");
+        Intention("web", "api", "deny");
+        _rig.Link.Sync();
+
+        ProxyInputs own = await _rig.ReadViewsAsync(Query, known: listed, need: DirectoryNeed.Later).InTimeAsync();
+
+        ProxyFeed feed = FeedRig.Parse(_rig.Build(_web, own, held: held));
+        Assert.Contains(feed.Entries, static entry => entry is ServiceIntentionsEntry { Name: "web" });
+        Assert.Equal(["app-0"], NamesOf(feed));
+        Task<ProxyInputs> next = _rig.ReadViewsAsync(Query, known: own, need: DirectoryNeed.Later);
+        _rig.Link.Sync();
+        Assert.NotNull((await next.InTimeAsync()).Directory);
+        Assert.Equal(0, _rig.ForwardedReads);
+    }
+
+    [Fact]
+    public async Task Without_a_directory_a_running_proxy_gets_revocations_during_an_outage_and_new_destinations_after_it()
+    {
+        RegisterServices(0, 2);
+        EncodedFeed held = _rig.Build(_web, await _rig.ForwardAsync(Query));
+        Intention("app-1", "web", "deny");
+        Intention("web", "api", "deny");
+        SyncOwnInputs();
+        _rig.Views.Disconnect();
+        _rig.FailsForwardedReads = true;
+
+        ProxyInputs own = await _rig.ReadViewsAsync(Query, need: DirectoryNeed.Later).InTimeAsync();
+
+        ProxyFeed feed = FeedRig.Parse(_rig.Build(_web, own, held: held));
+        Assert.Contains(feed.Entries, static entry => entry is ServiceIntentionsEntry { Name: "web" });
+        Assert.Equal(["app-0"], NamesOf(feed));
+        await Assert.ThrowsAsync<ApiRefusedException>(() => _rig.ReadViewsAsync(Query, need: DirectoryNeed.Now).InTimeAsync());
+
+        Task<ProxyInputs> next = _rig.ReadViewsAsync(Query, known: own, need: DirectoryNeed.Later);
+        Assert.False(next.IsCompleted);
+        RegisterServices(2, 3);
+        _rig.FailsForwardedReads = false;
+        _rig.Time.Advance(ProxyInputSource.ForwardedWait);
+        Assert.Equal(["app-0", "app-2", "web"], NamesOf(FeedRig.Parse(_rig.Build(_web, await next.InTimeAsync()))));
+    }
+
     /// <summary>With the old global protocol, the redirect would not compile, and the proxy would pass the calls through.</summary>
     [Fact]
     public async Task Chains_are_compiled_from_one_state_while_the_own_inputs_are_behind()
@@ -179,6 +263,12 @@ public sealed class MeshDirectoryTests : IDisposable
 
     private IReadOnlyList<ProxyInput> OwnInputs(WatchSet? watches) =>
         ((ProxyInputTopic)MeshTopics.ProxyInputs).Read(_rig.Server.Store.Current, Query, watches).Inputs;
+
+    private void SyncOwnInputs()
+    {
+        Assert.NotNull(_rig.Views.Open(MeshTopics.ProxyInputs, Query.ToParameters().Encode(), TestReplica.Token));
+        _rig.Link.Sync();
+    }
 
     private void RegisterServices(int first, int end)
     {
