@@ -22,6 +22,8 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
     private const string Connect = "/v1/health/connect/";
     private const string Plain = "/v1/health/service/";
 
+    private readonly SentInstanceLists _sent = new();
+
     public IEnumerable<ApiRoute> Routes() =>
         [new("/v1/agent/connect/proxy-health", new ApiOperation("GET", ApiScope.Agent, Permission.AnyToken, ReadAsync))];
 
@@ -34,16 +36,14 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         }
 
         // Only a proxy that sends the reasons it knows is told why a target has no instances.
-        string[]? absences = request.Query.Has("absences") ? request.Query["absences"].Split('.') : null;
-        if (absences is not null && absences.Length != targets.Length)
-        {
-            throw ApiRefusedException.BadRequest("Expected one of the absences for each target");
-        }
+        string[]? absences = ForEachTarget(request, "absences", targets.Length);
 
+        // Only a proxy that sends the hashes of its lists gets changes.
+        string[]? hashes = ForEachTarget(request, "hashes", targets.Length);
         using var deadline = new Deadline(LongPoll.WaitOf(request, config().Queries), time, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
         Task<Outcome?>[] reads =
-            [.. targets.Select((target, position) => WatchAsync(request, target, position, absences?[position], stop.Token))];
+            [.. targets.Select((target, at) => WatchAsync(request, target, at, absences?[at], hashes?[at], stop.Token))];
         await FirstTask.WaitAsync(reads, CancellationToken.None).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         Outcome?[] outcomes = await Task.WhenAll(reads).ConfigureAwait(false);
@@ -57,8 +57,10 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
     }
 
     /// <param name="knownAbsence">Null if the proxy does not ask for reasons.</param>
+    /// <param name="knownHash">Null if the proxy does not ask for changes.</param>
     /// <returns>Null if it had no result yet.</returns>
-    private async Task<Outcome?> WatchAsync(ApiRequest request, ApiQuery target, int position, string? knownAbsence, CancellationToken stop)
+    private async Task<Outcome?> WatchAsync(
+        ApiRequest request, ApiQuery target, int position, string? knownAbsence, string? knownHash, CancellationToken stop)
     {
         bool listsGateways = target.Has("mesh-gateways");
         HealthRead instances = listsGateways
@@ -96,9 +98,35 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
                 && reads[0].Index.ToString(CultureInfo.InvariantCulture) == target["index"]
                 && (knownAbsence is null || knownAbsence == absence);
 
+            // Also without news, because a list that nobody asks for is forgotten.
+            UInt128[]? earlier = knownHash is null ? null : _sent.Find(knownHash);
+
             // Returning after one wait leaves the pace to the proxy, even if a blocking read fails at once.
-            return !isKnown || hasWaited ? Outcome.Of(position, present, absence) : null;
+            if (isKnown && !hasWaited)
+            {
+                return null;
+            }
+
+            var whole = Outcome.Of(position, present, absence);
+            return knownHash is null || present.Status != 200 ? whole : WithChanges(whole, earlier);
         }
+    }
+
+    /// <param name="earlier">The digests of the list that the proxy has. Null if they are unknown.</param>
+    private Outcome WithChanges(Outcome whole, UInt128[]? earlier)
+    {
+        var list = InstanceList.Of(whole.Body);
+        _sent.Add(list.Hash, list.Digests);
+        return whole with { Hash = list.Hash, Changes = earlier is null ? null : list.ChangesSince(earlier) };
+    }
+
+    /// <returns>Null without the parameter.</returns>
+    private static string[]? ForEachTarget(ApiRequest request, string parameter, int targets)
+    {
+        string[]? values = request.Query.Has(parameter) ? request.Query[parameter].Split('.') : null;
+        return values is null || values.Length == targets
+            ? values
+            : throw ApiRefusedException.BadRequest($"Expected one of the {parameter} for each target");
     }
 
     /// <summary>Finds out why a list is empty, by widening the query until it has results.</summary>
@@ -204,6 +232,12 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
     {
         private const int PieceBytes = 8 * 1024;
 
+        /// <summary>Of the whole list. Null unless the proxy asks for changes.</summary>
+        public string? Hash { get; init; }
+
+        /// <summary>If given, only the added instances are sent.</summary>
+        public (IReadOnlyList<FeedSplice> Splices, IReadOnlyList<ReadOnlyMemory<byte>> Added)? Changes { get; init; }
+
         /// <summary>The body of a view or of the cache is not copied, since all sidecars of a node may be sent it at once.</summary>
         public static Outcome Of(int target, ApiResponse response, string absence) => new(
             target,
@@ -216,14 +250,33 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         public IEnumerable<Action<GoJsonWriter>> Pieces()
         {
             yield return Begin;
-            ReadOnlyMemory<byte> items = Status == 200 ? Body.Trim(" \n"u8)[1..^1] : ReadOnlyMemory<byte>.Empty;
-            for (int start = 0; start < items.Length; start += PieceBytes)
+            IReadOnlyList<ReadOnlyMemory<byte>> runs = Status != 200 ? [] : Changes?.Added ?? [Body.Trim(" \n"u8)[1..^1]];
+            foreach ((int at, ReadOnlyMemory<byte> run) in runs.Index())
             {
-                ReadOnlyMemory<byte> piece = items.Slice(start, Math.Min(PieceBytes, items.Length - start));
-                yield return json => json.Output.Write(piece.Span);
+                if (at > 0)
+                {
+                    yield return static json => json.Output.Write(","u8);
+                }
+
+                for (int start = 0; start < run.Length; start += PieceBytes)
+                {
+                    ReadOnlyMemory<byte> piece = run.Slice(start, Math.Min(PieceBytes, run.Length - start));
+                    yield return json => json.Output.Write(piece.Span);
+                }
             }
 
             yield return End;
+        }
+
+        private static void Write(GoJsonWriter json, IReadOnlyList<FeedSplice> splices)
+        {
+            json.BeginArray();
+            foreach (FeedSplice splice in splices)
+            {
+                json.Value(GoJsonParser.Parse(MeshJson.Serialize(splice)));
+            }
+
+            json.EndArray();
         }
 
         private void Begin(GoJsonWriter json)
@@ -235,6 +288,18 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
             json.Number(Status);
             json.Name("Index"u8);
             json.Number(Index);
+            if (Hash is not null)
+            {
+                json.Name("Hash"u8);
+                json.String(Hash);
+            }
+
+            if (Changes is { } changes)
+            {
+                json.Name("Changes"u8);
+                Write(json, changes.Splices);
+            }
+
             if (Status == 200)
             {
                 json.Name("Instances"u8);
