@@ -192,6 +192,6 @@ public sealed class GatewayModeTests : MeshGatewayTest
         Assert.Equal((lan, wan), (AddressFor(isWan: false), AddressFor(isWan: true)));
 
         string AddressFor(bool isWan) =>
-            $"{Assert.Single(CatalogReader.Gateways(entries.RootElement, InstanceQuery.MeshGateways("dc2", isWan))).Address.EndPoint}";
+            $"{Assert.Single(CatalogReader.Entries(entries.RootElement, InstanceQuery.MeshGateways("dc2", isWan)))!.Address.EndPoint}";
     }
 }

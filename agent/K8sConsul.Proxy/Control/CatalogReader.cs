@@ -13,65 +13,13 @@ internal static class CatalogReader
     private const string MaintenancePrefix = "_service_maintenance:";
 
     /// <param name="service">The identity that the instances must prove. It comes from the query, never from a registration.</param>
-    public static List<CatalogInstance> Instances(JsonElement entries, string service, string datacenter)
-    {
-        List<CatalogInstance> instances = [];
-        foreach (JsonElement entry in Items(entries))
-        {
-            JsonElement registration = entry.Member("Service");
-            if ((registration.Text("Address") ?? entry.Member("Node").Text("Address")) is not { } host
-                || registration.Number("Port") is not (> 0 and <= ushort.MaxValue and int port))
-            {
-                continue;
-            }
+    public static List<CatalogInstance> Instances(JsonElement entries, string service, string datacenter) =>
+        [.. Items(entries).Select(entry => Instance(entry, service, datacenter)).OfType<CatalogInstance>()];
 
-            (int weight, bool isPassing) = Health(entry);
-            bool direct = registration.Member("Proxy").Member("TransparentProxy").Member("DialedDirectly").ValueKind == JsonValueKind.True;
-            JsonElement tagged = registration.Member("TaggedAddresses");
-            bool isNative = registration.Member("Connect").Member("Native").ValueKind == JsonValueKind.True;
-            var address = new InstanceAddress(EndPoints.Dial(host, port), service, datacenter) { IsNative = isNative };
-            instances.Add(new CatalogInstance(address, weight, isPassing, direct)
-            {
-                ServicePort = registration.Member("Proxy").Number("LocalServicePort") ?? 0,
-                Mappings = Mappings(tagged),
-                ClusterIp = IPAddress.TryParse(tagged.Member("virtual").Text("Address"), out IPAddress? clusterIp) ? clusterIp : null,
-                IsLastResort = IsLastResort(entry),
-                KubeNode = registration.Member("Meta").Text(PodMeta.Node),
-                Locality = LocalityOf(registration) ?? LocalityOf(entry.Member("Node")),
-            });
-        }
-
-        return instances;
-    }
-
-    /// <summary>For the WAN, a gateway's tagged address <c>wan</c> comes first, then its own address, then those of its node.</summary>
-    public static List<CatalogInstance> Gateways(JsonElement entries, InstanceQuery query)
-    {
-        List<CatalogInstance> gateways = [];
-        foreach (JsonElement entry in Items(entries))
-        {
-            JsonElement registration = entry.Member("Service");
-            JsonElement node = entry.Member("Node");
-            JsonElement wan = query.UsesWanAddresses ? registration.Member("TaggedAddresses").Member("wan") : default;
-            string? nodeWan = query.UsesWanAddresses ? node.Member("TaggedAddresses").Text("wan") : null;
-            string? host = wan.Text("Address") ?? registration.Text("Address") ?? nodeWan ?? node.Text("Address");
-            int? port = wan.Text("Address") is not null && wan.Number("Port") > 0 ? wan.Number("Port") : registration.Number("Port");
-            if (host is not null && port is > 0 and <= ushort.MaxValue)
-            {
-                (int weight, bool isPassing) = Health(entry);
-                var address = new InstanceAddress(EndPoints.Dial(host, port.Value), query.Name, query.Datacenter);
-                _ = int.TryParse(registration.Member("Meta").Text(PeerMeta.HealthyInstances), CultureInfo.InvariantCulture, out int behind);
-                gateways.Add(new CatalogInstance(address, weight, isPassing)
-                {
-                    IsGateway = true,
-                    GatewayId = $"{query.Datacenter}/{node.Text("Node")}/{registration.Text("ID")}",
-                    InstancesBehind = behind,
-                });
-            }
-        }
-
-        return gateways;
-    }
+    /// <returns>One item for each entry, so that the agent's changes fit the list. It is null if the entry cannot be dialed.</returns>
+    public static CatalogInstance?[] Entries(JsonElement entries, InstanceQuery query) => Array.ConvertAll(
+        Items(entries),
+        entry => query.ListsMeshGateways || query.Peer.Length > 0 ? Gateway(entry, query) : Instance(entry, query.Name, query.Datacenter));
 
     public static JsonElement Member(this JsonElement parent, string name) =>
         parent.ValueKind == JsonValueKind.Object && parent.TryGetProperty(name, out JsonElement member) ? member : default;
@@ -79,6 +27,56 @@ internal static class CatalogReader
     /// <returns>Null if absent or empty.</returns>
     public static string? Text(this JsonElement parent, string name) =>
         parent.Member(name) is { ValueKind: JsonValueKind.String } member && member.GetString() is { Length: > 0 } text ? text : null;
+
+    private static CatalogInstance? Instance(JsonElement entry, string service, string datacenter)
+    {
+        JsonElement registration = entry.Member("Service");
+        if ((registration.Text("Address") ?? entry.Member("Node").Text("Address")) is not { } host
+            || registration.Number("Port") is not (> 0 and <= ushort.MaxValue and int port))
+        {
+            return null;
+        }
+
+        (int weight, bool isPassing) = Health(entry);
+        bool direct = registration.Member("Proxy").Member("TransparentProxy").Member("DialedDirectly").ValueKind == JsonValueKind.True;
+        JsonElement tagged = registration.Member("TaggedAddresses");
+        bool isNative = registration.Member("Connect").Member("Native").ValueKind == JsonValueKind.True;
+        var address = new InstanceAddress(EndPoints.Dial(host, port), service, datacenter) { IsNative = isNative };
+        return new CatalogInstance(address, weight, isPassing, direct)
+        {
+            ServicePort = registration.Member("Proxy").Number("LocalServicePort") ?? 0,
+            Mappings = Mappings(tagged),
+            ClusterIp = IPAddress.TryParse(tagged.Member("virtual").Text("Address"), out IPAddress? clusterIp) ? clusterIp : null,
+            IsLastResort = IsLastResort(entry),
+            KubeNode = registration.Member("Meta").Text(PodMeta.Node),
+            Locality = LocalityOf(registration) ?? LocalityOf(entry.Member("Node")),
+        };
+    }
+
+    /// <summary>For the WAN, a gateway's tagged address <c>wan</c> comes first, then its own address, then those of its node.</summary>
+    private static CatalogInstance? Gateway(JsonElement entry, InstanceQuery query)
+    {
+        JsonElement registration = entry.Member("Service");
+        JsonElement node = entry.Member("Node");
+        JsonElement wan = query.UsesWanAddresses ? registration.Member("TaggedAddresses").Member("wan") : default;
+        string? nodeWan = query.UsesWanAddresses ? node.Member("TaggedAddresses").Text("wan") : null;
+        string? host = wan.Text("Address") ?? registration.Text("Address") ?? nodeWan ?? node.Text("Address");
+        int? port = wan.Text("Address") is not null && wan.Number("Port") > 0 ? wan.Number("Port") : registration.Number("Port");
+        if (host is null || port is not (> 0 and <= ushort.MaxValue and int valid))
+        {
+            return null;
+        }
+
+        (int weight, bool isPassing) = Health(entry);
+        var address = new InstanceAddress(EndPoints.Dial(host, valid), query.Name, query.Datacenter);
+        _ = int.TryParse(registration.Member("Meta").Text(PeerMeta.HealthyInstances), CultureInfo.InvariantCulture, out int behind);
+        return new CatalogInstance(address, weight, isPassing)
+        {
+            IsGateway = true,
+            GatewayId = $"{query.Datacenter}/{node.Text("Node")}/{registration.Text("ID")}",
+            InstancesBehind = behind,
+        };
+    }
 
     private static (int Weight, bool IsPassing) Health(JsonElement entry)
     {

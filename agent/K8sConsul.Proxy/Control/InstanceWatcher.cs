@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
@@ -109,9 +110,11 @@ internal sealed class InstanceWatcher : IAsyncDisposable
             async (client, isFresh, cancellationToken) =>
             {
                 // The first request continues the last task of the batch, which has reset the targets if it was failing.
-                if (isFresh && !isFirst)
+                // Another token may see other instances at the same index.
+                foreach (Target outdated in all.Where(target => (isFresh && !isFirst) || target.Token != client.Token))
                 {
-                    Array.ForEach(all, static target => target.Reset());
+                    outdated.Reset();
+                    outdated.Token = client.Token;
                 }
 
                 isFirst = false;
@@ -127,6 +130,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                 ConsulRequest<byte[]> request = ProxyApi.HealthOf(
                     due.Select(static target => target.ToRequest()), due.Length < all.Length ? _pollInterval : _session.WaitTime);
                 request = ProxyApi.WithAbsences(request, due.Select(static target => target.Absence));
+                request = ProxyApi.WithHashes(request, due.Select(static target => target.Hash));
                 using var results = JsonDocument.Parse((await client.SendAsync(request, cancellationToken)).Value);
                 InstanceUpdate[] updates =
                     [.. results.RootElement.EnumerateArray().Select(result => Apply(due[result.GetProperty("Target").GetInt32()], result))];
@@ -149,9 +153,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         {
             (target.Index, target.Error) = (Math.Max(result.GetProperty("Index").GetUInt64(), 1), null);
             target.Absence = result.Text("Absence") ?? InstanceAbsence.None;
-            List<CatalogInstance> instances = query.ListsMeshGateways || query.Peer.Length > 0
-                ? CatalogReader.Gateways(result.Member("Instances"), query)
-                : CatalogReader.Instances(result.Member("Instances"), query.Name, query.Datacenter);
+            List<CatalogInstance> instances = target.ReadInstances(result);
             Record(query, error: null);
             return new InstanceUpdate(query, instances, NoInstanceReason.OfAbsence(target.Absence, query));
         }
@@ -213,9 +215,17 @@ internal sealed class InstanceWatcher : IAsyncDisposable
 
     private sealed class Target(InstanceQuery query)
     {
+        private IReadOnlyList<CatalogInstance?> _entries = [];
+
         public InstanceQuery Query => query;
 
         public ulong Index { get; set; }
+
+        /// <summary>The token that <see cref="Index"/> was read with.</summary>
+        public string? Token { get; set; }
+
+        /// <summary>The agent's name for the last list. Empty if there is none, as from an agent before 2.3.</summary>
+        public string Hash { get; private set; } = string.Empty;
 
         public string Absence { get; set; } = InstanceAbsence.None;
 
@@ -228,6 +238,24 @@ internal sealed class InstanceWatcher : IAsyncDisposable
             Index = 0;
             Absence = InstanceAbsence.None;
             Error = null;
+            Hash = string.Empty;
+            _entries = [];
+        }
+
+        /// <exception cref="MeshFormatException">The result has changes that do not fit the last list.</exception>
+        public List<CatalogInstance> ReadInstances(JsonElement result)
+        {
+            IReadOnlyList<CatalogInstance?> entries = CatalogReader.Entries(result.Member("Instances"), query);
+            if (result.Member("Changes") is { ValueKind: JsonValueKind.Array } changes)
+            {
+                IEnumerable<FeedSplice> splices =
+                    changes.EnumerateArray().Select(static splice => MeshJson.Parse<FeedSplice>(JsonMarshal.GetRawUtf8Value(splice)));
+                entries = FeedChanges.Splice(_entries, [.. splices], entries);
+            }
+
+            _entries = entries;
+            Hash = result.Text("Hash") ?? string.Empty;
+            return [.. entries.OfType<CatalogInstance>()];
         }
 
         public ProxyHealthTarget ToRequest() => new()

@@ -77,5 +77,10 @@ public static class ProxyApi
     internal static ConsulRequest<Nothing> Report(ReadOnlyMemory<byte> json) =>
         new("PUT", "/v1/agent/connect/report", ApiRequest.ReadNothing) { Body = json };
 
+    /// <summary>Lets the agent answer a <see cref="Health"/> request with the changes of each list. Agents before 2.3 ignore it.</summary>
+    /// <param name="known">For each target, the <c>Hash</c> of its last result, or the empty string.</param>
+    internal static ConsulRequest<byte[]> WithHashes(ConsulRequest<byte[]> health, IEnumerable<string> known) =>
+        health.With("hashes", string.Join('.', known.Select(static hash => hash.Length > 0 ? hash : "none")));
+
     private static ConsulRequest<byte[]> Get(string path) => new("GET", path, static answer => answer.RequireOk().Body);
 }

@@ -26,6 +26,9 @@ public sealed class ConsulClient : IDisposable
         _transport = new HandlerTransport(address, _options, tls);
     }
 
+    /// <summary>That of the options, or the content of their token file when the client was created.</summary>
+    internal string Token => _token;
+
     /// <summary>Reads the files the options name and makes a client; nothing is sent yet.</summary>
     /// <param name="options">How the agent is reached.</param>
     /// <param name="error">Consul's text, such as <c>Unknown protocol scheme: ftp</c>; empty when made.</param>
