@@ -50,7 +50,19 @@ internal sealed partial class ConfigCompiler
     public static ProxyConfig Compile(ProxyFeed feed) => Compile(feed, new MeshCompilers());
 
     /// <inheritdoc cref="Compile(ProxyFeed)"/>
-    public static ProxyConfig Compile(ProxyFeed feed, MeshCompilers compilers) => new ConfigCompiler(feed).Compile(compilers);
+    public static ProxyConfig Compile(ProxyFeed feed, MeshCompilers compilers)
+    {
+        try
+        {
+            return new ConfigCompiler(feed).Compile(compilers);
+        }
+        catch
+        {
+            // A compiler that has stopped halfway would take what it has not compiled for unchanged.
+            compilers.Forget();
+            throw;
+        }
+    }
 
     public static bool HasListener(FeedUpstream upstream) => upstream.Upstream is not { LocalBindPort: 0, LocalBindSocketPath: "" };
 

@@ -31,7 +31,7 @@ internal sealed class DestinationCompiler
     /// <summary>Those that have a listener of their own.</summary>
     public IEnumerable<FeedUpstream> ListenerUpstreams => _withListeners.Select(static upstream => upstream.Unpack());
 
-    /// <exception cref="MeshFormatException">An upstream is malformed. Nothing has changed then.</exception>
+    /// <exception cref="MeshFormatException">An upstream is malformed. After any exception, the compiler is unusable.</exception>
     public void Update(ProxyFeed feed)
     {
         IReadOnlyList<byte[]> upstreams = PackedUpstreams.Pack(feed.Upstreams);

@@ -171,6 +171,21 @@ public sealed class IncrementalCompilationTests : MeshTest
         Assert.Equal(["shop-2"], config.Clusters.Queries.Select(query => query.Name));
     }
 
+    /// <summary>No response has the same array twice. It only makes the compiler fail after it has begun to replace its groups.</summary>
+    [Fact]
+    public void A_compilation_that_fails_halfway_loses_no_address_of_the_next_feed()
+    {
+        var compilers = new MeshCompilers();
+        byte[] shop = MeshJson.Serialize(ScriptedMesh.Shop(1));
+        ProxyFeed feed = ScriptedMesh.Transparent(15001, []);
+        ProxyFeed broken = feed with { Upstreams = new PackedUpstreams([shop, shop]) };
+        Assert.Throws<ArgumentException>(() => ConfigCompiler.Compile(broken, compilers));
+
+        ProxyConfig config = ConfigCompiler.Compile(feed with { Upstreams = new PackedUpstreams([shop]) }, compilers);
+
+        Assert.NotNull(TableOf(config).Find(IPEndPoint.Parse("10.96.0.1:80")));
+    }
+
     private static DestinationTable TableOf(ProxyConfig config) =>
         config.Listeners.OfType<TransparentListenerConfig>().First().Destinations;
 
