@@ -4,13 +4,20 @@ using K8sConsul.Proxy.Transport;
 namespace K8sConsul.Proxy.Telemetry;
 
 /// <summary>Counts the requests or connections of one row of a proxy's report, and decides who is responsible for an error.</summary>
-/// <param name="resolve">Gets the handles from the board. It is called again when the board has forgotten them.</param>
+/// <param name="resolve">Gets the handles from the board. It is called again after each of its <see cref="JobBoard.Sweeps"/>.</param>
 /// <param name="callsApplication">The next hop is an application, and not another proxy.</param>
-internal sealed class CallCounter(Func<CallCounter.Handles> resolve, bool callsApplication)
+internal sealed class CallCounter(JobBoard board, Func<CallCounter.Handles> resolve, bool callsApplication)
 {
     private volatile Handles? _handles;
 
-    private Handles Current => _handles is { Traffic.IsForgotten: false, Job.IsForgotten: false } known ? known : _handles = resolve();
+    private Handles Current
+    {
+        get
+        {
+            int sweeps = board.Sweeps;
+            return _handles is { } known && known.Sweeps == sweeps ? known : _handles = resolve() with { Sweeps = sweeps };
+        }
+    }
 
     /// <summary>Counts a call that the mesh has done its part of.</summary>
     /// <param name="duration">Null for a TCP connection.</param>
@@ -72,5 +79,8 @@ internal sealed class CallCounter(Func<CallCounter.Handles> resolve, bool callsA
 
     /// <param name="Job">Fails only for what is the mesh's fault, because only that makes the datacenter degraded.</param>
     /// <param name="Delivery">The partner of the job for calls that reach no application. Only a caller has one.</param>
-    internal sealed record Handles(TrafficCounter Traffic, Job Job, Job? Delivery = null);
+    internal sealed record Handles(TrafficCounter Traffic, Job Job, Job? Delivery = null)
+    {
+        public int Sweeps { get; init; }
+    }
 }

@@ -18,14 +18,14 @@ internal sealed class CallCounters(JobBoard board, string service)
     public CallCounter Inbound(string source, string served)
     {
         var key = new TrafficKey(Inbound: true, source, service, Target: served == service ? string.Empty : served);
-        return new CallCounter(() => new(board.Traffic(key), _inbound), callsApplication: true);
+        return new CallCounter(board, () => new(board.Traffic(key), _inbound), callsApplication: true);
     }
 
     /// <param name="upstream">The name that was called, without its place.</param>
     /// <param name="key">Without a source.</param>
     public CallCounter Outbound(string upstream, TrafficKey key, bool callsApplication)
     {
-        return new CallCounter(Resolve, callsApplication);
+        return new CallCounter(board, Resolve, callsApplication);
 
         CallCounter.Handles Resolve()
         {
@@ -36,7 +36,7 @@ internal sealed class CallCounters(JobBoard board, string service)
 
     /// <summary>For the requests that a route of an API gateway refuses before it has a backend.</summary>
     public CallCounter WithoutBackend(string route) =>
-        new(() => new(board.Traffic(new TrafficKey(Source: service, Route: route)), _inbound), callsApplication: false);
+        new(board, () => new(board.Traffic(new TrafficKey(Source: service, Route: route)), _inbound), callsApplication: false);
 
     /// <summary>Counts a connection that is closed before it has a destination.</summary>
     public void CountRefusal(ProxyError error, string reason)

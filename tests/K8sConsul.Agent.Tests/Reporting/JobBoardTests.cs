@@ -149,8 +149,22 @@ public sealed class JobBoardTests
         _board.Traffic(new TrafficKey(Source: "new")).Count(CallOutcome.Succeeded, duration: null);
         Assert.Equal("new", Assert.Single(_board.Read().Traffic).Key.Source);
         Assert.Equal("new", _board.Job(JobKinds.Upstream, "new").Subject);
-        Assert.False(busy.IsForgotten);
+        Assert.Same(busy, _board.Traffic(new TrafficKey(Source: "busy")));
         Assert.Equal(ReportLimits.CountersMax, _board.Totals().Single(totals => totals.Kind == JobKinds.Upstream).Succeeded);
+    }
+
+    [Fact]
+    public void The_partner_of_a_job_that_was_just_forgotten_uses_the_successes_of_its_successor()
+    {
+        Job forgotten = _board.Job(JobKinds.Upstream, "db");
+        Pass(900);
+
+        _board.PartnerOf(forgotten, JobKinds.Delivery).Failed("refused");
+        Job successor = _board.Job(JobKinds.Upstream, "db");
+        successor.Succeeded();
+
+        Assert.NotSame(forgotten, successor);
+        Assert.Equal(1, Assert.Single(_board.Read().Jobs).Succeeded);
     }
 
     [Fact]
@@ -164,9 +178,11 @@ public sealed class JobBoardTests
             Pass(60);
         }
 
-        Assert.Equal((false, false), (job.IsForgotten, partner.IsForgotten));
+        Assert.Same(job, _board.Job(JobKinds.Upstream, "db"));
+        Assert.Same(partner, _board.Job(JobKinds.Delivery, "db"));
         Pass(600);
-        Assert.Equal((true, true), (job.IsForgotten, partner.IsForgotten));
+        Assert.NotSame(job, _board.Job(JobKinds.Upstream, "db"));
+        Assert.NotSame(partner, _board.Job(JobKinds.Delivery, "db"));
     }
 
     [Fact]

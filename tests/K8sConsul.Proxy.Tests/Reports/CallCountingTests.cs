@@ -16,6 +16,29 @@ public sealed class CallCountingTests : MeshTest
         Assert.Equal(CallOutcome.Failed, CallCounter.OutcomeOf((ProxyError)int.MaxValue, callsApplication: true));
 
     [Fact]
+    public void A_busy_counter_gets_its_own_row_once_a_full_board_has_room()
+    {
+        var time = new ManualTime();
+        var board = new JobBoard(time);
+        for (int i = 0; i < ReportLimits.CountersMax; i++)
+        {
+            board.Traffic(new TrafficKey(Source: $"gone-{i}"));
+        }
+
+        CallCounter calls = new CallCounters(board, "web").Outbound("db", new TrafficKey(Destination: "db"), callsApplication: false);
+        calls.Count(CallOutcome.Succeeded);
+        Assert.Equal(ReportLimits.Other, Assert.Single(board.Read().Traffic).Key.Destination);
+        for (int round = 0; round < 3; round++)
+        {
+            time.Advance(JobBoard.IdleTime);
+            board.Read();
+            calls.Count(CallOutcome.Succeeded);
+        }
+
+        Assert.Contains(board.Read().Traffic, static row => row.Key.Destination == "db");
+    }
+
+    [Fact]
     public void A_counter_that_the_board_has_forgotten_counts_again()
     {
         var time = new ManualTime();

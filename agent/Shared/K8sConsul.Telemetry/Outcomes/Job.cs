@@ -45,9 +45,6 @@ public sealed class Job
     /// <summary>The service that a token must be able to read to see the subject; empty if there is none.</summary>
     public string Service { get; }
 
-    /// <summary>The board has dropped it, together with its partner, because both were idle. Its holder must get another.</summary>
-    public bool IsForgotten { get; internal set; }
-
     /// <summary>Returns the present error, or null. Only for a job that is polled.</summary>
     internal Func<string?>? Probe { get; set; }
 

@@ -20,6 +20,7 @@ public sealed class JobBoard
     private readonly Dictionary<string, JobTotals> _removed = new(StringComparer.Ordinal);
     private readonly List<Sample> _samples;
     private Sample _swept;
+    private int _sweeps;
 
     public JobBoard(TimeProvider time)
     {
@@ -27,6 +28,12 @@ public sealed class JobBoard
         _swept = new Sample(time.GetTimestamp(), [], []);
         _samples = [_swept];
     }
+
+    /// <summary>
+    /// How often idle counters and jobs were forgotten. Their holders must then get them again: a handle may be gone, or may be the shared
+    /// one of a board that is no longer full.
+    /// </summary>
+    public int Sweeps => Volatile.Read(ref _sweeps);
 
     /// <summary>Creates a board that nobody reads, for components that run without an agent.</summary>
     public static JobBoard Unread() => new(TimeProvider.System);
@@ -60,9 +67,13 @@ public sealed class JobBoard
     /// </summary>
     public Job PartnerOf(Job job, JobKind kind)
     {
-        Job partner = Job(kind, job.Subject, job.Service);
-        partner.Partner ??= job;
-        return partner;
+        // The sweep must not see a partner without its link, and may have forgotten the job since the caller got it.
+        lock (_gate)
+        {
+            Job partner = Job(kind, job.Subject, job.Service);
+            partner.Partner ??= Job(job.Kind, job.Subject, job.Service);
+            return partner;
+        }
     }
 
     /// <summary>Adds a job whose outcome is polled whenever the board is read.</summary>
@@ -173,6 +184,7 @@ public sealed class JobBoard
             ForgetIdleTraffic();
             ForgetIdleJobs();
             _swept = TakeSample(now);
+            Interlocked.Increment(ref _sweeps);
         }
 
         if (_time.GetElapsedTime(_samples[^1].Time, now) >= _sampleInterval)
@@ -193,7 +205,6 @@ public sealed class JobBoard
         {
             if (_swept.Traffic.TryGetValue(counter, out long[]? before) && counter.Since(before) is null)
             {
-                counter.IsForgotten = true;
                 _traffic.Remove(key);
             }
         }
@@ -211,7 +222,6 @@ public sealed class JobBoard
         ];
         foreach (Job job in idle)
         {
-            job.IsForgotten = true;
             _jobs.Remove((job.Kind.Name, job.Subject));
             KeepTotals(job);
         }

@@ -14,9 +14,6 @@ public sealed class TrafficCounter
     {
     }
 
-    /// <summary>The board has dropped it, because it was idle. Its holder must get another.</summary>
-    public bool IsForgotten { get; internal set; }
-
     /// <param name="duration">Null for a TCP connection.</param>
     public void Count(CallOutcome outcome, TimeSpan? duration)
     {
