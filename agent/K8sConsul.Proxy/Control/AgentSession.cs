@@ -63,8 +63,10 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
             }
         }
         catch (Exception failure) when (failure is ConsulException or OperationCanceledException
-            && !cancellationToken.IsCancellationRequested && _token is { IsLost: false, Lifetime: not null } valid && !valid.HasUsed(1))
+            && !cancellationToken.IsCancellationRequested && _token is { IsLost: false } kept
+            && runtime.Time.GetElapsedTime(kept.IssuedTimestamp) < kept.Lifetime)
         {
+            // The wall clock may only have been set forward. If the token has expired during a suspend, the agent says so.
             runtime.Logger.AgentCallFailed("login", failure.Message);
         }
         finally
@@ -142,7 +144,10 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
         // Both times are the server's, so a skewed local clock does not matter.
         TimeSpan? lifetime = ParseTime(token.ExpirationTime) - ParseTime(token.CreateTime);
         var issued = DueTime.After(TimeSpan.Zero, runtime.Time);
-        return new LoginToken(token.SecretID ?? string.Empty, issued, lifetime > TimeSpan.Zero ? lifetime : null);
+        return new LoginToken(token.SecretID ?? string.Empty, issued, lifetime > TimeSpan.Zero ? lifetime : null)
+        {
+            IssuedTimestamp = runtime.Time.GetTimestamp(),
+        };
     }
 
     private Task LogoutAsync(LoginToken? token) => token is null ? Task.CompletedTask : TrySendAsync("logout", AclApi.Logout(), token);
@@ -166,6 +171,8 @@ internal sealed class AgentSession(ConsulClientOptions options, LoginOptions? lo
 
     private sealed record LoginToken(string Secret, DueTime Issued, TimeSpan? Lifetime)
     {
+        public required long IssuedTimestamp { get; init; }
+
         public bool IsLost { get; set; }
 
         public bool IsKnownEverywhere => Issued.Plus(_tokenAgeMin).HasPassed;
