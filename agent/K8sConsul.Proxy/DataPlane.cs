@@ -13,6 +13,7 @@ using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Serving;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Upstreams;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Proxy;
 
@@ -20,6 +21,7 @@ namespace K8sConsul.Proxy;
 internal sealed class DataPlane : IAsyncDisposable
 {
     private readonly Lock _lock = new();
+    private readonly LongWork _reports = new();
     private readonly ProxyRuntime _runtime;
     private readonly ListenerSet _listeners;
     private readonly CertificateStore _certificates;
@@ -78,6 +80,9 @@ internal sealed class DataPlane : IAsyncDisposable
 
     /// <inheritdoc cref="GatewayFacts.Of"/>
     public PartFact[] Facts() => Config is { } config ? GatewayFacts.Of(config, _listeners.Errors, _certificates) : [];
+
+    /// <summary>The report compiles the destinations that it lists, which takes too long for a socket thread.</summary>
+    public Task<ServiceStatus?> StatusAsync(CancellationToken cancellationToken) => _reports.QueueAsync(Status, cancellationToken);
 
     /// <returns>Null before the first snapshot.</returns>
     public ServiceStatus? Status()

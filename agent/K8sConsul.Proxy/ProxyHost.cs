@@ -237,9 +237,7 @@ public sealed class ProxyHost : IAsyncDisposable
 
     private async Task<StatusResponse> StatusAsync(CancellationToken cancellationToken)
     {
-        // The report compiles the destinations that it lists, which takes too long for a socket thread.
-        ServiceStatus[] services = await LongWork.RunAsync(
-            () => _services.Select(static service => service.Plane.Status()).OfType<ServiceStatus>().ToArray(), cancellationToken);
+        ServiceStatus?[] services = await Task.WhenAll(_services.Select(service => service.Plane.StatusAsync(cancellationToken)));
         string? notReady = NotReady();
         var status = new ProxyStatus
         {
@@ -247,7 +245,7 @@ public sealed class ProxyHost : IAsyncDisposable
             NotReadyReason = notReady ?? string.Empty,
             UptimeSeconds = _runtime.Time.GetElapsedTime(_started).TotalSeconds,
             Traffic = await TrafficReport.BuildAsync(_runtime.Metrics, cancellationToken),
-            Services = services,
+            Services = [.. services.OfType<ServiceStatus>()],
             AgentErrors = [.. _services.Select(static service => service.Watcher.Error).OfType<string>()],
             KubernetesErrors = [.. _services.Select(static service => service.Watcher.KubernetesError).OfType<string>()],
         };
