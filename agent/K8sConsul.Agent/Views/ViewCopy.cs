@@ -69,6 +69,9 @@ internal abstract class ViewCopy(ulong id, Topic topic, string subject, RecordPo
         return true;
     }
 
+    /// <summary>What its records take, including those that other copies have too. It visits them all.</summary>
+    public long MeasureRecords() => _records.Peek.All().Sum(static record => record.SizeBytes);
+
     /// <summary>Gives back its memory. It is not used afterwards.</summary>
     public void Release()
     {

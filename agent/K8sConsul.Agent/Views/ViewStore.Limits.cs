@@ -2,8 +2,8 @@ using K8sConsul.Server.Subscriptions;
 
 namespace K8sConsul.Agent.Views;
 
-// Keeps the views within their limits. A view that is in use never gives way to a newer one, because its reader would subscribe again at
-// once. The newer one is refused, and its reads are forwarded. All of this runs under the lock.
+// Keeps the views within their limits. A view that is in use gives way only to one that is costly to forward, because its reader would
+// subscribe again. Otherwise the newer one is refused, and its reads are forwarded. All of this runs under the lock.
 internal sealed partial class ViewStore
 {
     private const int UnfitSubjectsMax = 4096;
@@ -44,7 +44,8 @@ internal sealed partial class ViewStore
 
         return Fits();
 
-        bool Fits() => _byId.Count < ViewsMax && SizeBytes + view.SizeBytes <= _options.SizeBytesMax;
+        bool Fits() =>
+            _byId.Count < ViewsMax && (view.Key.Topic.IsCostlyToForward || SizeBytes + view.SizeBytes <= _options.SizeBytesMax);
     }
 
     private void EnforceLimits()
@@ -57,7 +58,7 @@ internal sealed partial class ViewStore
         if (SizeBytes > _options.SizeBytesMax)
         {
             DropIdleUntil(() => SizeBytes <= _options.SizeBytesMax / 8 * 7);
-            RefuseNewestCopies();
+            RefuseCheapestCopies();
         }
 
         if (Now - _swept >= _sweepInterval)
@@ -84,13 +85,17 @@ internal sealed partial class ViewStore
         }
     }
 
-    /// <summary>A copy is as old as its oldest view, so neither a new stream nor a change of rights makes it newer.</summary>
-    private void RefuseNewestCopies()
+    /// <summary>
+    /// Of copies whose loss costs the same, the newest goes first. A copy is as old as its oldest view, so neither a new stream nor a
+    /// change of rights makes it newer.
+    /// </summary>
+    private void RefuseCheapestCopies()
     {
-        IEnumerable<ViewCopy> newest = _copies.All
+        IEnumerable<ViewCopy> cheapest = _copies.All
             .Where(copy => !_copies.UsersOf(copy).Any(view => view == _pinned))
-            .OrderByDescending(copy => _copies.UsersOf(copy).Min(static view => (ulong?)view.Id) ?? ulong.MaxValue);
-        foreach (ViewCopy copy in newest.TakeWhile(_ => SizeBytes > _options.SizeBytesMax))
+            .OrderBy(CostOfLosing)
+            .ThenByDescending(copy => _copies.UsersOf(copy).Min(static view => (ulong?)view.Id) ?? ulong.MaxValue);
+        foreach (ViewCopy copy in cheapest.TakeWhile(_ => SizeBytes > _options.SizeBytesMax))
         {
             foreach (View view in _copies.UsersOf(copy))
             {
@@ -100,6 +105,10 @@ internal sealed partial class ViewStore
             DropUsersOf(copy);
         }
     }
+
+    /// <summary>A copy that may never fit is not preferred, or it would displace all others before it is refused.</summary>
+    private int CostOfLosing(ViewCopy copy) =>
+        copy.Source.Topic.IsCostlyToForward && copy.MeasureRecords() <= _options.SizeBytesMax / 2 ? _copies.UsersOf(copy).Count() : 0;
 
     private void DropUsersOf(ViewCopy copy)
     {

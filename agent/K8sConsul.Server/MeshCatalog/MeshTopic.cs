@@ -7,6 +7,9 @@ namespace K8sConsul.Server.MeshCatalog;
 /// <summary>A topic whose records are <see cref="ProxyInput"/>s.</summary>
 internal abstract class MeshTopic(string name) : Topic<ProxyInput>(name)
 {
+    /// <summary>A sidecar that lacks one of its views gets a list of all its upstreams, which it shares with no other.</summary>
+    public sealed override bool IsCostlyToForward => true;
+
     public sealed override ProxyInput Decode(ReadOnlySpan<byte> value) => ProxyInput.Parse(value);
 
     public sealed override long? SizeOf(ProxyInput record) => record.SizeBytes;

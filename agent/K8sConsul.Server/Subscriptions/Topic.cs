@@ -16,6 +16,9 @@ public abstract class Topic(string name)
     /// <summary>How long a feed rests after a read, for a topic that most writes concern. Its content can be that much older.</summary>
     public virtual TimeSpan RefreshInterval => TimeSpan.Zero;
 
+    /// <summary>Whether a reader costs its agent far more memory without a view. Other views then give way first.</summary>
+    public virtual bool IsCostlyToForward => false;
+
     /// <summary>The spelling under which equivalent subjects share a view.</summary>
     public virtual string Normalize(string subject) => subject.ToLowerInvariant();
 

@@ -1,4 +1,6 @@
 using K8sConsul.Agent.Views;
+using K8sConsul.Mesh;
+using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.State;
@@ -126,6 +128,29 @@ public sealed class ViewStoreTests
         dba = Open("dba");
         link.Sync();
         Assert.Equal((true, 300), (web.IsClosed, dba.Current!.Count));
+    }
+
+    [Fact]
+    public void The_directory_of_the_mesh_displaces_an_older_view_that_is_cheap_to_forward()
+    {
+        _views = new ViewStore(new ViewOptions { SizeBytesMax = SizeOfOneService() + 16_384 }, _time);
+
+        // Services get virtual IPs, and so a place in the directory, from the first config entry of the mesh on.
+        _server.Apply(new ConfigEntryCommand([new(new ServiceDefaultsEntry { Name = "native-0" })]));
+        for (int i = 0; i < 100; i++)
+        {
+            RegisterCommand native = TestReplica.Register(1, $"native-{i}");
+            _server.Apply(native with { Service = native.Service! with { ConnectNative = true } });
+        }
+
+        using var link = new TestLink(_views, _server);
+        View<HealthRecord> web = Open("web");
+        link.Sync();
+        Assert.False(web.IsClosed);
+
+        View<ProxyInput> directory = _views.Open(MeshTopics.Directory, FormatVersions.Current.ToNumber(), TestReplica.Token)!;
+        link.Sync();
+        Assert.Equal((true, false), (web.IsClosed, directory.IsClosed));
     }
 
     [Fact]
