@@ -16,6 +16,9 @@ internal static class StateFootprint
     /// <summary>Each name of a service has a record of its index, and tallies that the snapshot does not contain.</summary>
     private const int TallyBytes = 450;
 
+    /// <summary>What a sidecar takes beyond another instance: the settings of its proxy, and its places in the mesh's indexes.</summary>
+    private const int SidecarBytes = 600;
+
     /// <summary>The header of a string, an array or a map.</summary>
     private const int ObjectBytes = 24;
 
@@ -66,8 +69,7 @@ internal static class StateFootprint
             case MsgPackKind.Map:
                 for (int left = reader.ReadMapHeader(); left > 0; left--)
                 {
-                    bool isBinary = ReadsValueName(ref reader) && isKey && reader.PeekKind() is MsgPackKind.Text or MsgPackKind.Bytes;
-                    bytes += isBinary ? ObjectBytes + reader.ReadBytesSpan().Length : BytesOfValue(ref reader, isKey);
+                    bytes += BytesOfMember(ref reader, isKey);
                 }
 
                 return bytes;
@@ -87,15 +89,40 @@ internal static class StateFootprint
         }
     }
 
-    /// <summary>Reads the name of a member, and says whether it is <c>Value</c>.</summary>
-    private static bool ReadsValueName(ref MsgPackReader reader)
+    private static long BytesOfMember(ref MsgPackReader reader, bool isKey)
     {
-        if (reader.PeekKind() == MsgPackKind.Text)
+        if (reader.PeekKind() != MsgPackKind.Text)
         {
-            return reader.ReadTextBytes().SequenceEqual("Value"u8);
+            reader.Skip();
+            return BytesOfValue(ref reader, isKey);
         }
 
-        reader.Skip();
-        return false;
+        ReadOnlySpan<byte> name = reader.ReadTextBytes();
+        if (isKey && name.SequenceEqual("Value"u8) && reader.PeekKind() is MsgPackKind.Text or MsgPackKind.Bytes)
+        {
+            return ObjectBytes + reader.ReadBytesSpan().Length;
+        }
+
+        if (name.SequenceEqual("Meta"u8) && reader.PeekKind() == MsgPackKind.Map)
+        {
+            return BytesOfMetadata(ref reader);
+        }
+
+        bool isDestination = name.SequenceEqual("DestinationServiceName"u8);
+        long bytes = BytesOfValue(ref reader, isKey);
+        return isDestination && bytes > 0 ? bytes + SidecarBytes : bytes;
+    }
+
+    /// <summary>Unlike the names of fields, those of metadata are kept.</summary>
+    private static long BytesOfMetadata(ref MsgPackReader reader)
+    {
+        long bytes = 0;
+        for (int left = reader.ReadMapHeader(); left > 0; left--)
+        {
+            bytes += IntPtr.Size + BytesOfValue(ref reader, isKey: false);
+            bytes += IntPtr.Size + BytesOfValue(ref reader, isKey: false);
+        }
+
+        return bytes;
     }
 }

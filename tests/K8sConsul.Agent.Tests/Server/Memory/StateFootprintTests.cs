@@ -1,5 +1,6 @@
 using K8sConsul.Server.Snapshots;
 using K8sConsul.State;
+using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Snapshots;
@@ -21,6 +22,7 @@ public sealed class StateFootprintTests
     [InlineData("instances", 20_000)]
     [InlineData("instances of different services", 10_000)]
     [InlineData("instances with metadata and output", 5_000)]
+    [InlineData("pods in the mesh", 6_000)]
     public void The_estimate_is_a_little_above_what_the_state_takes(string kind, int count)
     {
         using MemoryStream snapshot = SnapshotOf(kind, count);
@@ -65,9 +67,10 @@ public sealed class StateFootprintTests
     private static MemoryStream SnapshotOf(string kind, int count)
     {
         var store = new StateStore();
-        for (int i = 1; i <= count; i++)
+        ulong index = 0;
+        foreach (StateCommand command in Enumerable.Range(1, count).SelectMany(i => CommandsOf(kind, i)))
         {
-            Assert.Null(store.Apply((ulong)i, CommandOf(kind, i)).Refused);
+            Assert.Null(store.Apply(++index, command).Refused);
         }
 
         store.Publish();
@@ -78,6 +81,65 @@ public sealed class StateFootprintTests
         }
 
         return snapshot;
+    }
+
+    private static StateCommand[] CommandsOf(string kind, int i) => kind == "pods in the mesh" ? Pod(i) : [CommandOf(kind, i)];
+
+    /// <summary>Its instance, that of its sidecar, and its token. docs/operate/sizing.md quotes what they take.</summary>
+    private static StateCommand[] Pod(int i)
+    {
+        string node = $"ip-10-0-{i / 30 / 250}-{i / 30 % 250}.eu-west-1.compute.internal";
+        string workload = $"service-{i % 200}";
+        string service = workload + "--team-shop";
+        string pod = $"{workload}-7d9f8c6b5-{i:00000}";
+        string address = $"10.1.{i / 250}.{i % 250}";
+        string clusterIp = $"10.96.0.{i % 200}";
+        var meta = StringMap.Of(
+            ("k8s-namespace", "team-shop"),
+            ("k8s-node", node),
+            ("k8s-workload", workload),
+            ("pod-name", pod),
+            ("pod-uid", $"{Guid.NewGuid()}"),
+            ("container", "app"),
+            ("external-source", "kubernetes"),
+            ("k8sconsul-owner", $"{Guid.Empty}"));
+        string id = $"{node}:team-shop.{pod}:8080";
+        var own = new ServiceRecord { Node = node, Id = id, Service = service, Address = address, Port = 8080, Meta = meta };
+        ServiceRecord sidecar = own with
+        {
+            Kind = "connect-proxy",
+            Id = $"{node}:team-shop.{pod}:{service}-sidecar-proxy",
+            Service = service + "-sidecar-proxy",
+            TaggedAddresses = [new("virtual", clusterIp, 80), new($"virtual:{clusterIp}:80", address, 8080)],
+            Proxy = new() { DestinationServiceName = service, DestinationServiceId = id, LocalServicePort = 8080, Mode = "transparent" },
+        };
+        var token = new TokenRecord
+        {
+            AccessorId = $"{Guid.NewGuid()}",
+            SecretId = $"{Guid.NewGuid()}",
+            Description = $$"""token created via login: {"pod":"team-shop/{{pod}}"}""",
+            ServiceIdentities = [new(service, [])],
+            Local = true,
+        };
+        return [Register(own), Register(sidecar), new AclSetCommand(token)];
+
+        RegisterCommand Register(ServiceRecord instance) => new()
+        {
+            Node = new NodeRecord { Node = node, Address = "10.0.0.1" },
+            Service = instance,
+            Checks =
+            [
+                new CheckRecord
+                {
+                    Node = node,
+                    CheckId = $"service:{instance.Id}:ready",
+                    Name = "Kubernetes Readiness Check",
+                    ServiceId = instance.Id,
+                    Status = "passing",
+                    Output = "Kubernetes health checks passing",
+                },
+            ],
+        };
     }
 
     private static StateCommand CommandOf(string kind, int i) => kind switch
