@@ -9,7 +9,7 @@ using System.Text.Json;
 
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
-/// <summary>Agents in cgroups with real memory limits. The figures in docs/operate/sizing.md are the output of these tests.</summary>
+/// <summary>Agents in cgroups with real memory limits. They print the figures for "How much fits" in docs/operate/sizing.md.</summary>
 [FullTier(Part.Faults)]
 [Collection(nameof(AloneCollection))]
 public sealed class MemoryLimitTests : IAsyncDisposable
