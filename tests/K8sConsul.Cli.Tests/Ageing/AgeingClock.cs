@@ -10,6 +10,8 @@ namespace K8sConsul.Cli.Tests.Ageing;
 internal sealed class AgeingClock : TimeProvider
 {
     private static readonly TimeSpan _realStep = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan _responseWait = TimeSpan.FromMicroseconds(300);
+    private static readonly TimeSpan _yieldMax = TimeSpan.FromMilliseconds(2);
 
     private readonly Lock _gate = new();
     private readonly HashSet<StepTimer> _armed = [];
@@ -65,19 +67,11 @@ internal sealed class AgeingClock : TimeProvider
         return timer;
     }
 
-    /// <summary>Fires the timers that become due.</summary>
-    public Task AdvanceAsync(TimeSpan by) => LongWork.RunAsync(() => Step(by, wakesAll: false), CancellationToken.None);
+    /// <summary>Fires the timers that become due, in each of several steps.</summary>
+    public Task AdvanceAsync(TimeSpan step, int times = 1) => StepAsync(step, times, wakesAll: false);
 
     /// <summary>Fires all timers, once for each second that passes. Only the deadlines of requests wait until they are due.</summary>
-    public Task WakeAllAsync(int times) => LongWork.RunAsync(
-        () =>
-        {
-            for (int i = 0; i < times; i++)
-            {
-                Step(TimeSpan.FromSeconds(1), wakesAll: true);
-            }
-        },
-        CancellationToken.None);
+    public Task WakeAllAsync(int times) => StepAsync(TimeSpan.FromSeconds(1), times, wakesAll: true);
 
     /// <summary>Follows the real time until the work has ended, because that may wait for a timer.</summary>
     public async Task RunUntilAsync(Task work)
@@ -93,13 +87,51 @@ internal sealed class AgeingClock : TimeProvider
 
     private static Type Outermost(Type type) => type.DeclaringType is { } outer ? Outermost(outer) : type;
 
+    /// <summary>Sleeps only in a long wait. <see cref="SpinWait"/> sleeps almost at once, and a step has three waits.</summary>
+    private static bool YieldUntil(Func<bool> condition, TimeSpan limit)
+    {
+        long start = Stopwatch.GetTimestamp();
+        SpinWait spinner = default;
+        while (!condition())
+        {
+            TimeSpan waited = Stopwatch.GetElapsedTime(start);
+            if (waited >= limit)
+            {
+                return false;
+            }
+
+            if (waited < _yieldMax)
+            {
+                Thread.Yield();
+            }
+            else
+            {
+                spinner.SpinOnce();
+            }
+        }
+
+        return true;
+    }
+
+    private Task StepAsync(TimeSpan step, int times, bool wakesAll) => LongWork.RunAsync(
+        () =>
+        {
+            for (int i = 0; i < times; i++)
+            {
+                Step(step, wakesAll);
+            }
+        },
+        CancellationToken.None);
+
     private void Step(TimeSpan by, bool wakesAll)
     {
         StepTimer[] timers;
+        int armed;
         lock (_gate)
         {
             Interlocked.Add(ref _ticks, by.Ticks);
-            timers = [.. _armed.OrderBy(static timer => timer.Due)];
+            armed = _armed.Count;
+            timers = [.. _armed.Where(timer => wakesAll || timer.Due <= _ticks).OrderBy(static timer => timer.Due)];
         }
 
         foreach (StepTimer timer in timers)
@@ -109,15 +141,15 @@ internal sealed class AgeingClock : TimeProvider
 
         // A loop that waits for a response on a socket uses no thread, so its timer is the only sign that it is back.
         WaitUntilQuiet();
-        if (_armed.Count < timers.Length)
+        if (_armed.Count < armed)
         {
-            _ = SpinWait.SpinUntil(() => _armed.Count >= timers.Length, millisecondsTimeout: 1);
+            _ = YieldUntil(() => _armed.Count >= armed, _responseWait);
             WaitUntilQuiet();
         }
     }
 
     private void WaitUntilQuiet() => Assert.True(
-        SpinWait.SpinUntil(() => ThreadPool.PendingWorkItemCount == 0 && BusyThreads <= _blockedThreads, Eventually.Timeout),
+        YieldUntil(() => ThreadPool.PendingWorkItemCount == 0 && BusyThreads <= _blockedThreads, Eventually.Timeout),
         "the thread pool does not come to rest");
 
     private sealed class StepTimer(AgeingClock clock, TimerCallback callback, object? state) : ITimer

@@ -14,14 +14,20 @@ public sealed class AgeingTests(ITestOutputHelper output)
     private const int DefaultCount = 100_000;
     private const int Samples = 20;
 
+    /// <summary>Growth is measured from this sample and the next two.</summary>
+    private const int FirstBaseSample = (Samples / 2) - 3;
+
     /// <summary>In the second half of a run. That is ten bytes for each wake or name, and the smallest object has 24.</summary>
     private const long GrowthBytesMax = 512 * 1024;
 
-    /// <summary>The wakes of each loop, and the number of names. The history of health is full only after about 30,000 names.</summary>
+    /// <summary>The wakes of each loop, and the number of names. The test of names needs about 80,000.</summary>
     private static readonly int _count =
         Environment.GetEnvironmentVariable("K8SCONSUL_AGEING_COUNT") is { } text
             ? int.Parse(text, CultureInfo.InvariantCulture)
             : DefaultCount;
+
+    /// <summary>After four seconds without a heartbeat, the client agent gives up its stream and subscribes to all views again.</summary>
+    private static readonly TimeSpan _nameStep = TimeSpan.FromSeconds(1.5);
 
     /// <summary>Only events wake these loops.</summary>
     private static readonly string[] _withoutTimer =
@@ -78,7 +84,7 @@ public sealed class AgeingTests(ITestOutputHelper output)
         await datacenter.StartAsync();
         await datacenter.UntilServingAsync();
 
-        long growth = await MeasureGrowthAsync(() => clock.WakeAllAsync(_count / Samples));
+        long growth = await MeasureGrowthAsync(_ => clock.WakeAllAsync(_count / Samples));
 
         await datacenter.UntilServingAsync();
         Assert.InRange(growth, long.MinValue, GrowthBytesMax);
@@ -94,12 +100,17 @@ public sealed class AgeingTests(ITestOutputHelper output)
         await datacenter.UntilServingAsync();
         var names = new ShortLivedNames(datacenter);
 
-        long growth = await MeasureGrowthAsync(async () =>
+        long growth = await MeasureGrowthAsync(async sample =>
         {
-            for (int made = 0; made < _count / Samples; made += ShortLivedNames.PerRound)
+            for (int made = 0; made < _count / Samples; made += ShortLivedNames.PerBatch)
             {
-                await clock.RunUntilAsync(names.RunRoundAsync());
-                await clock.AdvanceAsync(TimeSpan.FromSeconds(ShortLivedNames.PerRound));
+                await clock.RunUntilAsync(names.RunBatchAsync());
+                await clock.AdvanceAsync(_nameStep, times: 2 * ShortLivedNames.RoundsPerBatch);
+            }
+
+            if (sample == FirstBaseSample)
+            {
+                await clock.RunUntilAsync(names.AssertStoresAreFullAsync());
             }
         });
 
@@ -124,7 +135,7 @@ public sealed class AgeingTests(ITestOutputHelper output)
             }
         });
 
-        long growth = await MeasureGrowthAsync(() => clock.WakeAllAsync(DefaultCount / Samples));
+        long growth = await MeasureGrowthAsync(_ => clock.WakeAllAsync(DefaultCount / Samples));
 
         await stop.EndAsync(loop);
         Assert.InRange(growth, GrowthBytesMax + 1, long.MaxValue);
@@ -139,16 +150,16 @@ public sealed class AgeingTests(ITestOutputHelper output)
         select type.Name;
 
     /// <returns>By how much the live heap has grown in the second half. The least of three samples leaves out work in progress.</returns>
-    private async Task<long> MeasureGrowthAsync(Func<Task> runSlice)
+    private async Task<long> MeasureGrowthAsync(Func<int, Task> runSlice)
     {
         long[] sizes = new long[Samples];
         for (int i = 0; i < Samples; i++)
         {
-            await runSlice();
+            await runSlice(i);
             sizes[i] = GC.GetTotalMemory(forceFullCollection: true);
             output.WriteLine($"live heap at {100 * (i + 1) / Samples} %: {sizes[i] / 1024} KiB");
         }
 
-        return sizes[^3..].Min() - sizes[..(Samples / 2)][^3..].Min();
+        return sizes[^3..].Min() - sizes[FirstBaseSample..(Samples / 2)].Min();
     }
 }
