@@ -33,7 +33,14 @@ internal sealed partial class LimitedProgram(string name, int limitMebibytes, Fu
 
     private int ProcessId => findProcessId() ?? throw new InvalidOperationException($"{name} has exited\n{LogTail}");
 
-    public void AssertRuns() => Assert.True(findProcessId() is not null, $"{name} has exited\n{LogTail}");
+    public void AssertRuns()
+    {
+        // Reading the log takes long, and this runs in every poll.
+        if (findProcessId() is null)
+        {
+            Assert.Fail($"{name} has exited\n{LogTail}");
+        }
+    }
 
     /// <summary>A program may survive a failed allocation, so its log counts too.</summary>
     public void AssertHasRoom()

@@ -59,6 +59,9 @@ internal sealed class SimulatedAgent : IAsyncDisposable
     /// <summary>Without heartbeats.</summary>
     public long ReceivedBytes { get; private set; }
 
+    /// <summary>Of all topics but the DNS reserve, which has the instances of every service.</summary>
+    public int MeshEntries { get; private set; }
+
     /// <summary>The key of the last entry of the mesh's directory that came after the snapshot.</summary>
     public string LastDirectoryChange { get; private set; } = "";
 
@@ -230,6 +233,7 @@ internal sealed class SimulatedAgent : IAsyncDisposable
         }
 
         string topic = _topicOfCopy.GetValueOrDefault(update.Copy, "");
+        MeshEntries += topic == _reserveTopic ? 0 : update.Entries.Count;
         if (Hashes is { } hashes)
         {
             hashes.TryAdd(topic, []);

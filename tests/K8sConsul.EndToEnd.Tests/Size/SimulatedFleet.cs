@@ -34,7 +34,7 @@ internal sealed class SimulatedFleet : IAsyncDisposable
         await SizeSite.ForEachAsync(_agents.Length, StartAgentAsync, workers: 64);
     }
 
-    /// <summary>Replaces the pod of a service by a new one on the same node, with a token and a certificate of its own.</summary>
+    /// <summary>Replaces the pod of a service by a new one at the same agent, with its own token, certificate and instance.</summary>
     public async Task ReplacePodAsync(int number)
     {
         SimulatedAgent agent = _agents[number % _agents.Length];
@@ -42,6 +42,8 @@ internal sealed class SimulatedFleet : IAsyncDisposable
         await AddPodAsync(agent, number);
         await PodLogin.GetCertificateAsync(agent, SizeSite.ServiceName(number), _tokens[number]);
         await UntilCurrentAsync(agent);
+        await _site.RegisterPodAsync(number, copy: 1);
+        await _site.DeregisterPodAsync(number);
         agent.RemoveSidecar(former);
         await PodLogin.LogOutAsync(agent, former);
     }

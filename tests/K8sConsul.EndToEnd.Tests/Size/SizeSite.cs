@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -24,6 +25,7 @@ internal sealed class SizeSite : IAsyncDisposable
         connect { enabled = true }
         default_intention_policy = "allow"
         limits { rpc_max_conns_per_client = 0 }
+        telemetry { prometheus_retention_time = "1h" }
         """;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-size-").FullName;
@@ -54,20 +56,49 @@ internal sealed class SizeSite : IAsyncDisposable
         return part;
     }
 
-    public async Task<LimitedProgram> StartServerAsync()
+    public async Task<LimitedProgram> StartServerAsync(int limitMebibytes = ServerMebibytes)
     {
-        (Server, LimitedProgram program) = StartConsul("server", ServerMebibytes, "-server", "-bootstrap");
+        (Server, LimitedProgram program) = StartConsul("server", limitMebibytes, variables: [], "-server", "-bootstrap");
         await Server.WaitUntilRegisteredAsync();
         await UntilAsync("the mesh has a CA", async () => (await TrustDomainAsync()).Length > 0);
         return program;
     }
 
-    public async Task<LimitedProgram> StartAgentAsync()
+    /// <param name="variables">Each as NAME=value.</param>
+    public async Task<LimitedProgram> StartAgentAsync(params string[] variables)
     {
-        (Agent, LimitedProgram program) = StartConsul("agent", AgentMebibytes, "-retry-join=" + Server.LanAddress);
+        (Agent, LimitedProgram program) = StartConsul("agent", AgentMebibytes, variables, "-retry-join=" + Server.LanAddress);
         await Agent.WaitUntilRegisteredAsync();
         return program;
     }
+
+    /// <summary>Starts a further client agent, which is not measured and may exit.</summary>
+    public async Task<AgentProcess> StartNeighbourAsync(string name, params string[] variables)
+    {
+        AgentProcess neighbour = StartProcess(name, ["env", .. variables], ["-retry-join=" + Server.LanAddress]);
+        await neighbour.WaitUntilRegisteredAsync();
+        return neighbour;
+    }
+
+    /// <summary>What the server has sent on the open connections to its RPC port.</summary>
+    /// <remarks>Agents find that port by gossip, so it can have no relay.</remarks>
+    public long CountServerBytes()
+    {
+        const string Field = "bytes_acked:";
+        var start = new ProcessStartInfo("ss", ["-tinH", "src", Server.RpcAddress]) { RedirectStandardOutput = true };
+        using Process ss = Process.Start(start)!;
+        long bytes = ss.StandardOutput.ReadToEnd().Split()
+            .Where(static word => word.StartsWith(Field, StringComparison.Ordinal))
+            .Sum(static word => long.Parse(word.AsSpan(Field.Length), CultureInfo.InvariantCulture));
+        Assert.InRange(bytes, 1, long.MaxValue);
+        return bytes;
+    }
+
+    /// <summary>The views that did not fit at <see cref="Agent"/> or at its server.</summary>
+    public async Task<double> CountRefusedViewsAsync() => (await Agent.Http.GetStringAsync("/v1/agent/metrics?format=prometheus"))
+        .Split('\n')
+        .Where(static line => line.Contains("memory_refused{share=\"subscriptions\"}", StringComparison.Ordinal))
+        .Sum(static line => double.Parse(line.AsSpan(line.LastIndexOf(' ') + 1), CultureInfo.InvariantCulture));
 
     /// <param name="command">The program and its arguments.</param>
     /// <param name="consul">The address of its agent; null if it has none.</param>
@@ -127,7 +158,7 @@ internal sealed class SizeSite : IAsyncDisposable
             """);
     }
 
-    /// <summary>Removes the only instance of a service.</summary>
+    /// <summary>Removes the first instance of a service.</summary>
     public Task DeregisterPodAsync(int number) => Server.PutAsync(
         "catalog/deregister", $$"""{"Node": "node-{{number}}", "ServiceID": "{{ServiceName(number)}}-0-sidecar-proxy"}""");
 
@@ -158,14 +189,21 @@ internal sealed class SizeSite : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private (AgentProcess Agent, LimitedProgram Program) StartConsul(string name, int limitMebibytes, params string[] arguments)
+    private (AgentProcess Agent, LimitedProgram Program) StartConsul(
+        string name, int limitMebibytes, string[] variables, params string[] arguments)
     {
-        AgentProcess agent = Own(new AgentProcess(name, _directory, [Settings, .. arguments]) { Launcher = LauncherOf(limitMebibytes) });
+        AgentProcess agent = StartProcess(name, [.. LauncherOf(limitMebibytes), "env", .. variables], arguments);
+        _programs.Add(new LimitedProgram(name, limitMebibytes, () => agent.IsRunning ? agent.ProcessId : null, () => agent.Log));
+        return (agent, _programs[^1]);
+    }
+
+    private AgentProcess StartProcess(string name, string[] launcher, string[] arguments)
+    {
+        AgentProcess agent = Own(new AgentProcess(name, _directory, [Settings, .. arguments]) { Launcher = launcher });
         agent.Http.Timeout = Timeout;
         agent.Http.DefaultRequestHeaders.Add("X-Consul-Token", ManagementToken);
         agent.Start();
-        _programs.Add(new LimitedProgram(name, limitMebibytes, () => agent.IsRunning ? agent.ProcessId : null, () => agent.Log));
-        return (agent, _programs[^1]);
+        return agent;
     }
 
     private string[] LauncherOf(int limitMebibytes)

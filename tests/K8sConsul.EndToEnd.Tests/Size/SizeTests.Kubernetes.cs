@@ -20,9 +20,13 @@ public abstract partial class SizeTests
     private const int SyncMebibytes = 256;
     private const int RegistratorMebibytes = 128;
 
-    private const int EndpointsPerService = 3;
+    private const int EndpointsPerService = 30;
     private const int KubeWorkers = 4;
+    private const int PodsPerNode = 110;
     private const string Applications = "default";
+
+    /// <summary>As on Kubernetes, but with a grace that outlasts the scenario.</summary>
+    private static readonly string[] _restartVariables = ["K8SCONSUL_RESTART_GRACE=5m", "K8SCONSUL_REGISTRATOR_WAIT=30s"];
 
     /// <summary>The bytes are those between the operator and the API server.</summary>
     [Fact]
@@ -80,7 +84,7 @@ public abstract partial class SizeTests
         EntityJson.Register();
         KubeApiServer kubernetes = _site.Own(await KubeApiServer.StartAsync());
         using KubeApi api = KubeApi.Connect("test", kubernetes.Kubeconfig);
-        await _site.StartServerAsync();
+        await _site.StartServerAsync(LargeServerMebibytes);
         await SizeSite.ForEachAsync(
             Services,
             async number =>
@@ -90,14 +94,14 @@ public abstract partial class SizeTests
             },
             KubeWorkers);
 
-        await MeasureSyncAsync(kubernetes, api);
         await MeasureRegistratorAsync(kubernetes, api);
+        await MeasureSyncAsync(kubernetes, api);
     }
 
     private static JsonObject Json(string text) => JsonNode.Parse(text)!.AsObject();
 
-    /// <summary>Nothing connects to these addresses.</summary>
-    private static string PodAddress(int number) => $"198.18.{number / 250}.{(number % 250) + 1}";
+    /// <summary>Nothing connects to these addresses. They repeat after 125,000.</summary>
+    private static string PodAddress(int number) => $"198.{18 + (number / 62_500 % 2)}.{number / 250 % 250}.{(number % 250) + 1}";
 
     /// <param name="selected">The number of the service whose pods it selects.</param>
     private static V1Service KubeService(string name, int selected) => KubernetesJson.Deserialize<V1Service>($$"""
@@ -128,7 +132,7 @@ public abstract partial class SizeTests
     };
 
     /// <summary>Has what the registrator reads of the webhook's work.</summary>
-    private static V1Pod InjectedPod(int number, MeshIdentities mesh) => new()
+    private static V1Pod InjectedPod(int number, string node, MeshIdentities mesh) => new()
     {
         Metadata = new()
         {
@@ -144,6 +148,7 @@ public abstract partial class SizeTests
         },
         Spec = new()
         {
+            NodeName = node,
             ServiceAccountName = SizeSite.ServiceName(number),
             Containers =
             [
@@ -183,6 +188,11 @@ public abstract partial class SizeTests
         string[] command = [TestedProgram.Registrator, "sync", "-kubeconfig=" + kubeconfig];
         LimitedProgram sync = _site.Start("service sync", SyncMebibytes, command, toConsul.Address);
         int instances = Services * EndpointsPerService;
+        for (int tenths = 1; tenths <= 10; tenths++)
+        {
+            await _site.UntilAsync($"{tenths} tenths are synced", async () => await CountInstancesAsync() >= instances / 10 * tenths);
+        }
+
         await _site.UntilAsync("all endpoints are in the catalog", async () => await CountChecksAsync("passing") == instances);
 
         Cost cost = await MeasureAsync(sync, () => toKubernetes.Bytes + toConsul.Bytes, async number =>
@@ -191,37 +201,79 @@ public abstract partial class SizeTests
             await _site.UntilAsync("the endpoint is critical", async () => await CountChecksAsync("critical") == number + 1);
         });
 
+        // Only the periodic read of all instances, which takes the most memory, brings this one back.
+        JsonElement critical = (await _site.Server.Http.GetFromJsonAsync<JsonElement[]>("/v1/health/state/critical"))!.First(IsSynced);
+        var removal = new { Node = "k8s-sync", ServiceID = critical.GetProperty("ServiceID") };
+        await _site.Server.PutAsync("catalog/deregister", JsonSerializer.Serialize(removal));
+        await _site.UntilAsync("a deleted instance returns", async () => await CountChecksAsync("critical") == Changes);
+
         Report(sync, $"{Services:N0} Services, {instances:N0} endpoints", "an endpoint becomes unready", cost, bytesMax: 64 * KiB);
 
-        async Task<int> CountChecksAsync(string status) => await _site.Server.Http
-            .GetFromJsonAsAsyncEnumerable<JsonElement>("/v1/health/state/" + status)
-            .CountAsync(static check => check.GetProperty("Node").ValueEquals("k8s-sync"));
+        static bool IsSynced(JsonElement check) => check.GetProperty("Node").ValueEquals("k8s-sync");
+
+        async Task<int> CountChecksAsync(string status) =>
+            await _site.Server.Http.GetFromJsonAsAsyncEnumerable<JsonElement>("/v1/health/state/" + status).CountAsync(IsSynced);
+
+        // It is cheap enough to poll, and also counts the few instances of other nodes.
+        async Task<int> CountInstancesAsync() =>
+            (int)(await _site.Server.Http.GetFromJsonAsync<JsonNode>("/v1/operator/usage"))!["Usage"]!["dc1"]!["ServiceInstances"]!;
     }
 
     /// <summary>A registrator reads all services and checks of its agent in each pass, so the bound follows the pods of one node.</summary>
     private async Task MeasureRegistratorAsync(KubeApiServer kubernetes, KubeApi api)
     {
-        const int Pods = 110;
+        const string Neighbour = "neighbour";
+        const int UnrelatedServices = 20;
+        const int PassBytesMax = PodsPerNode * 8 * KiB;
         var mesh = new MeshIdentities("consul/consul", Applications, Grants: [], HasAcls: true);
-        await SizeSite.ForEachAsync(
-            Pods, number => ScaleInstallation.RunPodAsync(api, InjectedPod(number, mesh), PodAddress(number)), KubeWorkers);
-        await _site.StartAgentAsync();
+        await SizeSite.ForEachAsync(2 * PodsPerNode, RunPodAsync, KubeWorkers);
+        await _site.StartAgentAsync(_restartVariables);
+        AgentProcess neighbour = await _site.StartNeighbourAsync(Neighbour, _restartVariables);
         (CountingRelay toKubernetes, string kubeconfig) = Relayed(kubernetes.Kubeconfig);
         CountingRelay toConsul = _site.Own(new CountingRelay(_site.Agent.HttpPort));
-        string[] command =
-            [TestedProgram.Registrator, "pods", "-kubeconfig=" + kubeconfig, "-node=" + ScaleInstallation.Node, "-mesh=" + mesh.ToJson()];
+        string[] flags = ["-kubeconfig=" + kubeconfig, "-node=" + ScaleInstallation.Node, "-mesh=" + mesh.ToJson()];
+        string[] command = ["env", .. _restartVariables, TestedProgram.Registrator, "pods", .. flags];
         LimitedProgram registrator = _site.Start("registrator", RegistratorMebibytes, command, toConsul.Address);
-        await _site.UntilAsync("each pod is behind its Service", async () => await CountFrontendsAsync() == Pods);
+        await UntilFrontendsAsync("agent/services", PodsPerNode);
+        string scenario = $"{PodsPerNode} pods, {Services:N0} Services";
 
-        Cost cost = await MeasureAsync(registrator, () => toKubernetes.Bytes + toConsul.Bytes, async number =>
+        Cost related = await MeasureAsync(registrator, CountBytes, async number =>
         {
             await api.CreateAsync(KubeResources.Services, KubeService($"second-{number}", selected: number), default);
-            await _site.UntilAsync("a pod is behind the new Service", async () => await CountFrontendsAsync() == Pods + number + 1);
+            await UntilFrontendsAsync("agent/services", PodsPerNode + number + 1);
         });
+        Report(registrator, scenario, "a new Service for one pod", related, PassBytesMax);
 
-        Report(registrator, $"{Pods} pods, {Services:N0} Services", "a new Service for one pod", cost, bytesMax: Pods * 8 * KiB);
+        // The bound is below the bytes of one pass.
+        Cost unrelated = await MeasureAsync(registrator, CountBytes, AddUnrelatedAsync);
+        Report(registrator, scenario, $"{UnrelatedServices} new Services for other nodes", unrelated, UnrelatedServices * 4 * KiB);
 
-        async Task<int> CountFrontendsAsync() => (await _site.Agent.Http.GetStringAsync("/v1/agent/services")).AsSpan().Count("\"virtual:");
+        // Only the bytes from Kubernetes count. At the whole size, another list of the Services would exceed the bound.
+        var before = new Cost(registrator.ProcessorTime, toKubernetes.Bytes);
+        await neighbour.SignalAsync("TERM");
+        await UntilFrontendsAsync("catalog/node/" + Neighbour, PodsPerNode);
+        var standIn = new Cost(registrator.ProcessorTime - before.Processor, toKubernetes.Bytes - before.Bytes);
+        Report(registrator, scenario, $"it stands in for a node with {PodsPerNode} pods", standIn, PassBytesMax);
+
+        long CountBytes() => toKubernetes.Bytes + toConsul.Bytes;
+
+        Task RunPodAsync(int number) => ScaleInstallation.RunPodAsync(
+            api, InjectedPod(number, number < PodsPerNode ? ScaleInstallation.Node : Neighbour, mesh), PodAddress(number));
+
+        async Task AddUnrelatedAsync(int change)
+        {
+            long bytes = toKubernetes.Bytes;
+            for (int number = 0; number < UnrelatedServices; number++)
+            {
+                await api.CreateAsync(KubeResources.Services, KubeService($"other-{change}-{number}", selected: Services - 1), default);
+            }
+
+            await _site.UntilAsync("the registrator is told of the Services", () => toKubernetes.Bytes > bytes);
+        }
+
+        Task UntilFrontendsAsync(string path, int count) => _site.UntilAsync(
+            $"{path} has {count} pods behind Services",
+            async () => (await _site.Agent.Http.GetStringAsync("/v1/" + path)).AsSpan().Count("\"virtual:") == count);
     }
 
     /// <returns>A relay to the API server, and the path of a copy of the kubeconfig that leads through it.</returns>

@@ -10,6 +10,9 @@ public abstract partial class SizeTests
     /// <summary>For one agent: a few records, or the inputs of a sidecar that joins the copies which the agent has.</summary>
     private const int UpdateBytesMax = 2 * KiB;
 
+    /// <summary>For one agent: the records of two instances in its DNS reserve.</summary>
+    private const int ReserveChangeBytesMax = 512;
+
     private string Fleet => $"{Services:N0} transparent services, {Services / 2:N0} agents";
 
     [Fact]
@@ -50,21 +53,22 @@ public abstract partial class SizeTests
 
     /// <summary>The pods are replaced a hundred at a time. The row has the mean of one.</summary>
     [Fact]
-    public async Task In_a_rollout_1000_pods_log_in_and_get_certificates_and_no_other_pod_is_sent_anything()
+    public async Task In_a_rollout_1000_pods_log_in_and_get_certificates_and_no_other_sidecar_is_sent_anything()
     {
         int pods = Scaled(1000);
         (LimitedProgram server, SimulatedFleet fleet) = await StartFleetAsync();
         var before = new Cost(server.ProcessorTime, fleet.ReceivedBytes);
-        long others = BytesOfOthers();
+        int others = EntriesOfOthers();
 
         await WhileWritingAsync(() => SizeSite.ForEachAsync(pods, fleet.ReplacePodAsync, workers: 100));
 
         var cost = new Cost((server.ProcessorTime - before.Processor) / pods, (fleet.ReceivedBytes - before.Bytes) / pods);
-        Report(server, $"{Fleet}, a rollout of {pods:N0} pods", "a pod's login, certificate and logout", cost, UpdateBytesMax);
-        Assert.Equal(others, BytesOfOthers());
+        long bytesMax = UpdateBytesMax + (fleet.Agents.Count * ReserveChangeBytesMax);
+        Report(server, $"{Fleet}, a rollout of {pods:N0} pods", "a pod's token, certificate and instance", cost, bytesMax);
+        Assert.Equal(others, EntriesOfOthers());
         await fleet.UntilAllAsync("still has its views", static agent => agent.IsCurrent);
 
-        long BytesOfOthers() => fleet.Agents.Skip(pods).Sum(static agent => agent.ReceivedBytes);
+        int EntriesOfOthers() => fleet.Agents.Skip(pods).Sum(static agent => agent.MeshEntries);
     }
 
     /// <summary>Subscriptions give way to data, and their agents then forward the reads. The bytes are those of such a read.</summary>
@@ -72,10 +76,10 @@ public abstract partial class SizeTests
     public async Task A_full_server_refuses_more_data_with_the_cause_and_still_serves_every_agent()
     {
         const int ValueBytes = 256 * KiB;
-
-        // docs/operate/sizing.md promises 250 MiB. The catalog and the tokens may take a part of that, and readers none.
-        const int ValuesMin = 200 * KiB * KiB / ValueBytes;
         (LimitedProgram server, SimulatedFleet fleet) = await StartFleetAsync();
+
+        // docs/operate/sizing.md promises 250 MiB, less 48 KiB for each agent. The catalog and the tokens take a part, and views none.
+        int valuesMin = ((200 * KiB * KiB) - (fleet.Agents.Count * 48 * KiB)) / ValueBytes;
         byte[] value = RandomNumberGenerator.GetBytes(ValueBytes);
         int stored = 0;
         (HttpStatusCode Status, string Text) last;
@@ -95,7 +99,7 @@ public abstract partial class SizeTests
         Report(server, scenario, "a forwarded read", cost, InstanceBytesMax);
         Assert.All(fleet.Agents, static agent => Assert.Equal(agent.Closed, agent.ClosedForMemory));
         await _site.DeregisterPodAsync(0);
-        Assert.InRange(stored, ValuesMin, int.MaxValue);
+        Assert.InRange(stored, valuesMin, int.MaxValue);
 
         async Task<(HttpStatusCode, string)> PutValueAsync()
         {

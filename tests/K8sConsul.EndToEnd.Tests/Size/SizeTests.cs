@@ -6,12 +6,20 @@ public sealed class TenthSizeTests() : SizeTests(divisor: 10);
 
 [FullTier(Part.Size)]
 [Collection(nameof(AloneCollection))]
-public sealed class WholeSizeTests() : SizeTests(divisor: 1);
+public sealed class WholeSizeTests() : SizeTests(divisor: 1)
+{
+    // These have sizes of their own, so they run only once.
+    [Fact]
+    public Task A_new_service_costs_an_agent_no_more_bytes_among_1000_services_than_among_100() => CompareMeshesAsync();
+
+    [Fact]
+    public Task An_agent_past_its_limit_forwards_the_reads_that_do_not_fit_and_keeps_its_other_views() => OverfillAgentAsync();
+}
 
 /// <summary>Each program at Kubernetes's own limits, under the chart's memory limit. docs/operate/sizing.md relies on these.</summary>
 /// <remarks>
-/// The bound on the bytes of a change is the same at both sizes, so a cost that grows with the cluster fails at the whole size. Processor
-/// time is only printed.
+/// The bound on the bytes of a change grows with the number of readers that the change concerns, and not with the data that they already
+/// have. Processor time is only printed.
 /// </remarks>
 public abstract partial class SizeTests(int divisor) : IAsyncDisposable
 {
