@@ -146,7 +146,7 @@ internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster, Ti
         return views!.Read(view, out _) is { } snapshot ? (snapshot, changed) : null;
     }
 
-    /// <returns>Null if the wait has ended at the index of <paramref name="known"/>.</returns>
+    /// <returns>Null if the server has confirmed <paramref name="known"/>, by sending its index and no inputs.</returns>
     private async Task<ProxyInputs?> ForwardAsync(
         ApiRequest request, ProxyQuery query, ProxyInputs? known, CancellationToken cancellationToken)
     {
@@ -167,12 +167,13 @@ internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster, Ti
             Source = request.Source,
         };
         using ApiResponse response = await cluster.InvokeAsync(forwarded, cancellationToken).ConfigureAwait(false);
-        return response.Status switch
+        ProxyInput[] parts = response.Status switch
         {
-            200 when LongPoll.IndexOf(response) == known?.Index => null,
-            200 => new ProxyInputs(query, LongPoll.IndexOf(response), ProxyInput.ParseList(response.Body, _forwarded.GetOrAdd)),
+            200 => ProxyInput.ParseList(response.Body, _forwarded.GetOrAdd),
             404 => throw ApiRefusedException.Failed("The servers have no service mesh; upgrade all servers first"),
             _ => throw ApiRefusedException.From(response),
         };
+        ulong reached = LongPoll.IndexOf(response);
+        return parts.Length == 0 && reached == known?.Index ? null : new ProxyInputs(query, reached, parts);
     }
 }

@@ -30,7 +30,10 @@ internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : Mes
     public (ulong Index, IReadOnlyList<ProxyInput> Inputs) ReadForwarded(StateSnapshot state, ApiQuery parameters, WatchSet? watches)
     {
         (ulong index, IReadOnlyList<ProxyInput> inputs) = Read(state, ProxyQuery.Parse(parameters), watches);
-        bool isKnown = parameters[ProxyQuery.UnlessIndexParameter] == index.ToString(CultureInfo.InvariantCulture);
+
+        // After a change of the token's rights, the read is repeated without its index. It may then see other inputs at the same index.
+        bool isKnown = parameters.Has("index")
+            && parameters[ProxyQuery.UnlessIndexParameter] == index.ToString(CultureInfo.InvariantCulture);
         return (index, isKnown ? [] : inputs);
     }
 

@@ -7,7 +7,7 @@ namespace K8sConsul.Server.MeshCatalog;
 /// <summary>Selects the <see cref="ProxyInput"/>s of a proxy. The instances of a service usually share one feed.</summary>
 public sealed record ProxyQuery(string Service)
 {
-    /// <summary>If the result has this index, a server sends no inputs. Servers before 2.3 ignore it.</summary>
+    /// <summary>If a wait ends at this index with unchanged rights, a server sends no inputs. Servers before 2.3 ignore it.</summary>
     public const string UnlessIndexParameter = "unless-index";
 
     /// <summary>Agents and servers of 2.0 know only this parameter, and not the kind.</summary>

@@ -45,6 +45,9 @@ internal sealed class FeedRig : IClusterApi, IDisposable
 
     public bool FailsForwardedReads { get; set; }
 
+    /// <summary>As a server does when the rights of the token change during the wait.</summary>
+    public bool RepeatsWithoutBlocking { get; set; }
+
     public static ServiceRecord Sidecar(string service, params UpstreamRecord[] upstreams) => new()
     {
         Node = "n1",
@@ -108,11 +111,16 @@ internal sealed class FeedRig : IClusterApi, IDisposable
             return ApiResponse.Text(500, "No known Consul servers");
         }
 
+        if (RepeatsWithoutBlocking)
+        {
+            request = request.WithoutBlocking();
+        }
+
         Authorizer? authorizer = await Server.Authorities.ResolveAsync(request.Token, cancellationToken);
         var topic = (ProxyInputTopic)MeshTopics.ProxyInputs;
         using var watches = new WatchSet();
         (ulong index, IReadOnlyList<ProxyInput> all) = topic.ReadForwarded(Server.Store.Current, request.Query, watches);
-        if (Math.Max(index, 1) <= ulong.Parse(request.Query["index"], CultureInfo.InvariantCulture))
+        if (request.MayBlock && Math.Max(index, 1) <= ulong.Parse(request.Query["index"], CultureInfo.InvariantCulture))
         {
             await Task.WhenAny(watches.Signalled, Task.Delay(ProxyInputSource.ForwardedWait, Time, cancellationToken));
             cancellationToken.ThrowIfCancellationRequested();

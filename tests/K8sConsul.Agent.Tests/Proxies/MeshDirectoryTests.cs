@@ -179,6 +179,21 @@ public sealed class MeshDirectoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_forwarded_wait_gets_what_other_rights_show_at_the_same_index()
+    {
+        RegisterServices(0, 2);
+        ProxyInputs known = await _rig.ForwardAsync(Query);
+        _rig.Server.Apply(TestReplica.SetRules(TestReplica.ReadAll + """ service "app-0" { policy = "deny" }"""));
+        _rig.RepeatsWithoutBlocking = true;
+
+        ProxyInputs next = await Task.Run(() => _rig.ForwardAsync(Query, known: known), TestContext.Current.CancellationToken)
+            .InTimeAsync();
+
+        Assert.Equal(known.Index, next.Index);
+        Assert.Equal(["app-1"], NamesOf(FeedRig.Parse(_rig.Build(_web, next))));
+    }
+
+    [Fact]
     public async Task A_revocation_does_not_wait_for_the_first_snapshot_of_the_directory()
     {
         RegisterServices(0, 2);
