@@ -59,7 +59,10 @@ internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster, Ti
         if (Read(view) is not ({ } snapshot, { } changed))
         {
             ProxyQuery whole = need == DirectoryNeed.None ? query : query with { UsesDirectory = false };
-            return await ForwardAsync(request, whole, known, cancellationToken).ConfigureAwait(false);
+
+            // Inputs from a view may lack the directory, so their index does not say that the proxy has the whole list.
+            ProxyInputs? comparable = known?.Query.UsesDirectory == whole.UsesDirectory ? known : null;
+            return await ForwardAsync(request, whole, comparable, cancellationToken).ConfigureAwait(false);
         }
 
         var own = new ProxyInputs(query, snapshot.Index, snapshot.Records);

@@ -194,6 +194,20 @@ public sealed class MeshDirectoryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_proxy_that_loses_its_view_before_it_has_the_directory_gets_the_list_at_once()
+    {
+        RegisterServices(0, 2);
+        SyncOwnInputs();
+        _rig.Views.Disconnect();
+        ProxyInputs own = await _rig.ReadViewsAsync(Query, need: DirectoryNeed.Later).InTimeAsync();
+        _rig.Views.Clear();
+
+        ProxyInputs listed = await _rig.ReadViewsAsync(Query, known: own, need: DirectoryNeed.Later).InTimeAsync();
+
+        Assert.Equal(["app-0", "app-1"], NamesOf(FeedRig.Parse(_rig.Build(_web, listed))));
+    }
+
+    [Fact]
     public async Task A_revocation_does_not_wait_for_the_first_snapshot_of_the_directory()
     {
         RegisterServices(0, 2);
