@@ -47,6 +47,9 @@ public sealed class WideArea(Func<IReadOnlyList<WideAreaMember>> members, string
             .Select(group => new DatacenterMap(group.Key, [.. group.Where(s => s.Coordinate is not null).Select(s => Record(s.Server, s.Coordinate!))])),
     ];
 
+    /// <summary>Those of all servers in the pool.</summary>
+    public IEnumerable<string> RpcAddresses => Servers().Select(static one => one.Server.RpcAddress.ToString());
+
     /// <summary>The ID of this server's cluster, or null.</summary>
     public Func<ClusterId?> OwnCluster { get; init; } = static () => null;
 

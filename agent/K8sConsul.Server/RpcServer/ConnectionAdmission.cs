@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.RpcServer;
 
-/// <summary>Keeps the connections of agents within the memory budget. Those of other servers are never refused.</summary>
+/// <summary>Keeps the connections of agents within the memory budget. Those from the address of a server are never refused.</summary>
 /// <remarks>
 /// A connection that does not fit is served for a moment, so that its agent can write and learns why it gets no subscriptions. That costs
 /// a TLS handshake, and refused agents try twice a second. So beyond a rate, such connections are closed at once.

@@ -29,7 +29,7 @@ internal sealed record RpcHostOptions
     /// <summary>Admits connections, and the bodies of forwarded requests.</summary>
     public MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess(TimeProvider.System);
 
-    /// <summary>Whether a server of this datacenter has the address. Its connections are not refused for lack of memory.</summary>
+    /// <summary>Whether a server of any datacenter has the address. Its connections are not refused for lack of memory.</summary>
     public Predicate<IPAddress> IsServer { get; init; } = static _ => false;
 
     /// <summary>When this is null, only plaintext connections are accepted.</summary>
