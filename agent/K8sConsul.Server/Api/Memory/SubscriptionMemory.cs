@@ -52,6 +52,12 @@ public sealed class SubscriptionMemory
             return true;
         }
 
+        // The limit does not depend on the data then. A collection would count both states, and its result would outlast the restore.
+        if (IsRestoring)
+        {
+            return false;
+        }
+
         // Garbage looks like data. So the last full collection decides, for as long as the heap has room even if there is no garbage.
         _data.Confirm();
         return needed <= HeldBytesMax(_data.ConfirmedBytes) && measured + held <= _shares.RestoreBytesMax;
