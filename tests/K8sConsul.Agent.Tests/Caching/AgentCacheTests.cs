@@ -539,7 +539,7 @@ public sealed class AgentCacheTests : IAsyncDisposable
     [Fact]
     public async Task No_unread_result_of_a_prepared_query_is_dropped_while_there_is_no_leader()
     {
-        _options = _options with { SpareEntriesMax = 1 };
+        _options = _options with { IdleTime = _options.UnreadTime };
         var meta = new ReadMeta(7, KnownLeader: false, TimeSpan.FromSeconds(15), "stale");
         foreach (string name in (string[])["a", "b", "c", "d"])
         {
