@@ -1,5 +1,6 @@
 using System.Net;
 using Grpc.Core;
+using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.Timing;
 using Microsoft.AspNetCore.Connections;
@@ -9,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.RpcServer;
 
-/// <summary>Keeps the connections of agents within the memory budget. Those from the address of a server are never refused.</summary>
+/// <summary>Keeps the connections of agents within the memory budget. Those of servers are never refused.</summary>
 /// <remarks>
 /// A connection that does not fit is served for a moment, so that its agent can write and learns why it gets no subscriptions. That costs
 /// a TLS handshake, and refused agents try twice a second. So beyond a rate, such connections are closed at once.
@@ -17,6 +18,7 @@ namespace K8sConsul.Server.RpcServer;
 internal sealed partial class ConnectionAdmission(RpcHostOptions options, TimeProvider time, ILogger<ConnectionAdmission> logger)
 {
     private const int BriefPerSecondMax = 20;
+    private const int RaftCallersMax = 64;
     private const double LogLinesPerSecondMax = 0.1;
 
     /// <summary>A brief connection takes new calls for this long, and they then have as long again to end.</summary>
@@ -24,6 +26,12 @@ internal sealed partial class ConnectionAdmission(RpcHostOptions options, TimePr
 
     private static readonly string _subscriberPath = "/" + Subscriber.Descriptor.FullName;
 
+    /// <summary>The beginning of the paths of both methods that carry Raft's messages.</summary>
+    private static readonly string _raftPath = $"/{Internal.Descriptor.FullName}/Raft";
+
+    /// <summary>The latest addresses from which Raft was called. Behind NAT, they differ from those that the servers advertise.</summary>
+    private readonly Queue<IPAddress> _raftCallers = new();
+    private readonly Lock _lock = new();
     private readonly RateLimiter _brief = new(time);
     private readonly RateLimiter _logLines = new(time);
 
@@ -42,9 +50,21 @@ internal sealed partial class ConnectionAdmission(RpcHostOptions options, TimePr
         return Task.CompletedTask;
     }
 
+    /// <summary>A step of every call, after its authorization. A server whose first connection was brief keeps its next one.</summary>
+    public Task NoteServersAsync(HttpContext context, RequestDelegate next)
+    {
+        if (context.Request.Path.Value?.StartsWith(_raftPath, StringComparison.Ordinal) is true
+            && context.Connection.RemoteIpAddress is { } address)
+        {
+            NoteServer(address);
+        }
+
+        return next(context);
+    }
+
     public ConnectionDelegate Guard(ConnectionDelegate next) => async connection =>
     {
-        bool isServer = connection.RemoteEndPoint is IPEndPoint remote && options.IsServer(remote.Address);
+        bool isServer = connection.RemoteEndPoint is IPEndPoint remote && IsServer(remote.Address);
         if (!isServer && await options.Memory.Data.AdmitConnectionAsync().ConfigureAwait(false) is { } cause)
         {
             await ServeBrieflyAsync(connection, next, cause).ConfigureAwait(false);
@@ -61,6 +81,36 @@ internal sealed partial class ConnectionAdmission(RpcHostOptions options, TimePr
             options.Memory.Data.CountConnection(-1);
         }
     };
+
+    private void NoteServer(IPAddress address)
+    {
+        lock (_lock)
+        {
+            if (_raftCallers.Contains(address))
+            {
+                return;
+            }
+
+            _raftCallers.Enqueue(address);
+            if (_raftCallers.Count > RaftCallersMax)
+            {
+                _raftCallers.Dequeue();
+            }
+        }
+    }
+
+    private bool IsServer(IPAddress address)
+    {
+        lock (_lock)
+        {
+            if (_raftCallers.Contains(address))
+            {
+                return true;
+            }
+        }
+
+        return options.IsServer(address);
+    }
 
     private async Task ServeBrieflyAsync(ConnectionContext connection, ConnectionDelegate next, string cause)
     {

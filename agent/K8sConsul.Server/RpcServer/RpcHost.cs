@@ -41,9 +41,11 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
     private RpcHost(RpcHostOptions options, Internal.InternalBase service, ILoggerFactory loggers)
     {
         _services = Services(service, options.Subscriptions, loggers, _stopping.Token);
+        var admission = new ConnectionAdmission(options, TimeProvider.System, loggers.CreateLogger<ConnectionAdmission>());
         var application = new ApplicationBuilder(_services);
         application.UseRouting();
         application.Use(new RpcAuthorization(options, loggers.CreateLogger<RpcAuthorization>()).InvokeAsync);
+        application.Use(admission.NoteServersAsync);
         application.Use(ConnectionAdmission.RefuseStreamsAsync);
         application.Use(new RpcBodyAdmission(options.Memory).InvokeAsync);
         application.UseEndpoints(endpoints =>
@@ -68,7 +70,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
             listen.Use(new ConnectionsPerClient(
                 options.ConnectionsPerClientMax, "rpc_max_conns_per_client", TimeProvider.System, loggers.CreateLogger<RpcHost>()).Guard);
             listen.Use(new SilentConnections(options.HandshakeTimeout, TimeProvider.System).Guard);
-            listen.Use(new ConnectionAdmission(options, TimeProvider.System, loggers.CreateLogger<ConnectionAdmission>()).Guard);
+            listen.Use(admission.Guard);
             listen.Use(new HashiCorpConnections(options.Tls, TimeProvider.System, loggers.CreateLogger<HashiCorpConnections>()).Guard);
             if (options.Tls is { } tls)
             {

@@ -9,6 +9,7 @@ using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.Server.Tests.Support;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.RpcServer;
@@ -63,6 +64,29 @@ public sealed class ConnectionAdmissionTests
         _heap.Set(72 * MiB);
         ApiRefusedException refused = await Assert.ThrowsAsync<ApiRefusedException>(() => _budget.Data.GrowAsync(1000).InTimeAsync());
         Assert.EndsWith("are the connections of agents", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("RaftBatches", false)]
+    [InlineData("Raft", false)]
+    [InlineData("Call", true)]
+    public async Task A_server_behind_NAT_is_known_by_its_call(string method, bool isRefused)
+    {
+        _heap.Set(70 * MiB);
+        bool wasRefused = false;
+        _budget.Subscriptions.OnRefused = () => wasRefused = true;
+        var options = new RpcHostOptions { EndPoint = FakePeers.AnyPort, Memory = _budget };
+        var admission = new ConnectionAdmission(options, new ManualTime(), NullLogger<ConnectionAdmission>.Instance);
+        var address = IPAddress.Parse("192.0.2.1");
+        var call = new DefaultHttpContext();
+        call.Request.Path = $"/k8sconsul.internal.v1.Internal/{method}";
+        call.Connection.RemoteIpAddress = address;
+        await admission.NoteServersAsync(call, static _ => Task.CompletedTask);
+
+        var connection = new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(address, 1) };
+        await admission.Guard(static _ => Task.CompletedTask)(connection).InTimeAsync();
+
+        Assert.Equal(isRefused, wasRefused);
     }
 
     [Fact]
