@@ -85,7 +85,8 @@ internal sealed class SizeSite : IAsyncDisposable
     public long CountServerBytes()
     {
         const string Field = "bytes_acked:";
-        var start = new ProcessStartInfo("ss", ["-tinH", "src", Server.RpcAddress]) { RedirectStandardOutput = true };
+        string[] arguments = ["-tinH", "src", Server.RpcAddress];
+        var start = new ProcessStartInfo("ss", arguments) { RedirectStandardOutput = true, UseShellExecute = false };
         using Process ss = Process.Start(start)!;
         long bytes = ss.StandardOutput.ReadToEnd().Split()
             .Where(static word => word.StartsWith(Field, StringComparison.Ordinal))
