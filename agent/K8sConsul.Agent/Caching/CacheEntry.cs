@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Subscriptions;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Caching;
 
@@ -169,7 +170,7 @@ internal sealed class CacheEntry
         while (true)
         {
             Task<CachedAnswer?> next;
-            TimeSpan left = wait - _time.GetElapsedTime(started);
+            TimeSpan left = TimerDelay.RoundUp(wait - _time.GetElapsedTime(started));
             lock (_gate)
             {
                 if (_value is { } value

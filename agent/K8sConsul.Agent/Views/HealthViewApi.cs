@@ -4,6 +4,7 @@ using K8sConsul.Api.Filtering;
 using K8sConsul.Go;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.State;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Views;
 
@@ -76,7 +77,7 @@ internal sealed class HealthViewApi(
         while (true)
         {
             Task changed = view.Changed.Next;
-            TimeSpan left = wait - time.GetElapsedTime(started);
+            TimeSpan left = TimerDelay.RoundUp(wait - time.GetElapsedTime(started));
             if (views.Read(view, out ViewFreshness freshness) is not { } snapshot)
             {
                 return await next.InvokeAsync(WithWait(request, left), cancellationToken).ConfigureAwait(false);

@@ -100,7 +100,7 @@ public sealed partial class MemberReconciler(
                 roundStarted = null;
             }
 
-            var timeout = TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((due - Now).TotalMilliseconds)));
+            var timeout = TimeSpan.FromTicks(Math.Max(0, (due - Now).Ticks));
             await FirstTask.WaitAsync([.. changes, .. running], timeout, time, cancellationToken).ConfigureAwait(false);
             foreach (Task<Report> step in running.FindAll(static step => step.IsCompleted))
             {

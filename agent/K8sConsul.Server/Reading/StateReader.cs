@@ -3,6 +3,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Reading;
 
@@ -110,7 +111,7 @@ public sealed class StateReader(
             Evaluation<T>? result = query.Current(request, read.Query);
             while (true)
             {
-                TimeSpan left = deadlineIn - time.GetElapsedTime(started);
+                TimeSpan left = TimerDelay.RoundUp(deadlineIn - time.GetElapsedTime(started));
                 bool absent = read.IsAbsent?.Invoke(result.Found) ?? false;
                 if ((Math.Max(result.Index, 1) > options.MinIndex && !(absent && knownAbsent)) || left <= TimeSpan.Zero)
                 {

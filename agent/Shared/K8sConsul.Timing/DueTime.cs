@@ -36,8 +36,7 @@ public sealed class DueTime
     public bool HasPassed => Left == TimeSpan.Zero;
 
     /// <summary>How long a loop with a timer of its own may sleep before it reads <see cref="HasPassed"/> again.</summary>
-    /// <remarks>It is rounded up to milliseconds, because timers round down, and would fire just too early.</remarks>
-    public TimeSpan NextCheck => TimeSpan.FromMilliseconds(Math.Ceiling(Math.Min(Left.TotalMilliseconds, CheckInterval.TotalMilliseconds)));
+    public TimeSpan NextCheck => TimerDelay.RoundUp(TimeSpan.FromTicks(Math.Min(Left.Ticks, CheckInterval.Ticks)));
 
     public static DueTime At(DateTimeOffset due, TimeProvider time)
     {

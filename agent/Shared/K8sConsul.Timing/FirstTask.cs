@@ -26,7 +26,7 @@ public static class FirstTask
     }
 
     /// <param name="tasks">At least one.</param>
-    /// <param name="timeout">From zero to 49 days, or infinite. It is rounded down to milliseconds.</param>
+    /// <param name="timeout">From zero to 49 days, or infinite. It is rounded up to milliseconds.</param>
     /// <returns>The task that ended first, or null after the timeout.</returns>
     /// <exception cref="OperationCanceledException">The token was cancelled first.</exception>
     public static Task<Task?> WaitAsync(ReadOnlySpan<Task> tasks, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
@@ -40,7 +40,7 @@ public static class FirstTask
     {
         // WhenAny removes its continuations only when it completes, so the timeout and the token must be among its tasks.
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task limit = Task.Delay(timeout, time, ended.Token);
+        Task limit = Task.Delay(TimerDelay.RoundUp(timeout), time, ended.Token);
         Task first = await Task.WhenAny([.. tasks, limit]).ConfigureAwait(false);
         if (first == limit && limit.IsCanceled)
         {

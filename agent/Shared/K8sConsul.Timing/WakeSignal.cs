@@ -32,7 +32,7 @@ public sealed class WakeSignal
     {
         if (limit is { } delay)
         {
-            var due = TimeSpan.FromTicks(Math.Clamp(delay.Ticks, 0, LongestWait.Ticks));
+            TimeSpan due = TimerDelay.RoundUp(TimeSpan.FromTicks(Math.Clamp(delay.Ticks, 0, LongestWait.Ticks)));
             ITimer timer = time.CreateTimer(static signal => ((WakeSignal)signal!).Wake(), this, due, Timeout.InfiniteTimeSpan);
             await using (timer.ConfigureAwait(false))
             {

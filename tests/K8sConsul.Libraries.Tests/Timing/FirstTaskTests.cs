@@ -34,6 +34,18 @@ public sealed class FirstTaskTests : IDisposable
         AssertNothingIsLeft();
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(10_000, 1)]
+    [InlineData(10_001, 2)]
+    public async Task A_timeout_is_never_early(long ticks, int milliseconds)
+    {
+        Task<Task?> wait = FirstTask.WaitAsync([_pending], TimeSpan.FromTicks(ticks), _time, _stop.Token);
+        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), _time.NextDue);
+        _time.Advance(TimeSpan.FromMilliseconds(milliseconds));
+        Assert.Null(await wait.InTimeAsync());
+    }
+
     [Fact]
     public async Task A_wait_that_times_out_returns_null_and_leaves_nothing()
     {

@@ -2,6 +2,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Cli.Commands.Handlers;
 
@@ -50,7 +51,7 @@ internal sealed class KeptSession
     {
         while (Ttl - _time.GetElapsedTime(Volatile.Read(ref _renewed)) is { Ticks: > 0 } left)
         {
-            await Task.Delay(left, _time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(TimerDelay.RoundUp(left), _time, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -10,6 +10,7 @@ using K8sConsul.TemplateRunner.Secrets;
 using K8sConsul.TemplateRunner.Status;
 using K8sConsul.TemplateRunner.Watching;
 using K8sConsul.TemplateRunner.Writing;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.TemplateRunner.Running;
@@ -355,7 +356,7 @@ internal sealed partial class TemplateRun : IAsyncDisposable, ISharingEvents
             return;
         }
 
-        TimeSpan left = due - Now;
+        TimeSpan left = TimerDelay.RoundUp(due - Now);
         if (left > TimeSpan.Zero)
         {
             await ((Task)_happened).WaitAsync(left, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

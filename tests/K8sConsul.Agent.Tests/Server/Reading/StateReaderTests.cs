@@ -56,6 +56,15 @@ public sealed class StateReaderTests
         await Eventually.TrueAsync(() => _time.Armed == 0, "its timer is gone");
     }
 
+    [Fact]
+    public async Task A_read_sleeps_through_the_last_fraction_of_a_millisecond()
+    {
+        Task<ApiResponse> reading = ReadAsync("a", "index=5&wait=1s");
+        Assert.Equal(TimeSpan.FromMilliseconds(1032), _time.NextDue);
+        _time.Advance(TimeSpan.FromMilliseconds(1032));
+        await reading.InTimeAsync();
+    }
+
     [Theory]
     [InlineData("index=5", 300)]
     [InlineData("index=5&wait=0s", 300)]
