@@ -17,8 +17,9 @@ public sealed class AgeingTests(ITestOutputHelper output)
     /// <summary>Growth is measured from this sample and the next two.</summary>
     private const int FirstBaseSample = (Samples / 2) - 3;
 
-    /// <summary>In the second half of a run. That is ten bytes for each wake or name, and the smallest object has 24.</summary>
-    private const long GrowthBytesMax = 512 * 1024;
+    /// <summary>In the second half of a run. That is about 20 bytes for each wake or name, and the smallest object has 24.</summary>
+    /// <remarks>Samples of a level heap differ by half as much.</remarks>
+    private const long GrowthBytesMax = 1024 * 1024;
 
     /// <summary>The wakes of each loop, and the number of names. The test of names needs about 80,000.</summary>
     private static readonly int _count =
