@@ -3,7 +3,9 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using K8sConsul.Acl;
 using K8sConsul.Agent.Acl;
+using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
@@ -298,11 +300,6 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return;
         }
 
-        if (IsFromProxy(path, rawQuery))
-        {
-            ConnectionAllowance.Claim(context);
-        }
-
         long started = _time.GetTimestamp();
         using Activity? span = Spans.Http(route.Find(request.Method)?.Method ?? "HTTP", route.Path, request.Headers.TraceParent);
         using ApiResponse apiResponse = await DispatchAsync(context, request, route, path, argument, rawQuery, options)
@@ -400,6 +397,11 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 Source = _source() with { ClientAddress = RequestReader.ClientAddress(context), TranslatesAddresses = options.TranslatesAddresses },
                 Headers = RequestReader.Headers(request),
             };
+            if (IsFromProxy(path, rawQuery))
+            {
+                ClaimAllowance(context, apiRequest.Token);
+            }
+
             ApiResponse response = operation.Scope == ApiScope.Agent
                 ? await InvokeLocalAsync(route, operation, apiRequest, stop.Token).ConfigureAwait(false)
                 : await _cluster.InvokeAsync(apiRequest, stop.Token).ConfigureAwait(false);
@@ -493,6 +495,15 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     private static bool IsFromProxy(string path, string rawQuery) =>
         path.StartsWith("/v1/agent/connect/", StringComparison.Ordinal)
         || (path.StartsWith("/v1/query/", StringComparison.Ordinal) && rawQuery.Contains("connect=true", StringComparison.Ordinal));
+
+    /// <summary>The request does not wait for this, because an open route needs no server to look up its token.</summary>
+    private void ClaimAllowance(IFeatureCollection context, string token) => _ = ConnectionAllowance.ClaimAsync(context, async () =>
+    {
+        // A token that cannot be looked up earns no allowance. A request that needs the token reports the failure.
+        Task<Authorizer?> lookup = _authorizers.ResolveAsync(token, CancellationToken.None).AsTask();
+        await ((Task)lookup).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return lookup.IsCompletedSuccessfully && await lookup.ConfigureAwait(false) is { } found && ProxyRights.AreGrantedBy(found);
+    });
 
     private static bool HasBody(IFeatureCollection context) =>
         context.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody ?? true;

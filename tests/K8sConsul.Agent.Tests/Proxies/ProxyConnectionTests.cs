@@ -8,6 +8,7 @@ namespace K8sConsul.Agent.Tests.Proxies;
 public sealed class ProxyConnectionTests : IDisposable
 {
     private const string Roots = "/v1/agent/connect/ca/roots";
+    private const string Token = "0b6f1c7e-52d4-4a38-9e0a-7c3d5f8b2a61";
     private const string Leader = "/v1/status/leader";
 
     private readonly List<TcpClient> _open = [];
@@ -24,6 +25,19 @@ public sealed class ProxyConnectionTests : IDisposable
 
         // The test's agent may have a connection of its own.
         Assert.InRange(await OpenAsync(Leader, 201), 198, 200);
+    }
+
+    [Theory]
+    [InlineData(Roots, 198, 200)]
+    [InlineData(Roots + "?token=unknown", 198, 200)]
+    [InlineData("/v1/agent/connect/ca/leaf/web", 198, 200)]
+    [InlineData(Roots + "?token=" + Token, 300, 300)]
+    public async Task Only_a_token_that_may_act_as_a_service_gets_the_allowance(string path, int least, int most)
+    {
+        const string Acls = $$"""acl { enabled = true default_policy = "deny" tokens { initial_management = "{{Token}}" } }""";
+        await using OurAgent agent = await OurAgent.StartAsync(Acls, Token, _ports);
+
+        Assert.InRange(await OpenAsync(path, 300), least, most);
     }
 
     [Fact]

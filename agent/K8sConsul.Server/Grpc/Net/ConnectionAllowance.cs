@@ -9,8 +9,8 @@ namespace K8sConsul.Grpc.Net;
 /// limit, and moves here when a request shows its purpose. While the allowance is full, it goes on counting against the limit.
 /// </summary>
 /// <remarks>
-/// Anybody can send such a request, so only this machine's connections have the allowance. They all share one address, whereas each pod
-/// or other machine has its own, and with it its own limit.
+/// Only this machine's connections have the allowance. They all share one address, whereas each pod or other machine has its own, and with
+/// it its own limit.
 /// </remarks>
 /// <param name="most">For all addresses together. It is asked at each use, because a reload may change it; 0 is none.</param>
 public sealed class ConnectionAllowance(Func<int> most)
@@ -22,7 +22,9 @@ public sealed class ConnectionAllowance(Func<int> most)
 
     /// <summary>Moves a connection into its port's allowance for the rest of its life, if there is room.</summary>
     /// <param name="features">Of the connection, or of one of its requests.</param>
-    public static void Claim(IFeatureCollection features) => features.Get<Ticket>()?.Claim();
+    /// <param name="isEntitled">Does not fail. It is not asked again while it runs, nor once the connection has moved.</param>
+    public static Task ClaimAsync(IFeatureCollection features, Func<Task<bool>> isEntitled) =>
+        features.Get<Ticket>()?.ClaimAsync(isEntitled) ?? Task.CompletedTask;
 
     /// <summary>The connections of an address that do not count.</summary>
     internal int CountOf(IPAddress address)
@@ -69,19 +71,29 @@ public sealed class ConnectionAllowance(Func<int> most)
 
     private sealed class Ticket(ConnectionAllowance allowance, IPAddress address) : IDisposable
     {
+        private bool _isAsking;
         private bool _isClaimed;
 
         /// <summary>A request of HTTP/2 can outlive its connection.</summary>
         private bool _hasEnded;
 
-        public void Claim()
+        public async Task ClaimAsync(Func<Task<bool>> isEntitled)
         {
             lock (allowance._lock)
             {
-                if (!_isClaimed && !_hasEnded)
+                if (_isAsking || _isClaimed)
                 {
-                    _isClaimed = allowance.TryAdd(address);
+                    return;
                 }
+
+                _isAsking = true;
+            }
+
+            bool mayMove = await isEntitled().ConfigureAwait(false);
+            lock (allowance._lock)
+            {
+                _isAsking = false;
+                _isClaimed = mayMove && !_hasEnded && allowance.TryAdd(address);
             }
         }
 

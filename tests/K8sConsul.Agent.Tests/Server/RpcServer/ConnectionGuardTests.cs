@@ -49,7 +49,7 @@ public sealed class ConnectionGuardTests
         List<Task> open = [];
         ConnectionDelegate accept = guard.Guard(connection =>
         {
-            ConnectionAllowance.Claim(connection.Features);
+            _ = ConnectionAllowance.ClaimAsync(connection.Features, static () => Task.FromResult(true));
             return served.Task;
         });
 
