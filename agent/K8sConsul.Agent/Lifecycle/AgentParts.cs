@@ -108,7 +108,7 @@ internal sealed class AgentParts
         [
             .. certificates.Routes(),
             .. feeds.Routes(),
-            .. new ProxyHealthEndpoint(currentConfig, reads, agent.Time).Routes(),
+            .. new ProxyHealthEndpoint(currentConfig, reads, agent.Memory, agent.Time).Routes(),
             .. new AuthorizeEndpoint(currentConfig, proxyInputs).Routes(),
             new ProxyReportEndpoint(proxyReports, _local.ProxyReadiness).Route(),
         ];

@@ -5,6 +5,7 @@ using K8sConsul.Acl;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
+using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
 using K8sConsul.Timing;
@@ -16,9 +17,13 @@ namespace K8sConsul.Agent.Proxies;
 /// exceed <c>limits.http_max_conns_per_client</c>.
 /// </summary>
 /// <param name="cluster">With views and the cache in front. It filters each read by the caller's token.</param>
-internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterApi cluster, TimeProvider time)
+internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterApi cluster, MemoryBudget memory, TimeProvider time)
 {
     private const int TargetsMax = 4096;
+
+    /// <summary>What the tasks and requests of one target hold while they wait.</summary>
+    private const int TargetBytes = 3 * 1024;
+
     private const string Connect = "/v1/health/connect/";
     private const string Plain = "/v1/health/service/";
 
@@ -40,6 +45,8 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
 
         // Only a proxy that sends the hashes of its lists gets changes.
         string[]? hashes = ForEachTarget(request, "hashes", targets.Length);
+        RequestPool watches = ProxyRights.AreGrantedBy(request.Authorizer) ? memory.ProxyWatches : memory.OtherWatches;
+        using MemoryLease lease = watches.Acquire((long)targets.Length * TargetBytes);
         using var deadline = new Deadline(LongPoll.WaitOf(request, config().Queries), time, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
         Task<Outcome?>[] reads =

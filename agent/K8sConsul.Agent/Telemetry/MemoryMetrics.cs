@@ -12,6 +12,8 @@ internal static class MemoryMetrics
         budget.Data.OnRefused = Register(registry, "data", budget.Data.Refresh, () => budget.Shares.DataBytesMax).Increment;
         budget.Reads.OnRefused = Register(registry, "reads", () => budget.Reads.UsedBytes, () => budget.Reads.CapacityBytes).Increment;
         budget.Writes.OnRefused = Register(registry, "writes", () => budget.BodyBytes, () => budget.Writes.CapacityBytes).Increment;
+        RequestPool watches = budget.ProxyWatches;
+        watches.OnRefused = Register(registry, "watches", () => watches.UsedBytes, () => watches.CapacityBytes).Increment;
         SubscriptionMemory feeds = budget.Subscriptions;
         feeds.OnRefused = Register(registry, "subscriptions", () => feeds.UsedBytes, () => feeds.CapacityBytes).Increment;
     }

@@ -100,7 +100,7 @@ public sealed class PermissionTests
             .Concat(new AgentTokenEndpoints(null!, "n1", null!).Routes())
             .Concat(new LocalServiceEndpoints(null!, null!, "n1").Routes())
             .Concat(new ServiceConfigEndpoints(null!, null!, null!, null!, null!, null!).Routes())
-            .Concat(new ProxyHealthEndpoint(null!, null!, null!).Routes())
+            .Concat(new ProxyHealthEndpoint(null!, null!, null!, null!).Routes())
             .Concat(new AuthorizeEndpoint(null!, null!).Routes())
             .Append(new ProxyReportEndpoint(null!, null!).Route())
             .Append(new RegistratorReportEndpoint(null!).Route())

@@ -28,6 +28,8 @@ public sealed class MemoryBudget
         Subscriptions = new SubscriptionMemory(Shares, Data);
         Reads = new RequestPool("large responses", RequestBytesMax, time);
         Writes = new RequestPool("large request bodies", RequestBytesMax, time);
+        ProxyWatches = new RequestPool("watches of proxies", () => Shares.ProxyWatchBytesMax, time);
+        OtherWatches = new RequestPool("watches without the token of a service", () => Shares.OtherWatchBytesMax, time);
         _essentialWrites = new RequestPool("essential writes", () => Shares.EssentialWriteBytesMax, time);
     }
 
@@ -38,6 +40,12 @@ public sealed class MemoryBudget
     public RequestPool Reads { get; }
 
     public RequestPool Writes { get; }
+
+    /// <summary>One request can watch thousands of services, so the limits on connections do not bound their sum.</summary>
+    public RequestPool ProxyWatches { get; }
+
+    /// <inheritdoc cref="ProxyWatches"/>
+    public RequestPool OtherWatches { get; }
 
     public SubscriptionMemory Subscriptions { get; }
 

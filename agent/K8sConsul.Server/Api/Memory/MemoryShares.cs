@@ -56,6 +56,12 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <summary>The part of a client agent's data for the records of its views. Their rendered responses get a quarter as much.</summary>
     public long ViewBytesMax => DataBytesMax / 3;
 
+    /// <summary>The part of the data for the requests in which proxies wait for changes of instances.</summary>
+    public long ProxyWatchBytesMax => DataBytesMax / 3;
+
+    /// <summary>The same for callers whose token is not that of a service. It is separate, so that they cannot starve proxies.</summary>
+    public long OtherWatchBytesMax => HeapBytes / 64;
+
     /// <summary>The smallest heap in which a restore may need so many bytes.</summary>
     public static long HeapForRestore(long bytes) => ((bytes * 100) + RestorePercent - 1) / RestorePercent;
 
