@@ -28,16 +28,17 @@ public abstract partial class SizeTests
         await _site.UntilAsync("the sidecar is ready", async () => (await admin.GetAsync("/ready")).IsSuccessStatusCode);
         await _site.UntilAsync("the sidecar waits for a change", () => relay.FeedRequests >= 2);
 
-        // The sidecar's status lists every upstream, so reading it would cost more than the change.
+        // Reading the sidecar's status would cost more than the change. It lists only the first names, and these sort early.
+        const int FirstNew = 10_000;
         Cost cost = await MeasureAsync(sidecar, () => relay.Bytes, async number =>
         {
             int requests = relay.FeedRequests;
-            await _site.RegisterPodAsync(Services + number);
+            await _site.RegisterPodAsync(FirstNew + number);
             await _site.UntilAsync("the sidecar has applied a feed", () => relay.FeedRequests > requests);
         });
 
         Report(sidecar, $"transparent, {Services:N0} services", "a new service", cost, FeedChangeBytesMax);
-        string last = SizeSite.ServiceName(Services + Changes - 1);
+        string last = SizeSite.ServiceName(FirstNew + Changes - 1);
         await _site.UntilAsync("the sidecar has " + last, async () => (await admin.GetStringAsync("/status")).Contains(last));
     }
 
