@@ -26,8 +26,7 @@ internal sealed partial class ConnectionAdmission(RpcHostOptions options, TimePr
 
     private static readonly string _subscriberPath = "/" + Subscriber.Descriptor.FullName;
 
-    /// <summary>The beginning of the paths of both methods that carry Raft's messages.</summary>
-    private static readonly string _raftPath = $"/{Internal.Descriptor.FullName}/Raft";
+    private static readonly string[] _raftPaths = [$"/{Internal.Descriptor.FullName}/Raft", $"/{Internal.Descriptor.FullName}/RaftBatches"];
 
     /// <summary>The latest addresses from which Raft was called. Behind NAT, they differ from those that the servers advertise.</summary>
     private readonly Queue<IPAddress> _raftCallers = new();
@@ -53,8 +52,7 @@ internal sealed partial class ConnectionAdmission(RpcHostOptions options, TimePr
     /// <summary>A step of every call, after its authorization. A server whose first connection was brief keeps its next one.</summary>
     public Task NoteServersAsync(HttpContext context, RequestDelegate next)
     {
-        if (context.Request.Path.Value?.StartsWith(_raftPath, StringComparison.Ordinal) is true
-            && context.Connection.RemoteIpAddress is { } address)
+        if (_raftPaths.Contains(context.Request.Path.Value, StringComparer.Ordinal) && context.Connection.RemoteIpAddress is { } address)
         {
             NoteServer(address);
         }

@@ -70,6 +70,7 @@ public sealed class ConnectionAdmissionTests
     [InlineData("RaftBatches", false)]
     [InlineData("Raft", false)]
     [InlineData("Call", true)]
+    [InlineData("RaftX", true)]
     public async Task A_server_behind_NAT_is_known_by_its_call(string method, bool isRefused)
     {
         _heap.Set(70 * MiB);
