@@ -499,10 +499,15 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     /// <summary>The request does not wait for this, because an open route needs no server to look up its token.</summary>
     private void ClaimAllowance(IFeatureCollection context, string token) => _ = ConnectionAllowance.ClaimAsync(context, async () =>
     {
-        // A token that cannot be looked up earns no allowance. A request that needs the token reports the failure.
+        // If the lookup fails, a request that needs the token reports that.
         Task<Authorizer?> lookup = _authorizers.ResolveAsync(token, CancellationToken.None).AsTask();
         await ((Task)lookup).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return lookup.IsCompletedSuccessfully && await lookup.ConfigureAwait(false) is { } found && ProxyRights.AreGrantedBy(found);
+        if (!lookup.IsCompletedSuccessfully)
+        {
+            return null;
+        }
+
+        return await lookup.ConfigureAwait(false) is { } found && ProxyRights.AreGrantedBy(found);
     });
 
     private static bool HasBody(IFeatureCollection context) =>

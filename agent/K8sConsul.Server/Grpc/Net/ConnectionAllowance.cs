@@ -20,10 +20,12 @@ public sealed class ConnectionAllowance(Func<int> most)
     private readonly Dictionary<IPAddress, int> _counts = [];
     private int _total;
 
-    /// <summary>Moves a connection into its port's allowance for the rest of its life, if there is room.</summary>
+    /// <summary>Moves a connection into its port's allowance if there is room, and back if it turns out not to be entitled.</summary>
     /// <param name="features">Of the connection, or of one of its requests.</param>
-    /// <param name="isEntitled">Does not fail. It is not asked again while it runs, nor once the connection has moved.</param>
-    public static Task ClaimAsync(IFeatureCollection features, Func<Task<bool>> isEntitled) =>
+    /// <param name="isEntitled">
+    /// Does not fail, but returns null if it cannot tell, as in an outage. The connection then keeps its place until its next claim.
+    /// </param>
+    public static Task ClaimAsync(IFeatureCollection features, Func<Task<bool?>> isEntitled) =>
         features.Get<Ticket>()?.ClaimAsync(isEntitled) ?? Task.CompletedTask;
 
     /// <summary>The connections of an address that do not count.</summary>
@@ -73,27 +75,27 @@ public sealed class ConnectionAllowance(Func<int> most)
     {
         private bool _isAsking;
         private bool _isClaimed;
+        private bool _isConfirmed;
 
         /// <summary>A request of HTTP/2 can outlive its connection.</summary>
         private bool _hasEnded;
 
-        public async Task ClaimAsync(Func<Task<bool>> isEntitled)
+        public async Task ClaimAsync(Func<Task<bool?>> isEntitled)
         {
-            lock (allowance._lock)
+            if (!TryBeginClaim())
             {
-                if (_isAsking || _isClaimed)
-                {
-                    return;
-                }
-
-                _isAsking = true;
+                return;
             }
 
-            bool mayMove = await isEntitled().ConfigureAwait(false);
+            bool? verdict = await isEntitled().ConfigureAwait(false);
             lock (allowance._lock)
             {
                 _isAsking = false;
-                _isClaimed = mayMove && !_hasEnded && allowance.TryAdd(address);
+                _isConfirmed = verdict is true;
+                if (verdict is false)
+                {
+                    Release();
+                }
             }
         }
 
@@ -101,12 +103,32 @@ public sealed class ConnectionAllowance(Func<int> most)
         {
             lock (allowance._lock)
             {
-                if (_isClaimed && !_hasEnded)
+                _hasEnded = true;
+                Release();
+            }
+        }
+
+        private bool TryBeginClaim()
+        {
+            lock (allowance._lock)
+            {
+                if (_isAsking || _isConfirmed || _hasEnded)
                 {
-                    allowance.Remove(address);
+                    return false;
                 }
 
-                _hasEnded = true;
+                _isClaimed = _isClaimed || allowance.TryAdd(address);
+                _isAsking = _isClaimed;
+                return _isAsking;
+            }
+        }
+
+        private void Release()
+        {
+            if (_isClaimed)
+            {
+                _isClaimed = false;
+                allowance.Remove(address);
             }
         }
     }

@@ -37,6 +37,34 @@ public sealed class ConnectionGuardTests
         await another.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(null, true)]
+    [InlineData(false, false)]
+    public async Task A_connection_has_the_allowance_until_it_is_known_not_to_be_entitled(bool? verdict, bool keepsPlace)
+    {
+        var guard = new ConnectionsPerClient(() => 1, "limit", new ManualTime(), new CollectingLogger<ConnectionsPerClient>())
+        {
+            Allowance = new ConnectionAllowance(() => 10),
+        };
+        var served = new TaskCompletionSource();
+        var lookup = new TaskCompletionSource<bool?>();
+        List<Task> claims = [];
+        ConnectionDelegate accept = guard.Guard(connection =>
+        {
+            claims.Add(ConnectionAllowance.ClaimAsync(connection.Features, () => lookup.Task));
+            return served.Task;
+        });
+
+        Assert.True(TryOpen() && TryOpen());
+        lookup.SetResult(verdict);
+        await Task.WhenAll(claims).InTimeAsync();
+        Assert.Equal(keepsPlace, TryOpen());
+        served.SetResult();
+
+        bool TryOpen() => !accept(new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) }).IsCompleted;
+    }
+
     [Fact]
     public async Task An_allowance_is_bounded_for_all_local_addresses_together_and_ends_with_a_reload()
     {
@@ -49,7 +77,7 @@ public sealed class ConnectionGuardTests
         List<Task> open = [];
         ConnectionDelegate accept = guard.Guard(connection =>
         {
-            _ = ConnectionAllowance.ClaimAsync(connection.Features, static () => Task.FromResult(true));
+            _ = ConnectionAllowance.ClaimAsync(connection.Features, static () => Task.FromResult<bool?>(true));
             return served.Task;
         });
 
