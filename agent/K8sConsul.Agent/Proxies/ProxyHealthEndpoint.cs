@@ -24,6 +24,9 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
     /// <summary>What the tasks and requests of one target hold while they wait.</summary>
     private const int TargetBytes = 3 * 1024;
 
+    /// <summary>What a target holds while its request waits for memory.</summary>
+    private const int ParsedTargetBytes = 512;
+
     private const string Connect = "/v1/health/connect/";
     private const string Plain = "/v1/health/service/";
 
@@ -46,7 +49,8 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         // Only a proxy that sends the hashes of its lists gets changes.
         string[]? hashes = ForEachTarget(request, "hashes", targets.Length);
         RequestPool watches = ProxyRights.AreGrantedBy(request.Authorizer) ? memory.ProxyWatches : memory.OtherWatches;
-        using MemoryLease lease = watches.Acquire((long)targets.Length * TargetBytes);
+        using MemoryLease lease = await watches
+            .AcquireAsync(targets.Length * TargetBytes, targets.Length * ParsedTargetBytes, cancellationToken).ConfigureAwait(false);
         using var deadline = new Deadline(LongPoll.WaitOf(request, config().Queries), time, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
         Task<Outcome?>[] reads =

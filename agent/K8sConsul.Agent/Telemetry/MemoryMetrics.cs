@@ -10,13 +10,16 @@ internal static class MemoryMetrics
     {
         registry.Gauge("memory.heap_limit_bytes", () => budget.Shares.HeapBytes);
         budget.Data.OnRefused = Register(registry, "data", budget.Data.Refresh, () => budget.Shares.DataBytesMax).Increment;
-        budget.Reads.OnRefused = Register(registry, "reads", () => budget.Reads.UsedBytes, () => budget.Reads.CapacityBytes).Increment;
+        Register(registry, "reads", budget.Reads);
         budget.Writes.OnRefused = Register(registry, "writes", () => budget.BodyBytes, () => budget.Writes.CapacityBytes).Increment;
-        RequestPool watches = budget.ProxyWatches;
-        watches.OnRefused = Register(registry, "watches", () => watches.UsedBytes, () => watches.CapacityBytes).Increment;
+        Register(registry, "watches", budget.ProxyWatches);
+        Register(registry, "other_watches", budget.OtherWatches);
         SubscriptionMemory feeds = budget.Subscriptions;
         feeds.OnRefused = Register(registry, "subscriptions", () => feeds.UsedBytes, () => feeds.CapacityBytes).Increment;
     }
+
+    private static void Register(MetricsRegistry registry, string share, RequestPool pool) =>
+        pool.OnRefused = Register(registry, share, () => pool.UsedBytes, () => pool.CapacityBytes).Increment;
 
     /// <returns>The counter of refusals.</returns>
     private static Counter Register(MetricsRegistry registry, string share, Func<long> used, Func<long> capacity)

@@ -16,12 +16,14 @@ public sealed class ProxyWatchMemoryTests : IDisposable
     private static readonly Authorizer _service =
         Authorizer.Compile([AclRule.One(AclResource.Service, "web", AclAccess.Write)], allowsByDefault: false, accessorId: "web");
 
-    private readonly MemoryBudget _memory = new(new FakeHeap(16 * 1024 * 1024), TimeProvider.System);
+    private readonly ManualTime _time = new();
+    private readonly MemoryBudget _memory;
     private readonly CancellationTokenSource _stop = new();
     private readonly ApiOperation _read;
 
     public ProxyWatchMemoryTests()
     {
+        _memory = new MemoryBudget(new FakeHeap(16 * 1024 * 1024), _time);
         RuntimeConfig config = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { DevMode = true }).Config!;
         _read = new ProxyHealthEndpoint(() => config, new SilentCluster(), _memory, new ManualTime()).Routes().Single().Find("GET")!;
     }
@@ -34,8 +36,9 @@ public sealed class ProxyWatchMemoryTests : IDisposable
         Task[] strangers = [.. Enumerable.Range(0, 100).Select(_ => WatchAsync(_stranger))];
         Task[] proxies = [.. Enumerable.Range(0, 100).Select(_ => WatchAsync(_service))];
 
-        Assert.Equal(1, strangers.Count(static watch => !watch.IsCompleted));
-        Assert.Equal(26, proxies.Count(static watch => !watch.IsCompleted));
+        _time.Advance(RequestPool.WaitMax);
+        await Assert.ThrowsAsync<ApiRefusedException>(() => Task.WhenAll([.. strangers[1..], .. proxies[26..]]).InTimeAsync());
+        Assert.DoesNotContain([strangers[0], .. proxies[..26]], static watch => watch.IsCompleted);
         ApiRefusedException refused = await Assert.ThrowsAsync<ApiRefusedException>(() => proxies[^1]);
         Assert.Equal(429, refused.Status);
         Assert.StartsWith("Not enough memory: other watches of proxies", refused.Message, StringComparison.Ordinal);
