@@ -88,6 +88,7 @@ public sealed record GrpcConnection
     internal async ValueTask<Stream> ConnectAsync(string host, int port, bool isDirect, CancellationToken stop)
     {
         host = host.Trim('[', ']');
+        SslClientAuthenticationOptions? tls = Tls is null ? null : TlsDialer.Copy(Tls());
         Socket socket = await GoDialer.ConnectAsync(host, port, Resolver, stop).ConfigureAwait(false);
         if (isDirect)
         {
@@ -100,12 +101,11 @@ public sealed record GrpcConnection
         }
 
         NetworkStream stream = new(socket, ownsSocket: true);
-        if (Tls is null)
+        if (tls is null)
         {
             return stream;
         }
 
-        SslClientAuthenticationOptions tls = TlsDialer.Copy(Tls());
         tls.ApplicationProtocols = [SslApplicationProtocol.Http2];
         tls.TargetHost ??= host;
 

@@ -73,6 +73,22 @@ public sealed class TlsOrPlainTests : IDisposable
         Task AskAsync(RpcPool pool) => pool.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
     }
 
+    [Fact]
+    public async Task A_verifying_channel_opens_no_connection_while_a_reload_has_turned_verification_off()
+    {
+        var options = new RpcHostOptions { EndPoint = FakePeers.AnyPort, Tls = new Rules { Certificate = _certificate } };
+        await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), options);
+        var rules = new Rules { VerifiesRpcServers = true };
+        using var pool = new RpcPool(rules, "dc1");
+        Internal.InternalClient verifying = pool.Client(host.EndPoint.ToString());
+
+        rules.VerifiesRpcServers = false;
+        await Assert.ThrowsAsync<RpcException>(() => verifying.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync());
+
+        rules.VerifiesRpcServers = true;
+        await verifying.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+    }
+
     private static async Task OpenDirectCallAsync(Internal.InternalClient peer)
     {
         CancellationToken token = TestContext.Current.CancellationToken;
@@ -87,7 +103,7 @@ public sealed class TlsOrPlainTests : IDisposable
 
         public bool VerifiesRpcClients { get; set; }
 
-        public bool VerifiesRpcServers { get; init; }
+        public bool VerifiesRpcServers { get; set; }
 
         public bool VerifiesServerHostname => false;
 
