@@ -322,7 +322,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     {
         foreach (string blocked in options.BlockEndpoints)
         {
-            if (path.StartsWith(blocked, StringComparison.Ordinal))
+            if (path.StartsWith(blocked, StringComparison.Ordinal) || KvPaths.AsKeyPath(path).StartsWith(blocked, StringComparison.Ordinal))
             {
                 return ApiResponse.Text(403, "Endpoint is blocked by agent configuration");
             }

@@ -26,7 +26,7 @@ internal static class NamespaceRule
     }
 
     private static bool KnowsNamespaces(string path) =>
-        IsBelow(path, "/v1/kv/")
+        IsBelow(KvPaths.AsKeyPath(path), "/v1/kv/")
         || IsBelow(path, "/v1/session/")
         || IsBelow(path, "/v1/health/")
         || IsBelow(path, "/v1/agent/service")

@@ -11,6 +11,12 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
     /// </summary>
     public Func<string, string?>? ValidateArgument { get; init; }
 
+    /// <summary>
+    /// The query parameters of this operation, beside those that all requests or all reads have. Any other one is refused, so that a later
+    /// release can add parameters safely. Null for an operation that ignores unknown parameters, as Consul's do.
+    /// </summary>
+    public IReadOnlyList<string>? Parameters { get; init; }
+
     /// <summary>Whether the response depends on the caller's token. An open operation whose handler consults it must say so.</summary>
     public bool UsesToken { get; init; } = Permission != Permission.Open;
 
@@ -25,6 +31,11 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
     public ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         Permission.Demand(request);
+        if (Parameters is not null)
+        {
+            ParameterRule.Demand(request, Parameters);
+        }
+
         return Permission.IsCheckedByHandler ? RunCheckedAsync(request, cancellationToken) : Handler(request, cancellationToken);
     }
 

@@ -15,7 +15,7 @@ internal sealed class ScanQueue(TimeProvider time)
     private static readonly string[] Paths =
     [
         "/v1/health/state/", "/v1/catalog/nodes", "/v1/catalog/services", "/v1/internal/ui/", "/v1/coordinate/nodes", "/v1/session/list",
-        "/v1/acl/tokens", "/v1/kv/",
+        "/v1/acl/tokens", "/v1/kv/", KvPaths.Changes, KvPaths.List, KvPaths.Family,
     ];
 
     /// <summary>For each of <see cref="Paths"/>, whether its last read was slow. A lost update only delays the next decision.</summary>
