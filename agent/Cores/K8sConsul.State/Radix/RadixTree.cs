@@ -98,6 +98,57 @@ public sealed class RadixTree<T>
 
     public RadixRange<T> All(WatchSet? watches = null) => Prefix([], watches);
 
+    /// <summary>The values of <see cref="Prefix"/> whose keys sort after a key. It visits none of the earlier ones.</summary>
+    /// <param name="skipsBelow">Whether the keys that start with <paramref name="after"/> are left out too.</param>
+    public RadixRange<T> After(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, bool skipsBelow)
+    {
+        if (!after.StartsWith(prefix))
+        {
+            bool isBefore = after.SequenceCompareTo(prefix) < 0 && !(skipsBelow && prefix.StartsWith(after));
+            return isBefore ? Prefix(prefix) : default;
+        }
+
+        // The subtrees to the right of the path to the key, the last one first.
+        List<RadixNode<T>> later = [];
+        RadixNode<T>? node = Root;
+        int depth = 0;
+        while (node is not null)
+        {
+            ReadOnlySpan<byte> rest = after[depth..];
+            int common = rest.CommonPrefixLength(node.Prefix);
+            depth += common;
+            if (common < node.Prefix.Length)
+            {
+                bool isLater = common == rest.Length ? !skipsBelow : node.Prefix[common] > rest[common];
+                if (isLater && depth >= prefix.Length)
+                {
+                    later.Add(node);
+                }
+
+                break;
+            }
+
+            RadixNode<T>[] children = node is RadixBranch<T> branch ? branch.Children : [];
+            node = null;
+            for (int i = children.Length - 1; i >= 0; i--)
+            {
+                byte label = children[i].Prefix[0];
+                bool isLater = depth == after.Length ? !skipsBelow : label > after[depth];
+                if (isLater && depth >= prefix.Length)
+                {
+                    later.Add(children[i]);
+                }
+                else if (depth < after.Length && label == after[depth])
+                {
+                    node = children[i];
+                }
+            }
+        }
+
+        later.Reverse();
+        return new RadixRange<T>(RadixBranch<T>.Of([.. later]));
+    }
+
     /// <summary>
     /// The topmost node all of whose keys start with <paramref name="prefix"/>; <paramref name="watched"/> is a node that
     /// is replaced whenever a key under the prefix changes or comes into being.

@@ -61,6 +61,17 @@ internal sealed class Tables(object[] trees, KeyWatches keyWatches, long keyVers
         return Tree(lookup).Prefix(bytes.Bytes, watches);
     }
 
+    /// <inheritdoc cref="RadixTree{T}.After"/>
+    public RadixRange<T> After<T>(Lookup<T> lookup, in TableKey prefix, in TableKey after, bool skipsBelow)
+        where T : class
+    {
+        using var prefixBytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
+        using var afterBytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
+        prefixBytes.Append(prefix);
+        afterBytes.Append(after);
+        return Tree(lookup).After(prefixBytes.Bytes, afterBytes.Bytes, skipsBelow);
+    }
+
     public RadixRange<T> All<T>(Lookup<T> lookup, WatchSet? watches = null)
         where T : class => Tree(lookup).All(watches);
 
