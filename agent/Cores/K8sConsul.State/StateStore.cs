@@ -18,6 +18,7 @@ public sealed partial class StateStore
     private Tables _tables = Tables.CreateEmpty();
     private StateTransaction? _open;
     private ulong _appliedIndex;
+    private ulong _notifiedIndex;
 
     // How far the indexes of the state run ahead of the log. A snapshot of another cluster keeps its indexes, which may be
     // far above this log's; were the next change given the log's index, no client could tell it from the past.
@@ -30,6 +31,11 @@ public sealed partial class StateStore
 
     /// <summary>Set it before the first command is applied.</summary>
     public IInstanceObserver? Observer { get; set; }
+
+    public KvJournalWriter KvJournal { get; } = new();
+
+    /// <summary>The index of the latest version whose changes have fired all their watches.</summary>
+    internal ulong NotifiedIndex => Volatile.Read(ref _notifiedIndex);
 
     /// <summary>Applies a committed command. Its effect is seen after <see cref="Publish"/>.</summary>
     /// <exception cref="StateInvariantException">The index does not follow the last one applied.</exception>
@@ -47,15 +53,18 @@ public sealed partial class StateStore
         }
 
         StateTransaction transaction = _open ?? new StateTransaction(_tables) { NotesInstances = Observer is not null };
+        transaction.ChangedKvNames = KvJournal.Pending;
         transaction.Begin(index + _indexLead);
         CommandResult result = change.ApplyTo(transaction);
         if (result.Refused is not null || result.Errors.Count > 0)
         {
+            KvJournal.Discard();
             return result;
         }
 
         transaction.MarkVersionOf(change);
         _open = transaction;
+        KvJournal.Accept(index + _indexLead);
         transaction.ReportInstances(Observer);
         IReadOnlyList<LockDelay> delays = transaction.TakeLockDelays();
         return delays.Count == 0 ? result : result with { LockDelays = delays };
@@ -74,13 +83,14 @@ public sealed partial class StateStore
         }
 
         Close();
-        _current = new StateSnapshot(_tables, _appliedIndex + _indexLead, _current.CurrentEpoch);
+        _current = new StateSnapshot(_tables, _appliedIndex + _indexLead, _current.CurrentEpoch) { Journal = KvJournal.Publish() };
         foreach (StateTransaction transaction in _unpublished)
         {
             transaction.Notify();
         }
 
         _unpublished.Clear();
+        Volatile.Write(ref _notifiedIndex, _current.AppliedIndex);
     }
 
     /// <summary>Replaces the whole state. Everybody who waits is woken and reads anew, perhaps at a lower index.</summary>
@@ -115,7 +125,9 @@ public sealed partial class StateStore
 
         var epoch = new StateSnapshot.Epoch(abandoned.Restores + 1) { BeganAt = appliedIndex };
         _current = new StateSnapshot(_tables, _appliedIndex + _indexLead, epoch);
+        KvJournal.Restart(_current.AppliedIndex);
         abandoned.Abandon();
+        Volatile.Write(ref _notifiedIndex, _current.AppliedIndex);
     }
 
     /// <summary>Makes what was changed so far the point to which a refused command goes back.</summary>

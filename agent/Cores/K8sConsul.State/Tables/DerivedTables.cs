@@ -18,6 +18,7 @@ internal sealed class DerivedTables
         MeshAddresses.HasExactWatches = true;
         Schema.Services.Derivations = [.. Schema.Services.Derivations, ServiceCheckTally.OnServiceChanged];
         Schema.Checks.Derivations = [.. Schema.Checks.Derivations, ServiceCheckTally.OnCheckChanged];
+        Schema.Kv.Derivations = [.. Schema.Kv.Derivations, KvJournalWriter.OnKeyChanged];
     }
 
     public Lookup<NodeRecord> NodesByAddress { get; } =

@@ -15,6 +15,9 @@ internal class TableEdits(Tables tables)
     // The keys of KeyWatches that have changed; null while there was none.
     private HashSet<int>? _changedKeys;
 
+    /// <summary>Collects the names for the <see cref="KvJournal"/>; null where the edits are not those of the log.</summary>
+    public List<string>? ChangedKvNames { get; set; }
+
     public T? Get<T>(Lookup<T> lookup, in TableKey key)
         where T : class
     {
