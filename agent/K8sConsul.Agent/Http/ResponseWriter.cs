@@ -22,7 +22,7 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
         if (response.IsSmall)
         {
             SetHeaders(context, response, options, wrapped);
-            await WriteSmallAsync(context, response.Body).ConfigureAwait(false);
+            await WriteSmallAsync(context, response).ConfigureAwait(false);
             return response.Status;
         }
 
@@ -77,11 +77,18 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
         }
     }
 
-    private static async ValueTask WriteSmallAsync(IFeatureCollection context, ReadOnlyMemory<byte> bytes)
+    private static async ValueTask WriteSmallAsync(IFeatureCollection context, ApiResponse response)
     {
+        ReadOnlyMemory<byte> bytes = response.Body;
         IHeaderDictionary headers = context.GetRequiredFeature<IHttpResponseFeature>().Headers;
         var body = context.GetRequiredFeature<IHttpResponseBodyFeature>();
-        if (bytes.Length >= GzipBytesMin && AcceptsGzip(context.GetRequiredFeature<IHttpRequestFeature>()))
+        bool compresses = bytes.Length >= GzipBytesMin && AcceptsGzip(context.GetRequiredFeature<IHttpRequestFeature>());
+        if (compresses && response.Shared is { } shared)
+        {
+            headers.ContentEncoding = "gzip";
+            bytes = shared.CompressSmall();
+        }
+        else if (compresses)
         {
             headers.ContentEncoding = "gzip";
             using var packed = new PooledBuffer(bytes.Length / 2);
@@ -149,11 +156,8 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
             {
                 headers.ContentEncoding = "gzip";
             }
-            else if (response.IsComplete)
-            {
-                headers.ContentLength = response.Body.Length;
-            }
 
+            headers.ContentLength = transfer.Length;
             var body = context.GetRequiredFeature<IHttpResponseBodyFeature>();
             await body.StartAsync(gone).ConfigureAwait(false);
             await transfer.SendAsync(body.Stream.WriteAsync, gone).ConfigureAwait(false);

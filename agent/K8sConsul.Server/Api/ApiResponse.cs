@@ -16,6 +16,7 @@ public sealed class ApiResponse : IDisposable
 
     private PooledBuffer? _body;
     private JsonBody? _json;
+    private ApiResponse? _unshared;
     private List<KeyValuePair<string, string>>? _headers;
     private bool _omitsMetaHeaders;
 
@@ -34,25 +35,34 @@ public sealed class ApiResponse : IDisposable
     {
         get
         {
+            if (Unshared is { } own)
+            {
+                return own.Body;
+            }
+
             _json?.Fill(int.MaxValue);
             return EncodedBody;
         }
     }
 
     /// <summary>Whether the body is in memory as a whole.</summary>
-    public bool IsComplete => Stream is null && _json is null or { IsComplete: true };
+    public bool IsComplete => Stream is null && Shared is not { IsLarge: true } && _json is null or { IsComplete: true };
 
     /// <summary>Whether the response is sent at once. Any other is sent by a <see cref="ResponseTransfer"/>.</summary>
     public bool IsSmall => IsComplete && EncodedBody.Length <= MemoryBudget.SmallBytesMax;
 
     /// <summary>The memory that the response keeps alive until it is sent, unless the budget counts it already.</summary>
-    public long HeldBytes => Resource is MemoryLease ? 0 : SourceBytes + (_json?.HeldBytes ?? _body?.Length ?? 0);
+    public long HeldBytes =>
+        Resource is MemoryLease ? 0 : SourceBytes + (Unshared?.HeldBytes ?? _json?.HeldBytes ?? _body?.Length ?? 0);
 
     /// <summary>The memory behind <see cref="FixedBody"/> or <see cref="Stream"/> that no other response shares.</summary>
     public long SourceBytes { get; init; }
 
     /// <summary>A body whose memory the response does not own, such as a cached one.</summary>
     public ReadOnlyMemory<byte> FixedBody { get; init; }
+
+    /// <summary>Not null if other responses have the same body.</summary>
+    public SharedResponse? Shared { get; internal init; }
 
     /// <summary>Writes a body of unknown length as it is produced. When this is set, <see cref="Body"/> is empty.</summary>
     public Func<Stream, CancellationToken, Task>? Stream { get; set; }
@@ -76,6 +86,9 @@ public sealed class ApiResponse : IDisposable
 
     /// <summary>How stale the data may be: the age of the server's state.</summary>
     public TimeSpan LastContact => Meta?.LastContact ?? TimeSpan.Zero;
+
+    /// <summary>A large shared body, rendered for a reader that does not take the shared pieces. Null for all other bodies.</summary>
+    private ApiResponse? Unshared => Shared is { IsLarge: true } shared ? _unshared ??= shared.Render() : null;
 
     private ReadOnlyMemory<byte> EncodedBody => _json?.Memory ?? _body?.Memory ?? FixedBody;
 
@@ -126,6 +139,11 @@ public sealed class ApiResponse : IDisposable
     /// <summary>Gets the whole body unless it is a stream or exceeds a size. A long list is encoded only up to that size.</summary>
     public bool TryGetBody(int bytesMax, out ReadOnlyMemory<byte> body)
     {
+        if (bytesMax > SharedResponse.WholeBytesMax && Unshared is { } own)
+        {
+            return own.TryGetBody(bytesMax, out body);
+        }
+
         _json?.Fill(bytesMax);
         bool fits = IsComplete && EncodedBody.Length <= bytesMax;
         body = fits ? EncodedBody : default;
@@ -135,6 +153,7 @@ public sealed class ApiResponse : IDisposable
     /// <summary>Writes the body, in whichever form the response has it. This can be done once.</summary>
     public Task WriteBodyAsync(Stream output, CancellationToken cancellationToken) =>
         Stream?.Invoke(output, cancellationToken)
+        ?? Unshared?.WriteBodyAsync(output, cancellationToken)
         ?? _json?.WriteToAsync(output, cancellationToken)
         ?? output.WriteAsync(EncodedBody, cancellationToken).AsTask();
 
@@ -195,6 +214,8 @@ public sealed class ApiResponse : IDisposable
         _json = null;
         _body?.Dispose();
         _body = null;
+        _unshared?.Dispose();
+        _unshared = null;
         Resource?.Dispose();
     }
 }

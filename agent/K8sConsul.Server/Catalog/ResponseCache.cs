@@ -59,6 +59,12 @@ public sealed class ResponseCache
     /// <summary>Records a response that was read from the state.</summary>
     public void Add(ApiRequest request, ApiResponse response)
     {
+        // Each of the watchers that share a response would encode or copy its body here.
+        if (response.Shared is not null)
+        {
+            return;
+        }
+
         // Distances between nodes and config entries change without the service's index.
         if (response.Meta is not { } meta || response.TryGetBody(BodyBytesMin - 1, out _)
             || request.Query.Has("near") || request.Query.Has(CentralConfig.Parameter))

@@ -94,14 +94,7 @@ internal sealed class BlockingQuery<T>(StateStore store, Func<ReadFreshness> fre
 /// <summary>The result of a query on one version of the state. Thread-safe.</summary>
 internal sealed class Evaluation<T>(StateView view, ulong index, T found, WatchSet watches)
 {
-    /// <summary>Each caller streams a larger body by itself, within the memory budget.</summary>
-    private const int SharedBytesMax = 1024 * 1024;
-
-    private readonly Lock _gate = new();
-    private bool _isTooLarge;
-
-    // The responses that are being sent keep it alive. Requests that only wait must not, because a body can be large.
-    private volatile WeakReference<SharedResponse>? _response;
+    private readonly WeakResponse _response = new();
 
     public StateSnapshot State => view.Whole;
 
@@ -120,60 +113,6 @@ internal sealed class Evaluation<T>(StateView view, ulong index, T found, WatchS
     /// <summary>The age of the server's data at <see cref="StartedAt"/>.</summary>
     public required TimeSpan Age { get; init; }
 
-    /// <summary>Returns a response of the caller's own. Unless the body is large, it is encoded once for all callers.</summary>
-    public ApiResponse RenderOnce(Rendering<T> render) => (Known() ?? Encode(render))?.NewResponse() ?? render(found);
-
-    private SharedResponse? Known() => _response is { } weak && weak.TryGetTarget(out SharedResponse? known) ? known : null;
-
-    /// <returns>Null if the body is too large.</returns>
-    private SharedResponse? Encode(Rendering<T> render)
-    {
-        lock (_gate)
-        {
-            SharedResponse? shared = Known();
-            if (shared is not null || _isTooLarge)
-            {
-                return shared;
-            }
-
-            // A response that was encoded up to the limit would hold that much, so it is dropped if it does not fit.
-            using ApiResponse response = render(found);
-            if (!response.TryGetBody(SharedBytesMax, out ReadOnlyMemory<byte> body))
-            {
-                _isTooLarge = true;
-                return null;
-            }
-
-            shared = new SharedResponse(response.Status, response.ContentType, [.. response.Headers], body.ToArray());
-            _response = new WeakReference<SharedResponse>(shared);
-            return shared;
-        }
-    }
-
-    private sealed class SharedResponse(int status, string? contentType, KeyValuePair<string, string>[] headers, byte[] body) : IDisposable
-    {
-        public ApiResponse NewResponse()
-        {
-            // The budget counts the body for each response, because any of them can be the last that keeps it alive.
-            var response = new ApiResponse
-            {
-                Status = status,
-                ContentType = contentType,
-                FixedBody = body,
-                SourceBytes = body.Length,
-                Resource = this,
-            };
-            foreach ((string name, string value) in headers)
-            {
-                response.WithHeader(name, value);
-            }
-
-            return response;
-        }
-
-        public void Dispose()
-        {
-            // It is a response's resource only so that the response refers to it.
-        }
-    }
+    /// <summary>Returns a response of the caller's own, whose body is encoded once for all callers.</summary>
+    public ApiResponse RenderOnce(Rendering<T> render) => _response.NewResponse(() => render(found));
 }

@@ -15,6 +15,9 @@ public sealed class RequestPool
     private readonly Func<long> _capacity;
     private long? _lastRefusal;
 
+    /// <summary>The part of the granted bytes that is in shared bodies.</summary>
+    private long _sharedBytes;
+
     /// <param name="name">What the requests are called in a refusal, in the plural.</param>
     internal RequestPool(string name, Func<long> capacity, TimeProvider time)
     {
@@ -98,6 +101,43 @@ public sealed class RequestPool
         var claim = new MemoryClaim(bytes, heldBytes: 0);
         Force(claim, bytes);
         return new MemoryLease(this, claim);
+    }
+
+    /// <summary>
+    /// Raises the claim of a <see cref="SharedBody"/> if the memory is free. Together they get half of the pool, so that the transfers
+    /// which send them can be admitted.
+    /// </summary>
+    internal bool TryGrowShared(MemoryClaim claim, long bytes)
+    {
+        lock (_lock)
+        {
+            long more = bytes - claim.Bytes;
+            if (more <= 0)
+            {
+                return true;
+            }
+
+            long capacity = _capacity();
+            if (_sharedBytes + more > capacity / 2 || _account.GrantedBytes + more > capacity)
+            {
+                return false;
+            }
+
+            _sharedBytes += more;
+            _account.Force(claim, bytes);
+            return true;
+        }
+    }
+
+    /// <summary>Gives back all that <see cref="TryGrowShared"/> took. The claim can grow again afterwards.</summary>
+    internal void ReleaseShared(MemoryClaim claim)
+    {
+        lock (_lock)
+        {
+            _sharedBytes -= claim.Bytes;
+            Release(claim);
+            claim.Bytes = 0;
+        }
     }
 
     internal void Force(MemoryClaim claim, long bytes)

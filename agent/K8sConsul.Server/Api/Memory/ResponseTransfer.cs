@@ -20,7 +20,7 @@ public sealed class ResponseTransfer : IDisposable
     private const int TransportBytes = OnePieceBytesMax;
 
     /// <summary>The state of zlib's compressor.</summary>
-    private const int GzipBytes = 320 * 1024;
+    internal const int GzipBytes = 320 * 1024;
 
     /// <summary>A collected body is in a buffer that doubles, and its receiver makes a copy.</summary>
     private const int BytesPerCollectedByte = 3;
@@ -30,13 +30,20 @@ public sealed class ResponseTransfer : IDisposable
     private readonly MemoryLease _lease;
     private readonly bool _compresses;
 
-    private ResponseTransfer(ApiResponse response, RequestPool pool, MemoryLease lease, bool compresses)
+    /// <summary>Null if this transfer encodes and compresses the body itself.</summary>
+    private SharedBody? _shared;
+
+    private ResponseTransfer(ApiResponse response, RequestPool pool, MemoryLease lease, bool compresses, SharedBody? shared)
     {
+        _shared = shared;
         _response = response;
         _pool = pool;
         _lease = lease;
         _compresses = compresses;
     }
+
+    /// <summary>The number of bytes that will be sent, if it is known in advance.</summary>
+    public long? Length => _shared?.Length ?? (!_compresses && _response.IsComplete ? _response.Body.Length : null);
 
     /// <summary>Takes the memory for sending a response. The response to a write is only counted, because the write has happened.</summary>
     /// <param name="method">Of the request.</param>
@@ -46,11 +53,21 @@ public sealed class ResponseTransfer : IDisposable
         MemoryBudget budget, ApiResponse response, string method, bool compresses, CancellationToken cancellationToken)
     {
         budget.Data.Refresh();
-        long bytes = BytesFor(response, compresses);
-        MemoryLease lease = IsRead(method)
-            ? await budget.Reads.AcquireAsync(bytes, response.HeldBytes, cancellationToken).ConfigureAwait(false)
-            : budget.Reads.Charge(bytes);
-        return new ResponseTransfer(response, budget.Reads, lease, compresses);
+        SharedBody? shared = response.Shared is { } equal ? await equal.TryJoinAsync(budget.Reads, compresses).ConfigureAwait(false) : null;
+        try
+        {
+            long bytes = shared is null ? BytesFor(response, compresses) : TransportBytes;
+            long heldBytes = shared is null ? response.HeldBytes : 0;
+            MemoryLease lease = IsRead(method)
+                ? await budget.Reads.AcquireAsync(bytes, heldBytes, cancellationToken).ConfigureAwait(false)
+                : budget.Reads.Charge(bytes);
+            return new ResponseTransfer(response, budget.Reads, lease, compresses, shared);
+        }
+        catch
+        {
+            shared?.Leave();
+            throw;
+        }
     }
 
     /// <summary>The refusal of a response that a receiver or a sender can only handle in one piece.</summary>
@@ -116,7 +133,14 @@ public sealed class ResponseTransfer : IDisposable
         var sink = new PieceSink((bytes, _) => SendPiecesAsync(bytes, write, watch));
         try
         {
-            if (_compresses)
+            if (_shared is { } shared)
+            {
+                foreach (ReadOnlyMemory<byte> piece in shared.Pieces)
+                {
+                    await sink.WriteAsync(piece, watch.Token).ConfigureAwait(false);
+                }
+            }
+            else if (_compresses)
             {
                 await using var gzip = new GZipStream(sink, CompressionLevel.Fastest);
                 await _response.WriteBodyAsync(gzip, watch.Token).ConfigureAwait(false);
@@ -132,7 +156,12 @@ public sealed class ResponseTransfer : IDisposable
         }
     }
 
-    public void Dispose() => _lease.Dispose();
+    public void Dispose()
+    {
+        _shared?.Leave();
+        _shared = null;
+        _lease.Dispose();
+    }
 
     private static bool IsRead(string method) => method is "GET" or "HEAD";
 
@@ -140,8 +169,12 @@ public sealed class ResponseTransfer : IDisposable
 
     private async ValueTask SendPiecesAsync(ReadOnlyMemory<byte> bytes, PieceWriter write, StallWatch watch)
     {
-        // A later record may be larger than the first ones.
-        _lease.RaiseTo(BytesFor(_response, _compresses));
+        if (_shared is null)
+        {
+            // A later record may be larger than the first ones.
+            _lease.RaiseTo(BytesFor(_response, _compresses));
+        }
+
         int pieceBytes = bytes.Length <= OnePieceBytesMax ? OnePieceBytesMax : PieceBytes;
         for (int start = 0; start < bytes.Length; start += pieceBytes)
         {
