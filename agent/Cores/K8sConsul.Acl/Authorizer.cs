@@ -17,20 +17,30 @@ public sealed class Authorizer
 
     /// <param name="sets">Referenced, not copied: a token costs the same whatever the size of its policies.</param>
     /// <param name="allowsByDefault">The agent's <c>default_policy</c>, for names without a rule. It never grants <c>acl</c>.</param>
-    /// <param name="accessorId">The token's.</param>
-    public Authorizer(IEnumerable<RuleSet> sets, bool allowsByDefault, string accessorId)
+    /// <param name="identity">The token's.</param>
+    public Authorizer(IEnumerable<RuleSet> sets, bool allowsByDefault, TokenIdentity identity)
     {
         _sets = [.. sets.Where(static set => !set.IsEmpty).Distinct()];
         _default = allowsByDefault ? AclAccess.Write : AclAccess.Deny;
-        AccessorId = accessorId;
+        Identity = identity;
     }
 
+    /// <summary>For a token of which only the accessor ID is known.</summary>
+    public Authorizer(IEnumerable<RuleSet> sets, bool allowsByDefault, string accessorId)
+        : this(sets, allowsByDefault, new TokenIdentity(accessorId))
+    {
+    }
+
+    public TokenIdentity Identity { get; }
+
     /// <summary>Names the token without giving it away; empty where ACLs are off.</summary>
-    public string AccessorId { get; }
+    public string AccessorId => Identity.AccessorId;
 
     public bool IsUnlimited { get; private init; }
 
     public IReadOnlyList<RuleSet> RuleSets => _sets;
+
+    public bool AllowsByDefault => _default != AclAccess.Deny;
 
     /// <summary>For rules that no other token shares.</summary>
     public static Authorizer Compile(IEnumerable<AclRule> rules, bool allowsByDefault, string accessorId) =>

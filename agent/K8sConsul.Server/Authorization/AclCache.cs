@@ -169,8 +169,8 @@ public sealed class AclCache(
         lock (_gate)
         {
             Trim();
-            Authorizer? authorizer = token is null ? null : new(token.RuleSets.Select(Share), options.AllowsByDefault, token.AccessorId);
-            if (LastKnown(secret) is { } former && former.AccessorId == authorizer?.AccessorId && former.GrantsSameAs(authorizer))
+            Authorizer? authorizer = token is null ? null : new(token.RuleSets.Select(Share), options.AllowsByDefault, token.Identity);
+            if (LastKnown(secret) is { } former && former.Identity == authorizer?.Identity && former.GrantsSameAs(authorizer))
             {
                 // Response caches use the instance as a key.
                 authorizer = former;

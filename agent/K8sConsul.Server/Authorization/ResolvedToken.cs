@@ -1,3 +1,4 @@
+using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
@@ -14,6 +15,9 @@ namespace K8sConsul.Server.Authorization;
 /// <param name="ExpiresIn">The time until the token expires; null for never. It is relative because clocks differ.</param>
 internal sealed record ResolvedToken(string AccessorId, IReadOnlyList<RuleSet> RuleSets, TimeSpan? ExpiresIn)
 {
+    /// <summary>Servers before 2.3 send only its accessor ID.</summary>
+    public TokenIdentity Identity { get; init; } = new(AccessorId);
+
     public static ResolvedToken Read(GoJsonValue body)
     {
         AclRule[] rules = ReadRules(body["Rules"]);
@@ -29,7 +33,10 @@ internal sealed record ResolvedToken(string AccessorId, IReadOnlyList<RuleSet> R
         sets.Add(new RuleSet([.. rules[start..], .. ReadRules(body["LaterRules"]).Where(static rule => Enum.IsDefined(rule.Resource))]));
         GoJsonValue expiresIn = body["ExpiresInMs"];
         return new ResolvedToken(
-            body["AccessorID"].Text, sets, expiresIn.IsNull ? null : TimeSpan.FromMilliseconds(JsonDecode.Float(expiresIn, "ExpiresInMs")));
+            body["AccessorID"].Text, sets, expiresIn.IsNull ? null : TimeSpan.FromMilliseconds(JsonDecode.Float(expiresIn, "ExpiresInMs")))
+        {
+            Identity = ReadIdentity(body),
+        };
     }
 
     public void Write(GoJsonWriter json)
@@ -55,7 +62,33 @@ internal sealed record ResolvedToken(string AccessorId, IReadOnlyList<RuleSet> R
             json.Number((long)left.TotalMilliseconds);
         }
 
+        WriteText(json, "Description"u8, Identity.Description);
+        WriteText(json, "CreateTime"u8, Identity.CreateTime?.ToString("O", CultureInfo.InvariantCulture) ?? string.Empty);
+        WriteText(json, "AuthMethod"u8, Identity.AuthMethod);
+        WriteText(json, "Subject"u8, Identity.Subject);
         json.EndObject();
+    }
+
+    private static TokenIdentity ReadIdentity(GoJsonValue body)
+    {
+        string text = body["CreateTime"].Text;
+        bool hasTime = DateTimeOffset.TryParseExact(text, "O", CultureInfo.InvariantCulture, DateTimeStyles.None, out DateTimeOffset time);
+        return new TokenIdentity(body["AccessorID"].Text)
+        {
+            Description = body["Description"].Text,
+            CreateTime = hasTime ? time : null,
+            AuthMethod = body["AuthMethod"].Text,
+            Subject = body["Subject"].Text,
+        };
+    }
+
+    private static void WriteText(GoJsonWriter json, ReadOnlySpan<byte> name, string text)
+    {
+        if (text.Length > 0)
+        {
+            json.Name(name);
+            json.String(text);
+        }
     }
 
     private static bool IsKnownToAll(AclRule rule) => rule.Resource <= AclResource.Session;
