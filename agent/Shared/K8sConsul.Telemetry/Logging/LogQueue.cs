@@ -36,6 +36,9 @@ public sealed class LogQueue<T>
         new Thread(Run, StackBytes) { IsBackground = true, Name = "log writer" }.Start();
     }
 
+    /// <summary>The sum of the lengths of the lines that may wait.</summary>
+    public int Capacity { get; init; } = CharactersMax;
+
     /// <summary>All lines that were dropped, or whose write failed.</summary>
     public long LostLines => Interlocked.Read(ref _lost);
 
@@ -51,7 +54,7 @@ public sealed class LogQueue<T>
             }
 
             int dropped = 0;
-            for (; _characters >= CharactersMax; dropped++)
+            for (; _characters >= Capacity; dropped++)
             {
                 _characters -= _lines.Dequeue().Length;
             }

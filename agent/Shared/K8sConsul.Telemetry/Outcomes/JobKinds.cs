@@ -230,6 +230,20 @@ public static class JobKinds
         "Check the auth method's settings, and that the servers can reach its provider.")
     { PastSummary = "An auth method could not use its identity provider." };
 
+    public static readonly JobKind Audit = new(
+        "audit",
+        "agents",
+        "An agent cannot write its audit log, so requests are not recorded.",
+        "Correct what the error names. The agent tries a file again by itself, but needs a restart for other settings.")
+    { IsLasting = true, PatienceSeconds = 10 };
+
+    public static readonly JobKind AuditLoss = new(
+        "audit-loss",
+        "agents",
+        "An agent keeps losing events of its audit log.",
+        "Check the sink's disk or reader, or exclude frequent requests. The log has a GapEvent with the number of lost events.")
+    { PastSummary = "An agent lost events of its audit log." };
+
     public static readonly JobKind Datacenter = new(
         "datacenter",
         "replication",
@@ -408,8 +422,8 @@ public static class JobKinds
     [
         TlsFiles, CertificateExpiry, AgentCertificate, DataDirectory, Disk, Snapshot, RaftLog, Commit, Read, Accept, ApiPort, GrpcPort,
         Rejoin, OwnCluster, Configuration, Rpc, CaUpkeep, CaSigning, Leaf, LeaderDuty, RateLimit, Token, Sync, Views, Report, Http,
-        AgentTask, Watch, WatchProgram, WatchHandler, Check, Login, Datacenter, DnsPort, Dns, Recursor, LoggedError, Telemetry, Listener,
-        ProxyConfig, ProxyCertificate, ProxyReady, JwtKeys, Inbound, Delivery, Upstream, Handshake, AccessLog,
+        AgentTask, Watch, WatchProgram, WatchHandler, Check, Login, Audit, AuditLoss, Datacenter, DnsPort, Dns, Recursor, LoggedError,
+        Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady, JwtKeys, Inbound, Delivery, Upstream, Handshake, AccessLog,
         RegistratorSilent, RegistratorSource, Registration, ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding,
     ];
 
