@@ -92,6 +92,11 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
             await foreach (WatchChange change in watch.ChangesAsync(NoteFailure, replaced).ConfigureAwait(false))
             {
                 trouble.Succeeded();
+                if (change.IsShortened)
+                {
+                    LogShortened(WatchChange.ShortenedWarning, definition.Query.Type);
+                }
+
                 byte[] json = [.. definition.Query.ToJson(change.Answer, pretty: false), (byte)'\n'];
 
                 // The watch misses changes while its handler runs. The handler's failures are counted from the log.
@@ -142,4 +147,7 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
 
     [LoggerMessage(6407, LogLevel.Warning, "The 'handler' field in watches has been deprecated and replaced with the 'args' field")]
     private partial void LogOldKey();
+
+    [LoggerMessage(6408, LogLevel.Warning, "Watch: {Warning}: type={Type}")]
+    private partial void LogShortened(string warning, string type);
 }

@@ -21,7 +21,7 @@ internal static class FlagValues
         "protocol" when command is MeshCommand => ["grpc", "http", "http2", "tcp"],
         "state" => ["any", "critical", "passing", "warning"],
         "token-locality" => ["global", "local"],
-        "type" => ["checks", "event", "key", "keyprefix", "nodes", "service", "services"],
+        "type" => ["checks", "event", "key", "keychanges", "keyprefix", "nodes", "service", "services"],
         _ => null,
     };
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using System.Text.Json.Nodes;
 using K8sConsul.Agent.Tests.Support;
 
 namespace K8sConsul.Agent.Tests.Watches;
@@ -24,6 +25,49 @@ public sealed class ConfiguredWatchesTests
         Assert.Contains("\"Key\":\"colour\"", await NextAsync(server), StringComparison.Ordinal);
         await agent.ReloadAsync();
         Assert.Contains("\"Value\":\"cmVk\"", await NextAsync(server), StringComparison.Ordinal);
+    }
+
+    /// <summary>The granted key is older than the one that was told, so the index of <c>?recurse</c> does not move.</summary>
+    [Theory]
+    [InlineData("keyprefix", "\"Key\":\"shop/web/port\"")]
+    [InlineData("keychanges", "\"Deleted\":[\"shop/db/host\"]")]
+    public async Task A_prefix_follows_the_rights_of_its_token(string type, string afterDeletion)
+    {
+        const string Root = "0c9b2f6e-51d3-4c7a-8e14-7a3f5d2b9c01";
+        const string Reader = "0c9b2f6e-51d3-4c7a-8e14-7a3f5d2b9c02";
+        const string Acls = $$"""acl { enabled = true default_policy = "deny" tokens { master = "{{Root}}" agent = "{{Root}}" } }""";
+        using var server = new HttpListener();
+        string url = $"http://127.0.0.1:{Ports.Take(1)[0]}/";
+        server.Prefixes.Add(url);
+        server.Start();
+        await using OurAgent agent = await OurAgent.StartAsync(Acls, Root);
+        await PutAsync("kv/shop/db/host", "db1");
+        await PutAsync("kv/shop/web/port", "80");
+        string policy = (string)JsonNode.Parse(await PutAsync("acl/policy", Policy("shop/web/")))!["ID"]!;
+        await PutAsync("acl/token", $$"""{"SecretID": "{{Reader}}", "Policies": [{"Name": "shop"}]}""");
+        await agent.ReloadAsync(Acls, $$"""
+            ports { http = {{agent.Http.BaseAddress!.Port}} }
+            watches { type = "{{type}}" prefix = "shop/" token = "{{Reader}}"
+                      handler_type = "http" http_handler_config { path = "{{url}}" } }
+            """);
+        Assert.DoesNotContain("shop/db/host", await NextAsync(server), StringComparison.Ordinal);
+
+        await PutAsync("acl/policy/" + policy, Policy("shop/"));
+        Assert.Contains("\"Key\":\"shop/db/host\"", await NextAsync(server), StringComparison.Ordinal);
+
+        using HttpResponseMessage deleted = await agent.Http.DeleteAsync(new Uri("/v1/kv/shop/db/host", UriKind.Relative));
+        string told = await NextAsync(server);
+        Assert.Contains(afterDeletion, told, StringComparison.Ordinal);
+        Assert.DoesNotContain("\"Key\":\"shop/db/host\"", told, StringComparison.Ordinal);
+
+        static string Policy(string prefix) => $$"""{"Name": "shop", "Rules": "key_prefix \"{{prefix}}\" { policy = \"read\" }"}""";
+
+        async Task<string> PutAsync(string path, string body)
+        {
+            using var content = new StringContent(body);
+            using HttpResponseMessage response = await agent.Http.PutAsync(new Uri("/v1/" + path, UriKind.Relative), content);
+            return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        }
     }
 
     [Fact]

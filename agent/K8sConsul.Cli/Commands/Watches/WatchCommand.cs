@@ -25,14 +25,14 @@ internal sealed class WatchCommand : ClientCommand
     public WatchCommand(Terminal terminal)
         : base(terminal, ClientFlagSets.Server)
     {
-        _type = Flags.String("type", "What to watch: key, keyprefix, services, nodes, service, checks or event.");
+        _type = Flags.String("type", "What to watch: key, keyprefix, keychanges, services, nodes, service, checks or event.");
         _parameters =
         [
             _type,
             Flags.String("filter", "A filter expression, for the types services, nodes, service and checks."),
             Flags.String("key", "The key, for the type key."),
             Flags.String("name", "The event name, for the type event. Default: all events."),
-            Flags.String("prefix", "The key prefix, for the type keyprefix."),
+            Flags.String("prefix", "The key prefix, for the types keyprefix and keychanges."),
             Flags.String("service", "The service, for the type service. The type checks shows all checks without it."),
             Flags.String("state", "The state of the checks, for the type checks: any, passing, warning or critical."),
         ];
@@ -57,7 +57,9 @@ internal sealed class WatchCommand : ClientCommand
 
               $ consul watch -type=key -key=config/limits ./reload.sh
 
-          The watch ends when the command fails.
+          The watch ends when the command fails. With the type keychanges, the
+          command gets all keys of the prefix at the start, and then only those that
+          were changed or deleted.
 
         """;
 
@@ -87,7 +89,7 @@ internal sealed class WatchCommand : ClientCommand
         }
 
         using var signals = new StopSignals();
-        var watch = new Watch(query, new PatientClient(client, Terminal.Clock), Terminal.Clock);
+        var watch = new Watch(query, new PatientClient(client, Terminal.Clock), Terminal.Clock) { IsOnce = arguments.Count == 0 };
         return RunAsync(client, watch, query, arguments, signals.Token).GetAwaiter().GetResult();
     }
 
@@ -134,12 +136,18 @@ internal sealed class WatchCommand : ClientCommand
                 {
                     string json = Encoding.UTF8.GetString(query.ToJson(change.Answer, pretty: true));
                     Terminal.PrintExact(json);
-                    if (json is "[]" or "{}" || (json is "null" && _type.Value is "keyprefix"))
+                    bool hasNoKeys = _type.Value is "keychanges" && change.Answer["Entries"].Items.Count == 0;
+                    if (json is "[]" or "{}" || (json is "null" && _type.Value is "keyprefix") || hasNoKeys)
                     {
                         NoteEmptyResult(client);
                     }
 
                     return ExitCode.Success;
+                }
+
+                if (change.IsShortened)
+                {
+                    Terminal.Error($"{GoLogTime.Of(Terminal.Clock)} [WARN]  watch.watch: {WatchChange.ShortenedWarning}: type={query.Type}");
                 }
 
                 if (!await TryHandleAsync(command, change.Index, [.. query.ToJson(change.Answer, pretty: false), (byte)'\n'], stop).ConfigureAwait(false))

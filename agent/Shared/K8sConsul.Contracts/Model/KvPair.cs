@@ -20,6 +20,10 @@ public sealed class KvPair
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Session { get; set; }
 
+    /// <summary>Only Consul Enterprise sends it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Namespace { get; set; }
+
     public ulong CreateIndex { get; set; }
 
     public ulong ModifyIndex { get; set; }

@@ -70,6 +70,9 @@ internal static class AnswerShapes
 
     public static ShapeWriter Keys { get; } = Shapes.List(_key);
 
+    /// <summary>Our own type, which HashiCorp's client does not have.</summary>
+    public static ShapeWriter KeyChanges { get; } = Shapes.Struct(new("Full", Shapes.Bool), new("Entries", Keys), new("Deleted", _texts));
+
     public static ShapeWriter Nodes { get; } = Shapes.List(_node);
 
     public static ShapeWriter Services { get; } = Shapes.Map(_texts);

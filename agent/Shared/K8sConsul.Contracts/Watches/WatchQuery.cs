@@ -28,6 +28,9 @@ public sealed class WatchQuery
     /// <summary>Whether any server may answer.</summary>
     public bool AllowStale { get; private init; }
 
+    /// <summary>Null unless the type is <c>keyprefix</c> or <c>keychanges</c>.</summary>
+    internal string? Prefix { get; private init; }
+
     /// <summary>Takes the type and what belongs to it. The datacenter and the token are the client's.</summary>
     /// <exception cref="WatchRefusedException">In the words of 1.8.7, such as <c>Must specify a single key to watch</c>.</exception>
     public static WatchQuery Create(WatchParameters parameters)
@@ -53,7 +56,7 @@ public sealed class WatchQuery
             return new WatchQuery(type, "/v1/agent/connect/ca/leaf/" + parameters.TakeNeeded("service"), AnswerShapes.Leaf);
         }
 
-        if (type is not ("key" or "keyprefix" or "services" or "nodes" or "service" or "checks"))
+        if (type is not ("key" or "keyprefix" or "keychanges" or "services" or "nodes" or "service" or "checks"))
         {
             throw new WatchRefusedException($"Unsupported watch type: {type}");
         }
@@ -62,7 +65,8 @@ public sealed class WatchQuery
         WatchQuery query = type switch
         {
             "key" => new WatchQuery(type, "/v1/kv/" + parameters.TakeNeeded("key"), AnswerShapes.Key, isKeyRead: true) { AllowStale = allowStale },
-            "keyprefix" => new WatchQuery(type, "/v1/kv/" + parameters.TakeNeeded("prefix"), AnswerShapes.Keys, isKeyRead: true, KeyValuePair.Create("recurse", string.Empty)) { AllowStale = allowStale },
+            "keyprefix" => OfPrefix(type, parameters, AnswerShapes.Keys, allowStale),
+            "keychanges" => OfPrefix(type, parameters, AnswerShapes.KeyChanges, allowStale),
             "services" => new WatchQuery(type, "/v1/catalog/services", AnswerShapes.Services) { AllowStale = allowStale },
             "nodes" => new WatchQuery(type, "/v1/catalog/nodes", AnswerShapes.Nodes) { AllowStale = allowStale },
             "service" => OfService(parameters, allowStale),
@@ -104,6 +108,16 @@ public sealed class WatchQuery
         }
 
         return request.With("filter", _filter).With(new QueryOptions { AllowStale = AllowStale, WaitIndex = index });
+    }
+
+    private static WatchQuery OfPrefix(string type, WatchParameters parameters, ShapeWriter shape, bool allowStale)
+    {
+        string prefix = parameters.TakeNeeded("prefix");
+        return new WatchQuery(type, "/v1/kv/" + prefix, shape, isKeyRead: true, KeyValuePair.Create("recurse", string.Empty))
+        {
+            AllowStale = allowStale,
+            Prefix = prefix,
+        };
     }
 
     private static WatchQuery OfEvents(WatchParameters parameters)
