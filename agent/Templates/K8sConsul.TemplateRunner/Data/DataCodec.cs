@@ -55,8 +55,13 @@ internal static class DataCodec
     }
 
     /// <summary>Equal for equal data: maps are sorted, and lists are in an order of their own.</summary>
+    public static byte[] ContentOf(DependencyData data)
+    {
+        return data is VaultData secret ? Encoding.UTF8.GetBytes(secret.Content) : Encode(data);
+    }
+
     public static DataDigest DigestOf(DependencyData data)
     {
-        return DataDigest.Of(data is VaultData secret ? Encoding.UTF8.GetBytes(secret.Content) : Encode(data));
+        return DataDigest.Of(ContentOf(data));
     }
 }

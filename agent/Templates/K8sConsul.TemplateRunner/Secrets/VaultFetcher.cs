@@ -44,7 +44,7 @@ internal abstract partial class VaultFetcher(VaultSource source, Dependency depe
                 await WaitAsync(cancellationToken).ConfigureAwait(false);
                 if (await TryRenewAsync(cancellationToken).ConfigureAwait(false))
                 {
-                    // The same index tells the watcher that nothing has changed.
+                    // A renewal changes no data.
                     return new FetchAnswer(_data, request.Index, TimeSpan.Zero);
                 }
             }

@@ -2,15 +2,22 @@ using System.Diagnostics;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Contracts.Watches;
 using K8sConsul.TemplateRunner.Data;
 using K8sConsul.TemplateRunner.Dependencies;
 
 namespace K8sConsul.TemplateRunner.Watching;
 
 /// <summary>Blocking queries for one dependency.</summary>
-internal sealed class ConsulFetcher(PatientClient client, Dependency dependency, QueryTurns turns, bool useCache) : IDependencyFetcher
+internal sealed class ConsulFetcher(PatientClient client, Dependency dependency, QueryTurns turns, bool useCache, TimeProvider time)
+    : IDependencyFetcher
 {
     private string _ownNode = string.Empty;
+
+    private KeyCopy? _copy;
+
+    /// <summary>The last keys of <see cref="_copy"/>, and the data that was made of them.</summary>
+    private (List<KvPair> Keys, KeyListData Data)? _converted;
 
     /// <summary>Of the query that is under way.</summary>
     private TimeSpan _wait;
@@ -21,12 +28,28 @@ internal sealed class ConsulFetcher(PatientClient client, Dependency dependency,
         _wait = turn.Wait;
         try
         {
-            return await AskAsync(OptionsOf(request), cancellationToken).ConfigureAwait(false);
+            // A run for once needs the keys only once, so a copy would save nothing.
+            return dependency.Kind == DependencyKind.KvList && !request.IsOnce
+                ? await ReadCopyAsync(OptionsOf(request), cancellationToken).ConfigureAwait(false)
+                : await AskAsync(OptionsOf(request), cancellationToken).ConfigureAwait(false);
         }
         catch (ConsulException failure)
         {
             throw new DependencyFailedException(failure.Message, failure) { StatusCode = failure.StatusCode };
         }
+    }
+
+    private async ValueTask<FetchAnswer> ReadCopyAsync(QueryOptions options, CancellationToken cancellationToken)
+    {
+        _copy ??= new KeyCopy(dependency.Name, client.SendAsync, time);
+        (KeyUpdate update, QueryMeta meta) = await _copy.ReadAsync(options, cancellationToken).ConfigureAwait(false);
+        if (_converted is not { } converted || !ReferenceEquals(converted.Keys, update.Keys))
+        {
+            converted = (update.Keys, WireToData.Keys(update.Keys, dependency.Name));
+            _converted = converted;
+        }
+
+        return new FetchAnswer(converted.Data, meta.LastIndex, meta.LastContact + meta.Age) { IsReset = update.IsReset };
     }
 
     private async ValueTask<FetchAnswer> AskAsync(QueryOptions options, CancellationToken cancellationToken)

@@ -22,7 +22,7 @@ internal sealed class DependencySource(ConsulClient client, QueryTurns turns, bo
             _ when dependency.IsVault => (Vault ?? throw new InvalidOperationException("Vault is not configured")).Open(dependency),
             DependencyKind.File => new FileFetcher(dependency.Name, time),
             DependencyKind.CatalogDatacenters => new DatacentersFetcher(_client, ignoreUnreachable: dependency.Filters.Count > 0, time),
-            _ => new ConsulFetcher(_client, dependency, turns, useCache),
+            _ => new ConsulFetcher(_client, dependency, turns, useCache, time),
         };
     }
 }

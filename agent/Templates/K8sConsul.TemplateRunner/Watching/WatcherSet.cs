@@ -1,3 +1,4 @@
+using K8sConsul.Contracts.Watches;
 using K8sConsul.Go;
 using K8sConsul.TemplateRunner.Data;
 using K8sConsul.TemplateRunner.Dependencies;
@@ -159,14 +160,15 @@ internal sealed partial class WatcherSet : IAsyncDisposable
         bool askStale = staleAllowed;
         ulong index = 0;
         int failures = 0;
-        DataDigest? last = null;
+        var results = new ChangeDetector<DependencyData>(DataCodec.ContentOf);
         bool isAbsenceTold = false;
         while (true)
         {
             FetchAnswer answer;
             try
             {
-                answer = await fetcher.FetchAsync(new FetchRequest(index, askStale, Count), watch.Stop).ConfigureAwait(false);
+                var request = new FetchRequest(index, askStale, Count) { IsOnce = _settings.IsOnce };
+                answer = await fetcher.FetchAsync(request, watch.Stop).ConfigureAwait(false);
             }
             catch (DependencyFailedException failure)
             {
@@ -198,31 +200,30 @@ internal sealed partial class WatcherSet : IAsyncDisposable
                 continue;
             }
 
-            bool isNew = answer.Index != index || index == 0;
             index = answer.Index;
-            if (isNew && answer.Data is null && _settings.FailOnAbsentKey)
+            if (answer.Data is null && _settings.FailOnAbsentKey)
             {
                 Fail(dependency, "lookup error");
                 return;
             }
 
-            if (answer.Data is null && last is null && !isAbsenceTold)
+            if (answer.Data is null && !results.HasResult && !isAbsenceTold)
             {
                 isAbsenceTold = true;
                 LogAbsent(_logger, dependency);
             }
 
-            if (isNew && answer.Data is not null)
+            if (answer.Data is not null && results.Compare(index, answer.Data, answer.IsReset) is not ResultChange.None and var change)
             {
-                DataDigest digest = DataCodec.DigestOf(answer.Data);
-                if (digest != last)
+                if (change == ResultChange.Shortened)
                 {
-                    last = digest;
-                    Offer(dependency, watch, answer.Data);
-                    if (_settings.IsOnce)
-                    {
-                        await watch.Wanted.Task.WaitAsync(watch.Stop).ConfigureAwait(false);
-                    }
+                    LogShortened(_logger, dependency, WatchChange.ShortenedWarning);
+                }
+
+                Offer(dependency, watch, answer.Data);
+                if (_settings.IsOnce)
+                {
+                    await watch.Wanted.Task.WaitAsync(watch.Stop).ConfigureAwait(false);
                 }
             }
 
@@ -285,6 +286,9 @@ internal sealed partial class WatcherSet : IAsyncDisposable
 
     [LoggerMessage(8804, LogLevel.Warning, "(view) {Dependency}: does not exist yet, and the templates that use it wait for it")]
     private static partial void LogAbsent(ILogger logger, Dependency dependency);
+
+    [LoggerMessage(8805, LogLevel.Warning, "(view) {Dependency}: {Warning}")]
+    private static partial void LogShortened(ILogger logger, Dependency dependency, string warning);
 
     [LoggerMessage(8803, LogLevel.Error, "(view) {Dependency}: the watcher is broken")]
     private static partial void LogBroken(ILogger logger, Dependency dependency, Exception? error);

@@ -68,16 +68,73 @@ public sealed class WatcherSetTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_same_index_and_equal_data_are_no_news()
+    public async Task Equal_data_is_no_news_whatever_its_index()
     {
         _watchers.Start(_key);
         (await _consul.NextAsync(Key)).Reply(Pair("1", modify: 5), index: 7);
         Assert.Equal("1", await NewsAsync());
-        (await NextAfterSpacingAsync()).Reply(Pair("2"), index: 7);
+        (await NextAfterSpacingAsync()).Reply(Pair("1", modify: 5), index: 7);
         (await NextAfterSpacingAsync()).Reply(Pair("1", modify: 5), index: 8);
         (await NextAfterSpacingAsync()).Reply(Pair("3"), index: 9);
         Assert.Equal("3", await NewsAsync());
         Assert.Equal(0, _news.CurrentCount);
+    }
+
+    /// <summary>The token's rights change, and the index does not. The prefix is read with <c>?recurse</c>.</summary>
+    [Theory]
+    [InlineData("key", "a", Key, """[{"Key":"a","Value":"NAME"}]""")]
+    [InlineData("ls", "a", Key, """[{"Key":"a/NAME"}]""")]
+    [InlineData("service", "web", "/v1/health/service/web", """[{"Node":{"Node":"NAME"},"Service":{"ID":"w"},"Checks":[]}]""")]
+    [InlineData("connect", "web", "/v1/health/connect/web", """[{"Node":{"Node":"NAME"},"Service":{"ID":"w"},"Checks":[]}]""")]
+    [InlineData("services", "", "/v1/catalog/services", """{"NAME":[]}""")]
+    [InlineData("nodes", "", "/v1/catalog/nodes", """[{"Node":"NAME"}]""")]
+    [InlineData("node", "n", "/v1/catalog/node/n", """{"Node":{"Node":"n"},"Services":{"w":{"ID":"NAME"}}}""")]
+    [InlineData("caRoots", "", "/v1/agent/connect/ca/roots", """{"Roots":[{"ID":"NAME"}]}""")]
+    [InlineData("caLeaf", "web", "/v1/agent/connect/ca/leaf/web", """{"CertPEM":"NAME"}""")]
+    public async Task Every_kind_notices_other_data_at_the_same_index(string function, string argument, string path, string body)
+    {
+        _watchers.Start(Tests.Dependencies.DependencyParserTests.Parse(function, argument, out _)!);
+        if (function == "ls")
+        {
+            (await _consul.NextAsync("/v1/kv-changes/a")).Reply("", index: 0, status: 404);
+        }
+
+        foreach (string name in new[] { "YWFh", "YWFhYmJi", "YmJi" })
+        {
+            Assert.DoesNotContain("shorter", _log.Text, StringComparison.Ordinal);
+            (await _consul.NextAsync(path)).Reply(body.Replace("NAME", name, StringComparison.Ordinal), index: 7);
+            await WaitForNewsAsync();
+            Assert.Single(_watchers.Take());
+            await AdvanceAsync(_spacing);
+
+            (await _consul.NextAsync(path)).Reply(body.Replace("NAME", name, StringComparison.Ordinal), index: 7);
+            await AdvanceAsync(_spacing);
+            Assert.Empty(_watchers.Take());
+        }
+
+        Assert.Contains("the token may have lost a permission", _log.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_change_of_keys_that_is_too_old_is_confirmed_by_the_leader_at_once()
+    {
+        const string Path = "/v1/kv-changes/a";
+        _watchers.Start(DependencyParser.TryKeys("a", out _)!);
+        (await _consul.NextAsync(Path)).Reply(Page("c1", "true", """{"Key":"a/x"}"""), index: 7);
+        await WaitForNewsAsync();
+        _watchers.Take();
+        await AdvanceAsync(_spacing);
+        FakeRequest waiting = await _consul.NextAsync(Path);
+        waiting.Reply(Page("c2", "false", """{"Key":"a/y"}"""), index: 8, lastContactMs: 2001);
+        FakeRequest again = await _consul.NextAsync(Path);
+        again.Reply(Page("c3", "false", ""), index: 9);
+        await WaitForNewsAsync();
+
+        Assert.Equal(("?limit=10000&since=c1&stale=&wait=60000ms", "?limit=10000&since=c2"), (waiting.Query, again.Query));
+        Assert.Equal(["x", "y"], ((KeyListData)_watchers.Take().Single().Value).Pairs.Select(pair => pair.Key));
+
+        static string Page(string cursor, string full, string entry) =>
+            $$"""{"Cursor":"{{cursor}}","Full":{{full}},"More":false,"Entries":[{{entry}}],"Deleted":[]}""";
     }
 
     /// <summary>Method: the clock moves only when nobody but the other, which fails, waits for it.</summary>
@@ -237,7 +294,7 @@ public sealed class WatcherSetTests : IAsyncLifetime
     [InlineData("service", "web|any", "/v1/health/service/web", "?stale=&wait=60000ms")]
     [InlineData("service", "web?peer=p", "/v1/health/service/web", "?passing=1&peer=p&stale=&wait=60000ms")]
     [InlineData("connect", "web?sameness-group=g", "/v1/health/connect/web", "?passing=1&sameness-group=g&stale=&wait=60000ms")]
-    [InlineData("ls", "a/b", "/v1/kv/a/b", "?recurse=&stale=&wait=60000ms")]
+    [InlineData("ls", "a/b", "/v1/kv-changes/a/b", "?limit=10000&stale=")]
     [InlineData("key", "a@dc2", "/v1/kv/a", "?dc=dc2&stale=&wait=60000ms")]
     [InlineData("node", "n@dc2", "/v1/catalog/node/n", "?dc=dc2&stale=&wait=60000ms")]
     [InlineData("nodes", "@dc2~n", "/v1/catalog/nodes", "?dc=dc2&near=n&stale=&wait=60000ms")]
@@ -256,7 +313,7 @@ public sealed class WatcherSetTests : IAsyncLifetime
     [InlineData("nodes", "", "/v1/catalog/nodes", """[{"Node":"n","Address":"1.1.1.1"}]""")]
     [InlineData("node", "n", "/v1/catalog/node/n", """{"Node":{"Node":"n"},"Services":{"w":{"ID":"w","Service":"web"}}}""")]
     [InlineData("node", "n", "/v1/catalog/node/n", "null")]
-    [InlineData("ls", "a", "/v1/kv/a", """[{"Key":"a/b","Value":"MQ==","Flags":3,"Session":"s"}]""")]
+    [InlineData("ls", "a", "/v1/kv-changes/a", """{"Cursor":"c","Full":true,"More":false,"Deleted":[],"Entries":[{"Key":"a/b","Value":"MQ==","Flags":3}]}""")]
     [InlineData("caRoots", "", "/v1/agent/connect/ca/roots", """{"Roots":[{"ID":"r","RootCert":"pem","Active":true}]}""")]
     [InlineData("caLeaf", "web", "/v1/agent/connect/ca/leaf/web", """{"CertPEM":"c","PrivateKeyPEM":"k","ValidBefore":"2027-01-01T00:00:00Z"}""")]
     public async Task Every_kind_reads_its_answer(string function, string argument, string path, string body)
