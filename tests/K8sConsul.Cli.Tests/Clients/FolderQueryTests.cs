@@ -33,4 +33,34 @@ public sealed class FolderQueryTests
 
         Assert.Equal([false, true, false], blocks);
     }
+
+    /// <summary>One key is deleted. Then the token loses its permission for another, so Consul sends all keys again.</summary>
+    [Fact]
+    public async Task Only_a_key_that_has_left_without_a_reported_deletion_is_read_alone()
+    {
+        Queue<string> pages = new(
+        [
+            """ "Full": true, "Entries": [{"Key": "app/a"}, {"Key": "app/b"}], "Deleted": [] """,
+            """ "Full": false, "Entries": [], "Deleted": ["app/a"] """,
+            """ "Full": true, "Entries": [], "Deleted": [] """,
+            """ "Full": false, "Entries": [], "Deleted": [] """,
+        ]);
+        List<string> readAlone = [];
+        await using WebApplication agent = TestApplication.Builder().Build();
+        agent.MapGet("/v1/kv-changes/app/", () => $$"""{"Cursor": "c", "More": false, {{pages.Dequeue()}} }""");
+        agent.MapGet("/v1/kv/app/{name}", (string name) =>
+        {
+            readAlone.Add(name);
+            return Results.StatusCode(403);
+        });
+        await agent.StartAsync();
+        using var connection = new AgentConnection(new ConsulOptions { Address = agent.Urls.Single() }, TimeProvider.System);
+        var query = new FolderQuery(connection, "app/", QueryOptions.None);
+
+        Assert.Equal(2, (await query.NextAsync(CancellationToken.None)).Count);
+        Assert.Equal("app/b", Assert.Single(await query.NextAsync(CancellationToken.None)).Key);
+        await Assert.ThrowsAsync<ConsulException>(() => query.NextAsync(CancellationToken.None));
+        await Assert.ThrowsAsync<ConsulException>(() => query.NextAsync(CancellationToken.None));
+        Assert.Equal(["b", "b"], readAlone);
+    }
 }

@@ -3,7 +3,8 @@ using K8sConsul.Contracts.Client;
 namespace K8sConsul.Extensions.Agent;
 
 /// <summary>Repeats one read, each time from the index of the previous response. One caller at a time uses it.</summary>
-internal sealed class BlockingQuery<T>(AgentConnection agent, Func<QueryOptions, ConsulRequest<T>> request, QueryOptions options)
+internal sealed class BlockingQuery<T>(
+    AgentConnection agent, Func<QueryOptions, CancellationToken, Task<ConsulReply<T>>> read, QueryOptions options)
 {
     /// <summary>Below the idle timeout of common load balancers. It also bounds the time until a silent connection is noticed.</summary>
     private static readonly TimeSpan _wait = TimeSpan.FromSeconds(45);
@@ -13,6 +14,12 @@ internal sealed class BlockingQuery<T>(AgentConnection agent, Func<QueryOptions,
 
     private ulong _index;
     private long _sentAt;
+
+    /// <summary>For a read that is one request.</summary>
+    public BlockingQuery(AgentConnection agent, Func<QueryOptions, ConsulRequest<T>> request, QueryOptions options)
+        : this(agent, (query, token) => agent.SendAsync(request(query), query.WaitTime ?? TimeSpan.Zero, token), options)
+    {
+    }
 
     /// <summary>Whether the agent has said that the token may not read a part of the last result.</summary>
     public bool IsFilteredByAcls { get; private set; }
@@ -34,9 +41,8 @@ internal sealed class BlockingQuery<T>(AgentConnection agent, Func<QueryOptions,
         ulong index = _index;
         _index = 0;
         _sentAt = agent.Time.GetTimestamp();
-        TimeSpan wait = index == 0 ? TimeSpan.Zero : _wait;
-        QueryOptions query = options with { WaitIndex = index, WaitTime = index == 0 ? null : wait };
-        (T value, QueryMeta meta) = await agent.SendAsync(request(query), wait, cancellationToken).ConfigureAwait(false);
+        QueryOptions query = options with { WaitIndex = index, WaitTime = index == 0 ? null : _wait };
+        (T value, QueryMeta meta) = await read(query, cancellationToken).ConfigureAwait(false);
         _index = Math.Max(meta.LastIndex, 1);
         IsFilteredByAcls = meta.IsFilteredByAcls;
         return value;
