@@ -39,6 +39,8 @@ public sealed class SchemaKeyTests
     private static readonly (string Key, string Beside)[] _companions =
     [
         ("advertise_reconnect_timeout", "server = false"),
+        ("audit.enabled", "acl { enabled = true } audit { sink { x { path = \"x7\" } } }"),
+        ("audit.sink", "acl { enabled = true } audit { enabled = true }"),
         ("auto_encrypt.tls", "server = false"),
         ("connect.enable_mesh_gateway_wan_federation", "connect { enabled = true }"),
         ("primary_gateways", "primary_datacenter = \"other\""),
@@ -147,6 +149,7 @@ public sealed class SchemaKeyTests
         return node switch
         {
             _ when key.EndsWith(".local_bind_socket_path", StringComparison.Ordinal) => ["\"/x7\" local_bind_port = 0"],
+            _ when key == "audit.sink" => ["{ x { path = \"x7\" } }"],
             _ when key == "dns_config.prefer" => ["{ x = \"node\" }"],
             _ when key == "connect.vault_credential_dirs" => ["[\"/x7\"]"],
             ScalarSchema { Type: ScalarType.Text } => [.. texts, "\"7h\"", "\"enforcing\"", "\"transparent\"", "\"vault\""],
@@ -155,7 +158,6 @@ public sealed class SchemaKeyTests
             ListSchema { Item: ScalarSchema } => texts.Select(text => $"[{text}]"),
             MapSchema { Value: ScalarSchema } => ["{ x = \"7m\" }"],
             MapSchema { Value: ListSchema } => ["{ x = [\"7m\"] }"],
-            MapSchema { Value: OpaqueSchema } => ["{ x { y = 1 } }"],
             MapSchema => ["{ x { address = \"127.0.0.7\" port = 7 } }"],
             ListSchema => ["[{ x = 1 }]"],
             OpaqueSchema => ["{ x = 1 }"],

@@ -88,6 +88,7 @@ internal sealed partial class RuntimeConfigBuilder
             Queries = Queries(),
             Checks = Checks(),
             Acl = acl = Acl(),
+            Audit = AuditSettings.Read(_settings.Section("audit"), acl.Enabled, _warnings),
             Mesh = Mesh(acl),
             Addresses = running?.Addresses ?? WithGrpcTls(addresses, tls, acl),
             Log = Log(),

@@ -43,6 +43,8 @@ public sealed record RuntimeConfig
 
     public required AclConfig Acl { get; init; }
 
+    public required AuditConfig Audit { get; init; }
+
     public required MeshConfig Mesh { get; init; }
 
     public required LogConfig Log { get; init; }

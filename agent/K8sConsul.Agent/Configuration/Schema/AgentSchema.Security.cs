@@ -1,8 +1,16 @@
 namespace K8sConsul.Agent.Configuration.Schema;
 
-/// <summary>The keys of ACLs and TLS. Each has a section, and the flat keys of older releases.</summary>
+/// <summary>The keys of the audit log, ACLs and TLS. The last two have a section, and the flat keys of older releases.</summary>
 internal static partial class AgentSchema
 {
+    /// <summary>One block of <c>audit.sink</c>. <see cref="AuditSettings"/> decodes it, so that a mistake in it stops no agent.</summary>
+    public static ObjectSchema AuditSink => Object(
+    [
+        .. All(_text, "name type format path delivery_guarantee mode rotate_duration"),
+        .. All(_integer, "rotate_bytes rotate_max_files"),
+        Key("exclude", _texts),
+    ]);
+
     private static ConfigKey[] Security() =>
     [
         Section("acl", Acl()),
@@ -10,6 +18,7 @@ internal static partial class AgentSchema
         .. All(_text, "acl_default_policy acl_down_policy acl_master_token acl_ttl"),
         .. All(_flag, "acl_enable_key_list_policy enable_acl_replication"),
         .. AllReloadable(_text, "acl_agent_master_token acl_agent_token acl_replication_token acl_token"),
+        Section("audit", Flag("enabled"), Key("sink", new MapSchema(_opaque))),
         Section(
             "auto_encrypt",
             Flag("allow_tls").ShownAs("AutoEncryptAllowTLS", c => c.Tls.AutoEncrypt.AllowTls),

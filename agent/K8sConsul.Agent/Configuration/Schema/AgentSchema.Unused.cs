@@ -9,7 +9,6 @@ internal static partial class AgentSchema
         .. All(_opaque, "cloud raft_boltdb reporting snapshot_agent"),
         .. All(_text, "license_path partition segment"),
         .. All(_texts, "experiments primary_gateways"),
-        Section("audit", Flag("enabled"), Key("sink", new MapSchema(_opaque))),
         Section("auto_config", AutoConfig()),
         Key("log_sublevels", _textMap),
         Text("primary_gateways_interval", "30s"),

@@ -101,6 +101,17 @@ internal sealed class SettingsDecoder
             value = single.Items[0];
         }
 
+        // Each block with a label, such as sink "NAME" { }, is an object with one key.
+        if (schema is MapSchema { Value: OpaqueSchema }
+            && value is ConfigList { IsBlocks: true } blocks
+            && blocks.Items.All(static block => block is ConfigObject))
+        {
+            IEnumerable<KeyValuePair<string, ConfigValue>> members = blocks.Items
+                .Cast<ConfigObject>()
+                .SelectMany(static block => block.Keys, static (block, key) => KeyValuePair.Create(key, block[key]));
+            value = new ConfigObject(members, value.Position);
+        }
+
         return schema switch
         {
             ScalarSchema scalar => DecodeScalar(value, scalar.Type, path),

@@ -12,7 +12,7 @@ internal sealed record ConfigSource(string Name, bool IsJson, ReadOnlyMemory<byt
     /// <summary>Keys that only the commercial edition follows; Consul warns and goes on.</summary>
     private static readonly string[] _enterpriseKeys =
     [
-        "acl.msp_disable_bootstrap", "acl.tokens.managed_service_provider", "audit", "autopilot.disable_upgrade_migration",
+        "acl.msp_disable_bootstrap", "acl.tokens.managed_service_provider", "autopilot.disable_upgrade_migration",
         "autopilot.redundancy_zone_tag", "autopilot.upgrade_version_tag", "dns_config.prefer_namespace",
     ];
 
