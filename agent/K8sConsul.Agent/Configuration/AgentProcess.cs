@@ -62,6 +62,9 @@ public sealed record AgentSetup(
     /// <summary>Reads an environment variable; null when it is not set.</summary>
     public Func<string, string?> Environment { get; init; } = static _ => null;
 
+    /// <summary>The standard output, for an audit log there. Its writes must not mix with those of the agent's log.</summary>
+    public Stream Output { get; init; } = Stream.Null;
+
     /// <summary>What the last successful reload did not apply.</summary>
     public Func<IReadOnlyList<string>> ReloadWarnings { get; init; } = static () => [];
 

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Acl;
+using K8sConsul.Agent.Audit;
 using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Api;
@@ -84,6 +85,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     public HttpApiOptions Options { get; set; }
 
     internal LimitRefusals? Refusals { get; init; }
+
+    /// <summary>Null if the agent has no audit log.</summary>
+    internal AuditLog? Audit { get; init; }
 
     /// <exception cref="IOException">An address is in use. The message is the same as Go's.</exception>
     public async Task StartAsync(IReadOnlyList<HttpEndpoint> listeners, CancellationToken cancellationToken)
@@ -200,6 +204,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     {
         var response = context.GetRequiredFeature<IHttpResponseFeature>();
         using RequestDeadlines? deadlines = RequestDeadlines.Start(context, Options.Timeouts, _time);
+        AuditEntry? audited = Audit is null ? null : BeginAudit(Audit, context);
+        bool mustAbort = false;
         try
         {
             await HandleAsync(context).ConfigureAwait(false);
@@ -207,12 +213,12 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         catch (OperationCanceledException) when (IsAborted(context) || deadlines is { HasExpired: true })
         {
             // The client has disconnected, a deadline has passed or the agent is stopping, so no response is sent.
-            context.Get<IHttpRequestLifetimeFeature>()?.Abort();
+            mustAbort = true;
         }
         catch (ReaderStalledException)
         {
             LogStalled(SafePath(context), RequestReader.ClientAddress(context));
-            context.Get<IHttpRequestLifetimeFeature>()?.Abort();
+            mustAbort = true;
         }
         catch (Exception failure)
         {
@@ -229,8 +235,20 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             }
             else
             {
-                context.Get<IHttpRequestLifetimeFeature>()?.Abort();
+                mustAbort = true;
             }
+        }
+        finally
+        {
+            if (audited is not null)
+            {
+                HttpAudit.Complete(audited, response, mustAbort);
+            }
+        }
+
+        if (mustAbort)
+        {
+            context.Get<IHttpRequestLifetimeFeature>()?.Abort();
         }
     }
 
@@ -395,8 +413,11 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 AcceptsStream = true,
                 Pretty = options.AlwaysPretty || query.Has("pretty"),
                 Source = _source() with { ClientAddress = RequestReader.ClientAddress(context), TranslatesAddresses = options.TranslatesAddresses },
-                Headers = RequestReader.Headers(request),
+                Headers = RequestReader.Headers(request, path, query),
+                IsAudited = Audit is not null,
             };
+            AuditEntry? audited = Audit is null ? null : context.Get<AuditEntry>();
+            audited?.Targets = AuditTargets.Of(path, apiRequest.Body.Span);
             if (IsFromProxy(path, rawQuery))
             {
                 ClaimAllowance(context, apiRequest.Token);
@@ -405,6 +426,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             ApiResponse response = operation.Scope == ApiScope.Agent
                 ? await InvokeLocalAsync(route, operation, apiRequest, stop.Token).ConfigureAwait(false)
                 : await _cluster.InvokeAsync(apiRequest, stop.Token).ConfigureAwait(false);
+            audited?.Token = response.Token;
             if (route.AddedInRelease is { } release && response is { Status: 404, Body.IsEmpty: true })
             {
                 response.Dispose();
@@ -478,6 +500,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         apiResponse.WithHeader("Location", location);
         await _responses.WriteAsync(context, apiResponse, options, wrapped: false).ConfigureAwait(false);
     }
+
+    private AuditEntry? BeginAudit(AuditLog log, IFeatureCollection context) =>
+        HttpAudit.Begin(log, context, SplitTarget(context.GetRequiredFeature<IHttpRequestFeature>().RawTarget), Options.DefaultToken);
 
     private static (string Path, string Query) SplitTarget(string target)
     {

@@ -28,6 +28,7 @@ internal sealed partial class AgentContext
         Logger = setup.Log.CreateLogger(LogNames.Agent);
         Time = setup.Time;
         Sources = setup.Sources;
+        Output = setup.Output;
         Jobs = new JobBoard(Time);
         Logs.ObserveProblems(new LoggedFailures(Jobs).Observe);
         Restart = RestartSettings.Read(setup.Environment, _config.Server.Enabled);
@@ -52,6 +53,9 @@ internal sealed partial class AgentContext
 
     /// <inheritdoc cref="AgentSetup.Sources"/>
     public ConfigSources? Sources { get; }
+
+    /// <inheritdoc cref="AgentSetup.Output"/>
+    public Stream Output { get; }
 
     public string NodeId { get; }
 

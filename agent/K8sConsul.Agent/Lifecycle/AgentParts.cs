@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Api;
+using K8sConsul.Agent.Audit;
 using K8sConsul.Agent.Caching;
 using K8sConsul.Agent.Certificates;
 using K8sConsul.Agent.Cluster;
@@ -64,6 +65,12 @@ internal sealed class AgentParts
         var jobs = new JobRunner(cluster, agent.Source, currentConfig, agent.Tokens, agent.Time, agent.Logger);
         var events = new UserEvents(agent.Source.Node, () => _local.Registry.State.Current, jobs.Receive, agent.Logger);
         var authorizers = new AgentAuthorizers(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time);
+        var audit = AuditLog.Create(config.Audit, agent.Output, authorizers, agent.Jobs, agent.Time);
+        if (audit is not null)
+        {
+            metrics.Gauge("audit.lost_events", () => audit.LostEvents);
+        }
+
         _cache = new AgentCache(
             cluster,
             authorizers,
@@ -122,7 +129,8 @@ internal sealed class AgentParts
             _dns,
             new ReadinessGate(WithProbes(reads, agent, gossip, server), started, () => Departure.IsDraining),
             (server?.Api.Router ?? client!.Router).Routes,
-            authorizers);
+            authorizers,
+            audit);
         var observer = new LocalObserver(
             agent.Source, new ApiRouter([status.Route()]), cluster, server, () => gossip.Lan.Members, agent.Time)
         {
@@ -130,7 +138,8 @@ internal sealed class AgentParts
         };
         _grpc = config.Addresses is { Grpc: [], GrpcTls: [], GrpcTlsMistake: null }
             ? null
-            : new GrpcPorts(agent, new ApiRouter(new GrpcPortRoutes(cluster, feeds.HasProxyForAsync).Select(ofMesh)), cluster, authorizers);
+            : new GrpcPorts(
+                agent, new ApiRouter(new GrpcPortRoutes(cluster, feeds.HasProxyForAsync).Select(ofMesh)), cluster, authorizers, audit);
         _watches = new ConfiguredWatches(currentConfig, agent.Jobs, agent.Time, agent.Logger);
         SilentServerWatch? silent = client is null ? null : new SilentServerWatch(client, gossip.Lan, agent.Logger);
         FloodJoin? flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;
@@ -144,8 +153,9 @@ internal sealed class AgentParts
             [
                 agent.Telemetry,
                 new TracePart(agent.Source.Node),
+                audit, // It stops after all ports.
                 client,
-                server is null ? null : new RpcPort(server, new ApiRouter(ofPools)), // Gossip tells the others where it is.
+                server is null ? null : new RpcPort(server, new ApiRouter(ofPools), audit), // Gossip tells the others where it is.
                 gossip,
                 server is null ? null : new Consensus(server, requests.End),
                 clusterTag is null ? null : new LoopPart("cluster tag", clusterTag.RunAsync),

@@ -20,6 +20,7 @@ internal static class MetricHelp
     {
         "agent.tls.cert.expiry" => "Seconds until the agent's TLS certificate expires.",
         "api.http" => "Milliseconds for an HTTP request, by method and path.",
+        "audit.lost_events" => "Events that the sinks of the audit log have lost since the start.",
         "autopilot.failure_tolerance" => "On the leader: the voters that may fail without a loss of the quorum.",
         "autopilot.healthy" => "On the leader: 1 if all servers are healthy, else 0.",
         "cache.entries_count" => "Responses in the agent's cache.",

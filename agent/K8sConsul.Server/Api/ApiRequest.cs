@@ -48,6 +48,12 @@ public sealed class ApiRequest
         set => _authorizer = value;
     }
 
+    /// <summary>
+    /// Whose token this agent has resolved for the request; <see cref="TokenIdentity.None"/> before that. Reading it is no check of a
+    /// permission.
+    /// </summary>
+    public TokenIdentity Identity => _authorizer?.Identity ?? TokenIdentity.None;
+
     /// <summary>True while a handler that must check the permission itself has not read <see cref="Authorizer"/> yet.</summary>
     public bool IsPermissionCheckDue { get; set; }
 
@@ -71,6 +77,9 @@ public sealed class ApiRequest
     /// <summary>Whether another server forwarded the request here, to the presumed leader. It is not forwarded again.</summary>
     public bool Forwarded { get; init; }
 
+    /// <summary>Whether this agent has an audit log. The leader does not log such a request again when a server forwards it.</summary>
+    public bool IsAudited { get; set; }
+
     /// <summary>The values of the headers that some endpoints use, by lower-case name.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = NoHeaders;
 
@@ -89,7 +98,10 @@ public sealed class ApiRequest
     /// <summary>How many times the request has been forwarded from one datacenter to another.</summary>
     public int Hops { get; init; }
 
-    public bool MayBlock => Query.Has("index") || Query.Has("hash");
+    public bool MayBlock => Query.Has("index") || Query.Has("hash") || WaitsAtCursor;
+
+    /// <summary>A request for changes needs its cursor also when it does not wait, so only <c>wait</c> makes it block.</summary>
+    private bool WaitsAtCursor => Query.Has("wait") && Path.StartsWith(KvPaths.Changes, StringComparison.Ordinal);
 
     /// <summary>
     /// Whether a late response is no sign of a fault. Besides blocking queries, those are operations on the keyring, which wait for every
@@ -104,7 +116,8 @@ public sealed class ApiRequest
     public ApiRequest WithoutBlocking()
     {
         var copy = (ApiRequest)MemberwiseClone();
-        copy._query = ApiQuery.Of(Query.Parameters.Where(static parameter => parameter.Key is not ("index" or "hash")));
+        string[] blocking = WaitsAtCursor ? ["wait"] : ["index", "hash"];
+        copy._query = ApiQuery.Of(Query.Parameters.Where(parameter => Array.IndexOf(blocking, parameter.Key) < 0));
         copy.Options = Options is { } options ? options with { MinIndex = 0 } : null;
         return copy;
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using K8sConsul.Acl;
 using K8sConsul.Api.Json;
 using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
@@ -84,6 +85,9 @@ public sealed class ApiResponse : IDisposable
     /// <summary>The index and freshness of a read that this server performed; null for other responses.</summary>
     public ReadMeta? Meta { get; private set; }
 
+    /// <summary>The token that the request has created or changed, for the audit log. It travels over RPC, but not over HTTP.</summary>
+    public TokenIdentity? Token { get; private set; }
+
     /// <summary>How stale the data may be: the age of the server's state.</summary>
     public TimeSpan LastContact => Meta?.LastContact ?? TimeSpan.Zero;
 
@@ -163,6 +167,12 @@ public sealed class ApiResponse : IDisposable
         return this;
     }
 
+    public ApiResponse WithToken(TokenIdentity token)
+    {
+        Token = token;
+        return this;
+    }
+
     public ApiResponse WithoutHeader(string name)
     {
         _headers?.RemoveAll(header => header.Key == name);
@@ -203,6 +213,7 @@ public sealed class ApiResponse : IDisposable
         Code = Code,
         ContentType = ContentType,
         Meta = Meta,
+        Token = Token,
         Resource = lease,
         _headers = _headers,
         _body = body,

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Rpc.Wire;
@@ -23,6 +24,7 @@ public static class ApiWire
             SourceDatacenter = request.Source.Datacenter,
             ClientAddress = request.Source.ClientAddress,
             ToLeader = toLeader,
+            Audited = toLeader && request.IsAudited,
             Hops = request.Hops,
             TranslateAddresses = request.Source.TranslatesAddresses,
         };
@@ -78,6 +80,11 @@ public static class ApiWire
             reply.RefusalCode = (int)response.Code;
         }
 
+        if (response.Token is { } token)
+        {
+            reply.Token = new ReplyToken { AccessorId = token.AccessorId, AuthMethod = token.AuthMethod, Subject = token.Subject };
+        }
+
         reply.Headers.AddRange(response.Headers.Select(h => new Pair { Name = h.Key, Value = h.Value }));
         return reply;
     }
@@ -102,6 +109,11 @@ public static class ApiWire
         foreach (Pair header in reply.Headers)
         {
             response.WithHeader(header.Name, header.Value);
+        }
+
+        if (reply.Token is { } token)
+        {
+            response.WithToken(new TokenIdentity(token.AccessorId) { AuthMethod = token.AuthMethod, Subject = token.Subject });
         }
 
         return response;

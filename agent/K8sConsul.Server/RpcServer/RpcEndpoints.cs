@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
 using K8sConsul.Api;
@@ -14,6 +15,7 @@ using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Commands;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.RpcServer;
@@ -45,6 +47,12 @@ public sealed partial class RpcEndpoints(
 
     /// <summary>Completes the response to <see cref="Peers"/> of a server without a configuration. Releases before 2.3 add nothing.</summary>
     public Action<PeersReply>? AddFoundingReport { get; init; }
+
+    /// <summary>Null if this server has no audit log.</summary>
+    public ICallAudit? Audit { get; init; }
+
+    /// <summary>Whether an address is that of a server. Only a server is believed when it says that it has audited a call.</summary>
+    public Predicate<IPAddress> IsServer { get; init; } = static _ => false;
 
     public override async Task RaftBatches(IAsyncStreamReader<RaftBatch> requestStream, IServerStreamWriter<RaftAccepted> responseStream, ServerCallContext context)
     {
@@ -111,7 +119,7 @@ public sealed partial class RpcEndpoints(
     {
         metrics.Request.Increment();
         using Activity? span = Spans.RpcReceived("Internal/Call", context);
-        using ApiResponse response = await api.InvokeAsync(ApiWire.FromCall(request), context.CancellationToken).ConfigureAwait(false);
+        using ApiResponse response = await InvokeAsync(request, body: null, context).ConfigureAwait(false);
         CountIfFailed(response);
         return await _responses.WholeAsync(response, request.Method, context).ConfigureAwait(false);
     }
@@ -120,19 +128,43 @@ public sealed partial class RpcEndpoints(
     {
         metrics.Request.Increment();
         using Activity? span = Spans.RpcReceived("Internal/Call", context);
-        using ApiResponse response = await api.InvokeAsync(ApiWire.FromCall(request), context.CancellationToken).ConfigureAwait(false);
+        using ApiResponse response = await InvokeAsync(request, body: null, context).ConfigureAwait(false);
         CountIfFailed(response);
         await _responses.SendAsync(
             response,
-            request.Method,
+            request,
             responseStream,
             static head => head,
             static bytes => new ApiReply { Body = bytes },
             context.CancellationToken).ConfigureAwait(false);
     }
 
-    public override Task<ApiReplies> BatchedReads(ApiCalls request, ServerCallContext context) =>
-        ReadBatches.AnswerAsync(request, InvokeBatchedAsync, TimeProvider.System, context.CancellationToken);
+    public override Task<ApiReplies> BatchedReads(ApiCalls request, ServerCallContext context)
+    {
+        if (Audit is { } audit)
+        {
+            return AuditBatchAsync(audit, request, context);
+        }
+
+        return ReadBatches.AnswerAsync(request, InvokeBatchedAsync, TimeProvider.System, context.CancellationToken);
+    }
+
+    /// <summary>A read that the batch leaves out is sent again on its own, and is logged only then.</summary>
+    private async Task<ApiReplies> AuditBatchAsync(ICallAudit audit, ApiCalls batch, ServerCallContext context)
+    {
+        IPEndPoint sender = SenderOf(context);
+        ApiReplies replies =
+            await ReadBatches.AnswerAsync(batch, InvokeBatchedAsync, TimeProvider.System, context.CancellationToken).ConfigureAwait(false);
+        foreach ((ApiCall call, ApiReply reply) in batch.Calls.Zip(replies.Replies))
+        {
+            if (reply.Status != ReadBatches.NotAnswered)
+            {
+                audit.Record(ApiWire.FromCall(call), sender, reply.Status);
+            }
+        }
+
+        return replies;
+    }
 
     public override async Task StreamedReads(
         IAsyncStreamReader<ApiCalls> requestStream, IServerStreamWriter<ApiReplies> responseStream, ServerCallContext context)
@@ -147,6 +179,7 @@ public sealed partial class RpcEndpoints(
     private async ValueTask<ApiResponse> InvokeBatchedAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         metrics.Request.Increment();
+        request.IsAudited = Audit is not null;
         ApiResponse response = await api.InvokeAsync(request, cancellationToken).ConfigureAwait(false);
         CountIfFailed(response);
         return response;
@@ -161,15 +194,38 @@ public sealed partial class RpcEndpoints(
 
         metrics.Request.Increment();
         await using var body = new PieceStream(requestStream);
-        using ApiResponse response = await api.InvokeAsync(ApiWire.FromCall(call, body), context.CancellationToken).ConfigureAwait(false);
+        using ApiResponse response = await InvokeAsync(call, body, context).ConfigureAwait(false);
         CountIfFailed(response);
         await _responses.SendAsync(
             response,
-            call.Method,
+            call,
             responseStream,
             static head => new Piece { Reply = head },
             static bytes => new Piece { Data = bytes },
             context.CancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>In each datacenter, the first server on a request's way that has an audit log writes the request to it.</summary>
+    private ValueTask<ApiResponse> InvokeAsync(ApiCall call, Stream? body, ServerCallContext context)
+    {
+        ApiRequest request = ApiWire.FromCall(call, body);
+        if (Audit is not { } audit)
+        {
+            return api.InvokeAsync(request, context.CancellationToken);
+        }
+
+        request.IsAudited = true;
+        IPEndPoint sender = SenderOf(context);
+        return call.Audited && IsServer(sender.Address)
+            ? api.InvokeAsync(request, context.CancellationToken)
+            : audit.InvokeAsync(api, request, sender, context.CancellationToken);
+    }
+
+    private static IPEndPoint SenderOf(ServerCallContext context)
+    {
+        ConnectionInfo connection = context.GetHttpContext().Connection;
+        IPAddress address = connection.RemoteIpAddress ?? IPAddress.None;
+        return new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, connection.RemotePort);
     }
 
     private void CountIfFailed(ApiResponse response)

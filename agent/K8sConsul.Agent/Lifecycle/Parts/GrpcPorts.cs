@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Acl;
+using K8sConsul.Agent.Audit;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Http;
@@ -12,8 +13,8 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 
 /// <summary>The ports at which Nomad's proxies reach the agent. They have Consul's name for the port of xDS, but speak HTTP/1.1.</summary>
 /// <remarks>Releases before 2.2 ignored their settings. So an address or a file that cannot be used only closes its listener.</remarks>
-internal sealed partial class GrpcPorts(AgentContext agent, ApiRouter router, IClusterApi cluster, AgentAuthorizers authorizers)
-    : IAgentPart
+internal sealed partial class GrpcPorts(
+    AgentContext agent, ApiRouter router, IClusterApi cluster, AgentAuthorizers authorizers, AuditLog? audit) : IAgentPart
 {
     /// <summary>The subject of the job for the settings and files of the port with TLS. That of a listener is its address.</summary>
     private const string TlsSubject = "grpc_tls";
@@ -81,6 +82,7 @@ internal sealed partial class GrpcPorts(AgentContext agent, ApiRouter router, IC
                 options, router, cluster, authorizers, () => agent.Source, agent.Logs, _metrics, agent.Memory, agent.Time)
             {
                 Refusals = new LimitRefusals(agent.Jobs),
+                Audit = audit,
             };
             _servers.Add(server);
             try

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Api;
+using K8sConsul.Agent.Audit;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Http;
@@ -31,7 +32,8 @@ internal sealed partial class HttpPort : IAgentPart
         DnsPort? dns,
         IClusterApi cluster,
         IEnumerable<ApiRoute> clusterRoutes,
-        AgentAuthorizers authorizers)
+        AgentAuthorizers authorizers,
+        AuditLog? audit)
     {
         _agent = agent;
         _logger = agent.Logger;
@@ -59,6 +61,7 @@ internal sealed partial class HttpPort : IAgentPart
             agent.Time)
         {
             Refusals = new LimitRefusals(agent.Jobs),
+            Audit = audit,
         };
     }
 

@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Audit;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
@@ -7,7 +8,7 @@ using K8sConsul.Server;
 namespace K8sConsul.Agent.Lifecycle.Parts;
 
 /// <summary>The port at which a server is asked by other servers and by clients.</summary>
-internal sealed class RpcPort(ConsulServer server, ApiRouter agentRouter) : IAgentPart
+internal sealed class RpcPort(ConsulServer server, ApiRouter agentRouter, AuditLog? audit) : IAgentPart
 {
     public string Name => "RPC port";
 
@@ -15,7 +16,7 @@ internal sealed class RpcPort(ConsulServer server, ApiRouter agentRouter) : IAge
     {
         try
         {
-            await server.ListenAsync(agentRouter, cancellationToken).ConfigureAwait(false);
+            await server.ListenAsync(agentRouter, audit is null ? null : new CallAudit(audit), cancellationToken).ConfigureAwait(false);
         }
         catch (TcpListenException failure)
         {

@@ -63,7 +63,9 @@ internal sealed class AgentCommand : Command
             return Refuse(outcome.Error);
         }
 
-        if (!AgentLog.TryCreate(config.Log, Terminal.Output, Terminal.Clock, out AgentLog? log, out string error))
+        // The log and the audit log write from two threads, and a pipe keeps only small writes whole.
+        Stream output = Stream.Synchronized(Terminal.Output);
+        if (!AgentLog.TryCreate(config.Log, output, Terminal.Clock, out AgentLog? log, out string error))
         {
             return Refuse(error);
         }
@@ -76,6 +78,7 @@ internal sealed class AgentCommand : Command
             var setup = new AgentSetup(config, log.Hub, Terminal.Clock, reloader.ReloadAsync)
             {
                 Environment = Terminal.Environment,
+                Output = output,
                 ReloadWarnings = () => reloader.Warnings,
                 Sources = new ConfigSources(loader, inputs),
             };

@@ -40,7 +40,7 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
 
         if (settings.Version.Contains("+ent", StringComparison.Ordinal))
         {
-            findings.Add(Severity.Loss, "Consul Enterprise: no namespaces, partitions, segments, network areas, Sentinel or audit log");
+            findings.Add(Severity.Loss, "Consul Enterprise: no namespaces, partitions, segments, network areas or Sentinel");
         }
     }
 

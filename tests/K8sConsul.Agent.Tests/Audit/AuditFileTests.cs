@@ -1,0 +1,119 @@
+using System.Text;
+using K8sConsul.Agent.Audit;
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Posix;
+using K8sConsul.Server.Tests.Support;
+
+namespace K8sConsul.Agent.Tests.Audit;
+
+public sealed class AuditFileTests : IDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.FromUnixTimeSeconds(1_800_000_000));
+    private AuditFile? _file;
+
+    private string Current => Path.Combine(_directory.Path, "new", "audit.json");
+
+    private AuditSinkConfig Config => new("file", Current);
+
+    public void Dispose()
+    {
+        _file?.Close();
+        _directory.Dispose();
+    }
+
+    [Theory]
+    [InlineData(0, "a b c d")]
+    [InlineData(2, "b c d")]
+    [InlineData(-1, "d")]
+    public void A_full_file_is_renamed_and_only_the_oldest_rotated_files_are_deleted(int filesMax, string kept)
+    {
+        _file = new AuditFile(Config with { RotateBytes = 2, RotateMaxFiles = filesMax }, _time);
+        Write("a\n");
+        string foreign = Path.Combine(Path.GetDirectoryName(Current)!, "audit-2026.json");
+        File.WriteAllText(foreign, "mine");
+
+        // The clock stands still.
+        Write("b\n", "c\n", "d\n");
+
+        Assert.Equal("mine", File.ReadAllText(foreign));
+        File.Delete(foreign);
+        Assert.Equal(kept, string.Join(' ', Files().Select(static file => file.Text.Trim())));
+        Assert.Equal("d\n", File.ReadAllText(Current));
+    }
+
+    [Fact]
+    public void An_old_file_is_renamed_with_the_time_of_its_rotation()
+    {
+        _file = new AuditFile(Config with { RotateDuration = TimeSpan.FromSeconds(100) }, _time);
+        Write("a\n");
+        _time.Advance(TimeSpan.FromSeconds(99));
+        Write("b\n");
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Write("c\n", "d\n");
+
+        Assert.Equal([("audit-1800000100000000000.json", "a\nb\n"), ("audit.json", "c\nd\n")], Files());
+    }
+
+    [Theory]
+    [InlineData(FileModes.OwnerOnly)]
+    [InlineData(FileModes.OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.GroupWrite)]
+    public void A_new_file_has_its_mode_whatever_the_umask(UnixFileMode mode)
+    {
+        _file = new AuditFile(Config with { Mode = mode }, _time);
+        Write(string.Empty);
+
+        Assert.Equal(mode, FileModes.Of(Current));
+    }
+
+    [Fact]
+    public void A_restart_appends_and_first_ends_a_torn_line()
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(Current)!);
+        File.WriteAllText(Current, "a\ntor");
+        _file = new AuditFile(Config, _time);
+
+        Write("b\n");
+
+        Assert.Equal("a\ntor\nb\n", File.ReadAllText(Current));
+    }
+
+    [Theory]
+    [InlineData("delete")]
+    [InlineData("truncate")]
+    [InlineData("replace")]
+    public void Writing_goes_on_at_the_path_after_another_program_has_rotated_the_file(string how)
+    {
+        _file = new AuditFile(Config, _time);
+        Write("a\n");
+        if (how != "truncate")
+        {
+            File.Delete(Current);
+        }
+
+        if (how != "delete")
+        {
+            File.Open(Current, FileMode.Create, FileAccess.Write, FileShare.ReadWrite).Dispose();
+        }
+
+        Write("b\n");
+
+        Assert.Equal("b\n", File.ReadAllText(Current));
+    }
+
+    private void Write(params string[] batches)
+    {
+        foreach (string batch in batches)
+        {
+            _file!.RotateIfDue();
+            _file.Write(Encoding.UTF8.GetBytes(batch));
+        }
+    }
+
+    private (string Name, string Text)[] Files() =>
+    [
+        .. Directory.GetFiles(Path.GetDirectoryName(Current)!)
+            .Order(StringComparer.Ordinal)
+            .Select(static path => (Path.GetFileName(path), File.ReadAllText(path))),
+    ];
+}
