@@ -44,6 +44,11 @@ public record ServerVitals
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsJoining { get; init; }
 
+    /// <summary>It has an audit log. Servers before 2.3 have none.</summary>
+    [JsonPropertyName("Auditing")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAuditing { get; init; }
+
     /// <summary>The right to read <c>operator</c> includes <c>peering</c> and <c>mesh</c>, unless a rule denies them.</summary>
     internal static T VisibleTo<T>(T vitals, Authorizer authorizer)
         where T : ServerVitals => vitals with
@@ -78,6 +83,7 @@ public record ServerVitals
             Gateways = Gateways?.ToWire(),
             Replicas = Replicas?.ToWire(),
             Joining = IsJoining,
+            Auditing = IsAuditing,
             Memory = Memory is null ? null : new ReportedMemory
             {
                 LimitBytes = Memory.LimitBytes,
@@ -118,6 +124,7 @@ public record ServerVitals
             Gateways = FeatureReport.FromWire(wire.Gateways),
             Replicas = FeatureReport.FromWire(wire.Replicas),
             IsJoining = wire.Joining,
+            IsAuditing = wire.Auditing,
         };
     }
 

@@ -48,6 +48,7 @@ internal sealed class VitalsReader(
         Certificates = options.Certificates(),
         ReplicationErrors = [.. replicationErrors()],
         VaultProblem = vaultProblem(),
+        IsAuditing = options.IsAuditing,
         IsJoining = time.GetElapsedTime(_started) < _catchUpTime
             && raft.View.Configuration.Find(options.Raft.Self) is not { IsVoter: true },
     };

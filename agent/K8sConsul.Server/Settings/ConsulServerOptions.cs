@@ -73,6 +73,9 @@ public sealed record ConsulServerOptions
     /// <summary>Other clusters may become peers of this one (<c>peering.enabled</c>).</summary>
     public bool HasPeering { get; init; } = true;
 
+    /// <summary>Whether the agent has an audit log (<c>audit</c>). <c>consul status</c> compares the servers in this.</summary>
+    public bool IsAuditing { get; init; }
+
     /// <summary>Client agents may subscribe (<c>rpc.enable_streaming</c>).</summary>
     public bool EnableStreaming { get; init; } = true;
 

@@ -195,6 +195,17 @@ public sealed partial class StatusCommandTests
         await ExpectAsync(exitCode, text);
     }
 
+    [Fact]
+    public async Task Servers_without_an_audit_log_are_named_only_while_another_has_one()
+    {
+        Change("s1", """{"Auditing":true}""");
+        await ExpectAsync(0, "Notice: 2 servers have no audit log while others do: s2, s3.");
+
+        Change("s2", """{"Auditing":true}""");
+        Change("s3", """{"Auditing":true}""");
+        Assert.DoesNotContain("audit", await ExpectAsync(0, "WELL"));
+    }
+
     [Theory]
     [InlineData("""{"Voter":false,"Joining":true}""", 0, "Notice: Server s4 is joining, and has no vote yet.")]
     [InlineData("""{"Voter":false}""", 1, "Problem: Server s4 is behind the leader.")]

@@ -54,6 +54,7 @@ internal static class ServerSettings
             Certificates = agent.Tls.Validity,
             SignsForClients = config.Tls.AutoEncrypt.AllowTls,
             HasPeering = config.Server.Peering,
+            IsAuditing = config.Audit.Sinks.Count > 0,
             EnableStreaming = config.EnableStreaming,
             BootstrapEntries = () => agent.Config.Server.BootstrapEntries,
             PublicApi = () => PublicApiOf(agent.Config),
