@@ -60,6 +60,25 @@ public enum CommandType : byte
 
     Version2Fields = 204,
     MeshRecords = 205,
+
+    [Since(FormatVersion.Release23)]
+    KvRetention = 206,
+
+    /// <summary>The log only.</summary>
+    [Since(FormatVersion.Release23)]
+    KvPurge = 207,
+
+    /// <summary>The log only.</summary>
+    [Since(FormatVersion.Release23)]
+    KvSweep = 208,
+
+    /// <summary>Snapshots only.</summary>
+    [Since(FormatVersion.Release23)]
+    KvVersion = 209,
+
+    /// <summary>Snapshots only.</summary>
+    [Since(FormatVersion.Release23)]
+    KvDeadline = 210,
 }
 
 /// <summary>
@@ -129,6 +148,9 @@ public abstract record StateCommand : IVersioned
             CommandType.Restore => RestoreCommand.Read(ref reader),
             CommandType.Peering => PeeringCommand.Read(ref reader),
             CommandType.ExportedServices => ExportedServicesCommand.Read(ref reader),
+            CommandType.KvRetention => KvRetentionCommand.Read(ref reader),
+            CommandType.KvPurge => KvPurgeCommand.Read(ref reader),
+            CommandType.KvSweep => KvSweepCommand.Read(ref reader),
             CommandType type when AclKind.Of(type) is { } kind => kind.ReadCommand(type, ref reader),
             _ => throw new MsgPackFormatException($"command type {entry[0]} is unknown to this version"),
         };

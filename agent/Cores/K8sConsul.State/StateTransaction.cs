@@ -15,6 +15,7 @@ internal sealed partial class StateTransaction(Tables tables) : TableEdits(table
     public void Begin(ulong index)
     {
         _index = index;
+        Stamp = null;
         _instancesBefore = null;
     }
 

@@ -30,4 +30,7 @@ public enum FormatVersion
 
     /// <summary>Everything that release 2.2 added.</summary>
     Release22 = 9,
+
+    /// <summary>The history and the expiry of keys. A cluster that uses neither does not need it.</summary>
+    Release23 = 10,
 }

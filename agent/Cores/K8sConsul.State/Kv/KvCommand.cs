@@ -34,14 +34,23 @@ public static class KvVerb
 [Versioned]
 public sealed partial record KvCommand([property: Values(typeof(KvVerb))] string Verb, KvRecord Entry) : ChangeCommand
 {
+    /// <summary>For the verbs <c>set</c> and <c>cas</c>. Null makes the key permanent.</summary>
+    [Since(FormatVersion.Release23)]
+    public KvExpiry? Expiry { get; init; }
+
+    [Since(FormatVersion.Release23)]
+    public KvStamp? Stamp { get; init; }
+
     public override CommandType Type => CommandType.Kv;
 
-    protected override int SizeHint => 128 + Entry.Key.Length + Entry.Value.Length;
+    protected override int SizeHint => (Stamp is null && Expiry is null ? 128 : 512) + Entry.Key.Length + Entry.Value.Length;
 
     internal static KvCommand Read(ref MsgPackReader reader)
     {
         string verb = string.Empty;
         KvRecord? entry = null;
+        KvExpiry? expiry = null;
+        KvStamp? stamp = null;
         for (int left = reader.ReadMapHeader(); left > 0; left--)
         {
             ReadOnlySpan<byte> name = reader.ReadTextBytes();
@@ -53,32 +62,60 @@ public sealed partial record KvCommand([property: Values(typeof(KvVerb))] string
             {
                 verb = reader.ReadText();
             }
+            else if (name.SequenceEqual("Expiry"u8))
+            {
+                expiry = KvHistoryCodec.ReadExpiry(ref reader);
+            }
+            else if (name.SequenceEqual("Stamp"u8))
+            {
+                stamp = KvHistoryCodec.ReadStamp(ref reader);
+            }
             else
             {
                 reader.Skip();
             }
         }
 
-        return new KvCommand(verb, entry ?? throw new MsgPackFormatException("a key/value command lacks its entry"));
+        return new KvCommand(verb, entry ?? throw new MsgPackFormatException("a key/value command lacks its entry"))
+        {
+            Expiry = expiry,
+            Stamp = stamp,
+        };
     }
 
     protected internal override void WriteBody(MsgPackWriter writer)
     {
-        writer.WriteMapHeader(2);
+        writer.WriteMapHeader(2 + (Expiry is null ? 0 : 1) + (Stamp is null ? 0 : 1));
         writer.WriteRaw("DirEnt"u8);
         KvCodec.Write(writer, Entry);
         writer.Field("Op"u8, Verb);
+        if (Expiry is not null)
+        {
+            writer.WriteRaw("Expiry"u8);
+            KvHistoryCodec.Write(writer, Expiry);
+        }
+
+        if (Stamp is not null)
+        {
+            writer.Field("Stamp"u8, Stamp);
+        }
     }
 
     internal override CommandResult ApplyTo(StateTransaction transaction)
     {
+        if (transaction.RefuseExpiry(Entry.Key, Expiry) is { } refused)
+        {
+            return CommandResult.Of(refused);
+        }
+
+        transaction.Stamp = Stamp;
         switch (Verb)
         {
             case KvVerb.Set:
-                transaction.KvSet(Entry);
+                transaction.KvSet(Entry, Expiry);
                 return CommandResult.Done;
             case KvVerb.Cas:
-                return CommandResult.Of(transaction.KvSetCas(Entry, Entry.ModifyIndex, out _));
+                return CommandResult.Of(transaction.KvSetCas(Entry, Entry.ModifyIndex, Expiry, out _));
             case KvVerb.Lock:
                 return CommandResult.Of(transaction.KvLock(Entry, out bool acquired, out _), acquired);
             case KvVerb.Unlock:

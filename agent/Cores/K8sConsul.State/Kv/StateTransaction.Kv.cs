@@ -10,14 +10,15 @@ internal sealed partial class StateTransaction
     public List<KvRecord> KvList(string prefix) => List(Schema.Kv, TableKey.Exact(prefix));
 
     /// <summary>A plain write: whoever holds the key keeps it, and the lock count is what the request says.</summary>
-    public KvRecord KvSet(KvRecord entry) => KvSet(entry, KvGet(entry.Key));
+    /// <param name="expiry">Null makes the key permanent. Call <see cref="RefuseExpiry"/> first.</param>
+    public KvRecord KvSet(KvRecord entry, KvExpiry? expiry) => KvSet(entry, KvGet(entry.Key), expiry);
 
     /// <param name="expected">The index the entry must have; 0 means that the key must not exist.</param>
-    public bool KvSetCas(KvRecord entry, ulong expected, out KvRecord? stored)
+    public bool KvSetCas(KvRecord entry, ulong expected, KvExpiry? expiry, out KvRecord? stored)
     {
         KvRecord? existing = KvGet(entry.Key);
         bool matches = expected == 0 ? existing is null : existing?.ModifyIndex == expected;
-        stored = matches ? KvSet(entry, existing) : null;
+        stored = matches ? KvSet(entry, existing, expiry) : null;
         return matches;
     }
 
@@ -71,11 +72,17 @@ internal sealed partial class StateTransaction
         return null;
     }
 
-    public void KvDelete(string key)
+    /// <param name="cause">One of <see cref="KvCauses"/>, for the key's history.</param>
+    public void KvDelete(string key, string cause = KvCauses.Request)
     {
-        if (Remove(Schema.Kv, TableKey.Exact(key)) is null)
+        if (Remove(Schema.Kv, TableKey.Exact(key)) is not { } deleted)
         {
             return;
+        }
+
+        if (TracksKeys)
+        {
+            TrackDeletion(deleted, cause);
         }
 
         Set(Schema.Tombstones, new TombstoneRecord(key, _index));
@@ -111,6 +118,14 @@ internal sealed partial class StateTransaction
     /// </remarks>
     public void KvDeleteTree(string prefix)
     {
+        if (TracksKeys)
+        {
+            foreach (KvRecord deleted in KvList(prefix))
+            {
+                TrackDeletion(deleted, KvCauses.Request);
+            }
+        }
+
         if (!RemovePrefix(Schema.Kv, TableKey.Exact(prefix)))
         {
             return;
@@ -138,11 +153,11 @@ internal sealed partial class StateTransaction
         }
     }
 
-    private KvRecord KvSet(KvRecord entry, KvRecord? existing) =>
-        Put(entry, existing, existing?.Session ?? string.Empty, entry.LockIndex);
+    private KvRecord KvSet(KvRecord entry, KvRecord? existing, KvExpiry? expiry) =>
+        Put(entry, existing, existing?.Session ?? string.Empty, entry.LockIndex, expiry);
 
-    /// <summary>Stores an entry unless it is what is there already; then nothing moves and nobody wakes.</summary>
-    private KvRecord Put(KvRecord entry, KvRecord? existing, string session, ulong lockIndex)
+    /// <summary>Stores an entry unless it is what is there already; then only its deadline changes, and nobody wakes.</summary>
+    private KvRecord Put(KvRecord entry, KvRecord? existing, string session, ulong lockIndex, KvExpiry? expiry = null)
     {
         KvRecord stored = entry with
         {
@@ -153,6 +168,11 @@ internal sealed partial class StateTransaction
             CreateIndex = existing?.CreateIndex ?? _index,
             ModifyIndex = _index,
         };
+        if (expiry is not null || TracksKeys)
+        {
+            TrackWrite(existing, stored, expiry);
+        }
+
         if (existing is not null && existing.IsSame(stored))
         {
             return existing;

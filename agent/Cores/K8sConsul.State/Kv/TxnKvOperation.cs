@@ -16,6 +16,10 @@ public sealed partial record TxnKvOperation(string Verb, KvRecord Entry) : TxnOp
     [Since(FormatVersion.Version2Fields)]
     public bool OrEmpty { get; init; }
 
+    /// <inheritdoc cref="KvCommand.Expiry"/>
+    [Since(FormatVersion.Release23)]
+    public KvExpiry? Expiry { get; init; }
+
     [Values(typeof(KvVerb))]
     internal string KvOperation => Verb;
 
@@ -25,15 +29,20 @@ public sealed partial record TxnKvOperation(string Verb, KvRecord Entry) : TxnOp
 
     internal override string? Run(StateTransaction transaction, List<TxnResult> results)
     {
+        if (transaction.RefuseExpiry(Entry.Key, Expiry) is { } refused)
+        {
+            return refused;
+        }
+
         string key = GoText.Quote(Entry.Key);
         KvRecord? stored = null;
         switch (Verb)
         {
             case KvVerb.Set:
-                stored = transaction.KvSet(Entry);
+                stored = transaction.KvSet(Entry, Expiry);
                 break;
             case KvVerb.Cas:
-                if (!transaction.KvSetCas(Entry, Entry.ModifyIndex, out stored))
+                if (!transaction.KvSetCas(Entry, Entry.ModifyIndex, Expiry, out stored))
                 {
                     return $"failed to set key {key}, index is stale";
                 }

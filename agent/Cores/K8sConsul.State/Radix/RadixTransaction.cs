@@ -34,6 +34,8 @@ public sealed class RadixTransaction<T> : IRadixEdit
 
     public bool HasChanges => _replaced.Count > 0;
 
+    public int Count => _count;
+
     /// <summary>The tree with all changes so far. Later changes of this transaction copy again and leave it as it is.</summary>
     public RadixTree<T> Tree()
     {

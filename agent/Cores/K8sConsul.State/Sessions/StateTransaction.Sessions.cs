@@ -77,7 +77,7 @@ internal sealed partial class StateTransaction
         {
             if (delete)
             {
-                KvDelete(held.Key);
+                KvDelete(held.Key, KvCauses.Session);
             }
             else
             {

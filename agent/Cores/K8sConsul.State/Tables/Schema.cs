@@ -89,6 +89,8 @@ internal static class Schema
     public static readonly Table<TombstoneRecord> Tombstones = Declare<TombstoneRecord>(
         "tombstones", static tombstone => TableKey.Exact(tombstone.Key), CommandType.Tombstone, KvCodec.WriteTombstone, KvCodec.ReadTombstone);
 
+    public static readonly KvHistoryTables KvHistory = new();
+
     public static readonly Table<PreparedQueryRecord> PreparedQueries = Declare<PreparedQueryRecord>(
         "prepared-queries", static query => new(query.Id), CommandType.PreparedQuery, PreparedQueryRecord.Write, PreparedQueryRecord.Read);
 

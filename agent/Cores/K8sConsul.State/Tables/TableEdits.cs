@@ -48,6 +48,25 @@ internal class TableEdits(Tables tables)
         return (Begun(lookup)?.Peek ?? tables.Tree(lookup)).Prefix(bytes.Bytes);
     }
 
+    public T? First<T>(Lookup<T> lookup, in TableKey prefix)
+        where T : class
+    {
+        RadixRange<T>.Enumerator records = Prefix(lookup, prefix).GetEnumerator();
+        return records.MoveNext() ? records.Current : null;
+    }
+
+    /// <summary>The record with the longest key that this one begins with.</summary>
+    public T? LongestPrefix<T>(Lookup<T> lookup, in TableKey key)
+        where T : class
+    {
+        using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
+        bytes.Append(key);
+        return (Begun(lookup)?.Peek ?? tables.Tree(lookup)).LongestPrefix(bytes.Bytes);
+    }
+
+    public int CountOf<T>(Lookup<T> lookup)
+        where T : class => Begun(lookup)?.Count ?? tables.Tree(lookup).Count;
+
     public bool Has<T>(Lookup<T> lookup, in TableKey prefix)
         where T : class => !Prefix(lookup, prefix).IsEmpty;
 

@@ -33,7 +33,10 @@ internal readonly struct TableKey(string? first, string? second = null, string? 
     public static TableKey Under(string first, string? second = null) => new(first, second) { IsPrefix = true };
 
     /// <summary>One text for two. Different pairs give different texts, in the order of the pairs, whatever characters they have.</summary>
-    public static string Pair(string first, string second) => $"{first.Replace("\0", "\0\u0001", StringComparison.Ordinal)}\0\0{second}";
+    public static string Pair(string first, string second) => $"{StartOfPairs(first)}\0\0{second}";
+
+    /// <summary>What exactly those <see cref="Pair"/>s begin with whose first text begins with <paramref name="prefix"/>.</summary>
+    public static string StartOfPairs(string prefix) => prefix.Replace("\0", "\0\u0001", StringComparison.Ordinal);
 
     public bool IsSpelledAs(in TableKey other) =>
         first == other.First && second == other.Second && third == other.Third && Text == other.Text && IsPrefix == other.IsPrefix;

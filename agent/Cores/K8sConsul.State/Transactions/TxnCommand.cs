@@ -1,6 +1,7 @@
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Codec;
+using K8sConsul.State.Records;
 using K8sConsul.State.Transactions;
 
 namespace K8sConsul.State.Commands;
@@ -23,50 +24,65 @@ public abstract record TxnOperation(string Verb) : IVersioned
 [Versioned]
 public sealed partial record TxnCommand(IReadOnlyList<TxnOperation> Operations) : ChangeCommand
 {
+    [Since(FormatVersion.Release23)]
+    public KvStamp? Stamp { get; init; }
+
     public override CommandType Type => CommandType.Txn;
 
     internal override bool CanRollBack => true;
 
+    /// <summary>The body is the list of operations, or a map with that list and the stamp.</summary>
     internal static TxnCommand Read(ref MsgPackReader reader)
     {
-        int count = reader.ReadBoundedList();
-        var operations = new List<TxnOperation>(count);
-        for (int i = 0; i < count; i++)
+        if (reader.PeekKind() != MsgPackKind.Map)
         {
-            if (reader.ReadListHeader() != 3)
-            {
-                throw new MsgPackFormatException("a transaction's operation is a list of three");
-            }
-
-            string kind = reader.ReadText();
-            string verb = reader.ReadText();
-            operations.Add(kind switch
-            {
-                "kv" => new TxnKvOperation(verb, KvCodec.Read(ref reader)),
-                "kv-or-empty" => new TxnKvOperation(verb, KvCodec.Read(ref reader)) { OrEmpty = true },
-                "node" => new TxnNodeOperation(verb, RegisterCommand.Read(ref reader).Node),
-                "service" => new TxnServiceOperation(verb, CatalogCodec.ReadService(ref reader, string.Empty) ?? throw Missing()),
-                "check" => new TxnCheckOperation(verb, CatalogCodec.ReadCheck(ref reader, string.Empty) ?? throw Missing()),
-                _ => throw new MsgPackFormatException($"operation kind '{kind}' is unknown to this version"),
-            });
+            return new TxnCommand(ReadOperations(ref reader));
         }
 
-        return new TxnCommand(operations);
+        var command = new TxnCommand([]);
+        for (int left = reader.ReadMapHeader(); left > 0; left--)
+        {
+            ReadOnlySpan<byte> name = reader.ReadTextBytes();
+            command = name switch
+            {
+                _ when name.SequenceEqual("Ops"u8) => command with { Operations = ReadOperations(ref reader) },
+                _ when name.SequenceEqual("Stamp"u8) => command with { Stamp = KvHistoryCodec.ReadStamp(ref reader) },
+                _ => CatalogCodec.Skip(ref reader, command),
+            };
+        }
+
+        return command;
     }
 
     protected internal override void WriteBody(MsgPackWriter writer)
     {
+        if (Stamp is not null)
+        {
+            writer.WriteMapHeader(2);
+            writer.Field("Stamp"u8, Stamp);
+            writer.WriteRaw("Ops"u8);
+        }
+
         writer.WriteListHeader(Operations.Count);
         foreach (TxnOperation operation in Operations)
         {
-            writer.WriteListHeader(3);
+            KvExpiry? expiry = (operation as TxnKvOperation)?.Expiry;
+            writer.WriteListHeader(expiry is null ? 3 : 4);
             writer.WriteText(operation.Kind);
             writer.WriteText(operation.Verb);
             operation.WriteObject(writer);
+            if (expiry is not null)
+            {
+                KvHistoryCodec.Write(writer, expiry);
+            }
         }
     }
 
-    internal override CommandResult ApplyTo(StateTransaction transaction) => Run(transaction, Operations);
+    internal override CommandResult ApplyTo(StateTransaction transaction)
+    {
+        transaction.Stamp = Stamp;
+        return Run(transaction, Operations);
+    }
 
     /// <summary>
     /// Runs operations in order. All are tried, so that every failing one is reported; with any failure the caller throws
@@ -86,6 +102,47 @@ public sealed partial record TxnCommand(IReadOnlyList<TxnOperation> Operations) 
 
         return errors.Count == 0 ? new CommandResult { Succeeded = true, Results = results } : new CommandResult { Errors = errors };
     }
+
+    private static List<TxnOperation> ReadOperations(ref MsgPackReader reader)
+    {
+        int count = reader.ReadBoundedList();
+        var operations = new List<TxnOperation>(count);
+        for (int i = 0; i < count; i++)
+        {
+            operations.Add(ReadOperation(ref reader));
+        }
+
+        return operations;
+    }
+
+    private static TxnOperation ReadOperation(ref MsgPackReader reader)
+    {
+        int parts = reader.ReadListHeader();
+        if (parts is not (3 or 4))
+        {
+            throw Misshapen();
+        }
+
+        string kind = reader.ReadText();
+        string verb = reader.ReadText();
+        TxnOperation operation = kind switch
+        {
+            "kv" => new TxnKvOperation(verb, KvCodec.Read(ref reader)),
+            "kv-or-empty" => new TxnKvOperation(verb, KvCodec.Read(ref reader)) { OrEmpty = true },
+            "node" => new TxnNodeOperation(verb, RegisterCommand.Read(ref reader).Node),
+            "service" => new TxnServiceOperation(verb, CatalogCodec.ReadService(ref reader, string.Empty) ?? throw Missing()),
+            "check" => new TxnCheckOperation(verb, CatalogCodec.ReadCheck(ref reader, string.Empty) ?? throw Missing()),
+            _ => throw new MsgPackFormatException($"operation kind '{kind}' is unknown to this version"),
+        };
+        if (parts == 3)
+        {
+            return operation;
+        }
+
+        return operation is TxnKvOperation kv ? kv with { Expiry = KvHistoryCodec.ReadExpiry(ref reader) } : throw Misshapen();
+    }
+
+    private static MsgPackFormatException Misshapen() => new("a transaction's operation is a list of three, or of four with an expiry");
 
     private static MsgPackFormatException Missing() => new("a transaction's operation lacks its object");
 }

@@ -18,6 +18,9 @@ public sealed class ReleasedFormatTests
 
     private static readonly FormatInventory Inventory = new();
 
+    private static readonly Type[] RecordsOfNoCommand =
+        [typeof(IndexRecord), typeof(TombstoneRecord), typeof(KvVersionRecord), typeof(KvDeadlineRecord)];
+
     [Fact]
     public void What_no_release_stores_has_a_newer_version_and_what_one_stores_is_unchanged()
     {
@@ -72,7 +75,7 @@ public sealed class ReleasedFormatTests
         byte[][] usual = [.. Commands(new SampleRecords(FormatVersions.Current)).Select(static command => command.Encode())];
         IEnumerable<PropertyInfo> fields = Inventory.Records
             .Where(static record => record.IsDefined(typeof(VersionedAttribute)))
-            .Except([typeof(IndexRecord), typeof(TombstoneRecord)])
+            .Except(RecordsOfNoCommand)
             .SelectMany(FormatInventory.FieldsOf)
             .Where(static field => !field.PropertyType.GenericTypeArguments.Append(field.PropertyType).Any(FormatInventory.IsRecord));
 
@@ -133,10 +136,20 @@ public sealed class ReleasedFormatTests
             Collect(command.Type, command.WriteBody);
         }
 
-        // These two records are in no command.
+        // These records are in no command.
         Collect(CommandType.Index, writer => IndexRecord.Write(writer, (IndexRecord)samples.Of(typeof(IndexRecord)).Single()));
         var tombstone = (TombstoneRecord)samples.Of(typeof(TombstoneRecord)).Single();
         Collect(CommandType.Tombstone, writer => KvCodec.WriteTombstone(writer, tombstone));
+        foreach (KvVersionRecord version in samples.Of(typeof(KvVersionRecord)).Cast<KvVersionRecord>())
+        {
+            Collect(CommandType.KvVersion, writer => KvHistoryCodec.Write(writer, version));
+        }
+
+        foreach (KvDeadlineRecord deadline in samples.Of(typeof(KvDeadlineRecord)).Cast<KvDeadlineRecord>())
+        {
+            Collect(CommandType.KvDeadline, writer => KvHistoryCodec.Write(writer, deadline));
+        }
+
         return keys;
 
         void Collect(CommandType type, Action<MsgPackWriter> write)

@@ -3,6 +3,7 @@ using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Snapshots;
 using K8sConsul.State.Tests.Formats;
+using K8sConsul.State.Tests.KvHistory;
 using K8sConsul.State.Tests.Support;
 
 namespace K8sConsul.State.Tests.Model;
@@ -65,7 +66,9 @@ public sealed class StateHashTests
         store.Session("s", "x");
         store.Put("deleted");
         store.Delete("deleted");
+        store.Rule("kept");
         store.Put("kept");
+        store.Write("kept", "expires", ttl: int.MaxValue);
         store.Run(new PreparedQueryCommand(PreparedQueryOperation.Create, new PreparedQueryRecord { Id = "q" }));
         foreach (StateCommand command in _samples)
         {
@@ -118,6 +121,7 @@ public sealed class StateHashTests
         ExportedServicesCommand exports => exports with { CheckIndex = null },
         PeeringCommand peering => peering with { IsDeletion = false, ExpectedIndex = 0 },
         CaSetCommand ca => ca with { ExpectedIndex = state.CaIndex() },
+        KvRetentionCommand retention => new KvRetentionCommand(retention.Rule with { Prefix = string.Empty, MaxBytes = 2000 }, false),
         AutopilotCommand autopilot => autopilot with { IsConditional = false },
         _ => sample,
     };
