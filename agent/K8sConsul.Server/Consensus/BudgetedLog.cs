@@ -12,6 +12,9 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
     /// <summary>A record's object and its entries in the indexes.</summary>
     private const int RecordBytes = 512;
 
+    /// <summary>A version of a key with its author, or a deadline. Each is in two lookups.</summary>
+    private const int KeyHistoryBytes = 1024;
+
     /// <summary>A text takes twice its encoded size, and a name is in the keys of indexes too.</summary>
     private const int BytesPerTextByte = 3;
 
@@ -34,9 +37,7 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
     {
         // The entry of a key is encoded only once it is admitted, so that a refused value leaves less garbage.
         byte[]? entry = command is KvCommand ? null : command.Encode();
-        long bytes = RecordBytes + (command is KvCommand { Entry: var kv }
-            ? kv.Value.Length + ((long)kv.Key.Length * BytesPerTextByte)
-            : (long)entry!.Length * BytesPerTextByte);
+        long bytes = RecordBytes + (command is KvCommand kv ? BytesOf(kv) : (long)entry!.Length * BytesPerTextByte);
         if (data.TryGrow(bytes))
         {
             return propose(command, entry ?? command.Encode());
@@ -44,7 +45,7 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
 
         if (!_isLeaderWork.Value && GrowthRule.AddsData(command, entry?.Length ?? 0, store.Current))
         {
-            return ApplyWhenAdmittedAsync(data.GrowAsync(bytes), command, entry);
+            return ApplyWhenAdmittedAsync(data.GrowAsync(bytes, RemedyFor(store.Current)), command, entry);
         }
 
         if (!_isLeaderWork.Value && GrowthRule.SetsKeys(command))
@@ -60,6 +61,18 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
         data.Grow(bytes);
         return propose(command, entry ?? command.Encode());
     }
+
+    private static long BytesOf(KvCommand command)
+    {
+        long keyBytes = (long)command.Entry.Key.Length * BytesPerTextByte;
+        int records = (command.Stamp is null ? 0 : 1) + (command.Expiry is null ? 0 : 1);
+        return command.Entry.Value.Length + keyBytes + (records * (KeyHistoryBytes + keyBytes));
+    }
+
+    /// <summary>Deleting a key with history frees nothing, so the refusal must say what does.</summary>
+    private static string RemedyFor(StateSnapshot state) => state.KvHistoryBytes() is > 0 and var bytes
+        ? $"delete data, purge the history of keys (it keeps {MemoryText.Mebibytes(bytes)} of replaced and deleted values)"
+        : DataGauge.UsualRemedy;
 
     private async ValueTask<ApplyOutcome> ApplyWhenAdmittedAsync(ValueTask admission, StateCommand command, byte[]? entry)
     {

@@ -58,11 +58,24 @@ internal static class GrowthRule
         }
 
         bool isSmallLock = verb is KvVerb.Lock or KvVerb.Unlock && entry.Value.Length <= MemoryShares.SmallGrowthBytesMax;
-        return entry.Value.Length > present.Value.Length && !isSmallLock;
+        return Grows(present, entry, state) && !isSmallLock;
+    }
+
+    /// <summary>A value that is replaced stays in the key's history. Once the rule has no room for it, older versions make way.</summary>
+    private static bool Grows(KvRecord present, KvRecord entry, StateSnapshot state)
+    {
+        if (entry.Value.Length > present.Value.Length)
+        {
+            return true;
+        }
+
+        return state.KvRetentionOf(entry.Key) is { KeepsHistory: true } rule
+            && (long)state.KvHistoryBytes(rule) + present.Value.Length <= rule.MaxBytes
+            && (entry.Flags != present.Flags || !entry.Value.AsSpan().SequenceEqual(present.Value));
     }
 
     private static bool LengthensLock(string verb, KvRecord entry, StateSnapshot state) =>
-        verb is KvVerb.Lock or KvVerb.Unlock && state.KvGet(entry.Key).Entry is { } present && entry.Value.Length > present.Value.Length;
+        verb is KvVerb.Lock or KvVerb.Unlock && state.KvGet(entry.Key).Entry is { } present && Grows(present, entry, state);
 
     /// <summary>An agent sends the result of a check as a registration of its node, with the check and its service.</summary>
     private static bool AddsData(RegisterCommand register, int entryBytes, StateSnapshot state)

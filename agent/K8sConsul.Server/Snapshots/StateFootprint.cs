@@ -10,6 +10,9 @@ internal static class StateFootprint
     /// <summary>A key's record and its place in the tree.</summary>
     private const int KeyBytes = 200;
 
+    /// <summary>A version or a deadline of a key has a second lookup, and further objects for its time and author.</summary>
+    private const int KeyHistoryBytes = 300;
+
     /// <summary>Any other record takes this and its encoded length, which grows with the number of its fields and so of its indexes.</summary>
     private const int RecordBytes = 190;
 
@@ -41,9 +44,11 @@ internal static class StateFootprint
             Span<byte> rest = buffer.AsSpan(0, filled + read);
             while (rest.Length > typeBytes && MsgPackMeasure.Measure(rest[typeBytes..], out long length) == MsgPackExtent.Complete)
             {
-                bool isKey = typeBytes > 0 && (CommandType)rest[0] is CommandType.Kv or CommandType.Tombstone;
+                bool isKeyHistory = typeBytes > 0 && (CommandType)rest[0] is CommandType.KvVersion or CommandType.KvDeadline;
+                bool isKey = isKeyHistory || (typeBytes > 0 && (CommandType)rest[0] is CommandType.Kv or CommandType.Tombstone);
                 var reader = new MsgPackReader(rest.Slice(typeBytes, (int)length));
                 total += (isKey ? KeyBytes : RecordBytes + length) + BytesOfValue(ref reader, isKey);
+                total += isKeyHistory ? KeyHistoryBytes : 0;
                 total += typeBytes > 0 && (CommandType)rest[0] == CommandType.Index ? TallyBytes : 0;
                 rest = rest[(typeBytes + (int)length)..];
                 typeBytes = 1;

@@ -10,6 +10,9 @@ namespace K8sConsul.Api.Memory;
 /// </remarks>
 public sealed class DataGauge
 {
+    /// <summary>What a refusal asks for, besides a higher limit.</summary>
+    public const string UsualRemedy = "delete data";
+
     /// <summary>The heap that an agent keeps, as measured: 27 KiB for its connection, 5 for TLS, and 16 for its stream.</summary>
     private const int ConnectionBytes = 48 * 1024;
 
@@ -157,7 +160,7 @@ public sealed class DataGauge
 
     /// <summary>Counts the growth, if necessary after a full collection has shown that it fits.</summary>
     /// <exception cref="ApiRefusedException">503: it does not fit.</exception>
-    public ValueTask GrowAsync(long bytes) => GrowAsync(bytes, _shares.DataBytesMaxFor(bytes), "delete data");
+    public ValueTask GrowAsync(long bytes, string remedy = UsualRemedy) => GrowAsync(bytes, _shares.DataBytesMaxFor(bytes), remedy);
 
     /// <summary>Counts growth that may exceed the data's share, but not <see cref="MemoryShares.EssentialDataBytesMax"/>.</summary>
     /// <exception cref="ApiRefusedException">503: it does not fit.</exception>

@@ -112,6 +112,28 @@ public sealed class BudgetedLogTests
         Assert.Equal((429, 2), (refused.Status, _proposed));
     }
 
+    [Fact]
+    public async Task With_history_a_replacement_adds_data_and_the_refusal_says_what_frees_it()
+    {
+        var rule = new KvRetentionRecord { Prefix = string.Empty, Versions = 10, MaxBytes = 1_000_000 };
+        _store.Apply(new KvRetentionCommand(rule, IsDeletion: false));
+        _store.Apply(Kv(KvVerb.Set, "key", 99));
+
+        var refused = await Assert.ThrowsAsync<ApiRefusedException>(() => _log.ApplyAsync(Kv(KvVerb.Set, "key", 98)).InTimeAsync());
+        StateCommand[] accepted =
+        [
+            Kv(KvVerb.Set, "key", 99), Kv(KvVerb.Delete, "key", 0), new KvPurgeCommand("key", IsPrefix: false, Stamp: null),
+            new KvRetentionCommand(rule with { Versions = 1 }, IsDeletion: false), new KvRetentionCommand(rule, IsDeletion: true),
+        ];
+        foreach (StateCommand command in accepted)
+        {
+            await _log.ApplyAsync(command).InTimeAsync();
+        }
+
+        Assert.Equal((503, accepted.Length), (refused.Status, _proposed));
+        Assert.Contains("purge the history of keys", refused.Message, StringComparison.Ordinal);
+    }
+
     private static KvCommand Kv(string verb, string key, int bytes) => new(verb, new KvRecord { Key = key, Value = new byte[bytes] });
 
     private static TxnCommand Txn(params KvCommand[] steps) => new([.. steps.Select(step => new TxnKvOperation(step.Verb, step.Entry))]);

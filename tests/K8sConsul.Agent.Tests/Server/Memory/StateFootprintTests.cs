@@ -18,6 +18,8 @@ public sealed class StateFootprintTests
     [InlineData("small keys", 50_000)]
     [InlineData("long keys", 10_000)]
     [InlineData("large values", 300)]
+    [InlineData("versions of keys", 10_000)]
+    [InlineData("keys that expire", 10_000)]
     [InlineData("nodes", 20_000)]
     [InlineData("instances", 20_000)]
     [InlineData("instances of different services", 10_000)]
@@ -83,7 +85,20 @@ public sealed class StateFootprintTests
         return snapshot;
     }
 
-    private static StateCommand[] CommandsOf(string kind, int i) => kind == "pods in the mesh" ? Pod(i) : [CommandOf(kind, i)];
+    private static StateCommand[] CommandsOf(string kind, int i) => kind switch
+    {
+        "pods in the mesh" => Pod(i),
+        "versions of keys" => Version(i),
+        _ => [CommandOf(kind, i)],
+    };
+
+    private static StateCommand[] Version(int i)
+    {
+        var rule = new KvRetentionRecord { Prefix = "app/", Versions = 10, MaxBytes = 100_000_000 };
+        var author = new KvAuthor { AccessorId = $"{Guid.Empty}", Description = "deployments", Node = "node-1", Address = "10.0.0.1" };
+        var entry = new KvRecord { Key = $"app/config/{i / 10}", Value = new byte[20], Flags = (ulong)i };
+        return [new KvRetentionCommand(rule, IsDeletion: false), new KvCommand(KvVerb.Set, entry) { Stamp = new(default, author) }];
+    }
 
     /// <summary>Its instance, that of its sidecar, and its token. docs/operate/sizing.md quotes what they take.</summary>
     private static StateCommand[] Pod(int i)
@@ -147,6 +162,10 @@ public sealed class StateFootprintTests
         "small keys" => new KvCommand(KvVerb.Set, new KvRecord { Key = $"app/config/{i}", Value = new byte[20] }),
         "long keys" => new KvCommand(KvVerb.Set, new KvRecord { Key = $"{i}/{new string('k', 500)}" }),
         "large values" => new KvCommand(KvVerb.Set, new KvRecord { Key = $"app/{i}", Value = new byte[65_536] }),
+        "keys that expire" => new KvCommand(KvVerb.Set, new KvRecord { Key = $"app/config/{i}" })
+        {
+            Expiry = new KvExpiry(TimeSpan.FromHours(1), DateTimeOffset.UnixEpoch.AddSeconds(i)),
+        },
         "nodes" => new RegisterCommand { Node = new NodeRecord { Node = $"node-{i}", Address = "10.0.0.1" } },
         "instances" => Instance(i, $"app-{i % 200}", tags: 2, outputBytes: 20),
         "instances of different services" => Instance(i, $"app-{i}", tags: 2, outputBytes: 20),
