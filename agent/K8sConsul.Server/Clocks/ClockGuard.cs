@@ -69,14 +69,14 @@ public sealed partial class ClockGuard(
     [LoggerMessage(
         1291,
         LogLevel.Warning,
-        "this server's clock is ahead of other servers, so tokens and CA certificates are deleted by their time; "
+        "this server's clock is ahead of other servers, so keys, tokens and CA certificates are deleted by their time; "
             + "synchronize the clocks: ahead={Ahead}")]
     private partial void LogAheadOfOthers(string ahead);
 
     [LoggerMessage(
         1292,
         LogLevel.Warning,
-        "this server's clock has jumped ahead, so tokens and CA certificates are deleted by its former time for a day; "
+        "this server's clock has jumped ahead, so keys, tokens and CA certificates are deleted by its former time for a day; "
             + "correct the clock, or restart the server if it is right: ahead={Ahead}")]
     private partial void LogJumped(string ahead);
 }

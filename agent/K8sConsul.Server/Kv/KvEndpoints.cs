@@ -5,6 +5,7 @@ using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
+using K8sConsul.Server.Settings;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Radix;
@@ -13,7 +14,8 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Kv;
 
 /// <summary><c>/v1/kv/:key</c></summary>
-public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTable lockDelays, bool requiresListPermission)
+public sealed class KvEndpoints(
+    StateReader reader, ICommandLog log, LockDelayTable lockDelays, KvStamps stamps, bool requiresListPermission)
 {
     /// <summary>GET: one entry, a tree (<c>?recurse</c>), key names (<c>?keys</c>), or the bare value (<c>?raw</c>).</summary>
     internal ValueTask<ApiResponse> GetAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -152,7 +154,8 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
             entry = entry with { Session = request.Query["release"] };
         }
 
-        return Respond(request, await log.ApplyAsync(new KvCommand(verb, entry)).ConfigureAwait(false));
+        var command = new KvCommand(verb, entry) { Stamp = stamps.For(request, verb, key) };
+        return Respond(request, await log.ApplyAsync(command).ConfigureAwait(false));
     }
 
     /// <summary>DELETE: one key, a tree (<c>?recurse</c>), or compare-and-delete (<c>?cas</c>).</summary>
@@ -181,8 +184,21 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
         }
 
         string?[] warnings = recurse ? [FindEmptyTree(key)] : FindUndeleted(key, request);
-        return Respond(request, await log.ApplyAsync(new KvCommand(verb, entry)).ConfigureAwait(false)).WithWarnings(warnings);
+        var command = new KvCommand(verb, entry) { Stamp = stamps.For(request, verb, key) };
+        ApplyOutcome outcome = await log.ApplyAsync(command).ConfigureAwait(false);
+        if (command.Stamp is not null && outcome.Result.Succeeded)
+        {
+            warnings = [.. warnings, FindRemainingVersions(key, recurse)];
+        }
+
+        return Respond(request, outcome).WithWarnings(warnings);
     }
+
+    /// <summary>Anyone who deletes a secret expects it to be gone.</summary>
+    private string? FindRemainingVersions(string key, bool isPrefix) =>
+        reader.Current.KvVersions(key, isPrefix).Any(static version => version.Operation == KvOperations.Set)
+            ? $"Earlier values of {GoText.Quote(key)} remain in its history. To erase them, use \"consul kv purge\"."
+            : null;
 
     private string? FindEmptyTree(string prefix) =>
         reader.Current.KvEntries(prefix).IsEmpty ? $"No key begins with {GoText.Quote(prefix)}, so nothing was deleted." : null;
@@ -211,6 +227,10 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, LockDelayTa
     private static ApiResponse Respond(ApiRequest request, ApplyOutcome outcome) => outcome.Result.Refused is { } reason
         ? ApiResponse.Text(500, reason)
         : ApiResponse.Json(request, outcome.Result.Succeeded);
+
+    /// <summary>Only writes are validated, so that such keys can still be read and deleted.</summary>
+    internal static string? ValidateKey(string key, RouteSettings settings) =>
+        settings.ValidatesKvKeys() && key.Trim() != key ? "Invalid key name: leading or trailing spaces are not allowed" : null;
 
     internal static ApiResponse Unreadable(string reason) => ApiResponse.Text(500, reason);
 

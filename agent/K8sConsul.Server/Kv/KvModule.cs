@@ -3,6 +3,7 @@ using K8sConsul.Api;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Kv;
 
@@ -16,11 +17,17 @@ internal sealed class KvModule : IServerModule<KvModule>
     {
         LockDelays = new LockDelayTable(server.Time);
         raft.OnLockDelay = LockDelays.Add;
-        _keys = new KvEndpoints(server.Reader, server.Log, LockDelays, server.Options.Acl.EnableKeyListPolicy);
+        Stamps = new KvStamps(server.Store, server.Time);
+        FirstUse = new KvFirstUse(server.Store, server.Log, server.Loggers.CreateLogger<KvFirstUse>());
+        _keys = new KvEndpoints(server.Reader, server.Log, LockDelays, Stamps, server.Options.Acl.EnableKeyListPolicy);
         _tombstones = new TombstoneCollector(server.Store, server.Log, server.Time, server.Metrics.Leader);
     }
 
     public LockDelayTable LockDelays { get; }
+
+    public KvStamps Stamps { get; }
+
+    public KvFirstUse FirstUse { get; }
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<KvModule> bind)
     {
@@ -33,7 +40,10 @@ internal sealed class KvModule : IServerModule<KvModule>
             new(
                 "/v1/kv/",
                 bind.Get(ApiScope.Read, read, static m => m._keys.GetAsync),
-                bind.Put(ApiScope.Leader, write, static m => m._keys.PutAsync) with { ValidateArgument = ValidateKey },
+                bind.Put(ApiScope.Leader, write, static m => m._keys.PutAsync) with
+                {
+                    ValidateArgument = key => KvEndpoints.ValidateKey(key, settings),
+                },
                 bind.Delete(ApiScope.Leader, delete, static m => m._keys.DeleteAsync))
             {
                 BodyBytesMax = settings.KvValueBytesMax,
@@ -42,10 +52,6 @@ internal sealed class KvModule : IServerModule<KvModule>
                 HasMetaOnFailure = false,
             },
         ];
-
-        // Only writes are validated, so that such keys can still be read and deleted.
-        string? ValidateKey(string key) =>
-            settings.ValidatesKvKeys() && key.Trim() != key ? "Invalid key name: leading or trailing spaces are not allowed" : null;
     }
 
     public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [_tombstones.RunAsync];

@@ -137,6 +137,7 @@ internal static class TxnBody
     private static TxnKvOperation Kv(GoJsonValue body)
     {
         string verb = string.Empty;
+        string ttl = string.Empty;
         var entry = new KvRecord { Key = string.Empty };
         foreach ((string name, GoJsonValue value) in JsonDecode.Members(body, "TxnOp.KV", "api.KVTxnOp"))
         {
@@ -160,11 +161,22 @@ internal static class TxnBody
                 case "session":
                     entry = entry with { Session = JsonDecode.Text(value, "KVTxnOp.KV.Session") };
                     break;
+                case "ttl":
+                    ttl = JsonDecode.Text(value, "KVTxnOp.KV.TTL");
+                    break;
                 case "namespace":
                     break;
                 default:
                     throw JsonDecode.Unknown(name);
             }
+        }
+
+        if (ttl.Length > 0)
+        {
+            // The leader sets the deadline.
+            return verb is KvVerb.Set or KvVerb.Cas
+                ? new TxnKvOperation(verb, entry) { Expiry = new KvExpiry(KvDurations.Parse("TTL", ttl), Deadline: default) }
+                : throw ApiRefusedException.BadRequest($"Only the verbs set and cas take a TTL, and not {GoText.Quote(verb)}");
         }
 
         return verb == "get-or-empty" ? new TxnKvOperation(KvVerb.Get, entry) { OrEmpty = true } : new TxnKvOperation(verb, entry);

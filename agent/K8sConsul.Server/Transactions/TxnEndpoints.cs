@@ -21,6 +21,9 @@ public sealed class TxnEndpoints(
     IConsistencyGate gate,
     Func<ReadFreshness> freshness,
     LockDelayTable lockDelays,
+    KvStamps stamps,
+    KvFirstUse firstUse,
+    TimeProvider time,
     string datacenter,
     long valueBytesMax,
     RpcMetrics metrics)
@@ -53,13 +56,27 @@ public sealed class TxnEndpoints(
             return Respond(request, new CommandResult { Errors = refused }, read: null);
         }
 
+        string? warning = null;
+        if (operations.Exists(static operation => operation is TxnKvOperation { Expiry: not null }))
+        {
+            warning = await firstUse.BeginAsync().ConfigureAwait(false);
+            operations = WithDeadlines(operations, time.GetUtcNow());
+        }
+
         long started = metrics.Now;
+        var command = new TxnCommand(operations) { Stamp = stamps.For(request, operations) };
         CommandResult result = await writer
-            .WriteAsync(request.Authorizer, new TxnCommand(operations), catalog => TxnPermissions.Refuse(catalog, operations), cancellationToken)
+            .WriteAsync(request.Authorizer, command, catalog => TxnPermissions.Refuse(catalog, operations), cancellationToken)
             .ConfigureAwait(false);
         metrics.TxnApply.Since(started);
-        return Respond(request, result, read: null);
+        ApiResponse response = Respond(request, result, read: null);
+        return warning is null ? response : response.WithWarnings(warning);
     }
+
+    private static List<TxnOperation> WithDeadlines(List<TxnOperation> operations, DateTimeOffset now) =>
+        operations.ConvertAll(operation => operation is TxnKvOperation { Expiry: { } expiry } kv
+            ? kv with { Expiry = expiry with { Deadline = now + expiry.Ttl } }
+            : operation);
 
     private List<TxnError> Refuse(Authorizer authorizer, List<TxnOperation> operations)
     {

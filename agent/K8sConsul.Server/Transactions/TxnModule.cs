@@ -15,6 +15,9 @@ internal sealed class TxnModule(ServerContext server, ClusterParts cluster, KvMo
         cluster.Gate,
         () => cluster.Raft.Freshness,
         keys.LockDelays,
+        keys.Stamps,
+        keys.FirstUse,
+        server.Time,
         server.Options.Datacenter,
         server.Options.Routes.KvValueBytesMax,
         server.Metrics.Rpc);

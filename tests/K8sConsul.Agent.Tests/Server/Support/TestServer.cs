@@ -65,7 +65,8 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
         _dispatcher = new RouteDispatcher(Raft, Gate, _datacenters, authorizers, apiOptions, TestMetrics.New().Rpc);
         var reader = new StateReader(
             Store, new ReadLimits(TimeSpan.FromSeconds(300), TimeSpan.FromSeconds(600)), TimeProvider.System, static longest => longest, () => Raft.Freshness, TestMetrics.New().Rpc);
-        var kv = new KvEndpoints(reader, Raft, new LockDelayTable(TimeProvider.System), requiresListPermission: false);
+        var stamps = new KvStamps(Store, TimeProvider.System);
+        var kv = new KvEndpoints(reader, Raft, new LockDelayTable(TimeProvider.System), stamps, requiresListPermission: false);
         Api = new ServerApi(_dispatcher, new ApiRouter(
         [
             new ApiRoute(

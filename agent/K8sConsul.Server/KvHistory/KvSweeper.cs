@@ -1,0 +1,77 @@
+using K8sConsul.Server.Clocks;
+using K8sConsul.Server.Consensus;
+using K8sConsul.State;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Watching;
+
+namespace K8sConsul.Server.KvHistory;
+
+/// <summary>The leader's one duty for history and expiry. Whenever something is due, it proposes a sweep with the confirmed time.</summary>
+internal sealed class KvSweeper(StateStore store, ICommandLog log, ClockGuard clock, TimeProvider time)
+{
+    /// <summary>Bounds for how long one command holds up the others.</summary>
+    public const int StepsMax = 1000;
+
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Nobody could renew a key without a leader, or while the key was only in a snapshot. Its owner gets this long.</summary>
+    public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            int restores = store.Current.Restores;
+            if (store.Current.HasKvDeadlines)
+            {
+                await Task.Delay(Grace, time, cancellationToken).ConfigureAwait(false);
+            }
+
+            while (await WaitForUseAsync(restores, cancellationToken).ConfigureAwait(false))
+            {
+                // The interval runs during the sweep, which waits for a second if a voter is silent.
+                Task interval = Task.Delay(Interval, time, cancellationToken);
+                await SweepAsync(restores, cancellationToken).ConfigureAwait(false);
+                await interval.ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Waits, without a timer, for as long as there is neither a rule nor a deadline.</summary>
+    /// <returns>False once the state was restored.</returns>
+    private async Task<bool> WaitForUseAsync(int restores, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            using var watches = new WatchSet();
+            store.Current.WatchRestore(watches);
+            if (store.Current.Restores != restores)
+            {
+                return false;
+            }
+
+            if (store.Current.NeedsKvSweeps(watches))
+            {
+                return true;
+            }
+
+            await watches.Signalled.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task SweepAsync(int restores, CancellationToken cancellationToken)
+    {
+        if (!store.Current.IsKvSweepDue(time.GetUtcNow()))
+        {
+            return;
+        }
+
+        DateTimeOffset now = await clock.ConfirmedTimeAsync(cancellationToken).ConfigureAwait(false);
+        bool isDone = now == DateTimeOffset.MinValue;
+        while (!isDone && store.Current.Restores == restores && store.Current.IsKvSweepDue(now))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            isDone = (await log.ApplyAsync(new KvSweepCommand(now, StepsMax)).ConfigureAwait(false)).Result.Succeeded;
+        }
+    }
+}
