@@ -127,6 +127,28 @@ public sealed class ExportTests
     }
 
     [Fact]
+    public void History_and_deadlines_are_losses_and_their_keys_stay()
+    {
+        StateArchive export = Export(
+            "deny",
+            "2 {'Key':'app/k'}",
+            "206 {'Prefix':'app/','Versions':10}",
+            "206 {'Prefix':'app/tmp/','Versions':0}",
+            "209 {'Key':'app/k','Value':'former'}",
+            "210 {'Key':'app/k'}",
+            "210 {'Key':'other'}",
+            "16 {'Key':'format-version.10'}");
+
+        Assert.Equal(CommandType.Kv, Assert.Single(export.Records).Type);
+        Assert.Equal(
+            [
+                "Loss: deadlines of keys: Consul 1.8.7 cannot store it, so the keys with a TTL become permanent",
+                "Loss: history of keys: Consul 1.8.7 cannot store it, so the versions below \"app/\" are lost",
+            ],
+            _findings.Lines);
+    }
+
+    [Fact]
     public void Inherited_protocols_and_failover_targets_get_their_older_form()
     {
         Fields[] entries = [.. Export(

@@ -38,6 +38,8 @@ public sealed class Inventory
         HashiCorpTypes.PeeringTrustBundle or HashiCorpTypes.PeeringSecrets => new("trust bundles and secrets of peerings", string.Empty),
         HashiCorpTypes.Resource => new("resources of the v2 API", string.Empty),
         CommandType.ExportedServices => new(ItemId.ConfigEntry, "exported-services/default"),
+        CommandType.KvRetention or CommandType.KvVersion => new("history of keys", string.Empty),
+        CommandType.KvDeadline => new("deadlines of keys", string.Empty),
         _ => new(string.Create(CultureInfo.InvariantCulture, $"records of unknown type {(int)type}"), string.Empty),
     };
 

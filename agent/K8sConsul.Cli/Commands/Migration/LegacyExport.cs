@@ -84,6 +84,16 @@ internal sealed class LegacyExport(StateArchive source, DatacenterSettings setti
             case CommandType.Peering:
                 findings.Add(Severity.Loss, new ItemId(ItemId.Peering, record.Decode().Text("Name")), Absent);
                 return [];
+            case CommandType.KvRetention:
+                ReportHistory(record.Decode());
+                return [];
+            case CommandType.KvVersion:
+                // It belongs to a rule, which is reported.
+                return [];
+            case CommandType.KvDeadline:
+                // One finding for all, so that its ID stays the same while keys come and go.
+                findings.Add(Severity.Loss, Inventory.IdOfOther(record.Type), $"{Absent}, so the keys with a TTL become permanent");
+                return [];
             case var type when ItemId.FormOf(type) is (string kind, string nameField):
                 Fields fields = record.Decode();
                 return ConvertItem(new ItemId(kind, fields.Text(nameField)), fields) ? [StateRecord.Of(type, fields)] : [];
@@ -92,6 +102,16 @@ internal sealed class LegacyExport(StateArchive source, DatacenterSettings setti
             default:
                 findings.Add(Severity.Loss, Inventory.IdOfOther(record.Type), Absent);
                 return [];
+        }
+    }
+
+    private void ReportHistory(Fields rule)
+    {
+        // A rule without versions only excludes its keys from another rule.
+        if (rule.Has("Versions"))
+        {
+            string prefix = GoText.Quote(rule.Text("Prefix"));
+            findings.Add(Severity.Loss, Inventory.IdOfOther(CommandType.KvRetention), $"{Absent}, so the versions below {prefix} are lost");
         }
     }
 

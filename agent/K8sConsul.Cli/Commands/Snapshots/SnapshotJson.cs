@@ -48,7 +48,7 @@ internal static class SnapshotJson
             return;
         }
 
-        WriteValue(json, ref reader, binaryField: type == CommandType.Kv ? "Value" : "Hash", depth: 0);
+        WriteValue(json, ref reader, binaryField: type is CommandType.Kv or CommandType.KvVersion ? "Value" : "Hash", depth: 0);
     }
 
     /// <param name="binaryField">The format does not tell bytes from text. This top-level field is base64 even if it is UTF-8.</param>
