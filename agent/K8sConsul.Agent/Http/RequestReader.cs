@@ -29,14 +29,22 @@ internal static class RequestReader
             : fallback;
     }
 
-    public static IReadOnlyDictionary<string, string> Headers(IHttpRequestFeature request)
+    public static IReadOnlyDictionary<string, string> Headers(IHttpRequestFeature request, string path, ApiQuery query)
     {
         Dictionary<string, string>? found = null;
         Take(request.Headers.CacheControl, "cache-control", ref found);
         Take(request.Headers.Accept, "accept", ref found);
         Take(request.Headers["X-Forwarded-For"], "x-forwarded-for", ref found);
+        if (RelayedGzip.IsOffered(path, query) && AcceptsGzip(request))
+        {
+            Take(RelayedGzip.Gzip, RelayedGzip.RequestHeader, ref found);
+        }
+
         return found ?? None;
     }
+
+    public static bool AcceptsGzip(IHttpRequestFeature request) =>
+        request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.OrdinalIgnoreCase);
 
     private static readonly IReadOnlyDictionary<string, string> None = new Dictionary<string, string>(StringComparer.Ordinal);
 

@@ -82,7 +82,7 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
         ReadOnlyMemory<byte> bytes = response.Body;
         IHeaderDictionary headers = context.GetRequiredFeature<IHttpResponseFeature>().Headers;
         var body = context.GetRequiredFeature<IHttpResponseBodyFeature>();
-        bool compresses = bytes.Length >= GzipBytesMin && AcceptsGzip(context.GetRequiredFeature<IHttpRequestFeature>());
+        bool compresses = bytes.Length >= GzipBytesMin && MayCompress(context.GetRequiredFeature<IHttpRequestFeature>(), response);
         if (compresses && response.Shared is { } shared)
         {
             headers.ContentEncoding = "gzip";
@@ -109,8 +109,8 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
         }
     }
 
-    private static bool AcceptsGzip(IHttpRequestFeature request) =>
-        request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.OrdinalIgnoreCase);
+    private static bool MayCompress(IHttpRequestFeature request, ApiResponse response) =>
+        RequestReader.AcceptsGzip(request) && !RelayedGzip.IsCompressed(response);
 
     private async Task WriteEndlessAsync(IFeatureCollection context, ApiResponse response)
     {
@@ -136,7 +136,7 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
         CancellationToken gone = context.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
 
         // A stream that is not JSON is a snapshot, which is compressed already.
-        bool compresses = AcceptsGzip(request) && (response.Stream is null || response.ContentType == ApiResponse.JsonType);
+        bool compresses = MayCompress(request, response) && (response.Stream is null || response.ContentType == ApiResponse.JsonType);
         ResponseTransfer transfer;
         try
         {

@@ -35,7 +35,7 @@ internal sealed class RpcResponses(MemoryBudget budget)
     /// <param name="pieceOf">Makes each further message.</param>
     public async ValueTask SendAsync<T>(
         ApiResponse response,
-        string method,
+        ApiCall call,
         IServerStreamWriter<T> output,
         Func<ApiReply, T> headOf,
         Func<ByteString, T> pieceOf,
@@ -52,7 +52,7 @@ internal sealed class RpcResponses(MemoryBudget budget)
         ResponseTransfer transfer;
         try
         {
-            transfer = await ResponseTransfer.AdmitAsync(budget, response, method, compresses: false, cancellationToken).ConfigureAwait(false);
+            transfer = await AdmitAsync(response, call, cancellationToken).ConfigureAwait(false);
         }
         catch (ApiRefusedException refused)
         {
@@ -89,5 +89,26 @@ internal sealed class RpcResponses(MemoryBudget budget)
         {
             transfer.Dispose();
         }
+    }
+
+    /// <summary>Compresses only a body that is shared, and that would be sent in pieces anyway. See <see cref="RelayedGzip"/>.</summary>
+    private async ValueTask<ResponseTransfer> AdmitAsync(ApiResponse response, ApiCall call, CancellationToken cancellationToken)
+    {
+        if (response.Shared is not null
+            && call.Headers.Any(static header => header is { Name: RelayedGzip.RequestHeader, Value: RelayedGzip.Gzip })
+            && !response.TryGetBody(ResponseTransfer.OnePieceBytesMax, out _))
+        {
+            ResponseTransfer compressed = await ResponseTransfer
+                .AdmitAsync(budget, response, call.Method, compresses: true, cancellationToken).ConfigureAwait(false);
+            if (compressed.IsShared)
+            {
+                response.WithHeader(RelayedGzip.ResponseHeader, RelayedGzip.Gzip);
+                return compressed;
+            }
+
+            compressed.Dispose();
+        }
+
+        return await ResponseTransfer.AdmitAsync(budget, response, call.Method, compresses: false, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -42,6 +42,9 @@ public sealed class ResponseTransfer : IDisposable
         _compresses = compresses;
     }
 
+    /// <summary>Whether it sends a body that was encoded, and perhaps compressed, for other transfers too.</summary>
+    public bool IsShared => _shared is not null;
+
     /// <summary>The number of bytes that will be sent, if it is known in advance.</summary>
     public long? Length => _shared?.Length ?? (!_compresses && _response.IsComplete ? _response.Body.Length : null);
 

@@ -1,3 +1,5 @@
+using System.IO.Compression;
+using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
@@ -59,6 +61,33 @@ public sealed class LargeForwardingTests
         }
 
         await Eventually.TrueAsync(() => server.Memory.Reads.UsedBytes == 0, "all memory is given back");
+    }
+
+    [Theory]
+    [InlineData(200_000, true, false)]
+    [InlineData(2_000_000, false, false)]
+    [InlineData(2_000_000, true, true)]
+    [InlineData(30_000_000, true, false)]
+    public async Task A_server_compresses_for_an_agent_only_a_large_body_that_it_can_share(int bytes, bool asks, bool isCompressed)
+    {
+        byte[] body = RandomNumberGenerator.GetBytes(bytes);
+        var shared = new SharedResponse(() => new ApiResponse { FixedBody = body });
+        await using TestServer server = await TestServer.AloneAsync("dc1");
+        server.Serve(new([new("/v1/kv/", new ApiOperation("GET", ApiScope.Read, Permission.Open, (_, _) => new(shared.NewResponse())))]));
+        ApiCall call = ApiWire.ToCall(TestServer.Request("GET", "/v1/kv/", "index=1"), toLeader: false);
+        call.Headers.Add(new Pair { Name = RelayedGzip.RequestHeader, Value = asks ? RelayedGzip.Gzip : "br" });
+
+        using ApiResponse response = await server.Forwarder
+            .SendAsync(server.Address, ApiWire.FromCall(call), toLeader: false, streamed: false, Stop);
+        using var received = new MemoryStream();
+        await response.WriteBodyAsync(received, Stop);
+
+        Assert.Equal(isCompressed, RelayedGzip.IsCompressed(response));
+        received.Position = 0;
+        await using Stream plain = isCompressed ? new GZipStream(received, CompressionMode.Decompress) : received;
+        byte[] arrived = new byte[bytes + 1];
+        Assert.Equal(bytes, await plain.ReadAtLeastAsync(arrived, arrived.Length, throwOnEndOfStream: false, Stop));
+        Assert.True(arrived.AsSpan(0, bytes).SequenceEqual(body));
     }
 
     [Fact]
