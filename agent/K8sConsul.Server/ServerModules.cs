@@ -9,6 +9,8 @@ using K8sConsul.Server.Coordinates;
 using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.ExternalChecks;
 using K8sConsul.Server.Kv;
+using K8sConsul.Server.KvChanges;
+using K8sConsul.Server.KvHistory;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Overview;
@@ -51,6 +53,8 @@ public static class ServerModules
         modules.Add((server, cluster) => new AclModule(server, cluster));
         modules.Add((server, cluster) => new SessionModule(server));
         modules.Add((server, cluster) => new KvModule(server, cluster.Raft));
+        modules.Add((server, cluster) => new KvHistoryModule(server, modules.Get<KvModule>()));
+        modules.Add((server, cluster) => new KvChangeModule(server, cluster));
         modules.Add((server, cluster) => new ExternalCheckModule(server));
         modules.Add((server, cluster) => new CatalogModule(server, cluster.WideArea, cluster.Gossip, modules.Get<ExternalCheckModule>()));
         modules.Add((server, cluster) => new TxnModule(server, cluster, modules.Get<KvModule>(), modules.Get<CatalogModule>()));

@@ -313,7 +313,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
         TimeSpan timeout = config.Limits.RpcClientTimeout;
         return timeout <= TimeSpan.Zero ? null
-            : request.Query.Has("index") ? timeout + (config.Queries.MaxQueryTime * 17 / 16)
+            : request.MayBlock ? timeout + (config.Queries.MaxQueryTime * 17 / 16)
             : timeout;
     }
 

@@ -79,6 +79,17 @@ public sealed class StateReader(
             : ReadOnce(request, options, read);
     }
 
+    /// <summary>Runs a read that may visit a whole table, when its turn has come.</summary>
+    internal ValueTask<ApiResponse> ScanAsync(ApiRequest request, Func<ApiResponse> read, CancellationToken cancellationToken) =>
+        _scans.RunAsync(request, read, cancellationToken);
+
+    /// <summary>How long a blocking query waits, including its jitter.</summary>
+    internal TimeSpan WaitOf(in ReadOptions options)
+    {
+        TimeSpan wait = limits.WaitOf(options);
+        return wait + jitter(wait / JitterFraction);
+    }
+
     private ValueTask<ApiResponse> ScanAsync<T>(
         ApiRequest request, ReadOptions options, StateRead<T> read, CancellationToken cancellationToken) =>
         _scans.RunAsync(request, () => ReadOnce(request, options, read), cancellationToken);
@@ -96,8 +107,7 @@ public sealed class StateReader(
     private async ValueTask<ApiResponse> BlockAsync<T>(
         ApiRequest request, ReadOptions options, StateRead<T> read, CancellationToken cancellationToken)
     {
-        TimeSpan wait = limits.WaitOf(options);
-        TimeSpan deadlineIn = wait + jitter(wait / JitterFraction);
+        TimeSpan deadlineIn = WaitOf(options);
         long started = time.GetTimestamp();
 
         // A peer's rights come from the state, so they are not known before the query runs.

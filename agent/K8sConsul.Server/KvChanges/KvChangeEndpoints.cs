@@ -1,0 +1,85 @@
+using K8sConsul.Acl;
+using K8sConsul.Api;
+using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Kv;
+using K8sConsul.Server.Reading;
+using K8sConsul.Server.Telemetry;
+using K8sConsul.State;
+
+namespace K8sConsul.Server.KvChanges;
+
+/// <summary><c>/v1/kv-changes/:prefix</c> and <c>/v1/kv-list/:prefix</c></summary>
+internal sealed class KvChangeEndpoints(
+    StateReader reader, KvFeed feed, CursorScopes scopes, IConsistencyGate gate, RpcMetrics metrics, bool requiresListPermission)
+{
+    /// <summary>GET: what has changed since a cursor, or the next page of a first copy. With <c>?wait</c>, it waits for a change.</summary>
+    public async ValueTask<ApiResponse> ChangesAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        Authorizer rights = Begin(request);
+        ReadOptions options = ReadOptions.Parse(request);
+        UInt128 scope = scopes.Of(rights, request.Argument);
+        KvCursor? since = KvCursor.Parse(request.Query["since"], scope, request.Argument);
+        var query = new KvChangeQuery(request.Argument, scope, since, PageLimit.Parse(request), request.Pretty);
+        await CatchUpAsync(request, since?.Index ?? 0, cancellationToken).ConfigureAwait(false);
+        if (since is not { Position: null } complete)
+        {
+            return await reader.ScanAsync(request, ReadNow, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (!request.MayBlock || options.Wait <= TimeSpan.Zero)
+        {
+            return ReadNow();
+        }
+
+        KvFeedResult result = await feed.WaitAsync(query, rights, reader.WaitOf(options), cancellationToken).ConfigureAwait(false);
+        return feed.Respond(request, result, options with { MinIndex = complete.Index });
+
+        ApiResponse ReadNow() => feed.Respond(request, feed.Read(query, rights), options);
+    }
+
+    /// <summary>GET: one page of names and entries. With <c>?index</c>, it first waits for a change under the prefix.</summary>
+    public async ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        Authorizer rights = Begin(request);
+        ReadOptions options = ReadOptions.Parse(request);
+        string prefix = request.Argument;
+        var page = new KvPage(prefix, request.Query["separator"], PageLimit.Parse(request), hasEntries: !request.Query.Has("keys"));
+        if (options.MinIndex > 0)
+        {
+            var since = new KvCursor(options.MinIndex, Position: null);
+            var query = new KvChangeQuery(prefix, scopes.Of(rights, prefix), since, Limit: 1, Pretty: false);
+            await CatchUpAsync(request, since.Index, cancellationToken).ConfigureAwait(false);
+            await feed.WaitAsync(query, rights, reader.WaitOf(options), cancellationToken).ConfigureAwait(false);
+        }
+
+        return await reader.ScanAsync(request, ReadPage, cancellationToken).ConfigureAwait(false);
+
+        ApiResponse ReadPage()
+        {
+            (StateSnapshot state, ReadFreshness now) = reader.TakeState();
+            page.Fill(state, rights, request.Query["after"]);
+            ReadMeta meta = StateReader.Meta(state, state.AppliedIndex, options, tellConsistency: false, now);
+            return ApiResponse.Json(request, page.Write).WithMeta(meta with { IsFilteredByAcls = page.IsFilteredByAcls });
+        }
+    }
+
+    /// <returns>The caller's rights, by which the response is filtered.</returns>
+    private Authorizer Begin(ApiRequest request)
+    {
+        if (requiresListPermission)
+        {
+            request.Authorizer.Demand(AclAccess.List, AclResource.Key, request.Argument);
+        }
+
+        metrics.Query.Increment();
+        return request.Authorizer;
+    }
+
+    /// <summary>
+    /// A caller never gets older data than it has, even with <c>?stale</c>. If the index is still ahead afterwards, this log has never
+    /// had it, and the caller starts anew.
+    /// </summary>
+    private ValueTask CatchUpAsync(ApiRequest request, ulong index, CancellationToken cancellationToken) =>
+        index > reader.Current.AppliedIndex ? gate.EnterReadAsync(request, options: default, cancellationToken) : ValueTask.CompletedTask;
+}
