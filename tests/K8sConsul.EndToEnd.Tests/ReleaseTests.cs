@@ -65,13 +65,14 @@ public sealed class ReleaseTests
         using var shell = new Shell(AgentProcess.Program, new() { ["RELEASE"] = Folder });
         string components = await RunAsync(shell, unpack + """
 
-            for name in $(jq -r '.components[] | "\(.name)-\(.version)"' sbom.cdx.json); do
+            for name in $(jq -r '.components[] | "\(.name)-\(.version)" | gsub("/"; "-")' sbom.cdx.json); do
               grep -qi copyright "licenses/$name"/[Ll][Ii][Cc]*
               echo "$name"
             done
             """);
         Assert.Contains(component, components);
         Assert.Contains("preact-", components);
+        Assert.Contains("@codemirror-view-", components);
         Assert.DoesNotContain("Analyzer", components);
         Assert.All(
             Directory.GetFiles(shell.Directory, "*.md", SearchOption.AllDirectories),
