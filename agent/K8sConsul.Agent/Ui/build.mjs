@@ -8,12 +8,13 @@ await build({
     { in: 'src/first.ts', out: 'first' },
     { in: 'src/main.tsx', out: 'page' },
     { in: 'src/yaml.ts', out: 'yaml' },
+    { in: 'src/editor/editor.ts', out: 'editor' },
     { in: 'src/style.css', out: 'page' },
   ],
   // These stay files of their own, which the page imports.
   plugins: [{
     name: 'separate',
-    setup: (build) => build.onResolve({ filter: /\/(first|yaml)\.js$/ }, ({ path }) => ({ path: `./${basename(path)}`, external: true })),
+    setup: (build) => build.onResolve({ filter: /\/(first|yaml|editor)\.js$/ }, ({ path }) => ({ path: `./${basename(path)}`, external: true })),
   }],
   outdir: 'dist',
   bundle: true,

@@ -32,7 +32,7 @@ let lastWriteAt = -Infinity;
 const writeListeners = new Set<(warnings: string[]) => void>();
 
 export interface CallOptions {
-  body?: string | undefined;
+  body?: BodyInit | undefined;
   signal?: AbortSignal | undefined;
   /** Of another token than the one that is logged in. */
   token?: string | undefined;
@@ -61,7 +61,7 @@ export async function call(method: string, path: string, options: CallOptions = 
 /** The JSON of a response. The flags of keys become strings, because a JavaScript number holds only 53 of their 64 bits. */
 export async function bodyOf<T>(path: string, response: Response): Promise<T> {
   // The pattern cannot match within a string, where quotes are escaped.
-  return path.startsWith('/v1/kv/')
+  return path.startsWith('/v1/kv')
     ? (JSON.parse((await response.text()).replace(/"Flags":\s*(\d+)/g, '"Flags":"$1"')) as T)
     : ((await response.json()) as T);
 }
@@ -88,9 +88,10 @@ export async function readForDisplay<T>(path: string, signal?: AbortSignal): Pro
   return { hasHidden: hasHiddenResults(response), ...(response.status !== 404 && { data: await bodyOf<T>(path, response) }) };
 }
 
-/** A write, and what it answers. */
+/** A write, and what it answers. Text and bytes are sent as they are, and any other body as JSON. */
 export async function write<T>(method: string, path: string, body?: unknown): Promise<T> {
-  const response = await call(method, path, { body: typeof body === 'string' ? body : body === undefined ? undefined : JSON.stringify(body) });
+  const isRaw = body === undefined || typeof body === 'string' || body instanceof Uint8Array;
+  const response = await call(method, path, { body: isRaw ? (body as BodyInit | undefined) : JSON.stringify(body) });
   if (response.status === 404) {
     throw new ApiError(404, (await response.text()).trim() || 'It no longer exists.');
   }
@@ -113,10 +114,13 @@ export function apiPath(datacenter: string, parts: readonly string[], query: Rec
   return `/v1/${parts.map(encodeURIComponent).join('/')}?${search}`;
 }
 
+/** Only older releases respond 404 to a route other than `kv`. */
+type KeyRoute = 'kv' | 'kv-list' | 'kv-history' | 'kv-ttl';
+
 /** A key's slashes stay as they are. */
-export function keyPath(datacenter: string, key: string, query: Record<string, string> = {}): string {
+export function keyPath(datacenter: string, key: string, query: Record<string, string> = {}, route: KeyRoute = 'kv'): string {
   const search = new URLSearchParams({ dc: datacenter, ...query });
-  return `/v1/kv/${encodeURIComponent(key).replaceAll('%2F', '/')}?${search}`;
+  return `/v1/${route}/${encodeURIComponent(key).replaceAll('%2F', '/')}?${search}`;
 }
 
 export function toApiError(failure: unknown): ApiError {

@@ -56,7 +56,7 @@ interface Early {
 const early = new Map<string, Early>();
 
 /** Asks the agent. The first who asks for what is on its way already gets that answer. */
-export function send(method: string, path: string, token: string | undefined, body: string | undefined, signal: AbortSignal | undefined): Promise<Response> {
+export function send(method: string, path: string, token: string | undefined, body: BodyInit | undefined, signal: AbortSignal | undefined): Promise<Response> {
   const known = early.get(path);
   if (method === 'GET' && known && known.token === token) {
     early.delete(path);

@@ -1,5 +1,5 @@
 // A textarea reports every line ending as LF. These functions carry an edit over to the text as it is stored.
-const lineEnding = /\r\n|\r|\n/g;
+export const lineEnding = /\r\n|\r|\n/g;
 
 export function toLineFeeds(text: string): string {
   return text.replace(lineEnding, '\n');
@@ -7,6 +7,10 @@ export function toLineFeeds(text: string): string {
 
 export function firstLineEnding(text: string): string | undefined {
   return text.match(lineEnding)?.[0];
+}
+
+export function hasMixedLineEndings(text: string): boolean {
+  return new Set(text.match(lineEnding)).size > 1;
 }
 
 /** `edited` has LF only. Line endings before and after the changed range stay those of `stored`; those within it become `inserted`. */

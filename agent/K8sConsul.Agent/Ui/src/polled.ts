@@ -6,9 +6,9 @@ import { nothing, pause, pollMs, untilVisible, type Live } from './live';
 /** Returns undefined if there is no such thing. */
 type Load<T> = (signal: AbortSignal) => Promise<T | undefined>;
 
-/** Calls `load` every few seconds until `key` changes. The key null reads nothing. */
-export function usePolled<T>(key: string | null, load: Load<T>): Live<T> {
-  return useLoads(key, load, () => false);
+/** Calls `load` every few seconds until `key` changes. The key null reads nothing. A new `revision` calls it at once. */
+export function usePolled<T>(key: string | null, load: Load<T>, revision = 0): Live<T> {
+  return useLoads(key, load, () => false, revision);
 }
 
 /** For a read that is too costly to repeat. It is repeated only until it succeeds. */
@@ -16,7 +16,7 @@ export function useReadOnce<T>(key: string | null, load: Load<T>): Live<T> {
   return useLoads(key, load, (live) => !live.error);
 }
 
-function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) => boolean): Live<T> {
+function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) => boolean, revision = 0): Live<T> {
   const [state, setState] = useState<{ key: string | null; live: Live<T> }>({ key, live: nothing });
   useEffect(() => {
     const end = new AbortController();
@@ -34,7 +34,7 @@ function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) 
     }
 
     return () => end.abort();
-  }, [key]);
+  }, [key, revision]);
   return state.key === key ? state.live : nothing;
 }
 

@@ -1,7 +1,7 @@
 // Whether a key's value is valid in its format.
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { messageOf } from './api';
-import type { Format } from './parts/ValueField';
+import type { Format } from './formats';
 import { jsonProblem } from './values';
 
 export interface ValueCheck {
@@ -18,7 +18,7 @@ export interface ValueCheck {
 export function useValueCheck(text: string, format: Format): ValueCheck {
   const [warning, setWarning] = useState<{ text: string; problem: string }>();
   const hasWarned = format === 'yaml' && warning?.text === text;
-  const invalidJson = format === 'json' ? jsonProblem(text) : '';
+  const invalidJson = useMemo(() => (format === 'json' ? jsonProblem(text) : ''), [text, format]);
   const confirm = async () => {
     const problem = format === 'yaml' && !hasWarned ? await checkYaml(text) : '';
     if (problem) {

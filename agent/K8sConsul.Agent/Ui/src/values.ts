@@ -1,6 +1,12 @@
 // Values of keys are bytes. The page edits those that are text.
-export function decodeValue(base64: string | null): Uint8Array {
-  return Uint8Array.from(atob(base64 ?? ''), (char) => char.charCodeAt(0));
+export function decodeValue(base64: string | null): Uint8Array<ArrayBuffer> {
+  const characters = atob(base64 ?? '');
+  const bytes = new Uint8Array(characters.length);
+  for (let at = 0; at < bytes.length; at++) {
+    bytes[at] = characters.charCodeAt(at);
+  }
+
+  return bytes;
 }
 
 /** Null when the bytes are not UTF-8 text. */
@@ -23,9 +29,10 @@ export function jsonProblem(text: string): string {
   }
 }
 
-/** Whether a value looks as if its owner wants it to stay JSON. */
-export function isJsonDocument(text: string): boolean {
-  return /^\s*[{[]/.test(text) && jsonProblem(text) === '';
+/** For a difference: the value's text, or else all its bytes in hexadecimal. */
+export function displayText(base64: string | null): string {
+  const bytes = decodeValue(base64);
+  return textOf(bytes) ?? `(not text)\n${hexDump(bytes, bytes.length)}`;
 }
 
 export function hexDump(bytes: Uint8Array, most: number): string {

@@ -1,15 +1,6 @@
+import { formatTitles, type Format } from '../formats';
 import { indentJson } from '../indentJson';
-import type { Syntax } from './Highlighted';
-import { TextArea } from './TextArea';
-
-export type Format = 'text' | Syntax;
-
-const formats: Record<Format, string> = { text: 'Text', json: 'JSON', yaml: 'YAML', hcl: 'HCL' };
-
-/** The format that the ending of a key's name suggests. */
-export function formatOfName(name: string): Format {
-  return /\.ya?ml$/i.test(name) ? 'yaml' : /\.(hcl|tf|nomad)$/i.test(name) ? 'hcl' : 'text';
-}
+import { CodeEditor } from './CodeEditor';
 
 interface Props {
   text: string;
@@ -25,24 +16,16 @@ export function ValueField({ text, format, problem, onText, onFormat }: Props) {
   return (
     <>
       <div class="fieldhead">
-        <label for="value">Value</label>
+        <b>Value</b>
         <select aria-label="Format" value={format} onChange={(event) => onFormat(event.currentTarget.value as Format)}>
-          {Object.entries(formats).map(([name, title]) => <option key={name} value={name}>{title}</option>)}
+          {Object.entries(formatTitles).map(([name, title]) => <option key={name} value={name}>{title}</option>)}
         </select>
         {format === 'json' && (
           <button type="button" disabled={problem !== ''} onClick={() => onText(indentJson(text))}>Indent</button>
         )}
       </div>
-      <TextArea
-        id="value"
-        rows={14}
-        aria-invalid={problem !== ''}
-        aria-describedby="value-problem"
-        text={text}
-        syntax={format === 'text' ? undefined : format}
-        onText={onText}
-      />
-      <p id="value-problem" class="problem" role={problem && format === 'yaml' ? 'alert' : undefined}>{problem}</p>
+      <CodeEditor label="Value" text={text} format={format} problem={problem} onText={onText} />
+      <p class="problem" role={problem && format === 'yaml' ? 'alert' : undefined}>{problem}</p>
     </>
   );
 }

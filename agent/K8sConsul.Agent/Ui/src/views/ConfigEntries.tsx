@@ -2,7 +2,7 @@
 import { apiPath } from '../api';
 import { useLive } from '../live';
 import { count } from '../model';
-import { JsonBlock } from '../parts/Highlighted';
+import { JsonBlock } from '../parts/JsonBlock';
 import { emptyText, Loaded, Notice } from '../parts/Notices';
 import { Rows } from '../parts/Rows';
 import { Search } from '../parts/Search';

@@ -1,7 +1,8 @@
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { keyPath, messageOf, write } from '../api';
+import { formatOf, type Format } from '../formats';
 import { hasAddress, keyAddress } from '../keyAddress';
-import { formatOfName, ValueField, type Format } from '../parts/ValueField';
+import { ValueField } from '../parts/ValueField';
 import { navigate } from '../router';
 import { useUnsavedEdit } from '../unsaved';
 import { useValueCheck } from '../valueCheck';
@@ -13,7 +14,7 @@ export function KeyCreator({ datacenter, folder }: { datacenter: string; folder:
   const [chosenFormat, setFormat] = useState<Format>();
   const [error, setError] = useState('');
   const isFolder = name.endsWith('/');
-  const format = isFolder ? 'text' : chosenFormat ?? formatOfName(name);
+  const format = useMemo(() => (isFolder ? 'text' : chosenFormat ?? formatOf(name, text)), [chosenFormat, name, text]);
   const check = useValueCheck(text, format);
   useUnsavedEdit(name !== '' || text !== '');
   const create = async () => {

@@ -1,28 +1,32 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { apiPath, keyPath, messageOf, read, write } from '../api';
+import { formatOf } from '../formats';
 import { useLive } from '../live';
 import { numberText, type Entry, type Session } from '../model';
 import { folderOf, keyAddress } from '../keyAddress';
+import { deleteKey, putKey, readExpiry, readTtl } from '../keyWrites';
 import { DangerButton } from '../parts/Dialog';
+import { Difference } from '../parts/Difference';
 import { Facts } from '../parts/Facts';
 import { Notice, Trouble } from '../parts/Notices';
-import { formatOfName, ValueField, type Format } from '../parts/ValueField';
+import { ValueField } from '../parts/ValueField';
+import { usePolled } from '../polled';
 import { navigate, to } from '../router';
 import { useUnsavedEdit } from '../unsaved';
 import { useValueCheck } from '../valueCheck';
-import { decodeValue, hexDump, isJsonDocument, textOf } from '../values';
+import { decodeValue, displayText, hexDump, textOf } from '../values';
 import { KeyCopy } from './KeyCopy';
-import { KeyPath } from './KeyPath';
+import { SaveDialog } from './SaveDialog';
 
 const bytesShownMax = 512;
+
+const notSaved = 'Not saved: somebody else has changed this key.';
 
 export function KeyEditor({ datacenter, name }: { datacenter: string; name: string }) {
   const live = useLive<Entry[]>(keyPath(datacenter, name));
   const now = live.data?.[0];
   return (
     <>
-      <KeyPath datacenter={datacenter} name={name} />
-      <h1>{name.slice(folderOf(name).length)}</h1>
       <Trouble of={live} />
       {now || live.isMissing ? <Editor datacenter={datacenter} name={name} now={now} answer={live.index} /> : !live.error && <p class="empty" aria-busy="true">Loading …</p>}
     </>
@@ -44,17 +48,31 @@ interface EditorProps {
  */
 function Editor({ datacenter, name, now, answer }: EditorProps) {
   const [base, setBase] = useState(now);
-  const [text, setText] = useState(() => textOfEntry(now) ?? '');
-  const [format, setFormat] = useState<Format>(() => (isJsonDocument(textOfEntry(now) ?? '') ? 'json' : formatOfName(name)));
+  // Decoding a large value takes too long to repeat it for each keystroke.
+  const baseText = useMemo(() => textOfEntry(base) ?? '', [base]);
+  const bytes = useMemo(() => decodeValue(now?.Value ?? null), [now]);
+  const isBinary = useMemo(() => textOf(bytes) === null, [bytes]);
+  const [text, setText] = useState(baseText);
+  const [format, setFormat] = useState(() => formatOf(name, baseText));
+  const [isReviewing, setReviewing] = useState(false);
   const [message, setMessage] = useState('');
   const [error, setError] = useState('');
-  const isEdited = text !== (textOfEntry(base) ?? '');
+  const isEdited = text !== baseText;
   useUnsavedEdit(isEdited);
   const check = useValueCheck(text, format);
   // What was there before an own save is no news, although it shows a moment longer.
   const [replaced, setReplaced] = useState(-1);
   const isOutdated = answer !== replaced && now?.ModifyIndex !== base?.ModifyIndex;
   const isSameValue = now !== undefined && (now.Value ?? '') === (base?.Value ?? '');
+  const hasConflict = isOutdated && isEdited && !isSameValue;
+
+  // A renewal wakes no blocking query, so the deadline is polled.
+  const expiry = usePolled(now ? name : null, (signal) => readExpiry(datacenter, name, signal), now?.ModifyIndex);
+  // A key that expires during the edit must come back with its TTL.
+  const lastTtl = useRef<string | undefined>(undefined);
+  if (expiry.data || (expiry.isMissing && !isEdited)) {
+    lastTtl.current = expiry.data?.TTL;
+  }
 
   const take = (entry: Entry | undefined) => {
     setBase(entry);
@@ -69,26 +87,31 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
     }
   }, [isOutdated, isEdited, isSameValue, now]);
 
-  const save = async () => {
-    setError('');
+  const review = async () => {
+    setError(hasConflict ? notSaved : '');
     setMessage('');
-    if (!(await check.confirm())) {
-      return;
+    if (!hasConflict) {
+      // The dialog shows what the check has found.
+      await check.confirm();
+      setReviewing(true);
     }
-
+  };
+  const save = async () => {
     try {
-      const query = { cas: String(base?.ModifyIndex ?? 0), flags: base?.Flags ?? '0' };
-      if (await write<boolean>('PUT', keyPath(datacenter, name, query), text)) {
+      const TTL = base ? await readTtl(datacenter, name) : lastTtl.current;
+      if (await putKey(datacenter, { Key: name, Index: base?.ModifyIndex ?? 0, Flags: base?.Flags ?? '0', TTL }, text)) {
         const saved = (await read<Entry[]>(keyPath(datacenter, name)))?.[0];
         setReplaced(answer);
         // Another value is of a later write by somebody else, and must show as a conflict.
         setBase(textOfEntry(saved) === text ? saved : base);
         setMessage('Saved.');
       } else {
-        setError('Not saved: somebody else has changed this key.');
+        setError(notSaved);
       }
     } catch (failure) {
       setError(messageOf(failure));
+    } finally {
+      setReviewing(false);
     }
   };
 
@@ -96,8 +119,7 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
     return <p class="empty">There is no such key. <a href={keyAddress(datacenter, 'create', folderOf(name))}>Create one</a></p>;
   }
 
-  const bytes = decodeValue(now?.Value ?? null);
-  const isText = !now || isEdited || textOf(bytes) !== null;
+  const isText = isEdited || !isBinary;
   const keyActions = now && (
     <>
       <KeyCopy datacenter={datacenter} entry={now} isEdited={isEdited} />
@@ -106,10 +128,10 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
   );
   return (
     <>
-      {isOutdated && isEdited && !isSameValue && (
+      {hasConflict && (
         <div class="notice warning" role="alert">
           <h2>{now ? 'Somebody else has changed this key' : 'Somebody else has deleted this key'}</h2>
-          {now && <pre tabindex={0} aria-label="The value that is there now">{textOfEntry(now) ?? hexDump(bytes, bytesShownMax)}</pre>}
+          {now && <TheirChange name={name} base={base} now={now} />}
           <div class="actions">
             <button type="button" onClick={() => { setError(''); take(now); }}>{now ? 'Use this value' : 'Discard my edit'}</button>
             <button type="button" onClick={() => { setError(''); setBase(now); }}>Go on with mine</button>
@@ -122,7 +144,7 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
           class="form"
           onSubmit={(event) => {
             event.preventDefault();
-            void save();
+            void review();
           }}
         >
           <ValueField
@@ -135,9 +157,7 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
           {error && <p class="problem" role="alert">{error}</p>}
           <p role="status" class="good">{message}</p>
           <div class="actions">
-            <button type="submit" class="primary" disabled={!isEdited && now !== undefined || check.isRefused}>
-              {check.hasWarned && isEdited ? 'Save anyway' : 'Save'}
-            </button>
+            <button type="submit" class="primary" disabled={!isEdited && now !== undefined || check.isRefused}>Save</button>
             <a class="button" href={keyAddress(datacenter, 'list', folderOf(name))}>{isEdited ? 'Cancel' : 'Back'}</a>
             {keyActions}
           </div>
@@ -149,17 +169,41 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
           <div class="actions">{keyActions}</div>
         </>
       )}
+      {isReviewing && (
+        <SaveDialog
+          name={name}
+          before={displayText(base?.Value ?? null)}
+          after={text}
+          format={format}
+          warning={check.problem}
+          ttl={base ? expiry.data?.TTL : lastTtl.current}
+          save={save}
+          onClose={() => setReviewing(false)}
+        />
+      )}
       {now && (
         <Facts
           of={{
             Key: <code>{name}</code>,
             Size: `${numberText(bytes.length)} bytes`,
             Flags: now.Flags === '0' ? undefined : now.Flags,
+            TTL: expiry.error ? `Unknown: ${expiry.error.message}` : expiry.data?.TTL,
+            Expires: expiry.data && <time dateTime={expiry.data.Deadline}>{new Date(expiry.data.Deadline).toLocaleString()}</time>,
             'Modify index': now.ModifyIndex,
             'Times locked': now.LockIndex || undefined,
           }}
         />
       )}
+    </>
+  );
+}
+
+function TheirChange({ name, base, now }: { name: string; base: Entry | undefined; now: Entry }) {
+  const [before, after] = useMemo(() => [displayText(base?.Value ?? null), displayText(now.Value)] as const, [base, now]);
+  return (
+    <>
+      <p>This is their change. If you go on with your edit, it replaces their value.</p>
+      <Difference name={name} before={before} after={after} />
     </>
   );
 }
@@ -170,7 +214,7 @@ function DeleteKey({ datacenter, name, entry }: { datacenter: string; name: stri
       label="Delete"
       question={`The key ${name} is deleted.`}
       run={async () => {
-        if (!(await write<boolean>('DELETE', keyPath(datacenter, name, { cas: String(entry.ModifyIndex) })))) {
+        if (!(await deleteKey(datacenter, name, entry.ModifyIndex))) {
           throw new Error('Somebody else has changed this key. Review the new value first.');
         }
 

@@ -2,7 +2,7 @@
 import { apiPath } from '../../api';
 import { useLive } from '../../live';
 import { Facts } from '../../parts/Facts';
-import { JsonBlock } from '../../parts/Highlighted';
+import { JsonBlock } from '../../parts/JsonBlock';
 import { Loaded } from '../../parts/Notices';
 import { Table } from '../../parts/Table';
 import { to } from '../../router';

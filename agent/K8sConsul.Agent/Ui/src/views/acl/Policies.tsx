@@ -1,4 +1,4 @@
-import { TextArea } from '../../parts/TextArea';
+import { CodeEditor } from '../../parts/CodeEditor';
 import { AclForm } from './AclForm';
 import { AclList } from './AclList';
 import { DescriptionField } from './DescriptionField';
@@ -39,13 +39,13 @@ export function Policies({ datacenter, id }: { datacenter: string; id: string | 
           </label>
           <DescriptionField text={policy.Description} onText={(Description) => change({ Description })} />
           <div class="field">
-            <label for="rules">Rules (HCL or JSON)</label>
-            <TextArea
-              id="rules"
-              rows={12}
+            Rules (HCL or JSON)
+            <CodeEditor
+              label="Rules (HCL or JSON)"
+              isReadOnly={policy.ID === management}
               placeholder={'service_prefix "" {\n  policy = "read"\n}'}
               text={policy.Rules ?? ''}
-              syntax={policy.Rules?.trimStart().startsWith('{') ? 'json' : 'hcl'}
+              format={policy.Rules?.trimStart().startsWith('{') ? 'json' : 'hcl'}
               onText={(Rules) => change({ Rules })}
             />
           </div>
