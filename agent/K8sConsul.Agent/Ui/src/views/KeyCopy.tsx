@@ -1,9 +1,11 @@
 import { useState } from 'preact/hooks';
-import { ApiError, apiPath, messageOf, write } from '../api';
+import { messageOf } from '../api';
 import { hasAddress, keyAddress } from '../keyAddress';
+import { deleteKey, putKey, readTtl, tryTransaction, type Step } from '../keyWrites';
 import type { Entry } from '../model';
 import { Dialog } from '../parts/Dialog';
 import { navigate } from '../router';
+import { decodeValue } from '../values';
 
 type Action = 'Copy' | 'Rename';
 
@@ -61,29 +63,32 @@ function NameDialog({ datacenter, entry, action, onClose }: Props & { action: Ac
   );
 }
 
-/** One transaction, which keeps the value's bytes and the flags. It replaces no key, and fails if the original has changed. */
+/** Keeps the value's bytes, the flags and the TTL. It replaces no key, and fails if the original has changed. */
 async function copyKey(datacenter: string, { Key, Value, Flags, ModifyIndex }: Entry, target: string, deletesOriginal: boolean) {
   if (!hasAddress(target) || target.endsWith('/')) {
     throw new Error('No part of a name can be empty, "." or "..".');
   }
 
-  const steps = [
-    { KV: { Verb: 'check-index', Key, Index: ModifyIndex }, conflict: 'Somebody else has changed this key. Review the new value first.' },
-    { KV: { Verb: 'cas', Key: target, Value, Flags, Index: 0 }, conflict: `${target} exists already.` },
-    ...(deletesOriginal ? [{ KV: { Verb: 'delete', Key }, conflict: '' }] : []),
-  ];
+  const copy = { Key: target, Index: 0, Flags, TTL: await readTtl(datacenter, Key) };
+  const changed = 'Somebody else has changed this key. Review the new value first.';
+  const check: Step = { KV: { Verb: 'check-index', Key, Index: ModifyIndex }, conflict: changed };
+  const create: Step = { KV: { Verb: 'cas', ...copy, Value }, conflict: `${target} exists already.` };
+  const remove: Step = { KV: { Verb: 'delete-cas', Key, Index: ModifyIndex }, conflict: changed };
+  if (await tryTransaction(datacenter, deletesOriginal ? [check, create, remove] : [check, create])) {
+    return;
+  }
 
-  // The flags become a number again: see `bodyOf`.
-  const body = JSON.stringify(steps.map(({ KV }) => ({ KV }))).replace(/"Flags":"(\d+)"/, '"Flags":$1');
+  // A large value takes the same steps one by one. In this order, a failure can leave both keys, but never none.
+  await tryTransaction(datacenter, [check]);
+  if (!(await putKey(datacenter, copy, decodeValue(Value)))) {
+    throw new Error(create.conflict);
+  }
+
   try {
-    await write('PUT', apiPath(datacenter, ['txn']), body);
-  } catch (failure) {
-    if (!(failure instanceof ApiError) || failure.status !== 409) {
-      throw failure;
+    if (deletesOriginal && !(await deleteKey(datacenter, Key, ModifyIndex))) {
+      throw new Error(changed);
     }
-
-    const { OpIndex, What } = (JSON.parse(failure.message) as { Errors: { OpIndex: number; What: string }[] }).Errors[0]!;
-    const conflict = What.includes('Permission denied') ? '' : steps[OpIndex]?.conflict;
-    throw new Error(conflict || What, { cause: failure });
+  } catch (failure) {
+    throw new Error(`${target} was created, but the deletion of ${Key} failed. ${messageOf(failure)}`, { cause: failure });
   }
 }
