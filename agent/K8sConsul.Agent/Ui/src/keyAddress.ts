@@ -1,7 +1,7 @@
-// Addresses of keys: /kv/folder/ lists, /kv/folder/key/edit edits, /kv/folder/create creates.
+// Addresses of keys: /kv/folder/ lists, /kv/folder/create creates, and /kv/folder/key/edit and /kv/folder/key/history show a key.
 import { to } from './router';
 
-export type KeyAction = 'list' | 'edit' | 'create';
+export type KeyAction = 'list' | 'edit' | 'history' | 'create';
 
 export interface KeyPlace {
   action: KeyAction;
@@ -21,9 +21,9 @@ export function keyAddress(datacenter: string, action: KeyAction, key: string): 
 
 export function keyPlaceOf(parts: readonly string[]): KeyPlace {
   const last = parts.at(-1);
-  const action: KeyAction = last === 'edit' || last === 'create' ? last : 'list';
+  const action: KeyAction = last === 'edit' || last === 'create' || (last === 'history' && parts.length > 1) ? last : 'list';
   const key = (action === 'list' ? parts : parts.slice(0, -1)).join('/');
-  return { action, key: action === 'edit' || key === '' || key.endsWith('/') ? key : `${key}/` };
+  return { action, key: action === 'edit' || action === 'history' || key === '' || key.endsWith('/') ? key : `${key}/` };
 }
 
 /** The folder that a key or folder is in. */

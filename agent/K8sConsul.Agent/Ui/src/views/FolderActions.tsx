@@ -1,21 +1,15 @@
 // What can be done with all keys below a folder.
 import { useState } from 'preact/hooks';
-import { bodyOf, call, hasHiddenResults, keyPath, messageOf, readForDisplay, write } from '../api';
+import { bodyOf, call, hasHiddenResults, keyPath, messageOf, read, write } from '../api';
 import { keyAddress } from '../keyAddress';
+import { useKeysBelow } from '../keyNames';
 import { count, type Entry } from '../model';
 import { DangerButton, Dialog } from '../parts/Dialog';
-import { useReadOnce } from '../polled';
 import { navigate } from '../router';
 
 interface Props {
   datacenter: string;
   folder: string;
-}
-
-/** The names of the keys in a folder and in all folders below it. They are read once, because there may be very many. */
-export function useKeysBelow(datacenter: string, folder: string | null) {
-  const path = keyPath(datacenter, folder ?? '', { keys: '' });
-  return useReadOnce(folder === null ? null : path, async (signal) => (await readForDisplay<string[]>(path, signal)).data ?? []);
 }
 
 export function DeleteFolder({ datacenter, folder }: Props) {
@@ -60,6 +54,7 @@ async function download(datacenter: string, folder: string): Promise<string> {
   const path = keyPath(datacenter, folder, { recurse: '' });
   const response = await call('GET', path);
   const entries = response.status === 404 ? [] : await bodyOf<Entry[]>(path, response);
+  const expiring = await read<{ Entries: unknown[] }>(keyPath(datacenter, folder, { recurse: '', limit: '1' }, 'kv-ttl'));
   const exported = entries.map(({ Key, Flags, Value }) => ({ key: Key, flags: Flags, value: Value ?? '' }));
 
   // The flags become numbers again: see `bodyOf`.
@@ -69,5 +64,8 @@ async function download(datacenter: string, folder: string): Promise<string> {
   link.download = `${[datacenter, ...folder.split('/').filter(Boolean)].join('-')}.json`;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
-  return hasHiddenResults(response) ? `The file has ${count(entries.length, 'key')}. ACLs may hide others from your token.` : '';
+  return [
+    hasHiddenResults(response) && `The file has ${count(entries.length, 'key')}. ACLs may hide others from your token.`,
+    expiring?.Entries.length && 'Some keys have a TTL, which the file does not hold. An import makes them permanent.',
+  ].filter(Boolean).join(' ');
 }

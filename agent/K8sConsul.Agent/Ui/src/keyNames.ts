@@ -1,0 +1,50 @@
+// The names of keys, in pages. Older servers and agents respond 404 to that, and then send all names at once.
+import { keyPath, readForDisplay } from './api';
+import { useLive, type Live } from './live';
+import { useReadOnce } from './polled';
+
+export interface NamePage {
+  Keys: string[];
+  More: boolean;
+}
+
+/** Each change below the folder sends the page again. */
+const shownNamesMax = 1000;
+
+/** The most that a server sends in one page. */
+const pageNamesMax = 10_000;
+
+/** Follows one page of a folder's keys and folders. */
+export function useFolderPage(datacenter: string, folder: string, start: { after?: string }): Live<NamePage> {
+  const query = { keys: '', separator: '/' };
+  const page = useLive<NamePage>(keyPath(datacenter, folder, { ...query, ...start, limit: String(shownNamesMax) }, 'kv-list'));
+  const all = useLive<string[]>(page.isMissing ? keyPath(datacenter, folder, query) : null);
+  if (!page.isMissing) {
+    return page;
+  }
+
+  const { data, ...rest } = all;
+  return data || all.isMissing ? { ...rest, isMissing: false, data: { Keys: data ?? [], More: false } } : rest;
+}
+
+/** The names of the keys in a folder and in all folders below it. They are read once, because there may be very many. */
+export function useKeysBelow(datacenter: string, folder: string | null): Live<string[]> {
+  return useReadOnce(folder === null ? null : keyPath(datacenter, folder), (signal) => readNames(datacenter, folder ?? '', signal));
+}
+
+async function readNames(datacenter: string, folder: string, signal: AbortSignal): Promise<string[]> {
+  const names: string[] = [];
+  for (;;) {
+    const after = names.at(-1);
+    const query = { keys: '', limit: String(pageNamesMax), ...(after && { after }) };
+    const { data: page } = await readForDisplay<NamePage>(keyPath(datacenter, folder, query, 'kv-list'), signal);
+    if (!page) {
+      return (await readForDisplay<string[]>(keyPath(datacenter, folder, { keys: '' }), signal)).data ?? [];
+    }
+
+    names.push(...page.Keys);
+    if (!page.More) {
+      return names;
+    }
+  }
+}

@@ -1,0 +1,75 @@
+import { useMemo } from 'preact/hooks';
+import { hasAddress, keyAddress } from '../keyAddress';
+import { useFolderPage, useKeysBelow } from '../keyNames';
+import { count } from '../model';
+import { emptyText, Trouble } from '../parts/Notices';
+import { Pages, usePageStart } from '../parts/Pages';
+import { Rows } from '../parts/Rows';
+import { Search } from '../parts/Search';
+import { useQueryValue } from '../router';
+import { DeleteFolder, ExportFolder } from './FolderActions';
+
+/** A page of a folder's keys and folders, or all keys below it that match a search. */
+export function Folder({ datacenter, folder }: { datacenter: string; folder: string }) {
+  const start = usePageStart();
+  const live = useFolderPage(datacenter, folder, start);
+  const page = live.data;
+  const [text, setText] = useQueryValue('filter');
+  const below = useKeysBelow(datacenter, text ? folder : null);
+  const names = useMemo(() => listed(folder, page?.Keys ?? []), [page?.Keys, folder]);
+  const searched = useMemo(() => listed(folder, withEntries(folder, [...names, ...below.data ?? []])), [names, below.data, folder]);
+  const shown = useMemo(() => searched.filter((name) => name.slice(folder.length).toLowerCase().includes(text.toLowerCase())), [searched, text, folder]);
+  const isSearching = text !== '' && !below.data && !below.error;
+  const isPart = page?.More || start.after !== undefined;
+  const none = isPart ? 'There are no more keys.' : emptyText(live, 'keys', 'This folder has no keys.');
+  return (
+    <>
+      <Trouble of={below.error && !live.error ? below : live} needs="key:read" />
+      <div class="filters">
+        <Search label="Search this folder and those below" value={text} onChange={setText} />
+        <a class="button primary" href={keyAddress(datacenter, 'create', folder)}>Create</a>
+        {page && <ExportFolder datacenter={datacenter} folder={folder} />}
+        {folder !== '' && page && <DeleteFolder datacenter={datacenter} folder={folder} />}
+      </div>
+      {!page ? !live.error && <p class="empty" aria-busy="true">Loading …</p> : (
+        <>
+          <p class="count">
+            {isSearching ? 'Searching …'
+              : text ? count(shown.length, 'match', 'matches')
+              : count(names.length, 'entry', 'entries') + (isPart ? ' on this page' : '')}
+          </p>
+          {shown.length === 0 ? !isSearching && <p class="empty">{searched.length === 0 ? none : 'No key matches.'}</p> : (
+            <Rows items={shown} label="Keys and folders" keyOf={(name) => name}>
+              {(name) => <KeyRow datacenter={datacenter} folder={folder} name={name} />}
+            </Rows>
+          )}
+          {!text && <Pages next={page.More ? page.Keys.at(-1)! : ''} />}
+        </>
+      )}
+    </>
+  );
+}
+
+function KeyRow({ datacenter, folder, name }: { datacenter: string; folder: string; name: string }) {
+  const isFolder = name.endsWith('/');
+  return (
+    <>
+      <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
+        <path d={isFolder ? 'M1 3h5l1.500 2H15v8.500H1Z' : 'M3 1h7l3 3v11H3Zm6.500.500V4.500h3'} />
+      </svg>
+      {hasAddress(name)
+        ? <a class="name" href={keyAddress(datacenter, isFolder ? 'list' : 'edit', name)}>{name.slice(folder.length)}</a>
+        : <span class="more">{name.slice(folder.length)} (a key with this name is accessible only in a transaction)</span>}
+    </>
+  );
+}
+
+/** Adds the folders that are directly in `folder`, so that a search also finds those of other pages. */
+function withEntries(folder: string, names: string[]): string[] {
+  return [...new Set(names.flatMap((name) => [name, name.slice(0, name.indexOf('/', folder.length) + 1) || name]))];
+}
+
+/** Folders come first, and the folder's own key is not in itself. */
+function listed(folder: string, names: string[]): string[] {
+  return names.filter((name) => name !== folder).sort((a, b) => Number(b.endsWith('/')) - Number(a.endsWith('/')) || (a < b ? -1 : 1));
+}
