@@ -4,17 +4,27 @@ import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preac
 /** Rows above and below the window that are drawn too, so that scrolling and the Tab key find them. */
 const spare = 12;
 
+/** The breakpoint of style.css, below which a row has several lines. */
+const phone = matchMedia('(max-width: 600px)');
+
+/** In pixels. All rows are alike, so that only those in the window need to exist. */
+const rowHeight = () => (phone.matches ? 72 : 46);
+
 interface Props<T> {
   items: readonly T[];
   label: string;
   keyOf: (item: T) => string;
-  /** In pixels. All rows are alike, so that only those in the window need to exist. */
-  height?: number;
   children: (item: T) => ComponentChildren;
 }
 
 /** A list of any length in the page's own scrolling. */
-export function Rows<T>({ items, label, keyOf, height = 46, children }: Props<T>) {
+export function Rows<T>({ items, label, keyOf, children }: Props<T>) {
+  const [height, setHeight] = useState(rowHeight);
+  useEffect(() => {
+    const adapt = () => setHeight(rowHeight());
+    phone.addEventListener('change', adapt);
+    return () => phone.removeEventListener('change', adapt);
+  }, []);
   const list = useRef<HTMLUListElement>(null);
   const [[first, last], setWindow] = useState<[number, number]>(() => [0, Math.ceil(innerHeight / height)]);
   const look = useCallback(() => {
