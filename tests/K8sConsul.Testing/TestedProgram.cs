@@ -6,7 +6,7 @@ namespace K8sConsul.Testing;
 /// </summary>
 public static class TestedProgram
 {
-    private static readonly string[] _sources = ["*.cs", "*.csproj", "*.targets", "*.props", "page.*"];
+    private static readonly string[] _sources = ["*.cs", "*.csproj", "*.targets", "*.props", "page.*", "editor.js"];
     private static readonly Lazy<string> _consul = new(() => Choose("K8sConsul.Cli", "consul", "agent"));
     private static readonly Lazy<string> _operator = new(() => ChooseController("K8sConsul.Operator", "consul-operator"));
     private static readonly Lazy<string> _registrator = new(() => ChooseController("K8sConsul.Registrator", "consul-registrator"));
