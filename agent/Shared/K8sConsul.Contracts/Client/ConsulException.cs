@@ -43,5 +43,12 @@ public sealed class ConsulException : Exception
         return new ConsulException($"Unexpected response code: {statusCode}", statusCode, body);
     }
 
+    /// <summary>For the status 404 on a route that never responds with it.</summary>
+    internal static ConsulException UnknownRoute(string feature, string release)
+    {
+        string message = $"the agent or a server does not support {feature}. Upgrade them to K8sConsul {release} or later";
+        return new ConsulException(message, 404, string.Empty);
+    }
+
     private static string Describe(int statusCode, string body) => $"Unexpected response code: {statusCode} ({body})";
 }

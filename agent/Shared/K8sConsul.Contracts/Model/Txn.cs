@@ -39,6 +39,10 @@ public sealed class TxnKvOperation
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Session { get; set; }
+
+    /// <summary>For set and cas: the key is deleted after this Go duration. Releases before 2.3 refuse any value but null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TTL { get; set; }
 }
 
 public sealed class TxnNodeOperation
