@@ -16,6 +16,7 @@ using K8sConsul.Cli.Commands.Development;
 using K8sConsul.Cli.Commands.Health;
 using K8sConsul.Cli.Commands.Intentions;
 using K8sConsul.Cli.Commands.Kv;
+using K8sConsul.Cli.Commands.Kv.History;
 using K8sConsul.Cli.Commands.Locks;
 using K8sConsul.Cli.Commands.Migration;
 using K8sConsul.Cli.Commands.Operator;
@@ -115,8 +116,16 @@ internal static class CommandTable
         new("kv delete", "Delete a key or a prefix"),
         new("kv export", "Print the keys below a prefix as JSON"),
         new("kv get", "Read a key or a prefix"),
+        new("kv history", "Show the earlier versions of keys"),
         new("kv import", "Write the keys of an export"),
+        new("kv purge", "Erase the earlier versions of keys"),
         new("kv put", "Write a key"),
+        new("kv retention", "Choose which keys have a history"),
+        new("kv retention delete", "Remove a rule and its versions"),
+        new("kv retention list", "List the retention rules"),
+        new("kv retention set", "Add or change a rule"),
+        new("kv rollback", "Return keys to an earlier state"),
+        new("kv ttl", "Show when keys expire"),
         new("leave", "Remove the agent from the cluster and stop it"),
         new("lock", "Run a program under a distributed lock"),
         new("login", "Exchange credentials for a token"),
@@ -368,8 +377,16 @@ internal static class CommandTable
             "kv delete" => new KvDeleteCommand(terminal),
             "kv export" => new KvExportCommand(terminal),
             "kv get" => new KvGetCommand(terminal),
+            "kv history" => new HistoryCommand(terminal),
             "kv import" => new KvImportCommand(terminal),
+            "kv purge" => new PurgeCommand(terminal),
             "kv put" => new KvPutCommand(terminal),
+            "kv retention" => new CommandGroup(terminal, GroupTexts.KvRetention),
+            "kv retention delete" => new RetentionDeleteCommand(terminal),
+            "kv retention list" => new RetentionListCommand(terminal),
+            "kv retention set" => new RetentionSetCommand(terminal),
+            "kv rollback" => new RollbackCommand(terminal),
+            "kv ttl" => new TtlCommand(terminal),
             _ => null,
         };
     }

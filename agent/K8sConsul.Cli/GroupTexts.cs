@@ -27,6 +27,17 @@ internal static class GroupTexts
           For the options of a subcommand, add -h to it.
         """;
 
+    public const string KvRetention = """
+        Usage: consul kv retention <subcommand> [options] [args]
+
+          Manages the rules that say which keys have a history, and how much of it is
+          kept. Without a rule, a key has none.
+
+              $ consul kv retention set app/
+              $ consul kv retention list
+              $ consul kv history app/port
+        """;
+
     public const string Config = """
         Usage: consul config <subcommand> [options] [args]
 

@@ -23,6 +23,8 @@ internal static class LiveNames
         Func<PatientClient, IEnumerable<string>>? list = (name, flag) switch
         {
             ("kv get" or "kv put" or "kv delete" or "kv export", "") or ("watch", "key" or "prefix") => agent => Keys(agent, begun),
+            ("kv history" or "kv purge" or "kv rollback" or "kv ttl", "") => agent => Keys(agent, begun),
+            ("kv retention delete" or "kv retention list" or "kv retention set", "") => agent => Keys(agent, begun),
             ("health" or "intention check" or "intention create" or "intention match" or "troubleshoot upstream", "") => Services,
             ("catalog nodes" or "watch" or "connect expose", "service") => Services,
             ("force-leave" or "rtt", "") or ("catalog services" or "health", "node") or ("catalog nodes", "near") => Nodes,

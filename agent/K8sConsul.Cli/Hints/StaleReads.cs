@@ -8,6 +8,6 @@ internal static class StaleReads
         string verb = command[(command.LastIndexOf(' ') + 1)..];
         return verb is "get" or "get-config" or "list" or "list-peers" or "match" or "read" or "exported-services" or "imported-services"
             || command is "catalog nodes" or "catalog services" or "health" or "intention check" or "kv export"
-                or "operator autopilot state" or "operator usage instances" or "snapshot save" or "watch";
+                or "kv history" or "kv ttl" or "operator autopilot state" or "operator usage instances" or "snapshot save" or "watch";
     }
 }

@@ -16,6 +16,7 @@ internal static partial class HelpSkeleton
         "decode", "dev", "exported-services", "imported-services", "peering", "state", "template", "templated-policy", "transfer-leader",
         "troubleshoot", "usage", "migrate",
         "health", "query", "session",
+        "history", "purge", "retention", "rollback", "ttl",
     ];
 
     /// <summary>The label of one whose name an earlier one has as well, below <c>kv</c>.</summary>
@@ -35,6 +36,7 @@ internal static partial class HelpSkeleton
         ("members", "format"), ("operator raft list-peers", "format"), ("operator autopilot get-config", "format"),
         ("members", "filter"), ("watch", "filter"), ("force-leave", "wan"), ("kv import", "prefix"), ("snapshot inspect", "format"),
         ("catalog", "format"), ("info", "format"), ("keyring", "format"), ("kv get", "format"), ("maint", "format"),
+        ("kv put", "ttl"),
     ];
 
     /// <summary>Texts without a help in them stay as they are.</summary>

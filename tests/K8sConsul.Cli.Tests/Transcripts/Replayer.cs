@@ -59,6 +59,12 @@ internal sealed class Replayer : IAsyncDisposable
 
     private PeerAnswer Answer(PeerRequest request)
     {
+        // Our "kv export" also asks whether keys expire. The recorded agent has no such route.
+        if (request.Method == "GET" && request.Target.StartsWith("/v1/kv-ttl/", StringComparison.Ordinal))
+        {
+            return new PeerAnswer(404, [], []);
+        }
+
         if (!_expected.TryDequeue(out Exchange? expected))
         {
             _complaints.Add($"asked beyond the transcript: {request.Method} {request.Target}");

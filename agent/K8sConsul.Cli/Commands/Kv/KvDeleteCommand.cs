@@ -33,6 +33,9 @@ internal sealed class KvDeleteCommand : ClientCommand
 
           This deletes "foo", and also "food" and "foo/bar/zip".
 
+          If the key has a history, its former values stay there until you run
+          "consul kv purge".
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)

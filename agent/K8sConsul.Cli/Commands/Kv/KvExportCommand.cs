@@ -3,6 +3,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 
 namespace K8sConsul.Cli.Commands.Kv;
 
@@ -13,6 +14,7 @@ internal sealed class KvExportCommand(Terminal terminal)
         Usage: consul kv export [KEY_OR_PREFIX]
 
           Prints all keys with a prefix as JSON. "consul kv import" reads this format.
+          It has neither the history nor the deadlines of keys; a snapshot has both.
 
               $ consul kv export vault
 
@@ -38,7 +40,32 @@ internal sealed class KvExportCommand(Terminal terminal)
         }
 
         Terminal.Print(Format(pairs));
+        if (pairs.Count > 0)
+        {
+            WarnOfDeadlines(client, prefix);
+        }
+
         return ExitCode.Success;
+    }
+
+    private void WarnOfDeadlines(ConsulClient client, string prefix)
+    {
+        try
+        {
+            var first = new KvPageOptions { Recurse = true, Limit = 1 };
+            if (Receive(client, KvHistoryApi.Deadlines(prefix, first, Http.Query)).Entries is [var entry, ..])
+            {
+                Warn($"Keys such as {GoText.Quote(entry.Key)} expire. The export has no deadlines, so an import makes them permanent.");
+            }
+        }
+        catch (ConsulException failure) when (failure.StatusCode == 404)
+        {
+            // Older servers and HashiCorp's have no keys that expire. An older agent cannot ask for them.
+        }
+        catch (ConsulException failure)
+        {
+            Warn($"The export is complete, but it is not known whether any of its keys expire: {failure.MessageWithBody}");
+        }
     }
 
     private static byte[] Format(List<KvPair> pairs)

@@ -14,6 +14,7 @@ internal sealed class KvPutCommand : ClientCommand
     private readonly Flag<ulong> _modifyIndex;
     private readonly Flag<bool> _release;
     private readonly Flag<string> _session;
+    private readonly Flag<TimeSpan> _ttl;
 
     public KvPutCommand(Terminal terminal)
         : base(terminal, ClientFlagSets.Server | ClientFlagSets.Namespace)
@@ -25,6 +26,7 @@ internal sealed class KvPutCommand : ClientCommand
         _modifyIndex = Flags.Uint("modify-index", "The ModifyIndex that -cas expects.");
         _release = Flags.Bool("release", "Release the lock that the session of -session holds on the key.");
         _session = Flags.String("session", "The session ID for -acquire and -release.");
+        _ttl = Flags.Duration("ttl", "Delete the key after this time, which is at least 1s. Default: the key is permanent.");
     }
 
     protected override string UsageText => """
@@ -53,6 +55,11 @@ internal sealed class KvPutCommand : ClientCommand
 
               $ consul kv put -cas -modify-index=844 config/redis/maxconns 5
 
+          Let a key expire. Another write with -ttl renews it, and one without makes it
+          permanent. After the first use, the cluster cannot go back to release 2.2.
+
+              $ consul kv put -ttl=10m webapp/banner "Back soon"
+
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)
@@ -80,6 +87,11 @@ internal sealed class KvPutCommand : ClientCommand
         if ((_acquire.Value || _release.Value) && _session.Value.Length == 0)
         {
             return Fail("Error! Missing -session (required with -acquire and -release)");
+        }
+
+        if (_ttl.IsSet && (_acquire.Value || _release.Value))
+        {
+            return Fail("Error! Cannot specify -ttl with -acquire or -release. Give the session a TTL instead");
         }
 
         using ConsulClient? client = TryConnect();
@@ -111,12 +123,13 @@ internal sealed class KvPutCommand : ClientCommand
         }
 
         string failed = _cas.Value ? $"Error! Did not write to {key}" : "Error! Failed writing data";
-        if (KvKey.Reason(key) is { } reason)
+        if ((KvKey.Reason(key) ?? (_ttl.IsSet ? KvKey.PathReason(key) : null)) is { } reason)
         {
             return Fail($"{failed}: {reason}");
         }
 
-        if (!TrySend(client, KvApi.Put(key, data, write), failed, out bool applied))
+        ConsulRequest<bool> request = _ttl.IsSet ? KvHistoryApi.PutWithTtl(key, data, _ttl.Value, write) : KvApi.Put(key, data, write);
+        if (!TrySend(client, request, failed, out bool applied))
         {
             return ExitCode.Failure;
         }

@@ -1,0 +1,40 @@
+using K8sConsul.Cli.GoFlags;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+
+namespace K8sConsul.Cli.Commands.Kv.History;
+
+internal sealed class PurgeCommand : KeyCommand
+{
+    private readonly Flag<bool> _recurse;
+
+    public PurgeCommand(Terminal terminal)
+        : base(terminal)
+    {
+        _recurse = Flags.Bool("recurse", "Purge all keys with the given prefix.");
+    }
+
+    protected override string UsageText => """
+        Usage: consul kv purge [options] KEY_OR_PREFIX
+
+          Erases the earlier versions of a key from its history. The present value
+          stays, so change or delete the key first.
+
+          Former values remain in backups, and for a while in the servers' Raft logs.
+          Treat a leaked secret as leaked.
+
+              $ consul kv purge app/password
+
+        """;
+
+    protected override bool IsPrefix => _recurse.Value;
+
+    protected override string FailedText => "Error! Did not purge the history";
+
+    protected override int Execute(ConsulClient client, string key)
+    {
+        Receive(client, KvHistoryApi.Purge(key, _recurse.Value));
+        Terminal.PrintLine($"Success! Purged the history of: {Shown(key)}");
+        return ExitCode.Success;
+    }
+}

@@ -1,0 +1,172 @@
+using K8sConsul.Cli.GoFlags;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
+
+namespace K8sConsul.Cli.Commands.Kv.History;
+
+internal sealed class RollbackCommand : KeyCommand
+{
+    private readonly Flag<bool> _dryRun;
+    private readonly Flag<bool> _recurse;
+    private readonly Flag<bool> _split;
+    private readonly Flag<ulong> _to;
+
+    public RollbackCommand(Terminal terminal)
+        : base(terminal)
+    {
+        _dryRun = Flags.Bool("dry-run", "Show the difference, and change nothing.");
+        _recurse = Flags.Bool("recurse", "Roll back all keys with the given prefix. This deletes the keys that were created later.");
+        _split = Flags.Bool("split", "Allow several transactions. Readers can then see a part of the rollback, and it can stop halfway.");
+        _to = Flags.Uint("to", "The `index` to return to, from \"consul kv history\". The change at that index is kept. Required.");
+    }
+
+    protected override string UsageText => """
+        Usage: consul kv rollback [options] -to=INDEX KEY_OR_PREFIX
+
+          Returns a key to the state that it had just after an index. The command
+          shows the difference, and then writes it in one transaction, which becomes a
+          new version. It changes nothing if a key is locked or changes meanwhile, or
+          if the history is incomplete.
+
+              $ consul kv rollback -to=844 app/port
+
+          See what a rollback of a folder would change:
+
+              $ consul kv rollback -recurse -dry-run -to=844 app/
+
+        """;
+
+    protected override bool IsPrefix => _recurse.Value;
+
+    protected override string FailedText => "Error! Did not roll back";
+
+    /// <summary>Only a dry run may be stale, because a plan from old data would leave out the keys that have changed since.</summary>
+    private QueryOptions ReadOptions => _dryRun.Value ? Http.Query : QueryOptions.None;
+
+    protected override string? FindMistake() => _to.Value == 0 ? "Missing -to. \"consul kv history\" shows the indexes" : null;
+
+    protected override int Execute(ConsulClient client, string key)
+    {
+        List<KvPastPage> pages = ReadChanges(client, key);
+        var plan = new RollbackPlan(pages);
+        if (plan.Refusal is { } refusal)
+        {
+            Terminal.Error($"{FailedText}: {refusal}");
+            if (_recurse.Value && !plan.IsComplete)
+            {
+                TellEarliestIndex(client, key);
+            }
+
+            return ExitCode.Failure;
+        }
+
+        foreach (KvPastEntry change in plan.Changes)
+        {
+            Terminal.Print(RollbackPlan.Describe(change) + "\n", ValueDifference.Highlights);
+        }
+
+        foreach (string prefix in plan.Excluded)
+        {
+            Warn($"The keys below {GoText.Quote(prefix)} that have no history are left as they are.");
+        }
+
+        if (plan.Transactions.Count > 1 && !_split.Value)
+        {
+            return Fail($"{FailedText}: {Count(plan.Changes.Count)} need {plan.Transactions.Count} transactions. "
+                + "Add -split to allow a rollback that is not atomic");
+        }
+
+        if (plan.Changes.Count == 0)
+        {
+            Terminal.Print($"Nothing to roll back: no key differs from its state at index {_to.Value}.");
+            return ExitCode.Success;
+        }
+
+        if (_dryRun.Value)
+        {
+            Terminal.Print($"Dry run: the rollback would change {Count(plan.Changes.Count)}.");
+            return ExitCode.Success;
+        }
+
+        return Apply(client, plan, from: pages[0].Index);
+    }
+
+    private static string Count(int keys) => keys == 1 ? "1 key" : $"{keys} keys";
+
+    private List<KvPastPage> ReadChanges(ConsulClient client, string key)
+    {
+        List<KvPastPage> pages = [];
+        string after = string.Empty;
+        do
+        {
+            var options = new KvPageOptions { Recurse = _recurse.Value, After = after };
+            pages.Add(Receive(client, KvHistoryApi.At(key, _to.Value, options, onlyChanged: true, ReadOptions)));
+            after = pages[^1].Next;
+        }
+        while (after.Length > 0);
+
+        return pages;
+    }
+
+    /// <summary>A key's first version is older than its rule, so users will try an index that the prefix as a whole lacks.</summary>
+    private void TellEarliestIndex(ConsulClient client, string prefix)
+    {
+        List<KvRetentionEntry> rules = Receive(client, KvHistoryApi.Rules(prefix, ReadOptions));
+        if (rules.Where(static rule => rule.Versions > 0).MaxBy(static rule => rule.CompleteFrom) is { } latest)
+        {
+            Terminal.Hint($"The earliest index at which all keys of this prefix are known is {latest.CompleteFrom}.");
+        }
+    }
+
+    private int Apply(ConsulClient client, RollbackPlan plan, ulong from)
+    {
+        int done = 0;
+        foreach (List<TxnOperation> transaction in plan.Transactions)
+        {
+            if (TryWrite(client, transaction) is { } error)
+            {
+                return Fail(done == 0
+                    ? $"{FailedText}: {error}"
+                    : $"Error! The rollback from index {from} stopped after the first {done} of {plan.Changes.Count} keys: {error}");
+            }
+
+            done += transaction.Count;
+        }
+
+        Terminal.Print($"Success! Rolled back {Count(done)} from index {from} to index {_to.Value}.");
+        return ExitCode.Success;
+    }
+
+    /// <returns>Why the write failed; null if it succeeded.</returns>
+    private string? TryWrite(ConsulClient client, List<TxnOperation> transaction)
+    {
+        try
+        {
+            if (transaction is [{ KV: { } large } only] && !RollbackPlan.FitsTransaction(only))
+            {
+                return Receive(client, PlainWrite(large)) ? null : $"failed to set key {GoText.Quote(large.Key)}, index is stale";
+            }
+
+            return Receive(client, TxnApi.Apply(transaction)).Errors is [var first, ..] ? first.What : null;
+        }
+        catch (ConsulException failure)
+        {
+            return failure.MessageWithBody;
+        }
+    }
+
+    private static ConsulRequest<bool> PlainWrite(TxnKvOperation operation)
+    {
+        var write = new KvWriteOptions { Flags = operation.Flags, CheckIndex = operation.Index };
+        if (operation.TTL is null)
+        {
+            return KvApi.Put(operation.Key, operation.Value, write);
+        }
+
+        return GoDuration.TryParse(operation.TTL, out TimeSpan ttl, out string error)
+            ? KvHistoryApi.PutWithTtl(operation.Key, operation.Value, ttl, write)
+            : throw new ConsulException($"the history has an invalid TTL: {error}");
+    }
+}
