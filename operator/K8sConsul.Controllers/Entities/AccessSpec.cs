@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using k8s.Models;
 
 namespace K8sConsul.Entities;
 
@@ -19,6 +20,21 @@ public sealed class AccessSpec
     /// <summary>What they can read and write. In these names, $NAMESPACE stands for the namespace, and one * matches any text.</summary>
     [JsonPropertyName("write")]
     public WriteAccessSpec? Write { get; set; }
+
+    /// <summary>
+    /// Lets their ConsulKeys resources keep the history of keys that they can write. After its first use, the cluster can no longer go back
+    /// to release 2.2. A smaller grant drops the oldest versions, and removing it purges all. Default: no history.
+    /// </summary>
+    [JsonPropertyName("history")]
+    public HistoryAccessSpec? History { get; set; }
+}
+
+public sealed class HistoryAccessSpec
+{
+    /// <summary>The limit for the sum of history.maxBytes in each namespace, such as 16Mi. History takes memory on every server.</summary>
+    [JsonPropertyName("maxBytes")]
+    [Required]
+    public ResourceQuantity? MaxBytes { get; set; }
 }
 
 public class WriteAccessSpec

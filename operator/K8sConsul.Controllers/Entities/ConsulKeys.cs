@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using k8s.Models;
 using K8sConsul.Controllers.Api;
 
 namespace K8sConsul.Entities;
@@ -51,6 +52,30 @@ public sealed class ConsulKeysSpec : ResourceSpec
     [JsonPropertyName("deletionPolicy")]
     [OneOf("Retain", Delete)]
     public string DeletionPolicy { get; set; } = "Retain";
+
+    /// <summary>
+    /// Keeps the earlier versions of all keys below the prefix. The versions are purged when you remove this field or the resource, or
+    /// change the prefix. After the first use, the cluster can no longer go back to release 2.2. Default: no history.
+    /// </summary>
+    [JsonPropertyName("history")]
+    public KeyHistorySpec? History { get; set; }
+}
+
+public sealed class KeyHistorySpec
+{
+    /// <summary>The number of earlier versions that are kept for each key.</summary>
+    [JsonPropertyName("versions")]
+    [Between(1, 1000)]
+    public int Versions { get; set; } = 10;
+
+    /// <summary>How long a version is kept after it was replaced, up to 87600h. 0h is no limit.</summary>
+    [JsonPropertyName("maxAge")]
+    [Pattern("^([0-9]{1,6}(m|h)){1,2}$")]
+    public string MaxAge { get; set; } = "720h";
+
+    /// <summary>The limit for all earlier versions, from 1Ki to 1Gi. It counts toward history.maxBytes of the namespace's grant.</summary>
+    [JsonPropertyName("maxBytes")]
+    public ResourceQuantity MaxBytes { get; set; } = new("4Mi");
 }
 
 public sealed class KeySourceSpec

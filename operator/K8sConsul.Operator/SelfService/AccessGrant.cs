@@ -1,3 +1,4 @@
+using k8s.Models;
 using K8sConsul.Acl;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
@@ -21,7 +22,13 @@ public sealed class AccessGrant(ConsulCluster cluster, string inNamespace)
     /// <summary>Whether the namespace can use the cluster at all.</summary>
     public bool Exists => IsUnlimited || _entries.Length > 0;
 
-    private bool IsUnlimited => inNamespace == cluster.Metadata.NamespaceProperty;
+    public bool IsUnlimited => inNamespace == cluster.Metadata.NamespaceProperty;
+
+    /// <summary>The bytes that the retention rules of the namespace may ask for together.</summary>
+    public long HistoryBytes => IsUnlimited ? long.MaxValue : _entries.Sum(static entry => BytesOf(entry.History?.MaxBytes));
+
+    /// <summary>A quantity can be negative or huge. The result is neither, so that sums cannot overflow.</summary>
+    public static long BytesOf(ResourceQuantity? quantity) => (long)Math.Clamp(quantity?.ToDouble() ?? 0, 0, 1L << 40);
 
     /// <exception cref="ReconcileException">The namespace has no grant, or a rule allows more than the grant.</exception>
     public void Require(params IEnumerable<AclRule> rules)
@@ -55,6 +62,10 @@ public sealed class AccessGrant(ConsulCluster cluster, string inNamespace)
             _ => patterns.Any(pattern => Covers(pattern, rule)),
         };
     }
+
+    /// <param name="what">Continues the words "the namespace NAME".</param>
+    internal ReconcileException Forbidden(string what) =>
+        new(Reasons.Forbidden, $"the namespace {inNamespace} {what}: see spec.access of the ConsulCluster {ObjectKey.Of(cluster)}");
 
     /// <summary>Without the slash, the prefix "shop" would also cover the keys of "shop-admin/".</summary>
     private static bool IsFolder(string prefix) => prefix.Length == 0 || prefix.EndsWith('/');
@@ -140,7 +151,4 @@ public sealed class AccessGrant(ConsulCluster cluster, string inNamespace)
         string mesh = WritesIdentity(rule) ? " (with the mesh, a * covers only exact names that belong to the namespace)" : "";
         return $"cannot {verb} {resource}{(rule.IsPrefix ? "_prefix" : "")} \"{rule.Name}\", which is not in {verb}.{field}{mesh}";
     }
-
-    private ReconcileException Forbidden(string what) =>
-        new(Reasons.Forbidden, $"the namespace {inNamespace} {what}: see spec.access of the ConsulCluster {ObjectKey.Of(cluster)}");
 }

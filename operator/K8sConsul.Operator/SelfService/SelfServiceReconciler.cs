@@ -106,7 +106,10 @@ internal sealed class SelfServiceReconciler(
         }
 
         await new QuerySync(context).RunAsync();
+        var retention = new RetentionSync(context);
+        await retention.RunAsync();
         await new KeySync(context).RunAsync();
+        retention.ReportFailures();
         if (context.Strangers.FirstOrDefault() is { } stranger)
         {
             string message = $"Consul has objects of {context.Strangers.Count} resources from another ConsulCluster, such as the "

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
 
 namespace K8sConsul.Chart.Tests.SelfService;
 
@@ -34,6 +35,35 @@ public sealed class KeyAndQueryResourceTests(SelfServiceInstallation consul)
 
         async Task<string> KeysAsync() =>
             string.Join(' ', (await consul.ReadAsync("kv/team-keys/?keys"))!.AsArray().Select(key => ((string)key!).Split('/')[1]));
+    }
+
+    [Fact]
+    public async Task History_needs_a_grant_and_goes_with_its_resource()
+    {
+        Team team = await consul.TeamAsync("team-history");
+        await team.ApplyAsync("Keys", "a", "{prefix: NS/, data: {one: '1'}, history: {versions: 3}}");
+        Assert.Contains("no grant for history", await team.ExpectAsync("Keys", "a", "Forbidden"));
+        await ExpectAsync("team-history/one", "1");
+
+        IList<AccessSpec> granted = consul.Cluster.Spec.Access!;
+        try
+        {
+            var history = new AccessSpec { Namespaces = [team.Namespace], History = new() { MaxBytes = new("4Mi") } };
+            consul.Cluster.Spec.Access = [.. granted, history];
+            await team.ApplyAsync("Keys", "a", "{prefix: NS/, data: {one: '2'}, history: {versions: 3}}");
+            await team.ExpectAsync("Keys", "a");
+            JsonArray versions = (await consul.ReadAsync("kv-history/team-history/one"))!["Versions"]!.AsArray();
+            Assert.Equal(["Mg==", "MQ=="], versions.Select(version => (string?)version!["Value"]));
+            Assert.DoesNotContain(await consul.NextReconcileAsync(), request => request is { IsWrite: true, IsToKubernetes: false });
+
+            await team.DeleteAsync("Keys", "a");
+            await consul.UntilAsync("the rule is deleted", async () => await team.CountAsync("kv-retention/") == 0);
+            Assert.Equal("2", await ValueAsync("team-history/one"));
+        }
+        finally
+        {
+            consul.Cluster.Spec.Access = granted;
+        }
     }
 
     [Fact]

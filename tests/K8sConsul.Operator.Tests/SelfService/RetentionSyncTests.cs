@@ -1,0 +1,124 @@
+using System.Text.Json.Nodes;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.SelfService;
+using K8sConsul.Operator.Tests.Reconciliation;
+
+namespace K8sConsul.Operator.Tests.SelfService;
+
+/// <summary>The retention rules of resources on a real server. Nothing is sent to Kubernetes.</summary>
+public sealed class RetentionSyncTests : IDisposable
+{
+    private readonly Shell _shell = new(AgentProcess.Program);
+    private readonly ScriptedConsul _consul = new();
+
+    private readonly ConsulCluster _cluster = new()
+    {
+        Metadata = new() { Name = "consul", NamespaceProperty = "consul", Uid = "cluster" },
+        Spec = new()
+        {
+            Access =
+            [
+                new AccessSpec
+                {
+                    Namespaces = ["shop"],
+                    Write = new() { KeyPrefixes = ["shop/"] },
+                    History = new() { MaxBytes = new("8Mi") },
+                },
+            ],
+        },
+    };
+
+    public void Dispose()
+    {
+        _consul.Server?.Dispose();
+        _shell.Dispose();
+    }
+
+    [Fact]
+    public async Task A_rule_is_written_once_follows_the_grant_and_goes_with_its_resource()
+    {
+        await using AgentProcess server = await StartAsync(AgentProcess.Program);
+        await SendAsync(KvHistoryApi.SetRule("bank/", new KvRetentionRequest()));
+        ConsulKeys resource = Keys("config", new KeyHistorySpec());
+        Assert.Null(Assert.Single(await SyncAsync(resource)));
+        KvRetentionEntry written = Assert.Single(await SendAsync(KvHistoryApi.Rules("shop/")));
+        await server.PutKeyAsync("shop/a", "1");
+        await server.PutKeyAsync("shop/a", "2");
+
+        await SyncAsync(resource);
+        Assert.Equal(written.ModifyIndex, Assert.Single(await SendAsync(KvHistoryApi.Rules("shop/"))).ModifyIndex);
+
+        _cluster.Spec.Access![0].History!.MaxBytes = new("1Mi");
+        Assert.Equal(["Forbidden"], await SyncAsync(resource));
+        KvHistoryPage history = await SendAsync(KvHistoryApi.Versions("shop/a", new KvPageOptions(), onlyDeleted: false));
+        Assert.Equal((2, 1L << 20), (history.Versions.Count, history.Retention!.MaxBytes));
+
+        await SyncAsync();
+        Assert.Equal("bank/", Assert.Single(await SendAsync(KvHistoryApi.Rules(""))).Prefix);
+    }
+
+    [Fact]
+    [CiTier]
+    public async Task With_the_previous_release_only_a_resource_with_history_asks_for_an_upgrade()
+    {
+        await using AgentProcess server = await StartAsync(Release.Previous.Program);
+
+        Assert.Equal(["UpgradeRequired", null], await SyncAsync(Keys("with", new KeyHistorySpec()), Keys("without", history: null)));
+    }
+
+    private static ConsulKeys Keys(string name, KeyHistorySpec? history) => new()
+    {
+        Kind = nameof(ConsulKeys),
+        Metadata = new() { Name = name, NamespaceProperty = "shop" },
+        Spec = new() { Prefix = "shop/", Mode = ConsulKeysSpec.Mirror, History = history },
+    };
+
+    private async Task<AgentProcess> StartAsync(string program)
+    {
+        var server = new AgentProcess("server", _shell.Directory, "-dev") { Executable = program };
+        await server.StartWithLeaderAsync();
+        _consul.Server = ConsulClient.TryCreate(new ConsulClientOptions { Address = $"127.0.0.1:{server.HttpPort}" }, out _);
+        return server;
+    }
+
+    private Task<T> SendAsync<T>(ConsulRequest<T> request) => _consul.SendAsync("server", request, CancellationToken.None);
+
+    /// <returns>Why each resource is not synced.</returns>
+    private async Task<List<string?>> SyncAsync(params ConsulKeys[] resources)
+    {
+        var kind = new ListedKeys(resources);
+        Declared[] declared = [.. kind.Snapshot()];
+        var state = new ClusterState { Layout = new ClusterLayout(_cluster, "consul"), Now = DateTime.UnixEpoch };
+        var sync = new RetentionSync(new SyncContext(state, "server", _consul, declared, [kind], default) { Api = null!, Memory = null! });
+        await sync.RunAsync();
+
+        // A failure at this point would keep the keys from being written.
+        Assert.All(declared, static one => Assert.Null(one.Failure));
+        sync.ReportFailures();
+        return [.. declared.Select(static one => one.Failure?.Reason)];
+    }
+
+    private sealed class ListedKeys(ConsulKeys[] resources) : IWatchedKind
+    {
+        public string Kind => nameof(ConsulKeys);
+
+        public string? Namespace => null;
+
+        public Task Ready => Task.CompletedTask;
+
+        public bool IsListed => true;
+
+        public IEnumerable<Declared> Snapshot() => resources.Select(resource => new Declared(this, resource));
+
+        public Task RunAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task<string> PatchAsync(ObjectKey key, JsonObject patch, string? subresource, CancellationToken cancellationToken) =>
+            throw new InvalidOperationException("A rule needs no status or finalizer.");
+    }
+}
