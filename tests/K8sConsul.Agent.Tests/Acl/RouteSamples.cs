@@ -18,6 +18,10 @@ internal static class RouteSamples
     public static readonly RouteSample[] All =
     [
         new("GET", "/v1/kv/", "k"), new("PUT", "/v1/kv/", "new", "x"), new("DELETE", "/v1/kv/", "none"),
+        new("GET", "/v1/kv-changes/", "k"), new("GET", "/v1/kv-list/", "k"),
+        new("GET", "/v1/kv-retention/"), new("PUT", "/v1/kv-retention/", "{new}"), new("DELETE", "/v1/kv-retention/", "none"),
+        new("GET", "/v1/kv-history/", "k"), new("DELETE", "/v1/kv-history/", "k"),
+        new("GET", "/v1/kv-ttl/", "k"), new("PUT", "/v1/kv-ttl/", "expiring?ttl=1h", "x"),
         new("PUT", "/v1/session/create"), new("PUT", "/v1/session/destroy/", "{session}"), new("PUT", "/v1/session/renew/", "{session}"),
         new("GET", "/v1/session/info/", "{session}"), new("GET", "/v1/session/node/", "n1"), new("GET", "/v1/session/list"),
         new("PUT", "/v1/catalog/register", Body: """{"Node":"m1","Address":"127.0.0.1","Service":{"Service":"s1"}}"""),

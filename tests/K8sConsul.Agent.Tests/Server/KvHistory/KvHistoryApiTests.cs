@@ -1,0 +1,210 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using K8sConsul.Agent.Tests.Acl;
+using K8sConsul.Agent.Tests.Support;
+using K8sConsul.Api;
+using K8sConsul.Mesh;
+
+namespace K8sConsul.Server.Tests.KvHistory;
+
+/// <summary>The routes of history and expiry, on an agent with ACLs.</summary>
+public sealed class KvHistoryApiTests : IAsyncLifetime
+{
+    private const string Root = AclHttp.Root;
+    private const string Settings =
+        $$"""acl { enabled = true default_policy = "deny" tokens { initial_management = "{{Root}}" agent = "{{Root}}" } }""";
+
+    private OurAgent _agent = null!;
+
+    public async ValueTask InitializeAsync() => _agent = await OurAgent.StartAsync(Settings, Root);
+
+    public ValueTask DisposeAsync() => _agent.DisposeAsync();
+
+    [Fact]
+    public async Task Nothing_but_a_valid_rule_or_ttl_is_the_first_use_of_the_format()
+    {
+        string session = (await _agent.JsonAsync("PUT session/create")).Text("ID");
+        string keysOnly = await _agent.TokenAsync("""key_prefix "" { policy = "write" }""");
+        string operatorOnly = await _agent.TokenAsync("""operator = "write" key_prefix "a/" { policy = "read" }""");
+        (string Token, string Line, string Body, int Status)[] requests =
+        [
+            (Root, $"PUT kv/held?acquire={session}", "v", 200),
+            (Root, "DELETE kv/gone?recurse", "", 200),
+            (Root, "DELETE kv-retention/a/", "", 200),
+            (Root, "DELETE kv-history/?recurse", "", 200),
+            (Root, "GET kv-retention/", "", 200),
+            (Root, "GET kv-history/held", "", 200),
+            (Root, "GET kv-ttl/held", "", 200),
+            (Root, "PUT txn", """[{"KV":{"Verb":"set","Key":"k","TTL":""}}]""", 200),
+            (Root, "PUT kv-ttl/held?ttl=1h", "v", 409),
+            (Root, "PUT kv-ttl/k", "v", 400),
+            (Root, "PUT kv-ttl/?ttl=1h", "v", 400),
+            (Root, "PUT kv-ttl/k?ttl=999ms", "v", 400),
+            (Root, "PUT kv-ttl/k?ttl=87601h", "v", 400),
+            (Root, "PUT kv-ttl/k?ttl=1h&cas=x", "v", 400),
+            (Root, $"PUT kv-ttl/k?ttl=1h&acquire={session}", "v", 400),
+            (Root, "PUT txn", """[{"KV":{"Verb":"delete","Key":"k","TTL":"1h"}}]""", 400),
+            (Root, "PUT txn", """[{"KV":{"Verb":"set","Key":"k","TTL":10}}]""", 400),
+            (Root, "PUT txn", """[{"KV":{"Verb":"set","Key":"","TTL":"1h"}}]""", 409),
+            (Root, "PUT kv-retention/a/", """{"Versions":-1}""", 400),
+            (Root, "PUT kv-retention/a/", """{"Versions":1001}""", 400),
+            (Root, "PUT kv-retention/a/", """{"MaxBytes":0}""", 400),
+            (Root, "PUT kv-retention/a/", """{"MaxAge":"30d"}""", 400),
+            (Root, "PUT kv-retention/a/", """{"Version":1}""", 400),
+            (Root, "PUT kv-retention/a/", "[]", 400),
+            (Root, "PUT kv-retention/" + new string('p', 1025), "", 400),
+            (Root, "DELETE kv-history/a/?recurse=false", "", 400),
+            (Root, "GET kv-history/held?at=1", "", 400),
+            (Root, "GET kv-history/held?after=x", "", 400),
+            (keysOnly, "PUT kv-retention/a/", "", 403),
+            (operatorOnly, "PUT kv-retention/a/", "", 403),
+            (operatorOnly, "PUT kv-ttl/a/k?ttl=1h", "v", 403),
+            (operatorOnly, "PUT txn", """[{"KV":{"Verb":"set","Key":"a/k","TTL":"1h"}}]""", 409),
+        ];
+
+        foreach ((string token, string line, string body, int status) in requests)
+        {
+            Assert.Equal((line, body, status), (line, body, await _agent.StatusAsync(token, line, body)));
+        }
+
+        Assert.False(_agent.Server.Store.Current.Knows(FormatVersion.Release23));
+    }
+
+    [Theory]
+    [InlineData("kv-retention/a/", "")]
+    [InlineData("kv-ttl/k?ttl=1h", "v")]
+    [InlineData("txn", """[{"KV":{"Verb":"cas","Key":"k","Index":1,"TTL":"1h"}}]""")]
+    public async Task The_first_use_says_that_it_ends_going_back_even_if_its_write_fails(string path, string body)
+    {
+        Assert.Contains("can no longer go back to release 2.2", await WarningAsync(HttpMethod.Put, path, body), StringComparison.Ordinal);
+
+        Assert.True(_agent.Server.Store.Current.Knows(FormatVersion.Release23));
+        Assert.Empty(await WarningAsync(HttpMethod.Put, path, body));
+    }
+
+    [Fact]
+    public async Task A_token_that_may_only_read_a_key_sees_none_of_its_former_values()
+    {
+        await _agent.JsonAsync("PUT kv-retention/app/");
+        await PutAsync(("app/password", "hunter2"), ("app/password", "new"), ("app/own/k", "1"));
+        string reader = await _agent.TokenAsync("""operator = "write" key_prefix "" { policy = "read" }""");
+        string neighbour = await _agent.TokenAsync("""key_prefix "" { policy = "read" } key_prefix "app/own/" { policy = "write" }""");
+        string at = $"at={_agent.Server.Store.Current.AppliedIndex}";
+        string[] lines =
+        [
+            "GET kv-history/app/password", $"GET kv-history/app/password?{at}", $"GET kv-history/app/?recurse&{at}",
+            "DELETE kv-history/app/password", "DELETE kv-history/app/?recurse", "DELETE kv-retention/app/",
+        ];
+
+        foreach (string line in lines)
+        {
+            Assert.Equal((line, 403, 403), (line, await _agent.StatusAsync(reader, line), await _agent.StatusAsync(neighbour, line)));
+        }
+
+        Assert.Equal(403, await _agent.StatusAsync(reader, "GET kv-history/?recurse"));
+        Assert.Equal(["app/own/k=1"], Describe(await _agent.JsonAsync("GET kv-history/?recurse", token: neighbour), "Versions"));
+        Assert.Contains("app/password=hunter2", Describe(await _agent.JsonAsync("GET kv-history/app/password"), "Versions"));
+    }
+
+    [Fact]
+    public async Task Versions_name_their_author_and_come_in_pages_with_the_newest_first()
+    {
+        object[] policies = await _agent.LinkAsync("""key_prefix "" { policy = "write" }""");
+        JsonNode token = await _agent.JsonAsync("PUT acl/token", new { Description = "deployments", Policies = policies });
+        await PutAsync(("app/b", "0"));
+        await _agent.JsonAsync("PUT kv-retention/app/", """{"Versions":5,"MaxAge":"0s"}""");
+        await PutAsync(("app/b", "1"), ("app/a", "2"));
+        await _agent.JsonAsync("PUT txn", """[{"KV":{"Verb":"delete-tree","Key":""}}]""", token.Text("SecretID"));
+
+        List<string> versions = await PagesAsync("kv-history/app/?recurse&limit=2", "Versions");
+        JsonNode deleted = await _agent.JsonAsync("GET kv-history/app/?recurse&deleted");
+
+        Assert.Equal(["app/a=", "app/b=", "app/a=2", "app/b=1", "app/b=0"], versions);
+        Assert.Equal(["app/a=", "app/b="], Describe(deleted, "Versions"));
+        JsonNode author = deleted["Versions"]![0]!["Author"]!;
+        Assert.Equal(
+            (token.Text("AccessorID"), "deployments", "n1", "127.0.0.1"),
+            (author.Text("AccessorID"), author.Text("Description"), author.Text("Node"), author.Text("Address")));
+        Assert.Equal(("0s", 16777216), (deleted["Retention"].Text("MaxAge"), (int)deleted["Retention"]!["MaxBytes"]!));
+        Assert.DoesNotContain(token.Text("SecretID"), deleted.ToJsonString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_keys_at_an_index_are_the_plan_of_a_rollback()
+    {
+        ulong beforeRule = _agent.Server.Store.Current.AppliedIndex;
+        await _agent.JsonAsync("PUT kv-retention/app/");
+        await _agent.JsonAsync("PUT kv-retention/app/tmp/", """{"Versions":0}""");
+        await PutAsync(("app/changed", "1"), ("app/deleted", "1"), ("app/same", "1"), ("app/tmp/k", "1"));
+        ulong good = _agent.Server.Store.Current.AppliedIndex;
+        await PutAsync(("app/changed", "2"), ("app/created", "2"), ("app/tmp/k", "2"));
+        Assert.Contains("remain in its history", await WarningAsync(HttpMethod.Delete, "kv/app/deleted"), StringComparison.Ordinal);
+
+        JsonNode plan = await _agent.JsonAsync($"GET kv-history/app?recurse&changed&at={good}");
+
+        Assert.Equal(["app/changed=1", "app/created=", "app/deleted=1"], Describe(plan, "Keys"));
+        Assert.Equal((true, """["app","app/tmp/"]"""), ((bool)plan["Complete"]!, plan["Excluded"]!.ToJsonString()));
+        Assert.Equal((await _agent.JsonAsync("GET kv/app/changed"))[0]!.ToJsonString(), plan["Keys"]![0]!["Current"]!.ToJsonString());
+        Assert.Equal(
+            ["app/changed=1", "app/created=", "app/deleted=1", "app/same=1"],
+            await PagesAsync($"kv-history/app/?recurse&limit=1&at={good}", "Keys"));
+        Assert.False((bool)(await _agent.JsonAsync($"GET kv-history/app/?recurse&at={beforeRule}"))["Complete"]!);
+
+        Assert.Empty(await WarningAsync(HttpMethod.Delete, "kv-history/app/changed"));
+        Assert.False((bool)(await _agent.JsonAsync($"GET kv-history/app/changed?at={good}"))["Keys"]![0]!["Known"]!);
+    }
+
+    [Fact]
+    public async Task Deadlines_are_listed_for_readers_and_a_key_expires()
+    {
+        string reader = await _agent.TokenAsync("""key_prefix "a" { policy = "read" }""");
+        await _agent.JsonAsync("PUT kv-ttl/a1?ttl=1h&flags=7&cas=0", "v");
+        await _agent.JsonAsync("PUT txn", """[{"KV":{"Verb":"set","Key":"a2","TTL":"2h"}},{"KV":{"Verb":"set","Key":"b","TTL":"1s"}}]""");
+
+        JsonNode listed = await _agent.JsonAsync("GET kv-ttl/?recurse", token: reader);
+
+        Assert.Equal(["a1 1h0m0s", "a2 2h0m0s"], listed["Entries"]!.AsArray().Select(static one => $"{one.Text("Key")} {one.Text("TTL")}"));
+        Assert.Equal(403, await _agent.StatusAsync(reader, "GET kv-ttl/b"));
+        Assert.Equal((200, "false"), Trimmed(await _agent.SendAsync(Root, "PUT kv-ttl/a1?ttl=1s&cas=0", "v")));
+        await _agent.UntilAsync("the key has expired", async () => await _agent.StatusAsync(Root, "GET kv/b") == 404);
+        Assert.Equal(7, (int)(await _agent.JsonAsync("GET kv/a1"))[0]!["Flags"]!);
+        Assert.Equal(200, await _agent.StatusAsync(Root, "GET kv/a2"));
+
+        static (int, string) Trimmed((int Status, string Body) response) => (response.Status, response.Body.Trim());
+    }
+
+    private static List<string> Describe(JsonNode page, string list) =>
+    [
+        .. page[list]!.AsArray().Select(static one =>
+            $"{one.Text("Key")}={Encoding.UTF8.GetString(Convert.FromBase64String((string?)one!["Value"] ?? string.Empty))}"),
+    ];
+
+    private async Task<List<string>> PagesAsync(string path, string list)
+    {
+        List<string> items = [];
+        string next = string.Empty;
+        do
+        {
+            JsonNode page = await _agent.JsonAsync($"GET {path}&after={Uri.EscapeDataString(next)}");
+            items.AddRange(Describe(page, list));
+            next = page.Text("Next");
+        }
+        while (next.Length > 0);
+        return items;
+    }
+
+    private async Task PutAsync(params (string Key, string Value)[] entries)
+    {
+        foreach ((string key, string value) in entries)
+        {
+            await _agent.JsonAsync("PUT kv/" + key, value);
+        }
+    }
+
+    private async Task<string> WarningAsync(HttpMethod method, string path, string body = "")
+    {
+        using var request = new HttpRequestMessage(method, "/v1/" + path) { Content = new StringContent(body) };
+        using HttpResponseMessage response = await _agent.Http.SendAsync(request);
+        return response.Headers.TryGetValues(ResponseWarnings.Header, out IEnumerable<string>? values) ? values.Single() : string.Empty;
+    }
+}
