@@ -51,6 +51,9 @@ internal sealed class AgentCluster : IAsyncDisposable
     /// <summary>By the word of <see cref="LeaderWatch"/>; null while nobody leads.</summary>
     public AgentProcess? Leader { get; set; }
 
+    /// <summary>Rises before a wall clock is set wrong, and again when it is right. So it is even while all clocks are right.</summary>
+    public int ClockChanges { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>The members that run the previous release.</summary>
     public IEnumerable<AgentProcess> Outdated => Agents.Where(agent => agent.Setup.Program != Program);
 

@@ -30,9 +30,11 @@ internal static class ClockFaults
     {
         AgentCluster cluster = scene.Cluster;
         HttpAnswer token = await cluster.InsistAsync(scene.Leader, "PUT", "/v1/acl/token" + AsManager, """{"ExpirationTTL":"1h"}""");
+        cluster.ClockChanges++;
         await SetAsync(cluster, agent, offset);
         await Task.Delay(_durationMin + scene.Duration);
         await SetAsync(cluster, agent, TimeSpan.Zero);
+        cluster.ClockChanges++;
 
         // Only a majority can contradict a clock, and release 2.1 does not compare clocks.
         if (scene.Count < 3 || cluster.Outdated.Any(outdated => outdated.Setup.IsServer))
