@@ -132,8 +132,19 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
         StateSnapshot state = store.Current;
         return FindToken(state, secret) is not { } token ? null
             : token.Local && !string.Equals(target, datacenter, StringComparison.Ordinal) ? throw AclDenial.UnknownToken
-            : new ResolvedToken(token.AccessorId, _grants.Of(state, token, target), token.ExpirationTime - time.GetUtcNow());
+            : new ResolvedToken(token.AccessorId, _grants.Of(state, token, target), token.ExpirationTime - time.GetUtcNow())
+            {
+                Identity = IdentityOf(token),
+            };
     }
+
+    internal static TokenIdentity IdentityOf(TokenRecord token) => new(token.AccessorId)
+    {
+        Description = token.Description,
+        CreateTime = token.CreateTime,
+        AuthMethod = token.AuthMethod,
+        Subject = token.Subject,
+    };
 
     private Authorizer AuthorizerOf(StateSnapshot state, TokenRecord token)
     {
@@ -150,7 +161,8 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
 
         // The replicated token is used from now on. The entry cached from the primary must not apply again when the token is deleted.
         Primary?.Forget(token.SecretId);
-        return cache.Tokens.GetOrAdd(token, new Authorizer(_grants.Of(state, token, datacenter), options.AllowsByDefault, token.AccessorId));
+        var authorizer = new Authorizer(_grants.Of(state, token, datacenter), options.AllowsByDefault, IdentityOf(token));
+        return cache.Tokens.GetOrAdd(token, authorizer);
     }
 
     /// <summary>Valid for one version of the policies and roles. An entry is collected with its token record.</summary>

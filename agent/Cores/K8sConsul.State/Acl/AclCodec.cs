@@ -15,7 +15,8 @@ internal static class AclCodec
     public static void Write(MsgPackWriter writer, TokenRecord token)
     {
         bool hasRules = token.LegacyRules.Length > 0;
-        writer.WriteMapHeader(16 + (hasRules ? 1 : 0) + LaterGrants(token));
+        bool hasSubject = token.Subject.Length > 0;
+        writer.WriteMapHeader(16 + (hasRules ? 1 : 0) + (hasSubject ? 1 : 0) + LaterGrants(token));
         writer.Field("AccessorID"u8, token.AccessorId);
         writer.Field("AuthMethod"u8, token.AuthMethod);
         writer.Field("CreateIndex"u8, token.CreateIndex);
@@ -45,6 +46,11 @@ internal static class AclCodec
         }
 
         writer.Field("SecretID"u8, token.SecretId);
+        if (hasSubject)
+        {
+            writer.Field("Subject"u8, token.Subject);
+        }
+
         writer.Field("Type"u8, token.LegacyType);
     }
 
@@ -64,6 +70,7 @@ internal static class AclCodec
                 _ when name.SequenceEqual("Roles"u8) => token with { Roles = ReadLinks(ref reader) },
                 _ when name.SequenceEqual("Rules"u8) => token with { LegacyRules = reader.ReadText() },
                 _ when name.SequenceEqual("SecretID"u8) => token with { SecretId = reader.ReadText() },
+                _ when name.SequenceEqual("Subject"u8) => token with { Subject = reader.ReadText() },
                 _ when name.SequenceEqual("Type"u8) => token with { LegacyType = reader.ReadText() },
                 _ => ReadGrant(ref reader, name, token),
             };

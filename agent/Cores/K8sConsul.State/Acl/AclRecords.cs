@@ -75,6 +75,12 @@ public sealed partial record TokenRecord : GrantRecord
     /// <summary>That a login came by; empty for tokens that somebody made.</summary>
     public string AuthMethod { get; init; } = string.Empty;
 
+    /// <summary>
+    /// Whom <see cref="AuthMethod"/> has verified. Only local tokens have it, because an older secondary datacenter would stop replicating.
+    /// </summary>
+    [Since(FormatVersion.Release23)]
+    public string Subject { get; init; } = string.Empty;
+
     public DateTimeOffset CreateTime { get; init; }
 
     public DateTimeOffset? ExpirationTime { get; init; }

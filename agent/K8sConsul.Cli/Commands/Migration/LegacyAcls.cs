@@ -47,7 +47,8 @@ internal sealed class LegacyAcls(StateArchive archive, DatacenterSettings settin
             }
         }
 
-        grant.Remove("TemplatedPolicies");
+        // The subject of a login only names the author in the history of keys, whose loss is reported by itself.
+        grant.Remove("TemplatedPolicies", "Subject");
     }
 
     /// <summary>Consul 1.8.7 reads a leeway only as a number of nanoseconds, and refuses a text such as <c>5s</c>.</summary>

@@ -78,7 +78,7 @@ public sealed class AclSystemEndpoints(
             json.String(stored.SecretId);
             AclJson.WriteTokenFields(json, stored, stored.SecretId);
             json.EndObject();
-        });
+        }).WithToken(TokenAuthorizers.IdentityOf(stored));
     }
 
     /// <summary>GET: the progress of ACL replication from the primary datacenter. The primary itself replicates nothing.</summary>

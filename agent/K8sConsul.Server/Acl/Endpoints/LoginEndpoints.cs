@@ -2,6 +2,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Acl.Login;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
@@ -41,24 +42,30 @@ internal sealed class LoginEndpoints(
         }
 
         DateTimeOffset now = time.GetUtcNow();
+        TokenIdentity verified = TokenIdentity.None with { AuthMethod = record.Name, Subject = identity.Subject };
+        bool isLocal = record.TokenLocality != "global";
         TokenRecord token = Bind(state, method, identity, new TokenRecord
         {
             AccessorId = Uuid.Create(),
             SecretId = Uuid.Create(),
             Description = description,
-            Local = record.TokenLocality != "global",
+            Local = isLocal,
             AuthMethod = record.Name,
+
+            // A login must not be what ends a cluster's way back to release 2.2.
+            Subject = isLocal && state.Knows(FormatVersion.Release23) ? verified.Subject : string.Empty,
             CreateTime = now,
             ExpirationTime = record.MaxTokenTtl > TimeSpan.Zero ? now + record.MaxTokenTtl : null,
         });
         if (token is { Policies: [], Roles: [], ServiceIdentities: [], NodeIdentities: [], TemplatedPolicies: [] })
         {
-            throw AclDenial.Deny();
+            return AclDenial.Deny().ToResponse().WithToken(verified);
         }
 
         await AclRequests.StoreAsync(log, AclContents.Hashed(token)).ConfigureAwait(false);
         TokenRecord stored = reader.Current.AclToken(token.AccessorId).Token ?? token;
-        return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId));
+        return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId))
+            .WithToken(verified with { AccessorId = stored.AccessorId });
     }
 
     /// <summary>Deletes the request's token. Only a token that a login created can be deleted this way.</summary>

@@ -150,6 +150,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
                 AccessorId = present.AccessorId,
                 SecretId = present.SecretId,
                 AuthMethod = present.AuthMethod,
+                Subject = present.Subject,
                 CreateTime = present.CreateTime,
                 ExpirationTime = present.ExpirationTime,
             }).ConfigureAwait(false);
@@ -226,7 +227,8 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
         TokenRecord resolved = AclNames.ResolveRoles(state, AclNames.Resolve(state, token, "token"));
         await AclRequests.StoreAsync(log, AclContents.Hashed(resolved)).ConfigureAwait(false);
         TokenRecord stored = reader.Current.AclToken(token.AccessorId).Token ?? throw ApiRefusedException.Failed($"Cannot find token {GoText.Quote(token.AccessorId)}");
-        return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId));
+        return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId))
+            .WithToken(TokenAuthorizers.IdentityOf(stored));
     }
 
     /// <summary>Returns the token with up-to-date links; null if it is missing or has expired.</summary>

@@ -84,7 +84,10 @@ internal sealed class KubernetesMethod(string host, IdentityProviderClient clien
                 [Name] = renamed ?? account[3],
                 [Uid] = Member(user, "uid").Text,
             },
-            FrozenDictionary<string, IReadOnlyList<string>>.Empty);
+            FrozenDictionary<string, IReadOnlyList<string>>.Empty)
+        {
+            Subject = Member(user, "username").Text,
+        };
     }
 
     private Task<GoJsonValue> AskAsync(string path, string? body, CancellationToken cancellationToken) =>

@@ -1,3 +1,4 @@
+using K8sConsul.Acl;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 
@@ -6,6 +7,9 @@ namespace K8sConsul.Server.Acl.Login;
 /// <summary>What an identity provider says about a caller: the claims of a verified JWT, and those of a UserInfo response.</summary>
 internal sealed record VerifiedClaims(GoJsonValue Token)
 {
+    /// <summary>Leaves room for the claim <c>sub</c>, which alone is unique.</summary>
+    private const int NameLengthMax = 100;
+
     public GoJsonValue UserInfo { get; init; } = GoJsonValue.Null;
 
     /// <summary>Why there is no UserInfo response although one was needed. A claim that the JWT lacks is then unknown.</summary>
@@ -21,7 +25,7 @@ internal sealed record VerifiedClaims(GoJsonValue Token)
         Dictionary<string, string> values = Map(settings.ClaimMappings, "value.", "a string, number or boolean", TextOf);
         Dictionary<string, IReadOnlyList<string>> lists =
             Map(settings.ListClaimMappings, "list.", "a list of strings, numbers or booleans", ListOf);
-        return new VerifiedIdentity(values, lists) { Unreadable = unreadable };
+        return new VerifiedIdentity(values, lists) { Unreadable = unreadable, Subject = DescribeSubject() };
 
         Dictionary<string, T> Map<T>(IReadOnlyDictionary<string, string> mappings, string prefix, string type, Func<GoJsonValue, T?> read)
             where T : class
@@ -43,6 +47,22 @@ internal sealed record VerifiedClaims(GoJsonValue Token)
             return attributes;
         }
     }
+
+    /// <summary>Many providers have an opaque ID in <c>sub</c>, so a name that people know comes before it.</summary>
+    private string DescribeSubject()
+    {
+        string email = TextClaim("email_verified") == "false" ? string.Empty : TextClaim("email");
+        string name = TokenIdentity.Truncate(email.Length > 0 ? email : TextClaim("preferred_username"), NameLengthMax);
+        string id = TextClaim("sub");
+        if (name.Length == 0 || name == id)
+        {
+            return id;
+        }
+
+        return id.Length == 0 ? name : $"{name} ({id})";
+    }
+
+    private string TextClaim(string name) => Find(name).Value is { } value ? TextOf(value) ?? string.Empty : string.Empty;
 
     /// <summary>The JWT takes precedence. Each claim is looked up in both sources, because each may have a part of an object.</summary>
     private Claim Find(string name)

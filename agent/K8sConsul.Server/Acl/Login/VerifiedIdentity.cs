@@ -15,6 +15,9 @@ internal sealed record VerifiedIdentity(
     /// </summary>
     public IReadOnlyDictionary<string, string> Unreadable { get; init; } = FrozenDictionary<string, string>.Empty;
 
+    /// <summary>The person or service account, for the audit log and the history of keys; empty if the credential names none.</summary>
+    public string Subject { get; init; } = string.Empty;
+
     /// <summary>Why a term of a selector cannot be decided for this identity. Null if it can.</summary>
     public string? FaultOf(FilterTerm term) => term switch
     {

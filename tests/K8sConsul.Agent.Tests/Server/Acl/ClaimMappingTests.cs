@@ -38,6 +38,17 @@ public sealed class ClaimMappingTests
     }
 
     [Theory]
+    [InlineData("""{"sub":"u1"}""", "u1")]
+    [InlineData("""{"sub":"u1","email":"ada@example.com","preferred_username":"ada"}""", "ada@example.com (u1)")]
+    [InlineData("""{"sub":"u1","email":"bob@example.com","email_verified":false,"preferred_username":"ada"}""", "ada (u1)")]
+    [InlineData("""{"sub":"ada@example.com","email":"ada@example.com"}""", "ada@example.com")]
+    [InlineData("""{"email":"ada@example.com"}""", "ada@example.com")]
+    [InlineData("""{"sub":7,"email":["a"]}""", "7")]
+    [InlineData("{}", "")]
+    public void The_subject_has_a_name_that_people_know(string claims, string expected) =>
+        Assert.Equal(expected, Identify(new VerifiedClaims(Parse(claims)), "a").Item2.Subject);
+
+    [Theory]
     [InlineData("""{"groups":["staff",7,true]}""", "True")]
     [InlineData("""{"groups":"guest"}""", "False")]
     [InlineData("""{"groups":[]}""", "True")]

@@ -27,5 +27,6 @@ public sealed class KubernetesMethodTests
 
         Assert.Equal("shop-" + name, method.Fill(identity, "${serviceaccount.namespace}-${serviceaccount.name}"));
         Assert.True(method.Matches(identity, "serviceaccount.name == " + name));
+        Assert.Equal("system:serviceaccount:shop:account", identity.Subject);
     }
 }
