@@ -502,6 +502,10 @@ federation: {}
 # such as {enabled: true, allowedTargets: [10.20.0.0/16]}.
 externalChecks: {}
 
+# Writes an audit log to the standard output of servers and agents: spec.audit of the ConsulCluster, such as {enabled: true}.
+# It needs global.acls.manageSystemACLs.
+audit: {}
+
 # For Prometheus and Grafana. Servers and agents have metrics with global.metrics.
 monitoring:
   # For the Prometheus operator. It turns on the metrics of the release's cluster.

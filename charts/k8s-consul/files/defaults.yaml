@@ -302,6 +302,7 @@ dns:
   forwarding: null
 federation: {}
 externalChecks: {}
+audit: {}
 monitoring:
   podMonitor:
     enabled: false

@@ -53,6 +53,7 @@
     "openShift" ($global.openshift).enabled
     "federation" .Values.federation
     "externalChecks" .Values.externalChecks
+    "audit" .Values.audit
     "tracing" (and $global.tracing.endpoint (pick $global.tracing "endpoint"))
   -}}
   {{- range $key, $value := $always }}{{ $_ := set $.Consul.spec $key $value }}{{ end -}}

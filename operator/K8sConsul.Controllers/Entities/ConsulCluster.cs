@@ -163,6 +163,10 @@ public sealed class ConsulClusterSpec
     [JsonPropertyName("externalChecks")]
     public ExternalChecksSpec? ExternalChecks { get; set; }
 
+    /// <summary>The audit log of servers and agents. It needs acl.enabled, and an image of version 2.3 or later. Default: off.</summary>
+    [JsonPropertyName("audit")]
+    public AuditSpec? Audit { get; set; }
+
     /// <summary>The web UI.</summary>
     [JsonPropertyName("ui")]
     public UiSpec Ui { get; set; } = new();

@@ -105,6 +105,10 @@ public static class AgentConfiguration
             }
 
             file["acl"] = acl;
+            if (spec.Audit is { Enabled: true } audit)
+            {
+                file["audit"] = AuditSection.Of(audit);
+            }
         }
 
         if (layout.Mesh is not null)

@@ -59,6 +59,11 @@ internal sealed partial class SpecValidator : ISubReconciler
                 "ImageTooOld", $"externalChecks has no effect on {server}: set image to version 2.1 or later, or remove externalChecks"));
         }
 
+        if (spec is { Audit.Enabled: true, Acl.Enabled: false })
+        {
+            context.Refusals.Add(new Problem("UnusedField", "audit has no effect without acl.enabled: turn on ACLs, or remove audit"));
+        }
+
         if (PeeringObjects.HasService(spec) && spec is not { Acl: { Enabled: true, DefaultPolicy: "deny" }, Tls.Mode: not "off" })
         {
             context.Warnings.Add(new Problem(

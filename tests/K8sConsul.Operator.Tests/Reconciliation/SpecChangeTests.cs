@@ -49,7 +49,7 @@ public sealed class SpecChangeTests
         "mesh.enabled", "mesh.identities", "mesh.namespaces", "mesh.defaultNamespace", "mesh.transparentProxy", "mesh.resources",
         "mesh.ca.provider", "mesh.ca.vault.address", "mesh.ca.vault.role", "mesh.ca.vault.authMethodPath", "mesh.ca.vault.rootPkiPath",
         "mesh.ca.vault.intermediatePkiPath", "mesh.ca.vault.namespace", "mesh.ca.vault.caCert.secretName", "mesh.ca.vault.caCert.secretKey",
-        "access", "externalChecks.enabled", "externalChecks.allowedTargets", "externalChecks.maxChecks",
+        "access", "audit.enabled", "audit.exclude", "externalChecks.enabled", "externalChecks.allowedTargets", "externalChecks.maxChecks",
         "mesh.injectByDefault", "mesh.namespaceSelector.matchLabels", "mesh.namespaceSelector.matchExpressions", "registrator.readinessGate",
         "peering.enabled", "peering.expose", "peering.addresses", "peering.annotations", "gateways.terminating", "gateways.ingress",
         .. FieldsOf(typeof(MeshGatewaySpec)).Select(field => "gateways.mesh." + field),
