@@ -955,6 +955,19 @@ spec:
                             items:
                               type: string
                               pattern: ^([^*]+|[^*]*[*][^*]*)$
+                      history:
+                        description: 'Lets their ConsulKeys resources keep the history of keys that they can write. After its first use, the cluster can no longer go back to release 2.2. A smaller grant drops the oldest versions, and removing it purges all. Default: no history.'
+                        type: object
+                        properties:
+                          maxBytes:
+                            description: The limit for the sum of history.maxBytes in each namespace, such as 16Mi. History takes memory on every server.
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                        required:
+                          - maxBytes
                     required:
                       - namespaces
                 tls:
@@ -2843,6 +2856,20 @@ spec:
                       minimum: 1
                       maximum: 16384
                       default: 1024
+                audit:
+                  description: 'The audit log of servers and agents. It needs acl.enabled, and an image of version 2.3 or later. Default: off.'
+                  type: object
+                  properties:
+                    enabled:
+                      description: Whether servers and agents write the audit log to their standard output.
+                      type: boolean
+                      default: false
+                    exclude:
+                      description: The requests that are left out, each as an optional method and the beginning of a path, such as ["GET /v1/health/"]. Probes, metrics and the reports of proxies and controllers are always left out.
+                      type: array
+                      items:
+                        type: string
+                      maxItems: 100
                 ui:
                   description: The web UI.
                   type: object
