@@ -1,4 +1,5 @@
 using System.Globalization;
+using K8sConsul.Chaos.Load;
 
 namespace K8sConsul.Chaos;
 
@@ -27,6 +28,7 @@ internal sealed record ChaosOptions
                            history and the servers' data too; default: a new folder below the temporary one
           --program PATH   the consul to run; default: what `dotnet publish agent/K8sConsul.Cli -c Release` made
           --previous PATH  the consul of the previous release, for the faults that have previous in their names
+          --plant BUG      a bug in the changes of keys, which the run must find: LostDeletions, LostEntries, LostReset or LostPages
 
         Ends with 0 if every promise was kept, 1 after a violation, 2 if it could not run.
         """;
@@ -55,6 +57,8 @@ internal sealed record ChaosOptions
 
     public string? PreviousPath { get; init; }
 
+    public CopyBug Plant { get; init; }
+
     public TimeSpan Duration => TimeSpan.FromMinutes(Minutes);
 
     /// <summary>What to type for the same schedule again.</summary>
@@ -68,7 +72,8 @@ internal sealed record ChaosOptions
             return "dotnet run --project tests/K8sConsul.Chaos -c Release -- " + numbers
                 + Option("--multiplier", Multiplier == 1 ? null : Multiplier.ToString(CultureInfo.InvariantCulture))
                 + Option("--only", string.Join(',', Only)) + Option("--skip", string.Join(',', Skip))
-                + Option("--program", ProgramPath) + Option("--previous", PreviousPath);
+                + Option("--program", ProgramPath) + Option("--previous", PreviousPath)
+                + Option("--plant", Plant == CopyBug.None ? null : Plant.ToString());
         }
     }
 
@@ -105,6 +110,7 @@ internal sealed record ChaosOptions
         "--report" => this with { ReportPath = value },
         "--program" => this with { ProgramPath = value },
         "--previous" => this with { PreviousPath = value },
+        "--plant" => Enum.TryParse(value, out CopyBug bug) && Enum.IsDefined(bug) ? this with { Plant = bug } : null,
         _ => null,
     };
 

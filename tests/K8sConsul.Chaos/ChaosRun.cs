@@ -39,7 +39,10 @@ internal static class ChaosRun
         await PrepareAsync(cluster);
 
         recorder.BeginLoad();
-        await using var load = new Workload(options, cluster, recorder);
+
+        // A server could not go back to the previous release after the first key with a TTL.
+        bool usesExpiry = !schedule.Possible.Any(fault => fault.Needs.HasFlag(Facilities.PreviousRelease));
+        await using var load = new Workload(options, cluster, recorder, usesExpiry);
         var verification = new Verification(cluster, recorder, load);
         Task telling = TellAsync(recorder, leaders, output, end.Token);
         await faults.RunAsync(recorder.Now + options.Duration, stop);
@@ -78,12 +81,13 @@ internal static class ChaosRun
         | (cluster.PreviousProgram is not null ? Facilities.PreviousRelease : Facilities.None)
         | (cluster.Clients.Length > 0 ? Facilities.ClientAgents : Facilities.None);
 
-    /// <summary>A leader, all agents with it, and the node that the sessions and services belong to.</summary>
+    /// <summary>A leader, all agents with it, the node that the sessions and services belong to, and a token for the copies.</summary>
     private static async Task PrepareAsync(AgentCluster cluster)
     {
         const string Node = $$"""{"Node":"{{Client.Node}}","Address":"192.0.2.1"}""";
         await Membership.SettleAsync(cluster);
         await cluster.InsistAsync(cluster.Servers[0], "PUT", "/v1/catalog/register", Node);
+        await CopyLoad.CreateTokenAsync(cluster);
         await cluster.UntilAsync("a leader is known", () => Task.FromResult(cluster.Leader is not null));
     }
 

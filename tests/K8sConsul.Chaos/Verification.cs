@@ -26,15 +26,22 @@ internal sealed class Verification(AgentCluster cluster, Recorder recorder, Work
         }
 
         await load.StopAsync();
+        if (Violations.Count == 0 && !cluster.Crashed.Any())
+        {
+            await JudgeAsync("copies are compared after a tree deletion, a restore and an overflow", load.Copies.RunScenarioAsync);
+        }
+
         string crashed = string.Join(", ", cluster.Crashed);
         Judge("no agent exited unasked", crashed.Length == 0 ? null : crashed + " exited: see the log's end");
     }
 
     public void CheckHistories()
     {
-        Judge("the load has used sessions, and the views of any client agents", FindUnusedFeature());
+        Judge("the load has used sessions, changes of keys, and the views of any client agents", FindUnusedFeature());
         CheckKeys();
         CheckSessions();
+        CheckExpiringKeys();
+        CheckCopies();
         foreach (Subject subject in Subject.All)
         {
             CheckSubject(subject);
@@ -49,7 +56,19 @@ internal sealed class Verification(AgentCluster cluster, Recorder recorder, Work
             return "no session with a TTL was renewed";
         }
 
+        if (load.Copies.Watchers.All(watcher => watcher.ChangeResponses == 0))
+        {
+            return "no copy of a prefix was kept by changes";
+        }
+
         return cluster.Clients.Length > 0 && !load.Watchers.Any(watcher => watcher.HasUsedView) ? "no response came from a view" : null;
+    }
+
+    private void CheckCopies()
+    {
+        IReadOnlyList<CopyWatcher> copies = load.Copies.Watchers;
+        int comparisons = copies.Sum(copy => copy.WholeComparisons);
+        JudgeEach($"each copy of a prefix equals ?recurse at its index ({comparisons:N0} compared whole)", copies, copy => copy.Violation);
     }
 
     private void CheckSessions()
@@ -59,6 +78,23 @@ internal sealed class Verification(AgentCluster cluster, Recorder recorder, Work
         if (load.FinalVersions.Count == Subject.All.Count)
         {
             JudgeEach("a session that is not renewed expires", sessions, SessionChecker.CheckExpired);
+        }
+    }
+
+    private void CheckExpiringKeys()
+    {
+        if (load.KeyOwners.Count == 0)
+        {
+            Results.Add(("no key expires early", "not checked, because agents go back to the previous release"));
+            return;
+        }
+
+        ExpiringKey[] keys = [.. load.KeyOwners.SelectMany(owner => owner.Keys)];
+        Judge("the load has renewed keys with a TTL", Array.Exists(keys, key => key.Renewals > 0) ? null : "no such key was renewed");
+        JudgeEach($"no key expires early ({keys.Length:N0} keys)", keys, key => key.CheckNotEarly());
+        if (load.FinalVersions.Count == Subject.All.Count)
+        {
+            JudgeEach("a key that is not renewed expires", keys, key => key.CheckExpired());
         }
     }
 

@@ -12,9 +12,12 @@ namespace K8sConsul.Chaos.Load;
 /// </summary>
 internal sealed record Subject(string Name)
 {
+    /// <summary>The keys of all subjects are below it.</summary>
+    public const string Root = "watched/";
+
     public static IReadOnlyList<Subject> All { get; } = [new("alpha"), new("beta")];
 
-    public string KeyPrefix => $"watched/{Name}/";
+    public string KeyPrefix => $"{Root}{Name}/";
 
     /// <summary>It ends where a parameter can follow.</summary>
     public string PathOf(Source source) => source switch

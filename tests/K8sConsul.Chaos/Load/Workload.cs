@@ -7,6 +7,7 @@ internal sealed class Workload : IAsyncDisposable
 {
     private const int WritersPerSubject = 2;
     private const int SessionOwners = 6;
+    private const int KeyOwnerCount = 6;
 
     private readonly AgentCluster _cluster;
     private readonly CancellationTokenSource _stopWriting = new();
@@ -16,7 +17,7 @@ internal sealed class Workload : IAsyncDisposable
     private readonly Task _owning;
 
     /// <summary>Starts the load.</summary>
-    public Workload(ChaosOptions options, AgentCluster cluster, Recorder recorder)
+    public Workload(ChaosOptions options, AgentCluster cluster, Recorder recorder, bool usesExpiry)
     {
         _cluster = cluster;
         var seeds = new Random(options.Seed);
@@ -29,10 +30,14 @@ internal sealed class Workload : IAsyncDisposable
         ];
         Watchers = [.. Subject.All.SelectMany(subject => cluster.Agents.SelectMany(agent => Watcher.At(agent, subject, recorder)))];
         Owners = [.. Enumerable.Range(0, SessionOwners).Select(_ => new SessionOwner(seeds.Next(), cluster, recorder))];
+        Copies = new CopyLoad(cluster, options.Plant, seeds);
+        KeyOwners = [.. Enumerable.Range(0, usesExpiry ? KeyOwnerCount : 0).Select(_ => new KeyOwner(seeds.Next(), cluster, recorder))];
 
         _writing = Task.WhenAll(RunAll(clients, RunClientAsync), RunAll(Writers, writer => writer.RunAsync(_stopWriting.Token)));
-        _watching = RunAll(Watchers, watcher => watcher.RunAsync(_stopWatching.Token));
-        _owning = RunAll(Owners, owner => owner.RunAsync(_stopWriting.Token, _stopWatching.Token));
+        _watching = Task.WhenAll(RunAll(Watchers, watcher => watcher.RunAsync(_stopWatching.Token)), Copies.RunAsync(_stopWatching.Token));
+        _owning = Task.WhenAll(
+            RunAll(Owners, owner => owner.RunAsync(_stopWriting.Token, _stopWatching.Token)),
+            RunAll(KeyOwners, owner => owner.RunAsync(_stopWriting.Token, _stopWatching.Token)));
     }
 
     public IReadOnlyList<SubjectWriter> Writers { get; }
@@ -40,6 +45,10 @@ internal sealed class Workload : IAsyncDisposable
     public IReadOnlyList<Watcher> Watchers { get; }
 
     public IReadOnlyList<SessionOwner> Owners { get; }
+
+    public IReadOnlyList<KeyOwner> KeyOwners { get; }
+
+    public CopyLoad Copies { get; }
 
     /// <summary>Set by <see cref="FinishAsync"/>.</summary>
     public Dictionary<Subject, int> FinalVersions { get; } = [];
@@ -56,8 +65,9 @@ internal sealed class Workload : IAsyncDisposable
         }
 
         await _cluster.UntilAsync(
-            "all watchers have the final version, and all sessions have expired",
+            "all watchers have the final version, and all sessions and keys with a TTL have expired",
             () => Task.FromResult(_owning.IsCompleted && Watchers.All(watcher => watcher.Version >= FinalVersions[watcher.Subject])));
+        await Copies.FinishAsync();
     }
 
     public async Task StopAsync()
@@ -70,6 +80,7 @@ internal sealed class Workload : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
+        Copies.Dispose();
         _stopWriting.Dispose();
         _stopWatching.Dispose();
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using K8sConsul.Chaos.Cluster;
+using K8sConsul.Chaos.Load;
 
 namespace K8sConsul.Chaos.Tests;
 
@@ -29,6 +30,14 @@ public sealed class ChaosTests(ITestOutputHelper output)
         await AssertKeptAsync(options, seed);
     }
 
+    /// <summary>The run above has no such keys, because its agents go back to the previous release.</summary>
+    [Fact]
+    public async Task No_key_expires_early_while_leaders_fail_and_clocks_jump()
+    {
+        FreshSeed seed = FreshSeed.Take(fallback: 1);
+        await AssertKeptAsync(new ChaosOptions { Only = ["clock", "kill", "pause"], Minutes = 1.5, Seed = seed.Value }, seed);
+    }
+
     /// <summary>The run ends after its first fault, which checks the time.</summary>
     [Theory]
     [InlineData("slow-disk-leader")]
@@ -44,7 +53,22 @@ public sealed class ChaosTests(ITestOutputHelper output)
         await AssertKeptAsync(new ChaosOptions { Only = [fault], Multiplier = 5, Minutes = 0.2, Seed = seed.Value }, seed);
     }
 
+    [Fact]
+    public async Task A_bug_that_is_planted_in_the_changes_of_keys_is_found()
+    {
+        (bool isKept, string text) = await RunAsync(new ChaosOptions { Only = ["pause"], Minutes = 0.2, Plant = CopyBug.LostDeletions });
+
+        Assert.False(isKept, text);
+        Assert.Contains("broken: each copy of a prefix equals ?recurse", text, StringComparison.Ordinal);
+    }
+
     private async Task AssertKeptAsync(ChaosOptions options, FreshSeed seed)
+    {
+        (bool isKept, string text) = await RunAsync(options);
+        Assert.True(isKept, $"{seed.Replay}\n{text}");
+    }
+
+    private async Task<(bool IsKept, string Text)> RunAsync(ChaosOptions options)
     {
         if ((Network.WhyAbsent() ?? await Network.WhyRefusedAsync() ?? ProgramFile.WhyAbsent(options)) is { } reason)
         {
@@ -54,7 +78,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         using var text = new StringWriter(CultureInfo.InvariantCulture);
         bool isKept = await ChaosRun.RunAsync(options, text, TestContext.Current.CancellationToken);
         output.WriteLine(text.ToString());
-        Assert.True(isKept, $"{seed.Replay}\n{text}");
+        return (isKept, text.ToString());
     }
 
     private static double Setting(string name, double otherwise) =>
