@@ -98,6 +98,30 @@ spec:
                     - Retain
                     - Delete
                   default: Retain
+                history:
+                  description: 'Keeps the earlier versions of all keys below the prefix. The versions are purged when you remove this field or the resource, or change the prefix. After the first use, the cluster can no longer go back to release 2.2. Default: no history.'
+                  type: object
+                  properties:
+                    versions:
+                      description: The number of earlier versions that are kept for each key.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 1000
+                      default: 10
+                    maxAge:
+                      description: How long a version is kept after it was replaced, up to 87600h. 0h is no limit.
+                      type: string
+                      pattern: ^([0-9]{1,6}(m|h)){1,2}$
+                      default: 720h
+                    maxBytes:
+                      description: The limit for all earlier versions, from 1Ki to 1Gi. It counts toward history.maxBytes of the namespace's grant.
+                      anyOf:
+                        - type: integer
+                        - type: string
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                      default: 4Mi
                 cluster:
                   description: 'The ConsulCluster, as NAME or NAMESPACE/NAME. Default: the only one that runs in this namespace or grants it access.'
                   type: string
