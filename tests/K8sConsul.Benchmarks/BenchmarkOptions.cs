@@ -10,7 +10,7 @@ internal sealed record BenchmarkOptions
 
           --ours PATH      our program; default: what `dotnet publish agent/K8sConsul.Cli -c Release` made
           --real PATH      HashiCorp's program, or an earlier release of ours; default: $K8SCONSUL_TESTBED/bin/consul-real
-          --etcd PATH      etcd, for the row etcd-write-..., which needs --only; default: $K8SCONSUL_TESTBED/bin/etcd
+          --etcd PATH      etcd, for the rows etcd-..., which need --only; default: $K8SCONSUL_TESTBED/bin/etcd
           --rounds N       rounds, the median of which counts; default 3
           --only ROW,ROW   only rows whose names begin so, such as kv-write,dns. The rows mesh-..., distance-... and
                            gateway-... need this, nginx and haproxy; the last also Traefik

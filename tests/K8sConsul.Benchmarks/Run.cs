@@ -1,3 +1,4 @@
+using Grpc.Core;
 using K8sConsul.Benchmarks.Contestants;
 using K8sConsul.Benchmarks.Report;
 using K8sConsul.Benchmarks.Scenarios;
@@ -37,7 +38,8 @@ internal sealed class Run(BenchmarkOptions options, List<Contestant> contestants
         {
             scenario.Measure(contestant, directory, new Sink(options, contestant, results));
         }
-        catch (Exception failure) when (failure is BenchmarkException or HttpRequestException or IOException or TaskCanceledException)
+        catch (Exception failure)
+            when (failure is BenchmarkException or HttpRequestException or IOException or TaskCanceledException or RpcException)
         {
             results.Failures.Add($"{scenario.Name}, {contestant.Name}: {failure.Message}");
             Console.Error.WriteLine("  failed: " + failure.Message);

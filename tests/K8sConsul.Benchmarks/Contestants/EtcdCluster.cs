@@ -4,18 +4,16 @@ using LoggedProcess = K8sConsul.Testing.LoggedProcess;
 
 namespace K8sConsul.Benchmarks.Contestants;
 
-/// <summary>Three members of etcd with data directories and default settings, so each flushes every write to its log.</summary>
+/// <summary>Members of etcd with data directories and default settings, so each flushes every write to its log.</summary>
 internal sealed class EtcdCluster : IDisposable
 {
-    private const int Members = 3;
-
     private static readonly TimeSpan _waitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly List<(LoggedProcess Process, int ClientPort)> _members = [];
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(5) };
 
     /// <exception cref="BenchmarkException">There is no such program.</exception>
-    public EtcdCluster(string? program, string directory)
+    public EtcdCluster(string? program, string directory, int members = 3)
     {
         if (!File.Exists(program))
         {
@@ -24,7 +22,7 @@ internal sealed class EtcdCluster : IDisposable
 
         (string Name, string PeerUrl)[] peers =
         [
-            .. Enumerable.Range(1, Members).Select(i => (string.Create(CultureInfo.InvariantCulture, $"etcd{i}"), UrlOf(Ports.Take()))),
+            .. Enumerable.Range(1, members).Select(i => (string.Create(CultureInfo.InvariantCulture, $"etcd{i}"), UrlOf(Ports.Take()))),
         ];
         foreach ((string name, string peerUrl) in peers)
         {
@@ -39,6 +37,8 @@ internal sealed class EtcdCluster : IDisposable
             _members.Add((new LoggedProcess(Path.Combine(directory, name + ".log"), command), port));
         }
     }
+
+    public double CpuMs => _members.Sum(static member => ProcessUsage.Of(member.Process.Id).CpuMs);
 
     /// <summary>Waits until all members have joined, and returns the client port of the leader.</summary>
     public int LeaderPort()

@@ -1,5 +1,6 @@
 using K8sConsul.Benchmarks.Scenarios.Cost;
 using K8sConsul.Benchmarks.Scenarios.Gateways;
+using K8sConsul.Benchmarks.Scenarios.KeyWatchers;
 
 namespace K8sConsul.Benchmarks.Scenarios;
 
@@ -25,6 +26,12 @@ internal static class ScenarioTable
         new SecurityScenario(options),
         new ThreeServersScenario(options),
         new EtcdScenario(options),
+        new KeyWatchScenario(options, keys: 1, asksForChanges: true),
+        new KeyWatchScenario(options, keys: 10_000, asksForChanges: true),
+        new KeyWatchScenario(options, keys: 100_000, asksForChanges: true),
+        new KeyWatchScenario(options, keys: 10_000, asksForChanges: false),
+        new KeyWatchScenario(options, keys: 100_000, asksForChanges: false),
+        new WriteCostScenario(options),
         new FailoverScenario(options),
         new StartScenario(),
         new IdleScenario(options),
