@@ -7,7 +7,7 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.SelfService;
 
 /// <summary>One ConsulKeys resource, as <see cref="RetentionPlan"/> sees it.</summary>
-/// <param name="Spec">Null if the resource cannot be decoded.</param>
+/// <param name="Spec">Null if the resource cannot be decoded, or belongs to no cluster.</param>
 internal sealed record RetentionClaim(OwnerMark Mark, AccessGrant Grant, ConsulKeysSpec? Spec);
 
 /// <summary>Which retention rules the ConsulKeys resources of a cluster get. Pure.</summary>

@@ -36,7 +36,7 @@ internal sealed class RetentionSync(SyncContext context)
             return;
         }
 
-        await ApplyAsync(new RetentionPlan(claims, stored, context.IsAbandoned));
+        await ApplyAsync(new RetentionPlan([.. claims, .. UnassignedClaims(stored)], stored, context.IsAbandoned));
     }
 
     /// <summary>Call it after the keys are written: a resource that cannot have its history still gets its keys.</summary>
@@ -55,6 +55,16 @@ internal sealed class RetentionSync(SyncContext context)
     {
         bool needsUpgrade = refused.StatusCode == 404 || refused.Code == RefusalCode.UpgradeRequired;
         return new SyncResult(needsUpgrade ? "UpgradeRequired" : SyncResult.ConsulError, "spec.history: " + refused.MessageWithBody);
+    }
+
+    /// <summary>A resource without a cluster has not moved to another one. It keeps its rule, as after any other mistake.</summary>
+    private IEnumerable<RetentionClaim> UnassignedClaims(List<KvRetentionEntry> stored)
+    {
+        HashSet<OwnerMark?> owners = [.. stored.Select(static rule => OwnerMark.Parse(rule.Description))];
+        return context.Unassigned
+            .Where(declared => !declared.IsDeleting && owners.Contains(context.MarkOf(declared)))
+            .OrderBy(static declared => declared.Key)
+            .Select(declared => new RetentionClaim(context.MarkOf(declared), context.GrantOf(declared), Spec: null));
     }
 
     private async Task ApplyAsync(RetentionPlan plan)

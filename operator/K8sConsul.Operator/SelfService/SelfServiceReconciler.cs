@@ -30,15 +30,12 @@ internal sealed class SelfServiceReconciler(
             return (0, 0);
         }
 
-        Declared[] own =
-        [
-            .. listed.SelectMany(kind => kind.Snapshot())
-                .Where(declared => ClusterChoice.Of(declared.Resource, clusters) == cluster)
-                .OrderBy(declared => (declared.Resource.Metadata.CreationTimestamp, declared.Key)),
-        ];
+        ILookup<ConsulCluster?, Declared> byCluster =
+            listed.SelectMany(kind => kind.Snapshot()).ToLookup(declared => ClusterChoice.Of(declared.Resource, clusters));
+        Declared[] own = [.. byCluster[cluster].OrderBy(declared => (declared.Resource.Metadata.CreationTimestamp, declared.Key))];
         try
         {
-            await SyncAsync(cluster, own, listed, cancellationToken);
+            await SyncAsync(cluster, own, [.. byCluster[null]], listed, cancellationToken);
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
@@ -78,7 +75,8 @@ internal sealed class SelfServiceReconciler(
 
     public void Forget(ObjectKey cluster) => _memories.TryRemove(cluster, out _);
 
-    private async Task SyncAsync(ConsulCluster cluster, Declared[] own, IWatchedKind[] listed, CancellationToken cancellationToken)
+    private async Task SyncAsync(
+        ConsulCluster cluster, Declared[] own, Declared[] unassigned, IWatchedKind[] listed, CancellationToken cancellationToken)
     {
         ClusterState state = await _reader.ReadAsync(cluster, Platform.Default, isCached: true, cancellationToken);
         if (state.Consul is null && own.Length == 0)
@@ -91,7 +89,12 @@ internal sealed class SelfServiceReconciler(
             $"the ConsulCluster {ObjectKey.Of(cluster)} {(state.Observed.IsDenied ? "rejects the operator's token" : "has no leader")}");
         ClusterMemory memory = _memories.GetOrAdd(ObjectKey.Of(cluster), _ => new ClusterMemory(new NamedObjects(api, time)));
         memory.Expire(own, state.Now);
-        var context = new SyncContext(state, server, consul, own, listed, cancellationToken) { Api = api, Memory = memory };
+        var context = new SyncContext(state, server, consul, own, listed, cancellationToken)
+        {
+            Api = api,
+            Memory = memory,
+            Unassigned = unassigned,
+        };
 
         if (state.Token.Length > 0 && AclReconciler.ServerOf(state) is not null)
         {

@@ -28,6 +28,9 @@ internal sealed class SyncContext(
 
     public required ClusterMemory Memory { get; init; }
 
+    /// <summary>The resources that belong to no cluster, for example after a mistake in <c>spec.cluster</c>.</summary>
+    public IReadOnlyList<Declared> Unassigned { get; init; } = [];
+
     public IConsulGateway Consul => consul;
 
     /// <summary>The address of a server that responds.</summary>

@@ -64,6 +64,22 @@ public sealed class RetentionSyncTests : IDisposable
     }
 
     [Fact]
+    public async Task A_resource_that_names_no_existing_cluster_keeps_its_rule_until_the_grant_ends()
+    {
+        await using AgentProcess server = await StartAsync(AgentProcess.Program);
+        ConsulKeys resource = Keys("config", new KeyHistorySpec());
+        await SyncAsync(resource);
+
+        resource.Spec.Cluster = "cnosul";
+        await SyncAsync(resource);
+        Assert.Single(await SendAsync(KvHistoryApi.Rules("")));
+
+        _cluster.Spec.Access = null;
+        await SyncAsync(resource);
+        Assert.Empty(await SendAsync(KvHistoryApi.Rules("")));
+    }
+
+    [Fact]
     [CiTier]
     public async Task With_the_previous_release_only_a_resource_with_history_asks_for_an_upgrade()
     {
@@ -93,9 +109,16 @@ public sealed class RetentionSyncTests : IDisposable
     private async Task<List<string?>> SyncAsync(params ConsulKeys[] resources)
     {
         var kind = new ListedKeys(resources);
-        Declared[] declared = [.. kind.Snapshot()];
+        ILookup<bool, Declared> byIsOwn = kind.Snapshot().ToLookup(one => ClusterChoice.Of(one.Resource, [_cluster]) is not null);
+        Declared[] declared = [.. byIsOwn[true]];
         var state = new ClusterState { Layout = new ClusterLayout(_cluster, "consul"), Now = DateTime.UnixEpoch };
-        var sync = new RetentionSync(new SyncContext(state, "server", _consul, declared, [kind], default) { Api = null!, Memory = null! });
+        var context = new SyncContext(state, "server", _consul, declared, [kind], default)
+        {
+            Api = null!,
+            Memory = null!,
+            Unassigned = [.. byIsOwn[false]],
+        };
+        var sync = new RetentionSync(context);
         await sync.RunAsync();
 
         // A failure at this point would keep the keys from being written.
