@@ -27,6 +27,10 @@ public sealed class AccessGrant(ConsulCluster cluster, string inNamespace)
     /// <summary>The bytes that the retention rules of the namespace may ask for together.</summary>
     public long HistoryBytes => IsUnlimited ? long.MaxValue : _entries.Sum(static entry => BytesOf(entry.History?.MaxBytes));
 
+    /// <summary>Whether an entry has a limit that is not zero and that no rule fits, such as 16m (thousandths) for 16Mi.</summary>
+    public bool HasMistypedHistory => !IsUnlimited
+        && _entries.Any(static entry => entry.History?.MaxBytes?.ToDouble() is < RetentionPlan.BytesMin and not 0);
+
     /// <summary>A quantity can be negative or huge. The result is neither, so that sums cannot overflow.</summary>
     public static long BytesOf(ResourceQuantity? quantity) => (long)Math.Clamp(quantity?.ToDouble() ?? 0, 0, 1L << 40);
 

@@ -21,7 +21,7 @@ internal sealed class RetentionPlan
     public const int RulesPerNamespaceMax = 32;
 
     // These are the servers' limits. A rule that the servers refused would keep the bytes that a smaller grant has taken away.
-    private const long BytesMin = 1024;
+    public const long BytesMin = 1024;
     private const long BytesMax = 1L << 30;
     private const int VersionsMax = 1000;
     private const int AgeHoursMax = 87_600;
@@ -155,7 +155,8 @@ internal sealed class RetentionPlan
     /// <summary>Keeps an existing rule with at most its present bytes, as far as the grant still allows.</summary>
     private void Keep(RetentionClaim claim, KvRetentionEntry rule)
     {
-        long bytes = Math.Min(Math.Min(rule.MaxBytes, _stored[rule.Prefix].MaxBytes), BytesLeftFor(claim, rule.Prefix));
+        long left = claim.Grant.HasMistypedHistory ? long.MaxValue : BytesLeftFor(claim, rule.Prefix);
+        long bytes = Math.Min(Math.Min(rule.MaxBytes, _stored[rule.Prefix].MaxBytes), left);
         if (bytes >= BytesMin && claim.Grant.Allows(WriteAccessTo(rule.Prefix)))
         {
             Assign(claim, rule, bytes);
@@ -179,6 +180,11 @@ internal sealed class RetentionPlan
             return new ReconcileException(
                 Reasons.NameConflict,
                 $"the retention rule for \"{foreign.Prefix}\" covers this prefix and belongs to no resource: remove it or spec.history");
+        }
+
+        if (claim.Grant.HasMistypedHistory)
+        {
+            return claim.Grant.Forbidden("has a grant whose history.maxBytes is below 1Ki, and needs one such as 16Mi");
         }
 
         long left = BytesLeftFor(claim, wish.Prefix);

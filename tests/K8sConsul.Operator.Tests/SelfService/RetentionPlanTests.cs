@@ -72,9 +72,12 @@ public sealed class RetentionPlanTests
     [Theory]
     [InlineData("70Ki", "shop/a/=50 shop/b/=20 b:Forbidden")]
     [InlineData("30Ki", "shop/a/=30 a:Forbidden b:Forbidden")]
-    [InlineData("-1", "a:Forbidden b:Forbidden")]
+    [InlineData("0", "a:Forbidden b:Forbidden")]
+    [InlineData("-1", "shop/a/=50 shop/b/=50 a:Forbidden b:Forbidden")]
+    [InlineData("16m", "shop/a/=50 shop/b/=50 a:Forbidden b:Forbidden")]
+    [InlineData("16", "shop/a/=50 shop/b/=50 a:Forbidden b:Forbidden")]
     [InlineData("1e30", "shop/a/=50 shop/b/=50")]
-    public void A_smaller_grant_takes_only_what_exceeds_it(string grant, string expected)
+    public void A_smaller_grant_takes_only_what_exceeds_it_and_a_mistyped_one_nothing(string grant, string expected)
     {
         Declare("shop/a", 50);
         Declare("shop/b", 50);
