@@ -182,6 +182,11 @@ internal sealed class RetentionPlan
                 $"the retention rule for \"{foreign.Prefix}\" covers this prefix and belongs to no resource: remove it or spec.history");
         }
 
+        if (!mayOverride && FindOwnerInOtherNamespace(claim, wish.Prefix) is { } owner)
+        {
+            return new ReconcileException(Reasons.Duplicate, $"the history of the ConsulKeys {owner.Resource} covers this prefix");
+        }
+
         if (claim.Grant.HasMistypedHistory)
         {
             return claim.Grant.Forbidden("has a grant whose history.maxBytes is below 1Ki, and needs one such as 16Mi");
@@ -199,6 +204,11 @@ internal sealed class RetentionPlan
             ? new ReconcileException("TooLarge", $"a namespace can have the history of {RulesPerNamespaceMax} prefixes: use a shorter one")
             : null;
     }
+
+    private OwnerMark? FindOwnerInOtherNamespace(RetentionClaim claim, string prefix) => _planned.Values
+        .Where(planned => prefix.StartsWith(planned.Rule.Prefix, StringComparison.Ordinal))
+        .Select(static planned => planned.Owner)
+        .FirstOrDefault(owner => owner.Resource.Namespace != claim.Mark.Resource.Namespace);
 
     private IEnumerable<KvRetentionEntry> RulesOfNamespace(RetentionClaim claim) => _planned.Values
         .Where(planned => planned.Owner.Resource.Namespace == claim.Mark.Resource.Namespace)

@@ -166,6 +166,19 @@ public sealed class RetentionPlanTests
         Assert.Equal(expected, Reconcile());
     }
 
+    [Theory]
+    [InlineData("consul/a", "shop/=10 b:Duplicate")]
+    [InlineData("shop/a", "shop/=10 shop/x/=1")]
+    public void A_namespace_cannot_take_over_the_versions_that_another_one_keeps(string owner, string expected)
+    {
+        Declare(owner, 10, "shop/");
+        Reconcile();
+
+        Declare("shop/b", 1, "shop/x/");
+
+        Assert.Equal(expected, Reconcile());
+    }
+
     [Fact]
     public void In_the_snapshot_of_another_cluster_a_resource_adopts_its_rule_and_other_rules_stay()
     {
