@@ -8,7 +8,8 @@ using K8sConsul.Operator.Objects;
 namespace K8sConsul.Operator.SelfService;
 
 /// <summary>Brings the retention rules in line with <c>spec.history</c> of the ConsulKeys resources.</summary>
-internal sealed class RetentionSync(SyncContext context)
+/// <param name="reportFirstRule">Called for the resource that gets a rule while the cluster has none.</param>
+internal sealed class RetentionSync(SyncContext context, Func<ConsulKeys, Task> reportFirstRule)
 {
     private readonly Dictionary<OwnerMark, SyncResult> _failures = [];
 
@@ -36,7 +37,8 @@ internal sealed class RetentionSync(SyncContext context)
             return;
         }
 
-        await ApplyAsync(new RetentionPlan([.. claims, .. UnassignedClaims(stored)], stored, context.IsAbandoned));
+        var plan = new RetentionPlan([.. claims, .. UnassignedClaims(stored)], stored, context.IsAbandoned);
+        await ApplyAsync(plan, hasRules: stored.Count > 0);
     }
 
     /// <summary>Call it after the keys are written: a resource that cannot have its history still gets its keys.</summary>
@@ -67,7 +69,7 @@ internal sealed class RetentionSync(SyncContext context)
             .Select(declared => new RetentionClaim(context.MarkOf(declared), context.GrantOf(declared), Spec: null));
     }
 
-    private async Task ApplyAsync(RetentionPlan plan)
+    private async Task ApplyAsync(RetentionPlan plan, bool hasRules)
     {
         foreach ((OwnerMark owner, ReconcileException refusal) in plan.Refusals)
         {
@@ -96,6 +98,13 @@ internal sealed class RetentionSync(SyncContext context)
             catch (ConsulException refused) when (SyncContext.IsRefusal(refused))
             {
                 _failures[owner] = ResultOf(refused);
+                continue;
+            }
+
+            if (!hasRules)
+            {
+                hasRules = true;
+                await reportFirstRule(context.All<ConsulKeys>().First(one => one.Declared.Key == owner.Resource).Resource);
             }
         }
     }

@@ -109,7 +109,7 @@ internal sealed class SelfServiceReconciler(
         }
 
         await new QuerySync(context).RunAsync();
-        var retention = new RetentionSync(context);
+        var retention = new RetentionSync(context, keys => ReportFirstRuleAsync(cluster, keys, cancellationToken));
         await retention.RunAsync();
         await new KeySync(context).RunAsync();
         retention.ReportFailures();
@@ -119,6 +119,14 @@ internal sealed class SelfServiceReconciler(
                 + $"{stranger.Kind} {stranger.Resource}. Apply those resources, or delete the objects in Consul";
             await _events.RecordAsync(cluster, "UnownedObjects", message, isWarning: true, cancellationToken);
         }
+    }
+
+    private async Task ReportFirstRuleAsync(ConsulCluster cluster, ConsulKeys keys, CancellationToken cancellationToken)
+    {
+        string message = $"The ConsulKeys {ObjectKey.Of(keys)} has turned on the history of keys. "
+            + $"The servers of {ObjectKey.Of(cluster)} can no longer go back to release 2.2";
+        await _events.RecordAsync(cluster, "HistoryInUse", message, isWarning: false, cancellationToken);
+        await _events.RecordAsync(keys, "HistoryInUse", message, isWarning: false, cancellationToken);
     }
 
     private Task ReportAsync(Declared[] resources, ConsulCluster cluster, CancellationToken cancellationToken) =>

@@ -16,6 +16,7 @@ public sealed class RetentionSyncTests : IDisposable
 {
     private readonly Shell _shell = new(AgentProcess.Program);
     private readonly ScriptedConsul _consul = new();
+    private readonly List<string> _firstRules = [];
 
     private readonly ConsulCluster _cluster = new()
     {
@@ -80,6 +81,20 @@ public sealed class RetentionSyncTests : IDisposable
     }
 
     [Fact]
+    public async Task Only_the_first_rule_of_a_cluster_is_reported()
+    {
+        await using AgentProcess server = await StartAsync(AgentProcess.Program);
+        ConsulKeys[] resources = [Keys("without", history: null), Keys("first", new()), Keys("second", new())];
+        resources[2].Spec.Prefix = "shop/second/";
+
+        await SyncAsync(resources);
+        resources[1].Spec.History!.Versions = 5;
+        await SyncAsync(resources);
+
+        Assert.Equal(["first"], _firstRules);
+    }
+
+    [Fact]
     [CiTier]
     public async Task With_the_previous_release_only_a_resource_with_history_asks_for_an_upgrade()
     {
@@ -118,7 +133,11 @@ public sealed class RetentionSyncTests : IDisposable
             Memory = null!,
             Unassigned = [.. byIsOwn[false]],
         };
-        var sync = new RetentionSync(context);
+        var sync = new RetentionSync(context, keys =>
+        {
+            _firstRules.Add(keys.Metadata.Name);
+            return Task.CompletedTask;
+        });
         await sync.RunAsync();
 
         // A failure at this point would keep the keys from being written.
