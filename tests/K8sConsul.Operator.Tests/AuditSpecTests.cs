@@ -1,7 +1,10 @@
 using System.Text.Json.Nodes;
+using k8s.Models;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
+using K8sConsul.Operator.Reconcilers;
 
 namespace K8sConsul.Operator.Tests;
 
@@ -42,6 +45,30 @@ public sealed class AuditSpecTests
         ClusterLayout layout = LayoutWith(AccessStage.On, new() { Enabled = true, Exclude = [item] });
 
         Assert.Equal("InvalidSpec", Assert.Throws<ReconcileException>(() => AgentConfiguration.Agent(layout)).Reason);
+    }
+
+    [Theory]
+    [InlineData("2.2.0", "wanted", "ImageTooOld")]
+    [InlineData("2.2.0", "being-replaced", "")]
+    [InlineData("2.3.0-rc1", "wanted", "")]
+    [InlineData("2.10.0", "wanted", "")]
+    public async Task An_image_that_ignores_the_setting_is_reported(string release, string image, string refusal)
+    {
+        ClusterLayout layout = LayoutWith(AccessStage.On, new() { Enabled = true });
+        layout.Cluster.Spec.Acl.Enabled = true;
+        var server = new V1Pod
+        {
+            Metadata = new() { Name = "server" },
+            Spec = new() { Containers = [new V1Container { Name = "consul", Image = image }] },
+            Status = new() { Conditions = [new V1PodCondition { Type = "Ready", Status = "True" }] },
+        };
+        var observed = new Observed { Consensus = new Consensus { Releases = [("server", release)] } };
+        var state = new ClusterState { Layout = layout, Now = DateTime.UnixEpoch, ServerPods = [server], Observed = observed };
+        var context = new ReconcileContext(state, "wanted");
+
+        await new SpecValidator().ReconcileAsync(context, CancellationToken.None);
+
+        Assert.Equal(refusal, string.Concat(context.Refusals.Select(static problem => problem.Reason)));
     }
 
     private static ClusterLayout LayoutWith(AccessStage stage, AuditSpec audit)

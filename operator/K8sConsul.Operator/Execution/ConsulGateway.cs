@@ -359,6 +359,11 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
         LiveServers = [.. LiveServers(members).Select(member => member.Name)],
         ServersWithoutRelease =
             [.. LiveServers(members).Where(member => !member.Tags.ContainsKey("release")).Select(member => member.Name)],
+        Releases =
+        [
+            .. LiveServers(members).Where(member => member.Tags.ContainsKey("release"))
+                .Select(member => (member.Name, member.Tags["release"])),
+        ],
         Peers =
         [
             .. raft.Servers.Select(server =>

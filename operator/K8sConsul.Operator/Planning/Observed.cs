@@ -144,6 +144,15 @@ public sealed record Consensus
 
     /// <summary>Living servers that do not name their release in gossip, as all do since 2.1.</summary>
     public IReadOnlyList<string> ServersWithoutRelease { get; init; } = [];
+
+    /// <summary>The release that each of the other living servers names, such as <c>2.3.0-rc1</c>.</summary>
+    public IReadOnlyList<(string Server, string Release)> Releases { get; init; } = [];
+
+    /// <summary>The living servers of an earlier release.</summary>
+    /// <param name="release">2.1 or later.</param>
+    public IEnumerable<string> ServersBefore(Version release) => ServersWithoutRelease.Concat(Releases
+        .Where(one => Version.TryParse(one.Release.Split('-')[0], out Version? found) && found < release)
+        .Select(static one => one.Server));
 }
 
 public sealed record Peer

@@ -82,10 +82,7 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
             return new GatewayReport("MeshUnavailable", "the condition MeshReady says why the cluster has no mesh");
         }
 
-        string[] servers =
-        [
-            .. context.State.ServerPods.Where(pod => ClusterReader.IsReady(pod) && IsOfImage(pod, context)).Select(pod => pod.Name()),
-        ];
+        string[] servers = [.. context.ReadyServersOfImage];
         if (context.State.Observed.Consensus is not { } consensus || servers.Length == 0)
         {
             return GatewayReport.WaitingForServers;
@@ -95,13 +92,6 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
             ? Refuse(context, "ImageTooOld", $"{context.Image} cannot run spec.gateways: set image to version 2.1 or later, or remove them")
             : null;
     }
-
-    /// <summary>An admission webhook may have rewritten the image of a pod, for example to a mirror, so the template counts too.</summary>
-    private static bool IsOfImage(V1Pod pod, ReconcileContext context) =>
-        PodParts.AgentOf(pod.Spec).Image == context.Image
-        || (context.State.Servers is { Status: { } status } servers && status.ObservedGeneration == servers.Generation()
-            && PodParts.AgentOf(servers.Spec.Template.Spec).Image == context.Image
-            && pod.GetLabel("controller-revision-hash") == status.UpdateRevision);
 
     /// <summary>A gateway that fails stops no other one.</summary>
     private async Task<GatewayReport> ApplyAsync(

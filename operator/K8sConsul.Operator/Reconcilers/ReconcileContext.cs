@@ -21,6 +21,10 @@ internal sealed class ReconcileContext(ClusterState state, string image)
 
     public string Image { get; } = image;
 
+    /// <summary>The names of the servers whose release shows what <see cref="Image"/> can do.</summary>
+    public IEnumerable<string> ReadyServersOfImage =>
+        State.ServerPods.Where(pod => ClusterReader.IsReady(pod) && IsOfImage(pod)).Select(pod => pod.Name());
+
     /// <summary>What objects are rendered from. It starts as observed, and sub-reconcilers advance its stages.</summary>
     public ClusterLayout Layout { get; set; } = state.Layout;
 
@@ -117,4 +121,11 @@ internal sealed class ReconcileContext(ClusterState state, string image)
     public bool IsBlocked(Workloads workload) => (_blocked & workload) != Workloads.None;
 
     public void Record(Step step) => Events.Add((step.GetType().Name, step.Reason));
+
+    /// <summary>An admission webhook may have rewritten the image of a pod, for example to a mirror, so the template counts too.</summary>
+    private bool IsOfImage(V1Pod pod) =>
+        PodParts.AgentOf(pod.Spec).Image == Image
+        || (State.Servers is { Status: { } status } servers && status.ObservedGeneration == servers.Generation()
+            && PodParts.AgentOf(servers.Spec.Template.Spec).Image == Image
+            && pod.GetLabel("controller-revision-hash") == status.UpdateRevision);
 }

@@ -64,6 +64,13 @@ internal sealed partial class SpecValidator : ISubReconciler
             context.Refusals.Add(new Problem("UnusedField", "audit has no effect without acl.enabled: turn on ACLs, or remove audit"));
         }
 
+        if (spec.Audit is { Enabled: true } && context.State.Observed.Consensus is { } consensus
+            && consensus.ServersBefore(new Version(2, 3)).Intersect(context.ReadyServersOfImage, StringComparer.Ordinal).Any())
+        {
+            context.Refusals.Add(new Problem(
+                "ImageTooOld", $"{context.Image} writes no audit log: set image to version 2.3 or later, or remove audit"));
+        }
+
         if (PeeringObjects.HasService(spec) && spec is not { Acl: { Enabled: true, DefaultPolicy: "deny" }, Tls.Mode: not "off" })
         {
             context.Warnings.Add(new Problem(
