@@ -65,20 +65,29 @@ internal sealed partial class RpcAuthorization(RpcHostOptions options, ILogger<R
             return "the method does not state who may call it";
         }
 
+        return allowed == RpcCaller.AnyAgent ? null : WhyNotServer(options, certificate);
+    }
+
+    /// <summary>Whether the caller has the address of a server of this datacenter, and could take part in Raft.</summary>
+    public static bool IsFromServer(RpcHostOptions host, ConnectionInfo connection) =>
+        connection.RemoteIpAddress is { } address && host.IsServer(address) && WhyNotServer(host, connection.ClientCertificate) is null;
+
+    private static string? WhyNotServer(RpcHostOptions host, X509Certificate2? certificate)
+    {
         // No certificate means that verify_incoming was off when the connection was made; a reload leaves open connections alone.
-        if (allowed == RpcCaller.AnyAgent || certificate is null)
+        if (certificate is null)
         {
             return null;
         }
 
-        if (options.IsAutoEncryptCertificate(certificate))
+        if (host.IsAutoEncryptCertificate(certificate))
         {
             return "only servers may call this method, and the certificate was issued to a client agent";
         }
 
         // The same name that this server expects when it connects to its peers.
-        return options.Tls is { VerifiesServerHostname: true } tls
-            && tls.RpcClient(options.Datacenter).TargetHost is { } name
+        return host.Tls is { VerifiesServerHostname: true } tls
+            && tls.RpcClient(host.Datacenter).TargetHost is { } name
             && !certificate.MatchesHostname(name)
             ? $"only servers may call this method, and the certificate is not valid for {name}"
             : null;

@@ -51,8 +51,8 @@ public sealed partial class RpcEndpoints(
     /// <summary>Null if this server has no audit log.</summary>
     public ICallAudit? Audit { get; init; }
 
-    /// <summary>Whether an address is that of a server. Only a server is believed when it says that it has audited a call.</summary>
-    public Predicate<IPAddress> IsServer { get; init; } = static _ => false;
+    /// <summary>Whether the caller is a server. Only a server is believed when it says that it has audited a call.</summary>
+    public Predicate<ConnectionInfo> IsFromServer { get; init; } = static _ => false;
 
     public override async Task RaftBatches(IAsyncStreamReader<RaftBatch> requestStream, IServerStreamWriter<RaftAccepted> responseStream, ServerCallContext context)
     {
@@ -215,10 +215,9 @@ public sealed partial class RpcEndpoints(
         }
 
         request.IsAudited = true;
-        IPEndPoint sender = SenderOf(context);
-        return call.Audited && IsServer(sender.Address)
+        return call.Audited && IsFromServer(context.GetHttpContext().Connection)
             ? api.InvokeAsync(request, context.CancellationToken)
-            : audit.InvokeAsync(api, request, sender, context.CancellationToken);
+            : audit.InvokeAsync(api, request, SenderOf(context), context.CancellationToken);
     }
 
     private static IPEndPoint SenderOf(ServerCallContext context)
