@@ -17,8 +17,8 @@ internal static class LoggedUrl
     /// <summary>The output of a TTL check.</summary>
     private const string CheckNote = "note";
 
-    /// <summary>A script appends this to a URL without a query, which makes it a part of the path.</summary>
-    private const string MistypedToken = "&token=";
+    /// <summary>A wrong separator, or a client that escapes the query, makes this a part of the path or of another parameter.</summary>
+    private const string MistypedToken = "token=";
 
     /// <summary>The legacy ACL endpoints take a token's secret in the path.</summary>
     private static readonly string[] SecretPaths = ["/v1/acl/info/", "/v1/acl/clone/", "/v1/acl/destroy/"];
@@ -40,13 +40,7 @@ internal static class LoggedUrl
             }
         }
 
-        int mistyped = path.IndexOf(MistypedToken, StringComparison.Ordinal);
-        if (mistyped >= 0)
-        {
-            return Encode(path[..mistyped]) + MistypedToken + Hidden;
-        }
-
-        return Encode(path);
+        return TextBeforeToken(path) is { } before ? Encode(before) + MistypedToken + Hidden : Encode(path);
     }
 
     public static string OfQuery(ApiQuery query) =>
@@ -54,6 +48,11 @@ internal static class LoggedUrl
 
     private static string Describe(string name, string value)
     {
+        if (TextBeforeToken(name) is { } before)
+        {
+            return Cut(Uri.EscapeDataString(before), ParameterLengthMax) + MistypedToken + Hidden;
+        }
+
         string logged = Cut(Uri.EscapeDataString(name), ParameterLengthMax);
         if (value.Length == 0)
         {
@@ -63,9 +62,12 @@ internal static class LoggedUrl
         // A mistyped URL, such as ?recurse?token=... or ?dc=a;token=..., has the secret in another parameter.
         bool isSecret = name is OidcCode or CheckNote
             || name.EndsWith("token", StringComparison.OrdinalIgnoreCase)
-            || value.Contains("token=", StringComparison.OrdinalIgnoreCase);
+            || TextBeforeToken(value) is not null;
         return $"{logged}={(isSecret ? Hidden : Cut(Uri.EscapeDataString(value), ParameterLengthMax))}";
     }
+
+    private static string? TextBeforeToken(string text) =>
+        text.IndexOf(MistypedToken, StringComparison.OrdinalIgnoreCase) is >= 0 and int start ? text[..start] : null;
 
     private static string Encode(string path) => Cut(GoPath.Encode(Cut(path, LengthMax)), LengthMax);
 

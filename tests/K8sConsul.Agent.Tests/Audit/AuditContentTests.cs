@@ -53,6 +53,8 @@ public sealed class AuditContentTests
     [InlineData("/v1/kv/a", "recurse?token=s3cret", "/v1/kv/a?recurse%3Ftoken=<hidden>")]
     [InlineData("/v1/kv/a", "dc=dc1;token=s3cret", "/v1/kv/a?dc=<hidden>")]
     [InlineData("/v1/kv/a&token=s3cret", "", "/v1/kv/a&token=<hidden>")]
+    [InlineData("/v1/kv/a?token=s3cret", "", "/v1/kv/a%3Ftoken=<hidden>")]
+    [InlineData("/v1/kv/a", "raw%26token%3Ds3cret", "/v1/kv/a?raw%26token=<hidden>")]
     [InlineData("/v1/kv/a", "token=s3cret&x=%zz", "/v1/kv/a")]
     [InlineData("/v1/kv/acl/info/a", "", "/v1/kv/acl/info/a")]
     [InlineData("//v1/./acl/destroy/s3cret", "", "/v1/acl/destroy/<hidden>")]
