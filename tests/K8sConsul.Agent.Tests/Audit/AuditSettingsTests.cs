@@ -91,6 +91,17 @@ public sealed class AuditSettingsTests
         Assert.Contains("at most 4 sinks", Assert.Single(config.Unusable));
     }
 
+    /// <summary>Release 2.2 refuses such a file too, so no upgraded agent stops for it.</summary>
+    [Fact]
+    public void Two_sinks_with_one_name_in_a_file_are_refused()
+    {
+        const string Section = """audit { enabled = true sink "file" { path = "a" } sink "file" { path = "b" } }""";
+
+        ConfigOutcome outcome = new ConfigLoader(FakeHost.Usual()).Load(new ConfigInputs { HclFragments = [Section] });
+
+        Assert.Contains("several blocks with the name \"file\"", outcome.Error);
+    }
+
     private static ConfigOutcome Load(params string[] settings)
     {
         ConfigOutcome outcome = new ConfigLoader(FakeHost.Usual())

@@ -109,6 +109,13 @@ internal sealed class SettingsDecoder
             IEnumerable<KeyValuePair<string, ConfigValue>> members = blocks.Items
                 .Cast<ConfigObject>()
                 .SelectMany(static block => block.Keys, static (block, key) => KeyValuePair.Create(key, block[key]));
+            if (members.CountBy(static member => member.Key, StringComparer.Ordinal).FirstOrDefault(static label => label.Value > 1).Key
+                is { } repeated)
+            {
+                _mistakes.Add($"'{path}' has several blocks with the name \"{repeated}\"{PlaceOf(value)}");
+                return null;
+            }
+
             value = new ConfigObject(members, value.Position);
         }
 
