@@ -179,6 +179,16 @@ public sealed class HistoryCommandTests(SecuredAgent agent) : IClassFixture<Secu
         Assert.Contains("Hint: History is off for rule/a.", (await RunAsync("kv history rule/a")).Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("outer-a/", 50, "50 +no limit")]
+    [InlineData("outer-b/", 0, "10 +720h0m0s")]
+    public async Task A_rule_below_another_keeps_the_limits_of_its_keys(string outer, int versions, string limits)
+    {
+        await RunAllAsync($"kv retention set -versions={versions} -max-age=0 {outer}", $"kv retention set -max-bytes=1GiB {outer}in/");
+
+        Assert.Matches($@"\n{outer}in/ +{limits} +1GiB ", await OutputAsync("kv retention list " + outer));
+    }
+
     [Fact]
     public async Task An_export_warns_only_while_a_key_expires()
     {

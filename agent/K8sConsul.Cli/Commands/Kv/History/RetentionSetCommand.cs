@@ -29,8 +29,8 @@ internal sealed class RetentionSetCommand : KeyCommand
         Usage: consul kv retention set [options] PREFIX
 
           Keeps the history of all keys that start with a prefix. The rule with the
-          longest prefix decides. An existing rule keeps the settings that you do not
-          give, and a lower limit drops versions at once.
+          longest prefix decides. Keys that have a history keep the limits that you do
+          not give, and a lower limit drops versions at once.
 
           This needs operator:write, and write access to the prefix. After the first
           rule, the cluster can no longer go back to release 2.2.
@@ -52,10 +52,14 @@ internal sealed class RetentionSetCommand : KeyCommand
     protected override int Execute(ConsulClient client, string key)
     {
         // The server would give its default to a missing setting, which could drop versions that the user did not ask to lose.
-        KvRetentionEntry? present = Receive(client, KvHistoryApi.Rules(key)).Find(rule => rule.Prefix == key);
+        // A new rule also takes over the versions of the rule that covers its prefix.
+        KvRetentionEntry? covering =
+            Receive(client, KvHistoryApi.Rules(key)).Find(rule => key.StartsWith(rule.Prefix, StringComparison.Ordinal));
+        KvRetentionEntry? own = covering?.Prefix == key ? covering : null;
+        KvRetentionEntry? present = covering is { Versions: > 0 } ? covering : own;
         var wanted = new KvRetentionRequest
         {
-            Description = _description.IsSet ? _description.Value : present?.Description,
+            Description = _description.IsSet ? _description.Value : own?.Description,
             Versions = _versions.IsSet ? (int)_versions.Value : present?.Versions,
             MaxAge = _maxAge.IsSet ? GoDuration.Format(_maxAge.Value) : present?.MaxAge,
             MaxBytes = _maxBytes.Value ?? present?.MaxBytes,
