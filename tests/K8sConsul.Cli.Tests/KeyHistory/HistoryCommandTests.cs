@@ -132,7 +132,7 @@ public sealed class HistoryCommandTests(SecuredAgent agent) : IClassFixture<Secu
 
     /// <summary>There are more keys than one page of the history has.</summary>
     [Fact]
-    public async Task Many_keys_need_split_and_a_stopped_rollback_says_how_far_it_came()
+    public async Task Many_keys_need_split_and_a_later_conflict_leaves_only_its_key()
     {
         await RunAllAsync("kv retention set many/", "kv put many/kept 1");
         ulong first = await IndexAsync("many/kept");
@@ -147,9 +147,10 @@ public sealed class HistoryCommandTests(SecuredAgent agent) : IClassFixture<Secu
         await AssertRefusedAsync($"kv rollback -recurse -to={first} many/", "1100 keys need 9 transactions");
 
         string rollback = $"kv rollback -recurse -split -to={first} many/";
-        RunResult stopped = await RunWithChangeAsync(rollback, change: "kv put many/1300 changed");
-        Assert.Contains("stopped after the first 256 of 1100 keys", stopped.Error, StringComparison.Ordinal);
-        Assert.Contains("Rolled back 844 keys", await OutputAsync(rollback), StringComparison.Ordinal);
+        RunResult raced = await RunWithChangeAsync(rollback, change: "kv put many/1300 changed");
+        Assert.Matches("many/1300.*\n.*only 1099 of 1100 keys", raced.Error);
+        Assert.Equal((1, "many/1300\nmany/kept\n"), (raced.ExitCode, await OutputAsync("kv get -keys many/")));
+        Assert.Contains("Rolled back 1 key ", await OutputAsync(rollback), StringComparison.Ordinal);
         Assert.Equal("many/kept\n", await OutputAsync("kv get -keys many/"));
     }
 

@@ -120,40 +120,62 @@ internal sealed class RollbackCommand : KeyCommand
         }
     }
 
+    /// <remarks>
+    /// Once it has written, a rollback goes on without the keys that are refused. Its own writes can push versions out of the history, so
+    /// the plan may be their last copy.
+    /// </remarks>
     private int Apply(ConsulClient client, RollbackPlan plan, ulong from)
     {
         int done = 0;
         foreach (List<TxnOperation> transaction in plan.Transactions)
         {
-            if (TryWrite(client, transaction) is { } error)
+            List<TxnOperation> operations = transaction;
+            while (operations.Count > 0 && TryWrite(client, operations) is [var first, ..] errors)
             {
-                return Fail(done == 0
-                    ? $"{FailedText}: {error}"
-                    : $"Error! The rollback from index {from} stopped after the first {done} of {plan.Changes.Count} keys: {error}");
+                List<TxnOperation> others = [.. operations.Where((_, index) => !errors.Exists(error => error.OpIndex == index))];
+                if (done == 0)
+                {
+                    return Fail($"{FailedText}: {first.What}");
+                }
+
+                if (others.Count == operations.Count)
+                {
+                    return Fail($"Error! The rollback from index {from} stopped after {done} of {plan.Changes.Count} keys: {first.What}");
+                }
+
+                errors.ForEach(error => Terminal.Error($"Error! {error.What}"));
+                operations = others;
             }
 
-            done += transaction.Count;
+            done += operations.Count;
+        }
+
+        if (done < plan.Changes.Count)
+        {
+            return Fail($"Error! Rolled back only {done} of {plan.Changes.Count} keys from index {from} to index {_to.Value}");
         }
 
         Terminal.Print($"Success! Rolled back {Count(done)} from index {from} to index {_to.Value}.");
         return ExitCode.Success;
     }
 
-    /// <returns>Why the write failed; null if it succeeded.</returns>
-    private string? TryWrite(ConsulClient client, List<TxnOperation> transaction)
+    /// <returns>Empty after a success. An error of the whole request has the index of no operation.</returns>
+    private List<TxnError> TryWrite(ConsulClient client, List<TxnOperation> transaction)
     {
         try
         {
             if (transaction is [{ KV: { } large } only] && !RollbackPlan.FitsTransaction(only))
             {
-                return Receive(client, PlainWrite(large)) ? null : $"failed to set key {GoText.Quote(large.Key)}, index is stale";
+                return Receive(client, PlainWrite(large))
+                    ? []
+                    : [new TxnError { What = $"failed to set key {GoText.Quote(large.Key)}, index is stale" }];
             }
 
-            return Receive(client, TxnApi.Apply(transaction)).Errors is [var first, ..] ? first.What : null;
+            return Receive(client, TxnApi.Apply(transaction)).Errors ?? [];
         }
         catch (ConsulException failure)
         {
-            return failure.MessageWithBody;
+            return [new TxnError { OpIndex = -1, What = failure.MessageWithBody }];
         }
     }
 
