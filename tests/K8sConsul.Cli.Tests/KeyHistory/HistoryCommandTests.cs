@@ -92,6 +92,22 @@ public sealed class HistoryCommandTests(SecuredAgent agent) : IClassFixture<Secu
         Assert.DoesNotContain("secret", history, StringComparison.Ordinal);
     }
 
+    /// <summary>The first rollback stands for the first transaction of one that has stopped.</summary>
+    [Fact]
+    public async Task A_rollback_that_has_pushed_out_a_version_is_finished_with_partial()
+    {
+        await RunAllAsync("kv retention set -versions=1 half/", "kv put half/a 1", "kv put half/b 1");
+        ulong first = await IndexAsync("half/b");
+        await RunAllAsync("kv put half/a 2", "kv put half/b 2", $"kv rollback -to={first} half/a");
+        await AssertRefusedAsync($"kv rollback -recurse -to={first} half/", "-partial");
+
+        RunResult result = await RunAsync($"kv rollback -recurse -partial -to={first} half/");
+
+        Assert.Equal(0, result.ExitCode);
+        Assert.Matches("^Warning: Some keys are left as they are.*half/a", result.Error);
+        Assert.Equal("half/a:1\nhalf/b:1\n", await OutputAsync("kv get -recurse half/"));
+    }
+
     [Fact]
     public async Task An_index_before_the_rule_is_refused_with_the_earliest_one_that_works()
     {

@@ -27,6 +27,7 @@ public sealed class HistoryInputTests
     [InlineData("kv retention delete //app/", "Invalid key")]
     [InlineData("kv purge app//a", "Invalid key")]
     [InlineData("kv put -ttl=1m app/./a b", "Invalid key")]
+    [InlineData("kv rollback -partial -to=5 a", "-partial needs -recurse")]
     [InlineData("kv rollback a", "Missing -to")]
     [InlineData("kv rollback -to=5 a -dry-run", "Too many arguments")]
     [InlineData("kv history -diff -format=json a", "Cannot specify both")]

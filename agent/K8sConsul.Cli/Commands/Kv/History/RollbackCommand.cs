@@ -9,6 +9,7 @@ namespace K8sConsul.Cli.Commands.Kv.History;
 internal sealed class RollbackCommand : KeyCommand
 {
     private readonly Flag<bool> _dryRun;
+    private readonly Flag<bool> _partial;
     private readonly Flag<bool> _recurse;
     private readonly Flag<bool> _split;
     private readonly Flag<ulong> _to;
@@ -17,6 +18,7 @@ internal sealed class RollbackCommand : KeyCommand
         : base(terminal)
     {
         _dryRun = Flags.Bool("dry-run", "Show the difference, and change nothing.");
+        _partial = Flags.Bool("partial", "With -recurse: leave the keys whose earlier state is not known, and roll back the others.");
         _recurse = Flags.Bool("recurse", "Roll back all keys with the given prefix. This deletes the keys that were created later.");
         _split = Flags.Bool("split", "Allow several transactions. Readers can then see a part of the rollback, and it can stop halfway.");
         _to = Flags.Uint("to", "The `index` to return to, from \"consul kv history\". The change at that index is kept. Required.");
@@ -45,15 +47,28 @@ internal sealed class RollbackCommand : KeyCommand
     /// <summary>Only a dry run may be stale, because a plan from old data would leave out the keys that have changed since.</summary>
     private QueryOptions ReadOptions => _dryRun.Value ? Http.Query : QueryOptions.None;
 
-    protected override string? FindMistake() => _to.Value == 0 ? "Missing -to. \"consul kv history\" shows the indexes" : null;
+    protected override string? FindMistake()
+    {
+        if (_partial.Value && !_recurse.Value)
+        {
+            return "-partial needs -recurse";
+        }
+
+        return _to.Value == 0 ? "Missing -to. \"consul kv history\" shows the indexes" : null;
+    }
 
     protected override int Execute(ConsulClient client, string key)
     {
         List<KvPastPage> pages = ReadChanges(client, key);
-        var plan = new RollbackPlan(pages);
+        var plan = new RollbackPlan(pages, _partial.Value);
         if (plan.Refusal is { } refusal)
         {
             Terminal.Error($"{FailedText}: {refusal}");
+            if (_recurse.Value && !_partial.Value && plan.Gap is not null)
+            {
+                Terminal.Hint("-partial rolls back the keys whose earlier state is known.");
+            }
+
             if (_recurse.Value && !plan.IsComplete)
             {
                 TellEarliestIndex(client, key);
@@ -65,6 +80,11 @@ internal sealed class RollbackCommand : KeyCommand
         foreach (KvPastEntry change in plan.Changes)
         {
             Terminal.Print(RollbackPlan.Describe(change) + "\n", ValueDifference.Highlights);
+        }
+
+        if (plan.Gap is { } gap)
+        {
+            Warn($"Some keys are left as they are, because {gap}.");
         }
 
         foreach (string prefix in plan.Excluded)
@@ -80,7 +100,7 @@ internal sealed class RollbackCommand : KeyCommand
 
         if (plan.Changes.Count == 0)
         {
-            Terminal.Print($"Nothing to roll back: no key differs from its state at index {_to.Value}.");
+            Terminal.Print($"Nothing to roll back: no {(plan.Gap is null ? "key" : "other key")} differs from its state at index {_to.Value}.");
             return ExitCode.Success;
         }
 

@@ -19,19 +19,25 @@ internal sealed class RollbackPlan
     private const int NamedKeysMax = 5;
 
     /// <param name="pages">All pages of the changed keys at the index.</param>
-    public RollbackPlan(IReadOnlyList<KvPastPage> pages)
+    /// <param name="isPartial">Whether keys whose earlier state is not known are left as they are, and are no reason to refuse.</param>
+    public RollbackPlan(IReadOnlyList<KvPastPage> pages, bool isPartial = false)
     {
         // Deletions come last, so that a renamed setting is never missing between two transactions.
         KvPastEntry[] changes = [.. pages.SelectMany(static page => page.Keys).Where(static key => key.Changed).OrderBy(IsDeletion)];
         IsComplete = pages.All(static page => page.Complete);
-        Refusal = FindRefusal(changes, IsComplete);
-        Changes = Refusal is null ? changes : [];
+        KvPastEntry[] known = Array.FindAll(changes, static change => change.Known);
+        Gap = FindGap(changes, IsComplete);
+        Refusal = Gap is not null && !isPartial ? $"{Gap}. Choose a later index, or other keys" : FindLock(known);
+        Changes = Refusal is null ? known : [];
         Excluded = [.. pages.SelectMany(static page => page.Excluded).Distinct(StringComparer.Ordinal)];
         Transactions = Divide(Changes.Select(OperationOf));
     }
 
     /// <summary>Whether the history knows which keys existed at the index.</summary>
     public bool IsComplete { get; }
+
+    /// <summary>What the history lacks for a whole rollback; null if it lacks nothing.</summary>
+    public string? Gap { get; }
 
     /// <summary>Null if the rollback is possible. Otherwise the plan has no changes.</summary>
     public string? Refusal { get; }
@@ -73,18 +79,18 @@ internal sealed class RollbackPlan
 
     private static bool IsDeletion(KvPastEntry change) => !change.Exists;
 
-    private static string? FindRefusal(KvPastEntry[] changes, bool isComplete)
+    private static string? FindGap(KvPastEntry[] changes, bool isComplete)
     {
         if (Array.FindAll(changes, static change => !change.Known) is { Length: > 0 } unknown)
         {
-            return $"the history does not have the state of {NamesOf(unknown)} at that index. Choose a later index, or other keys";
+            return $"the history does not have the state of {NamesOf(unknown)} at that index";
         }
 
-        if (!isComplete)
-        {
-            return "the history does not reach back to that index for all keys. Choose a later index, or roll back single keys";
-        }
+        return isComplete ? null : "the history does not reach back to that index for all keys";
+    }
 
+    private static string? FindLock(KvPastEntry[] changes)
+    {
         if (Array.FindAll(changes, static change => change.Current is { Session.Length: > 0 }) is { Length: > 0 } locked)
         {
             return $"a session holds a lock on {NamesOf(locked)}. Release it first, or choose other keys";
