@@ -12,8 +12,9 @@ namespace K8sConsul.Server.Kv;
 /// </remarks>
 public sealed partial class KvFirstUse(StateStore store, ICommandLog log, ILogger<KvFirstUse> logger)
 {
-    public const string Warning = "This is the first use of history or expiry. The cluster now stores format version 10, "
-        + "so its servers can no longer go back to release 2.2.";
+    public const string Consequence = "The cluster now stores format version 10, so its servers can no longer go back to release 2.2.";
+
+    public const string Warning = "This is the first use of history or expiry. " + Consequence;
 
     /// <summary>Call it on the leader, once the request is known to be valid and permitted.</summary>
     /// <returns>The warning for the caller, or null if the version was in use already.</returns>

@@ -3,10 +3,12 @@ using System.Globalization;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Snapshot;
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Kv;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Snapshots;
 using K8sConsul.Timing;
@@ -187,6 +189,7 @@ internal sealed class SnapshotEndpoints(
         state.Position = 0;
         long started = time.GetTimestamp();
         metrics.Restore.Increment();
+        bool usedHistoryOrExpiry = raft.State.Knows(FormatVersion.Release23);
         RestoreOutcome outcome = await raft.RestoreAsync(state, cancellationToken).ConfigureAwait(false);
         if (outcome.Refused is { } refused)
         {
@@ -195,6 +198,11 @@ internal sealed class SnapshotEndpoints(
 
         metrics.RestoreUserSnapshot.Since(started);
         warnings.AddRange(MeshRestore.Warnings(raft.State));
+        if (!usedHistoryOrExpiry && raft.State.Knows(FormatVersion.Release23))
+        {
+            warnings.Add($"Warning: the snapshot is from a cluster that has used history or expiry. {KvFirstUse.Consequence}");
+        }
+
         if (outcome.Skipped is { } skipped)
         {
             warnings.Add($"Warning: these records of the snapshot are not supported and were not restored: {skipped}");

@@ -83,6 +83,18 @@ public sealed class KvHistoryApiTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restore_that_is_the_first_use_says_so()
+    {
+        byte[] unused = await _agent.Http.GetByteArrayAsync("/v1/snapshot");
+        await _agent.JsonAsync("PUT kv-retention/a/");
+        byte[] used = await _agent.Http.GetByteArrayAsync("/v1/snapshot");
+
+        Assert.Empty(await RestoreAsync(used));
+        Assert.Empty(await RestoreAsync(unused));
+        Assert.Contains("can no longer go back to release 2.2", await RestoreAsync(used), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_token_that_may_only_read_a_key_sees_none_of_its_former_values()
     {
         await _agent.JsonAsync("PUT kv-retention/app/");
@@ -199,6 +211,13 @@ public sealed class KvHistoryApiTests : IAsyncLifetime
         {
             await _agent.JsonAsync("PUT kv/" + key, value);
         }
+    }
+
+    private async Task<string> RestoreAsync(byte[] archive)
+    {
+        using var content = new ByteArrayContent(archive);
+        using HttpResponseMessage response = await _agent.Http.PutAsync("/v1/snapshot", content);
+        return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
     }
 
     private async Task<string> WarningAsync(HttpMethod method, string path, string body = "")
