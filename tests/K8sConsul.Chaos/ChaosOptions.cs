@@ -28,7 +28,8 @@ internal sealed record ChaosOptions
                            history and the servers' data too; default: a new folder below the temporary one
           --program PATH   the consul to run; default: what `dotnet publish agent/K8sConsul.Cli -c Release` made
           --previous PATH  the consul of the previous release, for the faults that have previous in their names
-          --plant BUG      a bug in the changes of keys, which the run must find: LostDeletions, LostEntries, LostReset or LostPages
+          --plant BUG      a bug that the run must find. In the changes of keys: LostDeletions, LostEntries, LostReset or LostPages;
+                           in their expiry: LostRenewals
 
         Ends with 0 if every promise was kept, 1 after a violation, 2 if it could not run.
         """;
@@ -59,6 +60,8 @@ internal sealed record ChaosOptions
 
     public CopyBug Plant { get; init; }
 
+    public bool LosesRenewals { get; init; }
+
     public TimeSpan Duration => TimeSpan.FromMinutes(Minutes);
 
     /// <summary>What to type for the same schedule again.</summary>
@@ -73,7 +76,8 @@ internal sealed record ChaosOptions
                 + Option("--multiplier", Multiplier == 1 ? null : Multiplier.ToString(CultureInfo.InvariantCulture))
                 + Option("--only", string.Join(',', Only)) + Option("--skip", string.Join(',', Skip))
                 + Option("--program", ProgramPath) + Option("--previous", PreviousPath)
-                + Option("--plant", Plant == CopyBug.None ? null : Plant.ToString());
+                + Option("--plant", Plant == CopyBug.None ? null : Plant.ToString())
+                + Option("--plant", LosesRenewals ? "LostRenewals" : null);
         }
     }
 
@@ -110,6 +114,7 @@ internal sealed record ChaosOptions
         "--report" => this with { ReportPath = value },
         "--program" => this with { ProgramPath = value },
         "--previous" => this with { PreviousPath = value },
+        "--plant" when value == "LostRenewals" => this with { LosesRenewals = true },
         "--plant" => Enum.TryParse(value, out CopyBug bug) && Enum.IsDefined(bug) ? this with { Plant = bug } : null,
         _ => null,
     };

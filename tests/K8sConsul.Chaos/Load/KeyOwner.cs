@@ -16,6 +16,9 @@ internal sealed class KeyOwner(int seed, AgentCluster cluster, Recorder recorder
 
     public List<ExpiringKey> Keys { get; } = [];
 
+    /// <summary>A planted bug: a renewal is acknowledged, but does not move the deadline.</summary>
+    public bool LosesRenewals { get; init; }
+
     /// <param name="renewing">Ends the writing.</param>
     /// <param name="cancellationToken">Ends the wait for the last key's expiry.</param>
     public async Task RunAsync(CancellationToken renewing, CancellationToken cancellationToken)
@@ -58,7 +61,7 @@ internal sealed class KeyOwner(int seed, AgentCluster cluster, Recorder recorder
             {
                 key = await ReadAsync(ports, key);
             }
-            else if (await WriteAsync(ports, key) is { } renewed && cluster.ClockChanges == clocks)
+            else if (await RenewAsync(ports, key) is { } renewed && cluster.ClockChanges == clocks)
             {
                 key = renewed with { Renewals = key.Renewals + 1 };
             }
@@ -75,6 +78,9 @@ internal sealed class KeyOwner(int seed, AgentCluster cluster, Recorder recorder
 
         return key;
     }
+
+    private async Task<ExpiringKey?> RenewAsync(AgentPorts ports, ExpiringKey key) =>
+        LosesRenewals ? key with { Written = recorder.Now } : await WriteAsync(ports, key);
 
     /// <returns>Null unless the write was acknowledged.</returns>
     private async Task<ExpiringKey?> WriteAsync(AgentPorts ports, ExpiringKey key)

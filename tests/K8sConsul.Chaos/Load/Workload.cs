@@ -31,7 +31,11 @@ internal sealed class Workload : IAsyncDisposable
         Watchers = [.. Subject.All.SelectMany(subject => cluster.Agents.SelectMany(agent => Watcher.At(agent, subject, recorder)))];
         Owners = [.. Enumerable.Range(0, SessionOwners).Select(_ => new SessionOwner(seeds.Next(), cluster, recorder))];
         Copies = new CopyLoad(cluster, options.Plant, seeds);
-        KeyOwners = [.. Enumerable.Range(0, usesExpiry ? KeyOwnerCount : 0).Select(_ => new KeyOwner(seeds.Next(), cluster, recorder))];
+        KeyOwners =
+        [
+            .. Enumerable.Range(0, usesExpiry ? KeyOwnerCount : 0)
+                .Select(_ => new KeyOwner(seeds.Next(), cluster, recorder) { LosesRenewals = options.LosesRenewals }),
+        ];
 
         _writing = Task.WhenAll(RunAll(clients, RunClientAsync), RunAll(Writers, writer => writer.RunAsync(_stopWriting.Token)));
         _watching = Task.WhenAll(RunAll(Watchers, watcher => watcher.RunAsync(_stopWatching.Token)), Copies.RunAsync(_stopWatching.Token));

@@ -62,6 +62,15 @@ public sealed class ChaosTests(ITestOutputHelper output)
         Assert.Contains("broken: each copy of a prefix equals ?recurse", text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_bug_that_is_planted_in_the_expiry_of_keys_is_found()
+    {
+        (bool isKept, string text) = await RunAsync(new ChaosOptions { Only = ["pause"], Minutes = 0.5, LosesRenewals = true });
+
+        Assert.False(isKept, text);
+        Assert.Contains("broken: no key expires early", text, StringComparison.Ordinal);
+    }
+
     private async Task AssertKeptAsync(ChaosOptions options, FreshSeed seed)
     {
         (bool isKept, string text) = await RunAsync(options);
