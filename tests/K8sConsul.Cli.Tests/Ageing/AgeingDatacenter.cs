@@ -48,11 +48,14 @@ internal sealed class AgeingDatacenter(AgeingClock clock) : IAsyncDisposable
 
     public Task StartAsync() => clock.RunUntilAsync(StartAllAsync());
 
-    /// <summary>Waits until the sidecar is ready, and a write through the client agent succeeds.</summary>
+    /// <summary>Waits until the sidecar is ready, and writes through the client agent succeed.</summary>
+    /// <remarks>The rule keeps the sweep of keys running, and gives the keys of <see cref="ShortLivedNames"/> a history.</remarks>
     public Task UntilServingAsync() => clock.RunUntilAsync(Eventually.TrueAsync("the datacenter serves", async () =>
     {
         using HttpResponseMessage ready = await _http.GetAsync($"http://127.0.0.1:{ReadyPort}/ready");
-        return ready.IsSuccessStatusCode && await PutAsync("kv/probe") is not null;
+        return ready.IsSuccessStatusCode
+            && await PutAsync("kv/probe") is not null
+            && await PutAsync("kv-retention/key-", """{ "MaxBytes": 16384 }""") is not null;
     }));
 
     public Task<JsonNode?> GetAsync(string path, string token = Token) => SendAsync(HttpMethod.Get, path, string.Empty, token);

@@ -42,9 +42,9 @@ public sealed class AgeingTests(ITestOutputHelper output)
     private static readonly string[] _notRunning =
     [
         "AclReplicator", "CertificateRenewal", "ClusterJoin", "ConfigEntryBootstrap", "ConfigEntryReplicator", "FormatExchange",
-        "GatewayHostWatcher", "GatewayWatcher", "HostMetrics", "HostResolver", "IdAssignment", "KvSweeper", "LeafPoller",
-        "LinkedAddressActivator", "LinkWatcher", "ModelReader", "PeerMonitor", "QuarantineHandOver", "ServerMetadataFile",
-        "TlsFileWatcher", "TrustSync", "VaultMonitor",
+        "GatewayHostWatcher", "GatewayWatcher", "HostMetrics", "HostResolver", "IdAssignment", "LeafPoller", "LinkedAddressActivator",
+        "LinkWatcher", "ModelReader", "PeerMonitor", "QuarantineHandOver", "ServerMetadataFile", "TlsFileWatcher", "TrustSync",
+        "VaultMonitor",
     ];
 
     /// <summary>A new loop must run in <see cref="AgeingDatacenter"/> and on the given clock, or be listed above.</summary>
