@@ -59,7 +59,15 @@ internal sealed class WriteCostScenario(BenchmarkOptions options) : Scenario
                 cluster.Servers[0].Put($"/v1/kv-retention/{Prefix}/", "{}");
             }
 
-            sink.Add(row, MicrosecondsPerWrite(cluster.Servers[0]));
+            double cost = MicrosecondsPerWrite(cluster.Servers[0]);
+
+            // An agent also runs with a sink that it cannot use.
+            if (row == _audit && !new DirectoryInfo(directory).EnumerateFiles("audit*.json").Any(static file => file.Length > 0))
+            {
+                throw new BenchmarkException("the server has written no audit log");
+            }
+
+            sink.Add(row, cost);
         }
     }
 
