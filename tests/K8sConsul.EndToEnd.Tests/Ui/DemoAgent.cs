@@ -70,6 +70,8 @@ public sealed class DemoAgent : IAsyncLifetime
 
     public HttpClient Http => _agent.Http;
 
+    public string CallbackUrl => new Uri(Address, "/ui/oidc/callback").ToString();
+
     public async ValueTask InitializeAsync()
     {
         await _agent.StartWithLeaderAsync();
@@ -155,6 +157,21 @@ public sealed class DemoAgent : IAsyncLifetime
             },
             Check = new { CheckID = id + "-sidecar", Name = "Sidecar listening", ServiceID = id + "-sidecar-proxy", Status = status },
         }));
+
+    /// <summary>Adds the auth method <c>vault</c>, whose user gets the role.</summary>
+    public async Task<VaultOidcProvider> AddVaultLoginAsync(VaultServer vault, string role)
+    {
+        VaultOidcProvider provider = await VaultOidcProvider.CreateAsync(vault, CallbackUrl);
+        await PutAsync("/v1/acl/auth-method", $$$"""
+            {"Name":"vault","DisplayName":"Vault","Type":"oidc","MaxTokenTTL":"1h","Config":{
+              "OIDCDiscoveryURL":"{{{provider.Issuer}}}","OIDCClientID":"{{{provider.ClientId}}}",
+              "OIDCClientSecret":"{{{provider.ClientSecret}}}","AllowedRedirectURIs":["{{{CallbackUrl}}}"],
+              "ListClaimMappings":{"groups":"groups"},"OIDCScopes":["groups"]}}
+            """);
+        await PutAsync("/v1/acl/binding-rule", JsonContent.Create(
+            new { AuthMethod = "vault", Selector = "engineering in list.groups", BindType = "role", BindName = role }));
+        return provider;
+    }
 
     public Task<string> PutAsync(string path, string body) => PutAsync(path, new ByteArrayContent(Encoding.UTF8.GetBytes(body)));
 

@@ -13,12 +13,28 @@ public sealed class ExactValueTests(Browser browser, DemoAgent agent)
         await agent.PutAsync("/v1/kv/exact/lines?flags=18446744073709551613", "\uFEFFa\r\nb\nc\rd\r\n");
         await using Tab tab = await OpenAsync("kv/exact/lines/edit");
         await Tab.SeesAsync(tab.Page.GetByText("18446744073709551613"));
-        await tab.Field("Value").FillAsync("\uFEFFa\nb\nc1\nc2\nd\n");
-        await tab.SaveAsync();
+        await tab.Field("Value").FocusAsync();
+        await tab.PressAsync("End", "1", "Enter", "2");
+
+        // The ending of "b" is deleted and restored.
+        await tab.PressAsync("ArrowDown", "End", "Delete", "Control+z");
+        await tab.PressAsync("Control+End", "e");
+        await tab.SaveKeyAsync();
 
         JsonNode entry = (await ReadAsync("kv/exact/lines"))[0]!;
         Assert.Equal(18446744073709551613, (ulong)entry["Flags"]!);
-        Assert.Equal("\uFEFFa\r\nb\nc1\r\nc2\rd\r\n", Encoding.UTF8.GetString(Convert.FromBase64String((string)entry["Value"]!)));
+        Assert.Equal("\uFEFFa1\r\n2\r\nb\nc\rd\r\ne", Encoding.UTF8.GetString(Convert.FromBase64String((string)entry["Value"]!)));
+    }
+
+    [Fact]
+    public async Task A_new_line_repeats_the_indentation_and_keeps_the_white_space_around_it()
+    {
+        await agent.PutAsync("/v1/kv/exact/spaces", "{\n\t\"a\": 1  \n}");
+        await using Tab tab = await OpenAsync("kv/exact/spaces/edit");
+        await tab.Field("Value").FocusAsync();
+        await tab.PressAsync("ArrowDown", "End", "ArrowLeft", "Enter");
+        await tab.SaveKeyAsync();
+        Assert.Equal("{\n\t\"a\": 1 \n\t \n}", await agent.Http.GetStringAsync("/v1/kv/exact/spaces?raw"));
     }
 
     [Fact]
@@ -27,7 +43,7 @@ public sealed class ExactValueTests(Browser browser, DemoAgent agent)
         await agent.PutAsync("/v1/kv/exact/json", """{"b":9007199254740993,"1":[1.10,-0,1e999,{ }],"b":"\u00e9\/ \", [\\"}""" + "\r\n");
         await using Tab tab = await OpenAsync("kv/exact/json/edit");
         await tab.Button("Indent").ClickAsync();
-        await tab.SaveAsync();
+        await tab.SaveKeyAsync();
 
         const string Expected = """
             {

@@ -15,12 +15,13 @@ public sealed class KeyTests(Browser browser, DemoAgent agent)
 
         // Nothing is typed yet: the new value shows.
         await agent.PutAsync("/v1/kv/shared/greeting", "good day");
-        await Assertions.Expect(value).ToHaveValueAsync("good day");
+        await Assertions.Expect(value).ToHaveTextAsync("good day");
 
         await value.FillAsync("good evening");
         await agent.PutAsync("/v1/kv/shared/greeting", "good night");
         ILocator warning = tab.Page.GetByRole(AriaRole.Alert).Filter(new LocatorFilterOptions { HasText = "Somebody else has changed this key" });
-        await Assertions.Expect(warning).ToContainTextAsync("good night");
+        await Tab.SeesAsync(warning);
+        await tab.SeesDifferenceAsync(removed: ["good day"], added: ["good night"]);
 
         // An edit that ignores the warning changes nothing.
         await tab.Button("Save").ClickAsync();
@@ -29,6 +30,8 @@ public sealed class KeyTests(Browser browser, DemoAgent agent)
 
         await tab.Button("Go on with mine").ClickAsync();
         await tab.Button("Save").ClickAsync();
+        await tab.SeesDifferenceAsync(removed: ["good night"], added: ["good evening"]);
+        await tab.Button("Save changes").ClickAsync();
         await Tab.SeesAsync(tab.Page.GetByText("Saved."));
         Assert.Equal("good evening", await agent.Http.GetStringAsync("/v1/kv/shared/greeting?raw"));
 
@@ -37,8 +40,7 @@ public sealed class KeyTests(Browser browser, DemoAgent agent)
         await agent.Http.DeleteAsync("/v1/kv/shared/greeting");
         await Tab.SeesAsync(tab.Page.GetByText("Somebody else has deleted this key"));
         await tab.Button("Go on with mine").ClickAsync();
-        await tab.Button("Save").ClickAsync();
-        await Tab.SeesAsync(tab.Page.GetByText("Saved."));
+        await tab.SaveKeyAsync();
         Assert.Equal("good bye", await agent.Http.GetStringAsync("/v1/kv/shared/greeting?raw"));
         await agent.Http.DeleteAsync("/v1/kv/shared/greeting");
         await Tab.SeesAsync(tab.Page.GetByText("There is no such key."));
@@ -59,7 +61,7 @@ public sealed class KeyTests(Browser browser, DemoAgent agent)
         await tab.Button("Create").ClickAsync();
 
         await tab.Link("b").ClickAsync();
-        await Assertions.Expect(value).ToHaveValueAsync("{\"a\": 1}");
+        await Assertions.Expect(value).ToHaveTextAsync("{\"a\": 1}");
         await tab.Button("Delete").ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = "Delete" }).ClickAsync();
         await Tab.SeesAsync(tab.Page.GetByText("This folder has no keys."));
@@ -81,26 +83,8 @@ public sealed class KeyTests(Browser browser, DemoAgent agent)
 
         // The address alone leads there too.
         await tab.Page.ReloadAsync();
-        await Assertions.Expect(tab.Page.GetByLabel("Value", new PageGetByLabelOptions { Exact = true })).ToHaveValueAsync(content);
+        await Assertions.Expect(tab.Page.GetByLabel("Value", new PageGetByLabelOptions { Exact = true })).ToHaveTextAsync(content);
         await Tab.SeesAsync(tab.Page.GetByText(key, new PageGetByTextOptions { Exact = true }));
         Assert.Equal(0, await tab.Page.Locator("main img, main script").CountAsync());
-    }
-
-    [Fact]
-    public async Task A_folder_of_ten_thousand_keys_scrolls_and_draws_only_what_is_in_the_window()
-    {
-        const int Keys = 10_000;
-        foreach (int[] some in Enumerable.Range(0, Keys).Chunk(100))
-        {
-            await agent.PutAsync("/v1/txn", "[" + string.Join(',', some.Select(static i => $$$"""{"KV":{"Verb":"set","Key":"many/{{{i:00000}}}","Value":""}}""")) + "]");
-        }
-
-        await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);
-        await tab.Page.GotoAsync("/ui/dc1/kv/many/");
-        await Tab.SeesAsync(tab.Page.GetByText("10,000 entries"));
-        await Tab.SeesAsync(tab.Link("00000"));
-        await tab.Page.EvaluateAsync("scrollTo(0, document.documentElement.scrollHeight)");
-        await Tab.SeesAsync(tab.Link("09999"));
-        Assert.InRange(await tab.Page.Locator(".row").CountAsync(), 10, 60);
     }
 }

@@ -58,6 +58,26 @@ public sealed class KeyToolTests(Browser browser, DemoAgent agent)
     }
 
     [Fact]
+    public async Task A_value_that_is_too_large_for_a_transaction_is_renamed_and_replaces_no_key()
+    {
+        string value = new('\0', 512 * 1024);
+        await agent.PutAsync("/v1/kv/large/old?flags=" + LargestFlags, value);
+        await agent.PutAsync("/v1/kv/large/taken", "mine");
+        await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);
+        await tab.Page.GotoAsync("/ui/dc1/kv/large/old/edit");
+        await NameAsync(tab, "Rename", "large/taken");
+        await Tab.SeesAsync(tab.Page.GetByText("large/taken exists already."));
+        await tab.Button("Cancel").ClickAsync();
+
+        await NameAsync(tab, "Rename", "large/new");
+        await Tab.SeesAsync(tab.Heading("new"));
+        await Tab.SeesAsync(tab.Page.GetByText(LargestFlags));
+        Assert.Equal("""["large/new","large/taken"]""", await agent.Http.GetStringAsync("/v1/kv/large/?keys"));
+        Assert.Equal(value, await agent.Http.GetStringAsync("/v1/kv/large/new?raw"));
+        Assert.Equal("mine", await agent.Http.GetStringAsync("/v1/kv/large/taken?raw"));
+    }
+
+    [Fact]
     public async Task Invalid_YAML_is_saved_only_after_a_warning()
     {
         const string Valid = "a: !Ref b\n---\nc: &d [1]\ne: *d\n";
@@ -75,7 +95,8 @@ public sealed class KeyToolTests(Browser browser, DemoAgent agent)
         await tab.Button("Save").ClickAsync();
         await Tab.SeesAsync(tab.Button("Save anyway"));
         Assert.Equal(Valid, await agent.Http.GetStringAsync("/v1/kv/checked/app.yaml?raw"));
-        await tab.SaveAsync();
+        await tab.Button("Save anyway").ClickAsync();
+        await Tab.SeesAsync(tab.Page.GetByText("Saved."));
         Assert.Equal("a: [1\n", await agent.Http.GetStringAsync("/v1/kv/checked/app.yaml?raw"));
     }
 

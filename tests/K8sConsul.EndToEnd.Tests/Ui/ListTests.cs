@@ -41,6 +41,20 @@ public sealed class ListTests(Browser browser, DemoAgent agent)
     }
 
     [Fact]
+    public async Task A_phone_shows_the_whole_name_of_a_service()
+    {
+        const string Name = "payments-reconciliation-worker-europe-west-blue-canary-00000001";
+        await agent.RegisterAsync("wrapped-1", Name, "wrapped", [], "critical");
+        await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);
+        await tab.Page.SetViewportSizeAsync(360, 740);
+        await tab.Page.GotoAsync("/ui/dc1/services?filter=reconciliation");
+        Assert.True(await tab.Link(Name).EvaluateAsync<bool>("""
+            name => [name, name.parentNode].every(box => box.scrollWidth <= box.clientWidth && box.scrollHeight <= box.clientHeight + 1)
+            """));
+        await agent.PutAsync("/v1/catalog/deregister", """{"Node":"wrapped-1"}""");
+    }
+
+    [Fact]
     public async Task A_token_without_a_description_is_named_by_its_grants()
     {
         await agent.PutAsync("/v1/acl/token", """{"ServiceIdentities":[{"ServiceName":"nameless"}]}""");

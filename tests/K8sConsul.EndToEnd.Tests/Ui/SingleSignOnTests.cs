@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Web;
 using Microsoft.Playwright;
@@ -13,10 +12,10 @@ public sealed class SingleSignOnTests(Browser browser, DemoAgent agent) : IClass
     public async Task A_user_logs_in_with_Vault_returns_to_their_page_and_logs_out()
     {
         await using VaultServer vault = await VaultServer.StartAsync();
-        VaultOidcProvider provider = await CreateMethodAsync(vault);
+        VaultOidcProvider provider = await agent.AddVaultLoginAsync(vault, "on-call");
         await using Tab tab = await browser.OpenAsync(agent.Address);
         Func<string, Task<string>> loginPage = url =>
-            Task.FromResult($"{CallbackUrl}?error=access_denied&state={HttpUtility.ParseQueryString(new Uri(url).Query)["state"]}");
+            Task.FromResult($"{agent.CallbackUrl}?error=access_denied&state={HttpUtility.ParseQueryString(new Uri(url).Query)["state"]}");
         await tab.Page.RouteAsync(vault.Address + "/ui/**", async route => await route.FulfillAsync(new RouteFulfillOptions
         {
             Status = 302,
@@ -45,22 +44,6 @@ public sealed class SingleSignOnTests(Browser browser, DemoAgent agent) : IClass
         await Eventually.TrueAsync("the token is deleted", async () => await CountTokensAsync() == 0, () => string.Empty);
     }
 
-    private string CallbackUrl => new Uri(agent.Address, "/ui/oidc/callback").ToString();
-
     private async Task<int> CountTokensAsync() =>
         JsonNode.Parse(await agent.Http.GetStringAsync("/v1/acl/tokens?authmethod=vault"))!.AsArray().Count;
-
-    private async Task<VaultOidcProvider> CreateMethodAsync(VaultServer vault)
-    {
-        VaultOidcProvider provider = await VaultOidcProvider.CreateAsync(vault, CallbackUrl);
-        await agent.PutAsync("/v1/acl/auth-method", $$$"""
-            {"Name":"vault","DisplayName":"Vault","Type":"oidc","MaxTokenTTL":"1h","Config":{
-              "OIDCDiscoveryURL":"{{{provider.Issuer}}}","OIDCClientID":"{{{provider.ClientId}}}",
-              "OIDCClientSecret":"{{{provider.ClientSecret}}}","AllowedRedirectURIs":["{{{CallbackUrl}}}"],
-              "ListClaimMappings":{"groups":"groups"},"OIDCScopes":["groups"]}}
-            """);
-        await agent.PutAsync("/v1/acl/binding-rule", JsonSerializer.Serialize(
-            new { AuthMethod = "vault", Selector = "engineering in list.groups", BindType = "role", BindName = "on-call" }));
-        return provider;
-    }
 }

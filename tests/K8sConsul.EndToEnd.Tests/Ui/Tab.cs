@@ -39,6 +39,29 @@ public sealed class Tab : IAsyncDisposable
         await SeesAsync(Page.GetByText("Saved.", new PageGetByTextOptions { Exact = true }));
     }
 
+    /// <summary>A key is saved in two steps, with its difference between them.</summary>
+    public async Task SaveKeyAsync()
+    {
+        await Button("Save").ClickAsync();
+        await Button("Save changes").ClickAsync();
+        await SeesAsync(Page.GetByText("Saved.", new PageGetByTextOptions { Exact = true }));
+    }
+
+    /// <summary>Waits until the differences on the page have exactly these lines.</summary>
+    public async Task SeesDifferenceAsync(string[] removed, string[] added)
+    {
+        await Assertions.Expect(Page.Locator(".cm-deletedLine")).ToHaveTextAsync(removed);
+        await Assertions.Expect(Page.Locator(".cm-changedLine")).ToHaveTextAsync(added);
+    }
+
+    public async Task PressAsync(params string[] keys)
+    {
+        foreach (string key in keys)
+        {
+            await Page.Keyboard.PressAsync(key);
+        }
+    }
+
     public static Task SeesAsync(ILocator what) => Assertions.Expect(what).ToBeVisibleAsync();
 
     public async ValueTask DisposeAsync()

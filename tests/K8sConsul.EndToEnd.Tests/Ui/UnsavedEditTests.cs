@@ -29,7 +29,7 @@ public sealed class UnsavedEditTests(Browser browser, DemoAgent agent)
         {
             await AnswerAsync(tab, leave, discard: false);
             await Assertions.Expect(tab.Page).ToHaveURLAsync(address);
-            await Assertions.Expect(tab.Field(label)).ToHaveValueAsync("unsaved");
+            Assert.Equal("unsaved", await tab.Field(label).EvaluateAsync<string>("field => field.value ?? field.textContent"));
         }
 
         await AnswerAsync(tab, () => tab.Page.EvaluateAsync("history.back()"), discard: true);
@@ -52,9 +52,9 @@ public sealed class UnsavedEditTests(Browser browser, DemoAgent agent)
         // Playwright dismisses a question that nobody listens for, and the view would stay.
         await tab.Button("Create").ClickAsync();
         await tab.Link("kept").ClickAsync();
-        await Assertions.Expect(tab.Field("Value")).ToHaveValueAsync("typed before the login");
+        await Assertions.Expect(tab.Field("Value")).ToHaveTextAsync("typed before the login");
         await tab.Field("Value").FillAsync("changed");
-        await tab.SaveAsync();
+        await tab.SaveKeyAsync();
         await tab.Link("Nodes").ClickAsync();
         await Tab.SeesAsync(tab.Heading("Nodes"));
     }

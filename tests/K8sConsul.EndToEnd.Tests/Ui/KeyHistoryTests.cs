@@ -1,0 +1,119 @@
+using System.Text.Json.Nodes;
+using Microsoft.Playwright;
+
+namespace K8sConsul.Ui.Tests;
+
+public sealed class KeyHistoryTests(Browser browser, DemoAgent agent)
+{
+    [Fact]
+    public async Task Versions_are_compared_and_a_rollback_restores_a_large_value_with_its_flags()
+    {
+        string padding = string.Concat(Enumerable.Repeat("unchanged\n", 50_000));
+        await agent.PutAsync("/v1/kv/versions/port?flags=18446744073709551615", "one\n" + padding);
+        await agent.PutAsync("/v1/kv-retention/versions/", "{}");
+        await agent.PutAsync("/v1/kv/versions/port", "two\n" + padding);
+        await agent.PutAsync("/v1/kv/versions/port", "three\n" + padding);
+        await using Tab tab = await OpenAsync("versions/port/history");
+        ILocator versions = tab.Page.GetByRole(AriaRole.Listitem);
+        await Assertions.Expect(versions).ToContainTextAsync(["by the token \"Initial Management", "Written", "before the first"]);
+
+        await tab.Button("Difference").First.ClickAsync();
+        await tab.SeesDifferenceAsync(removed: ["two"], added: ["three"]);
+        await tab.Page.GetByLabel("Compare with").SelectOptionAsync(new SelectOptionValue { Label = await LabelOfAsync(versions.Last) });
+        await tab.SeesDifferenceAsync(removed: ["one"], added: ["three"]);
+        await Views.JudgeAsync(tab.Page, "history");
+        await tab.Button("Difference").First.ClickAsync();
+
+        await tab.Button("Roll back to this").Last.ClickAsync();
+        await tab.SeesDifferenceAsync(removed: ["three"], added: ["one"]);
+        await tab.Button("Roll back 1 key").ClickAsync();
+        await Assertions.Expect(versions).ToHaveCountAsync(4);
+        Assert.Equal("one\n" + padding, await ValueAsync("versions/port"));
+        Assert.Equal(ulong.MaxValue, (ulong)JsonNode.Parse(await agent.Http.GetStringAsync("/v1/kv/versions/port"))![0]!["Flags"]!);
+
+        await tab.Button("Purge history").ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Dialog).GetByText("Purge history", new LocatorGetByTextOptions { Exact = true }).ClickAsync();
+        await Tab.SeesAsync(tab.Page.GetByText("Earlier versions purged"));
+        await Assertions.Expect(tab.Button("Roll back to this")).ToHaveCountAsync(0);
+
+        static async Task<string> LabelOfAsync(ILocator version) =>
+            "index " + (await version.Locator("small").InnerTextAsync()).Split(' ')[1];
+    }
+
+    [Fact]
+    public async Task A_folder_is_rolled_back_whole_and_not_over_a_change_that_the_user_has_not_seen()
+    {
+        await agent.PutAsync("/v1/kv-retention/release/", "{}");
+        await agent.PutAsync("/v1/kv/release/changed", "good");
+        await agent.PutAsync("/v1/kv/release/deleted", "kept");
+        await agent.PutAsync("/v1/txn", """
+            [{"KV":{"Verb":"set","Key":"release/changed","Value":"YmFk"}},{"KV":{"Verb":"delete","Key":"release/deleted"}},
+             {"KV":{"Verb":"set","Key":"release/added","Value":"YmFk"}}]
+            """);
+        await using Tab tab = await OpenAsync("release/?tab=history");
+        ILocator toLastGood = tab.Page.GetByRole(AriaRole.Listitem)
+            .Filter(new LocatorFilterOptions { HasText = "release/deleted" }).Last.GetByText("Roll back folder to this");
+        await toLastGood.ClickAsync();
+        await Assertions.Expect(tab.Page.Locator("summary"))
+            .ToHaveTextAsync(["release/added is deleted", "release/changed is changed", "release/deleted is created again"]);
+
+        await agent.PutAsync("/v1/kv/release/changed", "unseen");
+        await tab.Button("Roll back 3 keys").ClickAsync();
+        await Tab.SeesAsync(tab.Page.GetByText("Nothing was changed: somebody else has changed release/changed."));
+        Assert.Equal("bad", await ValueAsync("release/added"));
+
+        await tab.Button("Cancel").ClickAsync();
+        await toLastGood.ClickAsync();
+        await tab.Button("Roll back 3 keys").ClickAsync();
+        await Tab.SeesAsync(tab.Page.GetByText("Rolled back."));
+        Assert.Equal("""["release/changed","release/deleted"]""", await agent.Http.GetStringAsync("/v1/kv/release/?keys"));
+        Assert.Equal(("good", "kept"), (await ValueAsync("release/changed"), await ValueAsync("release/deleted")));
+    }
+
+    [Fact]
+    public async Task A_deleted_key_is_listed_and_restored_with_its_TTL()
+    {
+        await agent.PutAsync("/v1/kv-retention/bin/", "{}");
+        await agent.PutAsync("/v1/kv/bin/present", "here");
+        await agent.PutAsync("/v1/kv-ttl/bin/sub/gone?ttl=2h", "missed");
+        (await agent.Http.DeleteAsync("/v1/kv/bin/sub/?recurse")).Dispose();
+        await using Tab tab = await OpenAsync("bin/");
+        await tab.Link("Deleted keys").ClickAsync();
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Listitem).GetByRole(AriaRole.Link)).ToHaveTextAsync(["bin/sub/gone"]);
+
+        await tab.Button("Restore").ClickAsync();
+        await tab.Button("Roll back 1 key").ClickAsync();
+        await Tab.SeesAsync(tab.Page.GetByText("No deleted key is recorded."));
+        Assert.Equal("missed", await ValueAsync("bin/sub/gone"));
+        Assert.Contains("2h0m0s", await agent.Http.GetStringAsync("/v1/kv-ttl/bin/sub/gone"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_locked_key_is_not_rolled_back()
+    {
+        await agent.PutAsync("/v1/kv-retention/held/", "{}");
+        await agent.PutAsync("/v1/kv/held/leader", "nobody");
+        string session = await agent.PutAsync("/v1/session/create", """{"Node":"worker-2","NodeChecks":[]}""");
+        await agent.PutAsync($"/v1/kv/held/leader?acquire={JsonNode.Parse(session)!["ID"]}", "worker-2");
+        await using Tab tab = await OpenAsync("held/leader/history");
+        await tab.Button("Roll back to this").ClickAsync();
+        await Tab.SeesAsync(tab.Page.GetByText("A session has locked held/leader."));
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button).First).ToBeDisabledAsync();
+    }
+
+    [Fact]
+    public async Task A_key_without_history_says_how_to_turn_it_on()
+    {
+        await using Tab tab = await OpenAsync("config/search/shards/history");
+        await Tab.SeesAsync(tab.Page.GetByText("consul kv retention set config/search/"));
+    }
+
+    private async Task<Tab> OpenAsync(string view)
+    {
+        Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);
+        await tab.Page.GotoAsync("/ui/dc1/kv/" + view);
+        return tab;
+    }
+
+    private Task<string> ValueAsync(string key) => agent.Http.GetStringAsync($"/v1/kv/{key}?raw");
+}
