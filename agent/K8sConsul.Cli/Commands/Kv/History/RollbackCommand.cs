@@ -100,7 +100,8 @@ internal sealed class RollbackCommand : KeyCommand
 
         if (plan.Changes.Count == 0)
         {
-            Terminal.Print($"Nothing to roll back: no {(plan.Gap is null ? "key" : "other key")} differs from its state at index {_to.Value}.");
+            string which = plan.Gap is null ? "key" : "other key";
+            Terminal.Print($"Nothing to roll back: no {which} differs from its state at index {_to.Value}.");
             return ExitCode.Success;
         }
 
