@@ -101,7 +101,10 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
 
                 // The watch misses changes while its handler runs. The handler's failures are counted from the log.
                 using JobWork work = calls.Begin();
-                await handler.TellAsync(change.Index, json, _stopping.Token).ConfigureAwait(false);
+                if (!await handler.TellAsync(change.Index, json, _stopping.Token).ConfigureAwait(false))
+                {
+                    watch.NoteHandlerFailure();
+                }
             }
         }
         catch (OperationCanceledException) when (replaced.IsCancellationRequested || _stopping.IsCancellationRequested)

@@ -20,12 +20,12 @@ internal sealed partial class HttpWatchHandler(HttpHandlerSettings settings, Tim
 
     private string ShownUrl => Passwords.Hide(settings.Url.GetLeftPart(UriPartial.Authority)) + settings.Url.PathAndQuery;
 
-    public async Task TellAsync(ulong index, ReadOnlyMemory<byte> json, CancellationToken stop)
+    public async Task<bool> TellAsync(ulong index, ReadOnlyMemory<byte> json, CancellationToken stop)
     {
         if (GoHttp.FindHeadersProblem(settings.Headers) is { } problem)
         {
             LogFailed(ShownUrl, problem);
-            return;
+            return false;
         }
 
         using var limit = new Deadline(settings.Timeout, time, stop);
@@ -51,14 +51,18 @@ internal sealed partial class HttpWatchHandler(HttpHandlerSettings settings, Tim
             {
                 LogRefused(ShownUrl, string.Create(CultureInfo.InvariantCulture, $"{(int)answer.StatusCode} {answer.ReasonPhrase}"), tail.Describe());
             }
+
+            return answer.IsSuccessStatusCode;
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
             LogFailed(ShownUrl, failure.Message);
+            return false;
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
             LogFailed(ShownUrl, "context deadline exceeded");
+            return false;
         }
     }
 

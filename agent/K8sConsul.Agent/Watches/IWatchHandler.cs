@@ -6,5 +6,6 @@ internal interface IWatchHandler
     /// <param name="index">Of the answer.</param>
     /// <param name="json">The answer, with a newline at its end.</param>
     /// <param name="stop">The agent ends, and does not wait for the handler.</param>
-    Task TellAsync(ulong index, ReadOnlyMemory<byte> json, CancellationToken stop);
+    /// <returns>False if the handler has failed.</returns>
+    Task<bool> TellAsync(ulong index, ReadOnlyMemory<byte> json, CancellationToken stop);
 }

@@ -15,7 +15,7 @@ internal sealed partial class ScriptWatchHandler(IReadOnlyList<string> arguments
 
     private readonly string _shown = $"[{string.Join(", ", arguments.Select(static word => word.Contains(' ', StringComparison.Ordinal) ? $"\"{word}\"" : word))}]";
 
-    public async Task TellAsync(ulong index, ReadOnlyMemory<byte> json, CancellationToken stop)
+    public async Task<bool> TellAsync(ulong index, ReadOnlyMemory<byte> json, CancellationToken stop)
     {
         using var input = new InputPipe();
         using var output = new OutputPipe();
@@ -33,7 +33,7 @@ internal sealed partial class ScriptWatchHandler(IReadOnlyList<string> arguments
         {
             LogFailed(_shown, failure.Message);
             start.Failed(failure.Message);
-            return;
+            return false;
         }
 
         start.Succeeded();
@@ -52,6 +52,7 @@ internal sealed partial class ScriptWatchHandler(IReadOnlyList<string> arguments
         }
 
         LogOutput(_shown, tail.Describe());
+        return status.IsSuccess;
     }
 
     [LoggerMessage(LogEvents.WatchScriptFailed, LogLevel.Error, "Failed to run watch handler: watch_handler={Handler} error=\"{Error}\"")]

@@ -71,6 +71,32 @@ public sealed class ConfiguredWatchesTests
     }
 
     [Fact]
+    public async Task A_handler_that_has_failed_on_a_change_of_keys_gets_all_keys_at_the_next_one()
+    {
+        using var server = new HttpListener();
+        string url = $"http://127.0.0.1:{Ports.Take(1)[0]}/";
+        server.Prefixes.Add(url);
+        server.Start();
+        await using OurAgent agent = await OurAgent.StartAsync($$"""
+            watches { type = "keychanges" prefix = "app/" handler_type = "http" http_handler_config { path = "{{url}}" } }
+            """);
+        await NextAsync(server);
+
+        Assert.Equal("Full=false app/a", await ToldOfAsync("app/a", status: 500));
+        Assert.Equal("Full=true app/a app/b", await ToldOfAsync("app/b", status: 200));
+        Assert.Equal("Full=false app/c", await ToldOfAsync("app/c", status: 200));
+
+        async Task<string> ToldOfAsync(string key, int status)
+        {
+            using var value = new StringContent("1");
+            using HttpResponseMessage put = await agent.Http.PutAsync(new Uri("/v1/kv/" + key, UriKind.Relative), value);
+            string call = await NextAsync(server, status);
+            JsonNode told = JsonNode.Parse(call[call.IndexOf('{', StringComparison.Ordinal)..])!;
+            return $"Full={told["Full"]} {string.Join(' ', told["Entries"]!.AsArray().Select(static entry => (string)entry!["Key"]!))}";
+        }
+    }
+
+    [Fact]
     public async Task A_program_that_cannot_be_started_is_a_finding()
     {
         await using OurAgent agent = await OurAgent.StartAsync("""watches { type = "key" key = "a" args = ["/no/program", "SECRET"] }""");
@@ -111,13 +137,14 @@ public sealed class ConfiguredWatchesTests
         }
     }
 
-    private static async Task<string> NextAsync(HttpListener server)
+    private static async Task<string> NextAsync(HttpListener server, int status = 200)
     {
         HttpListenerContext call = await server.GetContextAsync().WaitAsync(_timeout);
         using var reader = new StreamReader(call.Request.InputStream, Encoding.UTF8);
         string body = await reader.ReadToEndAsync();
         Assert.True(ulong.Parse(call.Request.Headers["X-Consul-Index"]!) > 0);
         Assert.Equal("K8sConsul", call.Request.UserAgent);
+        call.Response.StatusCode = status;
         call.Response.Close();
         return $"{call.Request.HttpMethod} {call.Request.RawUrl} {call.Request.ContentType} {call.Request.Headers["x-test"]} {body}";
     }

@@ -11,6 +11,9 @@ internal sealed class PrefixWatch(WatchQuery query, KeyCopy copy)
     /// <summary>The keys as the handler knows them; null before the first answer.</summary>
     private List<KvPair>? _told;
 
+    /// <summary>Whether the next answer of <c>keychanges</c> must have all keys, because the handler cannot apply a difference.</summary>
+    public bool NeedsAllKeys { get; set; } = true;
+
     /// <returns>Null if there is nothing to tell.</returns>
     /// <exception cref="ConsulException">The read has failed.</exception>
     public async Task<WatchChange?> ReadAsync(WatchProgress progress, CancellationToken cancellationToken)
@@ -43,11 +46,19 @@ internal sealed class PrefixWatch(WatchQuery query, KeyCopy copy)
             return null;
         }
 
+        bool isShortened = deleted.Count > 0 && (update.IsReset || !hasAdvanced);
+        if (NeedsAllKeys)
+        {
+            changed = update.Keys;
+            deleted = [];
+        }
+
         GoJsonValue answer = Object(
-            new("Full", GoJsonValue.Of(_told is null)),
+            new("Full", GoJsonValue.Of(NeedsAllKeys)),
             new("Entries", ToJson(changed)),
             new("Deleted", GoJsonValue.Of([.. deleted.Select(GoJsonValue.Of)])));
-        return new WatchChange(update.ChangeIndex, answer) { IsShortened = deleted.Count > 0 && (update.IsReset || !hasAdvanced) };
+        NeedsAllKeys = false;
+        return new WatchChange(update.ChangeIndex, answer) { IsShortened = isShortened };
     }
 
     private static (List<KvPair> Changed, List<string> Deleted) Compare(List<KvPair> former, List<KvPair> present)

@@ -23,8 +23,16 @@ public readonly record struct WatchChange(ulong Index, GoJsonValue Answer)
 /// <summary>Follows one query by blocking reads.</summary>
 public sealed class Watch(WatchQuery query, PatientClient client, TimeProvider time)
 {
+    private PrefixWatch? _prefixWatch;
+
     /// <summary>Only the first answer will be used, so a copy of a prefix would save nothing.</summary>
     internal bool IsOnce { get; init; }
+
+    /// <summary>Notes that the last answer was not handled. The next answer of the type <c>keychanges</c> then has all keys.</summary>
+    public void NoteHandlerFailure()
+    {
+        _prefixWatch?.NeedsAllKeys = true;
+    }
 
     /// <summary>The first answer, then each change, until it is cancelled. Failures do not end it.</summary>
     /// <param name="onFailure">Told of each, with the pause before the next try.</param>
@@ -35,7 +43,8 @@ public sealed class Watch(WatchQuery query, PatientClient client, TimeProvider t
         Func<WatchProgress, CancellationToken, Task<WatchChange?>> read = ReadAsync;
         if (query.Prefix is { } prefix && !(IsOnce && query.Type == "keyprefix"))
         {
-            read = new PrefixWatch(query, new KeyCopy(prefix, client.SendAsync, time)).ReadAsync;
+            _prefixWatch = new PrefixWatch(query, new KeyCopy(prefix, client.SendAsync, time));
+            read = _prefixWatch.ReadAsync;
         }
 
         while (true)
