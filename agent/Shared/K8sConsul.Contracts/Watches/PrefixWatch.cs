@@ -1,4 +1,5 @@
 using System.Globalization;
+using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
@@ -6,7 +7,7 @@ using K8sConsul.Contracts.Model;
 namespace K8sConsul.Contracts.Watches;
 
 /// <summary>Makes the answers of the types <c>keyprefix</c> and <c>keychanges</c> from a copy of the keys.</summary>
-internal sealed class PrefixWatch(WatchQuery query, KeyCopy copy)
+internal sealed class PrefixWatch(WatchQuery query, KeyCopy copy, PatientClient client)
 {
     /// <summary>The keys as the handler knows them; null before the first answer.</summary>
     private List<KvPair>? _told;
@@ -27,14 +28,30 @@ internal sealed class PrefixWatch(WatchQuery query, KeyCopy copy)
         }
         else if (progress.Index == 0 || !ReferenceEquals(update.Keys, _told))
         {
+            ulong index = update.ChangeIndex;
+            if (progress.Index == 0 && index < meta.LastIndex)
+            {
+                index = Math.Clamp(await ReadPrefixIndexAsync(cancellationToken).ConfigureAwait(false), index, meta.LastIndex);
+            }
+
             GoJsonValue keys = update.Keys.Count == 0 ? GoJsonValue.Null : ToJson(update.Keys);
             ResultChange found = progress.Compare(meta.LastIndex, query.ToJson(keys, pretty: false), update.IsReset);
-            change = WatchChange.Of(found, update.ChangeIndex, keys);
+            change = WatchChange.Of(found, index, keys);
         }
 
         progress.Advance(meta.LastIndex);
         _told = update.Keys;
         return change;
+    }
+
+    /// <summary>
+    /// The index that <c>?recurse</c> has. A new copy does not know of earlier deletions, so its own index can be lower than one that the
+    /// handler has seen before the watch was started again.
+    /// </summary>
+    private async Task<ulong> ReadPrefixIndexAsync(CancellationToken cancellationToken)
+    {
+        ConsulRequest<List<string>> request = KvApi.Keys(query.Prefix!, "/", new QueryOptions { AllowStale = query.AllowStale });
+        return (await client.SendAsync(request, cancellationToken).ConfigureAwait(false)).Meta.LastIndex;
     }
 
     /// <summary>It comes from the two lists, so it is the same whether Consul has sent changes or all keys.</summary>

@@ -43,7 +43,7 @@ public sealed class Watch(WatchQuery query, PatientClient client, TimeProvider t
         Func<WatchProgress, CancellationToken, Task<WatchChange?>> read = ReadAsync;
         if (query.Prefix is { } prefix && !(IsOnce && query.Type == "keyprefix"))
         {
-            _prefixWatch = new PrefixWatch(query, new KeyCopy(prefix, client.SendAsync, time));
+            _prefixWatch = new PrefixWatch(query, new KeyCopy(prefix, client.SendAsync, time), client);
             read = _prefixWatch.ReadAsync;
         }
 

@@ -96,6 +96,7 @@ public sealed class WatchTests : IAsyncLifetime
     {
         Start("""{"type":"keyprefix","prefix":"p/"}""");
         await ReplyAsync(Changes, Page(full: true, KeyA), 7);
+        await ReplyAsync(Recurse, """["p/a"]""", 3);
         (string json, WatchChange change) = await ToldAsync();
         Assert.Equal((Shaped($"[{KeyA}]"), 3UL), (json, change.Index));
 
@@ -108,6 +109,19 @@ public sealed class WatchTests : IAsyncLifetime
         await ReplyAsync(Changes, Page(full: false, deleted: "\"p/a\",\"p/b\""), 11);
         (json, change) = await ToldAsync();
         Assert.Equal(("null", 11UL, false), (json, change.Index, change.IsShortened));
+    }
+
+    /// <summary>The only key was written at 3, and the copy is read at 7.</summary>
+    [Theory]
+    [InlineData(5UL, 5UL)]
+    [InlineData(9UL, 7UL)]
+    [InlineData(2UL, 3UL)]
+    public async Task The_first_index_of_a_prefix_counts_earlier_deletions(ulong listed, ulong expected)
+    {
+        Start("""{"type":"keyprefix","prefix":"p/"}""");
+        await ReplyAsync(Changes, Page(full: true, KeyA), 7);
+        await ReplyAsync(Recurse, """["p/a"]""", listed);
+        Assert.Equal(expected, (await ToldAsync()).Change.Index);
     }
 
     [Fact]
