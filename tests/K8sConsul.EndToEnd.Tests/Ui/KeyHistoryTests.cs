@@ -71,6 +71,19 @@ public sealed class KeyHistoryTests(Browser browser, DemoAgent agent)
     }
 
     [Fact]
+    public async Task The_first_recorded_change_of_a_folder_is_rolled_back()
+    {
+        await agent.PutAsync("/v1/kv/first/port", "good");
+        await agent.PutAsync("/v1/kv-retention/first/", "{}");
+        await agent.PutAsync("/v1/kv/first/port", "bad");
+        await using Tab tab = await OpenAsync("first/?tab=history");
+        await tab.Button("Roll back folder to this").ClickAsync();
+        await tab.Button("Roll back 1 key").ClickAsync();
+        await Tab.SeesAsync(tab.Page.GetByText("Rolled back."));
+        Assert.Equal("good", await ValueAsync("first/port"));
+    }
+
+    [Fact]
     public async Task A_deleted_key_is_listed_and_restored_with_its_TTL()
     {
         await agent.PutAsync("/v1/kv-retention/bin/", "{}");

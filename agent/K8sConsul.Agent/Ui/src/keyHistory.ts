@@ -28,7 +28,7 @@ export interface Version {
 
 export interface VersionPage {
   /** The rule that covers the key or folder. */
-  Retention: { Prefix: string; Versions: number; MaxAge: string } | null;
+  Retention: { Prefix: string; Versions: number; MaxAge: string; CreateIndex: number; CompleteFrom: number } | null;
   /** The newest first. */
   Versions: Version[];
   Next: string;

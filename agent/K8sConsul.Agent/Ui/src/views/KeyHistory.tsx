@@ -15,6 +15,8 @@ import { RollbackDialog } from './Rollback';
 /** The versions of one key, those of all keys in a folder, or the deletions that are still in effect there. */
 type Scope = 'key' | 'folder' | 'deleted';
 
+type Rule = VersionPage['Retention'];
+
 const queries: Record<Scope, Record<string, string>> = { key: {}, folder: { recurse: '' }, deleted: { recurse: '', deleted: '' } };
 
 const rollbackLabels: Record<Scope, string> = { key: 'Roll back to this', folder: 'Roll back folder to this', deleted: 'Restore' };
@@ -30,7 +32,7 @@ export function KeyHistory({ datacenter, name, scope }: { datacenter: string; na
     setDone({ writes: done.writes + 1, message });
   };
   const rollbackButton = (version: Version, isNewest: boolean) => {
-    const found = targetOf(scope, name, version, isNewest);
+    const found = targetOf(scope, name, version, isNewest, live.data?.Retention ?? null);
     return found && <button type="button" onClick={() => setTarget(found)}>{rollbackLabels[scope]}</button>;
   };
   const purge = async () => {
@@ -74,15 +76,21 @@ export function KeyHistory({ datacenter, name, scope }: { datacenter: string; na
 }
 
 /** Undefined if there is nothing to go back to. */
-function targetOf(scope: Scope, name: string, { Key, Index, Operation, Latest }: Version, isNewest: boolean): RollbackTarget | undefined {
+function targetOf(scope: Scope, name: string, version: Version, isNewest: boolean, rule: Rule): RollbackTarget | undefined {
+  const { Key, Index, Operation, Latest } = version;
   switch (scope) {
     case 'key':
       return Latest || Operation === 'purge' ? undefined : { key: name, isFolder: false, index: Index };
     case 'folder':
-      return isNewest ? undefined : { key: name, isFolder: true, index: Index };
+      return isNewest ? undefined : { key: name, isFolder: true, index: folderIndexOf(version, rule) };
     case 'deleted':
       return hasAddress(Key) ? { key: Key, isFolder: false, index: Index - 1 } : undefined;
   }
+}
+
+/** A baseline can be older than its rule. The folder is then known only since the rule was set, when the key still had that value. */
+function folderIndexOf({ Index, Cause }: Version, rule: Rule): number {
+  return Cause === 'baseline' && rule && rule.CompleteFrom === rule.CreateIndex ? Math.max(Index, rule.CreateIndex) : Index;
 }
 
 function emptyText(scope: Scope): string {
@@ -90,7 +98,7 @@ function emptyText(scope: Scope): string {
   return scope !== 'key' && currentToken() ? `${none} Only the keys that your token may write are listed.` : none;
 }
 
-function RetentionNote({ rule, folder }: { rule: VersionPage['Retention']; folder: string }) {
+function RetentionNote({ rule, folder }: { rule: Rule; folder: string }) {
   return rule && rule.Versions > 0 ? (
     <p class="count">
       Each key{rule.Prefix && <> in <code>{rule.Prefix}</code></>} keeps up to {count(rule.Versions, 'former version')}
