@@ -6,9 +6,9 @@ import { nothing, pause, pollMs, untilVisible, type Live } from './live';
 /** Returns undefined if there is no such thing. */
 type Load<T> = (signal: AbortSignal) => Promise<T | undefined>;
 
-/** Calls `load` every few seconds until `key` changes. The key null reads nothing. A new `revision` calls it at once. */
-export function usePolled<T>(key: string | null, load: Load<T>, revision = 0): Live<T> {
-  return useLoads(key, load, () => false, revision);
+/** Calls `load` again and again until `key` changes. The key null reads nothing. A new `revision` calls it at once. */
+export function usePolled<T>(key: string | null, load: Load<T>, revision = 0, pauseMs = pollMs): Live<T> {
+  return useLoads(key, load, () => false, revision, pauseMs);
 }
 
 /** For a read that is too costly to repeat. It is repeated only until it succeeds. */
@@ -16,7 +16,7 @@ export function useReadOnce<T>(key: string | null, load: Load<T>): Live<T> {
   return useLoads(key, load, (live) => !live.error);
 }
 
-function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) => boolean, revision = 0): Live<T> {
+function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) => boolean, revision = 0, pauseMs = pollMs): Live<T> {
   const [state, setState] = useState<{ key: string | null; live: Live<T> }>({ key, live: nothing });
   useEffect(() => {
     const end = new AbortController();
@@ -30,7 +30,7 @@ function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) 
       // Otherwise the former key would show its old data when it returns.
       setState({ key, live: nothing });
     } else {
-      void poll(load, report, end.signal);
+      void poll(load, report, pauseMs, end.signal);
     }
 
     return () => end.abort();
@@ -38,7 +38,7 @@ function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) 
   return state.key === key ? state.live : nothing;
 }
 
-async function poll<T>(load: Load<T>, report: (live: Live<T>) => void, end: AbortSignal) {
+async function poll<T>(load: Load<T>, report: (live: Live<T>) => void, pauseMs: number, end: AbortSignal) {
   let last: Live<T> = nothing;
   while (!end.aborted) {
     try {
@@ -50,7 +50,7 @@ async function poll<T>(load: Load<T>, report: (live: Live<T>) => void, end: Abor
 
     if (!end.aborted) {
       report(last);
-      await pause(pollMs, end);
+      await pause(last.error ? pollMs : pauseMs, end);
       await untilVisible(end);
     }
   }

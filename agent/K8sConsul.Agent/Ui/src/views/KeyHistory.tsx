@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import { readForDisplay, write } from '../api';
 import { folderOf, hasAddress } from '../keyAddress';
 import { historyPath, historyUnsupported, type Version, type VersionPage } from '../keyHistory';
+import { pollMs } from '../live';
 import { count } from '../model';
 import { DangerButton } from '../parts/Dialog';
 import { Loaded, Notice } from '../parts/Notices';
@@ -21,11 +22,15 @@ const queries: Record<Scope, Record<string, string>> = { key: {}, folder: { recu
 
 const rollbackLabels: Record<Scope, string> = { key: 'Roll back to this', folder: 'Roll back folder to this', deleted: 'Restore' };
 
+/** For each page, the server visits all versions below the folder. */
+const folderPollMs = 60_000;
+
 export function KeyHistory({ datacenter, name, scope }: { datacenter: string; name: string; scope: Scope }) {
   const start = usePageStart();
   const path = historyPath(datacenter, name, { ...queries[scope], ...start, novalues: '', limit: '50' });
   const [done, setDone] = useState({ writes: 0, message: '' });
-  const live = usePolled(path, async (signal) => (await readForDisplay<VersionPage>(path, signal)).data, done.writes);
+  const pauseMs = scope === 'key' ? pollMs : folderPollMs;
+  const live = usePolled(path, async (signal) => (await readForDisplay<VersionPage>(path, signal)).data, done.writes, pauseMs);
   const [target, setTarget] = useState<RollbackTarget>();
   const finish = (message: string) => {
     setTarget(undefined);
