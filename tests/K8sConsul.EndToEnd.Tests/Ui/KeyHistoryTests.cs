@@ -115,11 +115,64 @@ public sealed class KeyHistoryTests(Browser browser, DemoAgent agent)
     }
 
     [Fact]
+    public async Task A_folder_is_not_rolled_back_beyond_the_history_of_one_of_its_keys()
+    {
+        await agent.PutAsync("/v1/kv-retention/gap/", """{"Versions":1}""");
+        await agent.PutAsync("/v1/kv/gap/a", "1");
+        await agent.PutAsync("/v1/kv/gap/mark", "1");
+        await agent.PutAsync("/v1/kv/gap/a", "2");
+        await agent.PutAsync("/v1/kv/gap/a", "3");
+        await using Tab tab = await OpenAsync("gap/?tab=history");
+        await RollBackFolderToAsync(tab, "gap/mark");
+        await Tab.SeesAsync(tab.Page.GetByText("The history of gap/a does not reach back"));
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button).First).ToBeDisabledAsync();
+    }
+
+    [Fact]
+    public async Task A_rollback_of_more_keys_than_a_transaction_takes_is_refused()
+    {
+        await agent.PutAsync("/v1/kv-retention/wide/", "{}");
+        await agent.PutAsync("/v1/kv/wide/start", "1");
+        foreach (int[] some in Enumerable.Range(0, 129).Chunk(100))
+        {
+            IEnumerable<string> writes = some.Select(static i => $$$"""{"KV":{"Verb":"set","Key":"wide/k{{{i}}}"}}""");
+            await agent.PutAsync("/v1/txn", $"[{string.Join(',', writes)}]");
+        }
+
+        await using Tab tab = await OpenAsync("wide/?tab=history");
+        await tab.Link("Next page").ClickAsync();
+        await Tab.SeesAsync(tab.Link("First page"));
+        await tab.Link("Next page").ClickAsync();
+        await RollBackFolderToAsync(tab, "wide/start");
+        await Tab.SeesAsync(tab.Page.GetByText("too large for one transaction"));
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button).First).ToBeDisabledAsync();
+    }
+
+    [Fact]
+    public async Task A_rollback_of_more_bytes_than_a_transaction_takes_changes_nothing()
+    {
+        await agent.PutAsync("/v1/kv-retention/heavy/", "{}");
+        await agent.PutAsync("/v1/kv/heavy/a", new string('x', 300_000));
+        await agent.PutAsync("/v1/kv/heavy/b", new string('x', 300_000));
+        await agent.PutAsync("/v1/kv/heavy/a", "1");
+        await agent.PutAsync("/v1/kv/heavy/b", "1");
+        await using Tab tab = await OpenAsync("heavy/?tab=history");
+        await RollBackFolderToAsync(tab, "heavy/b");
+        await tab.Button("Roll back 2 keys").ClickAsync();
+        await Tab.SeesAsync(tab.Page.GetByText("too large for one transaction"));
+        Assert.Equal(("1", "1"), (await ValueAsync("heavy/a"), await ValueAsync("heavy/b")));
+    }
+
+    [Fact]
     public async Task A_key_without_history_says_how_to_turn_it_on()
     {
         await using Tab tab = await OpenAsync("config/search/shards/history");
         await Tab.SeesAsync(tab.Page.GetByText("consul kv retention set config/search/"));
     }
+
+    /// <summary>Opens the rollback to the oldest listed version of the key.</summary>
+    private static Task RollBackFolderToAsync(Tab tab, string key) => tab.Page.GetByRole(AriaRole.Listitem)
+        .Filter(new LocatorFilterOptions { HasText = key }).Last.GetByText("Roll back folder to this").ClickAsync();
 
     private async Task<Tab> OpenAsync(string view)
     {
