@@ -21,7 +21,7 @@ internal sealed class KvChangeEndpoints(
         UInt128 scope = scopes.Of(rights, request.Argument);
         KvCursor? since = KvCursor.Parse(request.Query["since"], scope, request.Argument);
         var query = new KvChangeQuery(request.Argument, scope, since, PageLimit.Parse(request), request.Pretty);
-        await CatchUpAsync(request, since?.Index ?? 0, cancellationToken).ConfigureAwait(false);
+        await CatchUpAsync(request, KvCursor.IndexOf(request.Query["since"]), cancellationToken).ConfigureAwait(false);
         if (since is not { Position: null } complete)
         {
             return await reader.ScanAsync(request, ReadNow, cancellationToken).ConfigureAwait(false);
@@ -77,8 +77,8 @@ internal sealed class KvChangeEndpoints(
     }
 
     /// <summary>
-    /// A caller never gets older data than it has, even with <c>?stale</c>. If the index is still ahead afterwards, this log has never
-    /// had it, and the caller starts anew.
+    /// A caller never gets older data than it has, even with <c>?stale</c> or with a cursor of another scope. If the index is still ahead
+    /// afterwards, this log has never had it, and the caller starts anew.
     /// </summary>
     private ValueTask CatchUpAsync(ApiRequest request, ulong index, CancellationToken cancellationToken) =>
         index > reader.Current.AppliedIndex ? gate.EnterReadAsync(request, options: default, cancellationToken) : ValueTask.CompletedTask;

@@ -26,15 +26,20 @@ internal readonly record struct KvCursor(ulong Index, string? Position)
     public static KvCursor? Parse(string text, UInt128 scope, string prefix)
     {
         Span<byte> bytes = stackalloc byte[HeadBytes + PositionBytesMax];
-        if (Base64Url.DecodeFromChars(text, bytes, out _, out int length) != OperationStatus.Done
-            || length < HeadBytes
-            || BinaryPrimitives.ReadUInt128BigEndian(bytes) != scope)
+        if (!TryDecode(text, bytes, out int length) || BinaryPrimitives.ReadUInt128BigEndian(bytes) != scope)
         {
             return null;
         }
 
         string? position = bytes[HeadBytes - 1] == 0 ? null : prefix + Encoding.UTF8.GetString(bytes[HeadBytes..length]);
         return new KvCursor(BinaryPrimitives.ReadUInt64BigEndian(bytes[IndexOffset..]), position);
+    }
+
+    /// <returns>The index of a cursor of any scope; 0 if the text is no cursor.</returns>
+    public static ulong IndexOf(string text)
+    {
+        Span<byte> bytes = stackalloc byte[HeadBytes + PositionBytesMax];
+        return TryDecode(text, bytes, out _) ? BinaryPrimitives.ReadUInt64BigEndian(bytes[IndexOffset..]) : 0;
     }
 
     public string Format(UInt128 scope, string prefix)
@@ -46,4 +51,7 @@ internal readonly record struct KvCursor(ulong Index, string? Position)
         int length = HeadBytes + (Position is null ? 0 : Encoding.UTF8.GetBytes(Position.AsSpan(prefix.Length), bytes[HeadBytes..]));
         return Base64Url.EncodeToString(bytes[..length]);
     }
+
+    private static bool TryDecode(string text, Span<byte> bytes, out int length) =>
+        Base64Url.DecodeFromChars(text, bytes, out _, out length) == OperationStatus.Done && length >= HeadBytes;
 }

@@ -290,7 +290,7 @@ public sealed class KvChangeModelTests
             bool waits = _random.Next(4) == 0;
             UInt128 scope = server.Scopes.Of(watcher.Rights, watcher.Prefix);
             string query = $"since={CursorFor(watcher, server, scope)}&limit={1 + _random.Next(12)}{(waits ? "&wait=1m" : string.Empty)}";
-            ulong indexMin = scope == watcher.Scope && _bug != Bug.IgnoresTheCluster ? watcher.Last!.Index : 0;
+            ulong indexMin = watcher.Last is { } last && watcher.Recoveries == _recoveries ? last.Index : 0;
             watcher.Scope = scope;
             watcher.Pending = (server.ChangesAsync(watcher.Prefix, query, watcher.Rights), server, watcher.Rights, indexMin);
             return waits ? null : await ReceiveAsync(watcher);

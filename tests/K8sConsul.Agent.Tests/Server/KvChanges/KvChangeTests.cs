@@ -191,6 +191,18 @@ public sealed class KvChangeTests
         }
     }
 
+    [Fact]
+    public async Task A_server_that_is_behind_catches_up_although_the_rights_have_changed()
+    {
+        var behind = new KvReplica(_log, new ClusterId(1), JournalBytes);
+        behind.Apply(entriesMax: 1);
+        ChangeReply first = await _server.ChangesAsync("app/");
+
+        ChangeReply second = await behind.ChangesAsync("app/", $"since={first.Cursor}&stale", _withoutSecrets);
+
+        Assert.Equal(("full +app/a +app/z", first.Index), (second.Summary, second.Index));
+    }
+
     [Theory]
     [InlineData(KvPaths.Changes, "index=1", "Unknown parameter \"index\". This endpoint takes: since, limit, wait, dc")]
     [InlineData(KvPaths.Changes, "limit=1&limit=2", "The parameter \"limit\" is given twice")]
