@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Api.Tokens;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Kv;
@@ -11,17 +12,22 @@ namespace K8sConsul.Server.KvChanges;
 
 /// <summary><c>/v1/kv-changes/:prefix</c> and <c>/v1/kv-list/:prefix</c></summary>
 internal sealed class KvChangeEndpoints(
-    StateReader reader, KvFeed feed, CursorScopes scopes, IConsistencyGate gate, RpcMetrics metrics, bool requiresListPermission)
+    StateReader reader,
+    KvFeed feed,
+    CursorScopes scopes,
+    IConsistencyGate gate,
+    ITokenResolver tokens,
+    RpcMetrics metrics,
+    bool requiresListPermission)
 {
     /// <summary>GET: what has changed since a cursor, or the next page of a first copy. With <c>?wait</c>, it waits for a change.</summary>
     public async ValueTask<ApiResponse> ChangesAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        Authorizer rights = Begin(request);
         ReadOptions options = ReadOptions.Parse(request);
+        Authorizer rights = await BeginAsync(request, KvCursor.IndexOf(request.Query["since"]), cancellationToken).ConfigureAwait(false);
         UInt128 scope = scopes.Of(rights, request.Argument);
         KvCursor? since = KvCursor.Parse(request.Query["since"], scope, request.Argument);
         var query = new KvChangeQuery(request.Argument, scope, since, PageLimit.Parse(request), request.Pretty);
-        await CatchUpAsync(request, KvCursor.IndexOf(request.Query["since"]), cancellationToken).ConfigureAwait(false);
         if (since is not { Position: null } complete)
         {
             return await reader.ScanAsync(request, ReadNow, cancellationToken).ConfigureAwait(false);
@@ -41,15 +47,14 @@ internal sealed class KvChangeEndpoints(
     /// <summary>GET: one page of names and entries. With <c>?index</c>, it first waits for a change under the prefix.</summary>
     public async ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        Authorizer rights = Begin(request);
         ReadOptions options = ReadOptions.Parse(request);
+        Authorizer rights = await BeginAsync(request, options.MinIndex, cancellationToken).ConfigureAwait(false);
         string prefix = request.Argument;
         var page = new KvPage(prefix, request.Query["separator"], PageLimit.Parse(request), hasEntries: !request.Query.Has("keys"));
         if (options.MinIndex > 0)
         {
             var since = new KvCursor(options.MinIndex, Position: null);
             var query = new KvChangeQuery(prefix, scopes.Of(rights, prefix), since, Limit: 1, Pretty: false);
-            await CatchUpAsync(request, since.Index, cancellationToken).ConfigureAwait(false);
             await feed.WaitAsync(query, rights, reader.WaitOf(options), cancellationToken).ConfigureAwait(false);
         }
 
@@ -64,9 +69,23 @@ internal sealed class KvChangeEndpoints(
         }
     }
 
+    /// <summary>
+    /// A caller never gets older data than it has, even with <c>?stale</c> or with a cursor of another scope. If the index is still ahead
+    /// afterwards, this log has never had it, and the caller starts anew.
+    /// </summary>
+    /// <param name="index">Of the data that the caller has.</param>
     /// <returns>The caller's rights, by which the response is filtered.</returns>
-    private Authorizer Begin(ApiRequest request)
+    private async ValueTask<Authorizer> BeginAsync(ApiRequest request, ulong index, CancellationToken cancellationToken)
     {
+        if (index > reader.Current.AppliedIndex)
+        {
+            await gate.EnterReadAsync(request, options: default, cancellationToken).ConfigureAwait(false);
+
+            // The token must be as fresh as the data, or it would read what was written after it lost its rights.
+            request.Authorizer = await tokens.ResolveAsync(request.Token, cancellationToken).ConfigureAwait(false)
+                ?? throw AclDenial.UnknownToken;
+        }
+
         if (requiresListPermission)
         {
             request.Authorizer.Demand(AclAccess.List, AclResource.Key, request.Argument);
@@ -75,11 +94,4 @@ internal sealed class KvChangeEndpoints(
         metrics.Query.Increment();
         return request.Authorizer;
     }
-
-    /// <summary>
-    /// A caller never gets older data than it has, even with <c>?stale</c> or with a cursor of another scope. If the index is still ahead
-    /// afterwards, this log has never had it, and the caller starts anew.
-    /// </summary>
-    private ValueTask CatchUpAsync(ApiRequest request, ulong index, CancellationToken cancellationToken) =>
-        index > reader.Current.AppliedIndex ? gate.EnterReadAsync(request, options: default, cancellationToken) : ValueTask.CompletedTask;
 }

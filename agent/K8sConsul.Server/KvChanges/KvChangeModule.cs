@@ -23,6 +23,7 @@ internal sealed class KvChangeModule : IServerModule<KvChangeModule>
             new KvFeed(server.Store, server.Reader, server.Time, server.Metrics.Rpc),
             new CursorScopes(() => cluster.Raft.History.Id),
             cluster.Gate,
+            cluster.Authorizers,
             server.Metrics.Rpc,
             server.Options.Acl.EnableKeyListPolicy);
     }

@@ -203,6 +203,18 @@ public sealed class KvChangeTests
         Assert.Equal(("full +app/a +app/z", first.Index), (second.Summary, second.Index));
     }
 
+    [Fact]
+    public async Task A_server_that_catches_up_reads_with_the_rights_that_the_token_has_then()
+    {
+        Put("app/m-secret-1");
+        string query = $"since={(await _server.ChangesAsync("other/")).Cursor}&stale";
+        var restricts = new KvReplica(_log, new ClusterId(1), JournalBytes) { RightsOnceCaughtUp = static _ => _withoutSecrets };
+        var deletes = new KvReplica(_log, new ClusterId(1), JournalBytes) { RightsOnceCaughtUp = static _ => null };
+
+        Assert.Equal("full +app/a +app/z", (await restricts.ChangesAsync("app/", query)).Summary);
+        Assert.Equal(403, (await Assert.ThrowsAsync<ApiRefusedException>(() => deletes.GetAsync(KvPaths.Changes + "app/", query))).Status);
+    }
+
     [Theory]
     [InlineData(KvPaths.Changes, "index=1", "Unknown parameter \"index\". This endpoint takes: since, limit, wait, dc")]
     [InlineData(KvPaths.Changes, "limit=1&limit=2", "The parameter \"limit\" is given twice")]

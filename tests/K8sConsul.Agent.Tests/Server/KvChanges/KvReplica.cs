@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Api.Tokens;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
@@ -14,7 +15,7 @@ using K8sConsul.State.Commands;
 namespace K8sConsul.Server.Tests.KvChanges;
 
 /// <summary>A server's store with the product's routes for changes and pages, without Raft. It applies a log when it is told to.</summary>
-internal sealed class KvReplica : IConsistencyGate
+internal sealed class KvReplica : IConsistencyGate, ITokenResolver
 {
     private static readonly ApiRouter _router = new(ServerModules.RoutesForClients(new RouteSettings()));
     private static readonly RpcMetrics _metrics = TestMetrics.New().Rpc;
@@ -22,6 +23,9 @@ internal sealed class KvReplica : IConsistencyGate
     private readonly List<StateCommand> _log;
     private readonly KvChangeEndpoints _endpoints;
     private int _applied;
+
+    /// <summary>Of the latest request. It catches up without waiting, so no other request comes in between.</summary>
+    private Authorizer _rights = Authorizer.Unlimited;
 
     public KvReplica(List<StateCommand> log, ClusterId? cluster, long journalBytes, bool requiresListPermission = false)
     {
@@ -38,7 +42,7 @@ internal sealed class KvReplica : IConsistencyGate
             _metrics);
         Scopes = new CursorScopes(() => cluster);
         _endpoints = new KvChangeEndpoints(
-            reader, new KvFeed(Store, reader, Time, _metrics), Scopes, this, _metrics, requiresListPermission);
+            reader, new KvFeed(Store, reader, Time, _metrics), Scopes, gate: this, tokens: this, _metrics, requiresListPermission);
     }
 
     public StateStore Store { get; } = new();
@@ -49,6 +53,9 @@ internal sealed class KvReplica : IConsistencyGate
 
     /// <summary>False for a server that serves a read although it is behind.</summary>
     public bool CatchesUp { get; init; } = true;
+
+    /// <summary>What becomes of a request's rights while the server catches up. Null stands for a deleted token.</summary>
+    public Func<Authorizer, Authorizer?> RightsOnceCaughtUp { get; init; } = static rights => rights;
 
     /// <summary>Applies further entries as one batch.</summary>
     public void Apply(int entriesMax = int.MaxValue)
@@ -74,7 +81,8 @@ internal sealed class KvReplica : IConsistencyGate
         ApiRoute route = _router.Find(path, out string argument)!;
         ApiRequest request = TestServer.Request("GET", path, query);
         request.Argument = argument;
-        request.Authorizer = rights ?? Authorizer.Unlimited;
+        _rights = rights ?? Authorizer.Unlimited;
+        request.Authorizer = _rights;
         ApiHandler handler = route.Path == KvPaths.Changes ? _endpoints.ChangesAsync : _endpoints.ListAsync;
         return await (route.Find("GET")! with { Handler = handler }).RunAsync(request, TestContext.Current.CancellationToken);
     }
@@ -91,4 +99,10 @@ internal sealed class KvReplica : IConsistencyGate
 
     ValueTask<ApiResponse> IConsistencyGate.AtLeaderAsync(ApiRequest request, ApiHandler handler, CancellationToken cancellationToken) =>
         throw new InvalidOperationException("these routes forward nothing themselves");
+
+    ValueTask<Authorizer?> ITokenResolver.ResolveAsync(string secret, CancellationToken cancellationToken) =>
+        ValueTask.FromResult(RightsOnceCaughtUp(_rights));
+
+    Task ITokenResolver.WaitForChangeAsync(string secret, Authorizer? known, CancellationToken cancellationToken) =>
+        throw new InvalidOperationException("these routes watch no token themselves");
 }
