@@ -49,7 +49,7 @@ public sealed class CachedDocumentTests
     [Fact]
     public async Task A_failure_is_reported_once_and_is_followed_by_a_pause()
     {
-        Queue(null, "one", null, "two");
+        Queue(null, "one", null);
         await Assert.ThrowsAsync<OutsideException>(GetAsync);
         await Assert.ThrowsAsync<OutsideException>(GetAsync);
         _time.Advance(_schedule.PauseWithoutCopy);
@@ -60,8 +60,29 @@ public sealed class CachedDocumentTests
         _time.Advance(_schedule.PauseWithCopy / 2);
         Assert.Equal("one", await GetAsync());
         _time.Advance(_schedule.PauseWithCopy / 2);
-        Assert.Equal("two", await GetAsync());
+        Assert.Equal("one", await GetAsync());
+        Queue("two");
+        await Eventually.TrueAsync("the next fetch ends", async () => await GetAsync() == "two");
         Assert.Equal(2, _failures);
+    }
+
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(59, false)]
+    [InlineData(60, true)]
+    public async Task Only_a_recent_failure_lets_a_caller_skip_the_wait(int secondsLater, bool waits)
+    {
+        Queue("one", null);
+        await GetAsync();
+        _time.Advance(_schedule.FreshFor);
+        await GetAsync();
+        _time.Advance(TimeSpan.FromSeconds(secondsLater));
+
+        Task<string> next = _document.GetAsync(default);
+
+        Assert.Equal(waits, !next.IsCompleted);
+        Queue("two");
+        Assert.Equal(waits ? "two" : "one", await next.InTimeAsync());
     }
 
     [Fact]

@@ -20,10 +20,12 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
     /// <summary>The running fetch, or else the last one.</summary>
     private Task<T>? _fetch;
     private long _startedAt;
-    private long _failedAt;
+
+    /// <summary>Null unless the last fetch that has ended has failed.</summary>
+    private long? _failedAt;
 
     /// <summary>Returns a fresh document if the service gives one in time, and otherwise the usable copy.</summary>
-    /// <remarks>Without a usable copy, it throws the exception of the last fetch.</remarks>
+    /// <remarks>Without a usable copy, it throws the exception of the last fetch. After a recent failure, it does not wait.</remarks>
     public async Task<T> GetAsync(CancellationToken cancellationToken)
     {
         T? usable;
@@ -39,7 +41,8 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
 
             usable = age < schedule.UsableFor ? _copy : null;
             next = JoinOrStart(usable is null ? schedule.PauseWithoutCopy : schedule.PauseWithCopy);
-            wait = schedule.WaitMax - time.GetElapsedTime(_startedAt);
+            bool isDown = _failedAt is { } failedAt && time.GetElapsedTime(failedAt, _startedAt) < schedule.FailureRecentFor;
+            wait = isDown ? TimeSpan.Zero : schedule.WaitMax - time.GetElapsedTime(_startedAt);
         }
 
         if (usable is null)
@@ -118,7 +121,7 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
             return Start();
         }
 
-        return _fetch.IsCompleted && time.GetElapsedTime(_failedAt) >= pauseAfterFailure ? Start() : _fetch;
+        return _fetch.IsCompleted && _failedAt is { } failedAt && time.GetElapsedTime(failedAt) >= pauseAfterFailure ? Start() : _fetch;
     }
 
     private Task<T> Start()
@@ -137,6 +140,7 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
             {
                 _copy = document;
                 _fetchedAt = time.GetTimestamp();
+                _failedAt = null;
             }
 
             return document;

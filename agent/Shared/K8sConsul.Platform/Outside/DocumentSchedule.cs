@@ -12,6 +12,12 @@ public sealed record DocumentSchedule
     /// <summary>For how long after its start a fetch delays the callers that have a usable copy.</summary>
     public TimeSpan WaitMax { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// A fetch that starts within this time after a failed one delays no caller that has a usable copy. An older failure says nothing
+    /// about the service.
+    /// </summary>
+    public TimeSpan FailureRecentFor { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>The pause after a failed fetch while there is a usable copy.</summary>
     public TimeSpan PauseWithCopy { get; init; } = TimeSpan.FromSeconds(10);
 
