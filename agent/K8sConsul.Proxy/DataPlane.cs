@@ -193,8 +193,8 @@ internal sealed class DataPlane : IAsyncDisposable
         _listeners.Update([.. config.Listeners.Select(listener => (listener, HandlerOf(listener, router, clusters, service)))]);
     }
 
-    private JwtVerifier VerifierOf(JwtProvider provider) =>
-        new(provider, (field, path) => PemFiles.ReadBytes(field, path, _runtime.TlsDirectories), _runtime.Time, _runtime.Logger);
+    private JwtVerifier VerifierOf(JwtProvider provider, JwtVerifier? earlier) =>
+        new(provider, (field, path) => PemFiles.ReadBytes(field, path, _runtime.TlsDirectories), _runtime.Time, _runtime.Logger, earlier);
 
     private ListenerHandler HandlerOf(
         ListenerConfig listener, Router router, ClusterLookup clusters, ServiceContext service) => listener switch

@@ -27,7 +27,9 @@ internal sealed class JwtVerifier
 
     /// <param name="provider">Valid by <see cref="JwtProviderRules"/>.</param>
     /// <param name="readFile">See <see cref="KeySetReader"/>.</param>
-    public JwtVerifier(JwtProvider provider, Func<string, string, byte[]> readFile, TimeProvider time, ILogger logger)
+    /// <param name="earlier">That of the provider before an edit. Its keys stay in use if their source is the same.</param>
+    public JwtVerifier(
+        JwtProvider provider, Func<string, string, byte[]> readFile, TimeProvider time, ILogger logger, JwtVerifier? earlier = null)
     {
         Provider = provider;
         Locations = new TokenLocations(provider.Spec.Locations);
@@ -39,7 +41,14 @@ internal sealed class JwtVerifier
             _failure = new FetchFailure(failure.Message, time.GetTimestamp());
             logger.JwtKeysFailed(provider.Name, failure.Message);
         });
-        if (provider.Spec.JsonWebKeySet!.Remote is not { FetchAsynchronously: true })
+        if (earlier is not null && KeySetReader.AreSame(earlier.Provider.Spec.JsonWebKeySet!, provider.Spec.JsonWebKeySet!))
+        {
+            _keys.TakeOver(earlier._keys);
+            _failure = earlier._failure;
+        }
+
+        // An edit also starts a fetch, so that it ends the use of a withdrawn key.
+        if (earlier is not null || provider.Spec.JsonWebKeySet!.Remote is not { FetchAsynchronously: true })
         {
             _keys.Prefetch();
         }

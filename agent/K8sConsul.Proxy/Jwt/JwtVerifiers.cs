@@ -21,10 +21,11 @@ internal sealed class JwtVerifiers
 
     public bool HasProviders => _byName.Count > 0;
 
-    /// <summary>The verifiers of the next configuration. An unchanged provider keeps its verifier, and so its keys.</summary>
+    /// <summary>The verifiers of the next configuration. An unchanged provider keeps its verifier.</summary>
     /// <param name="providers">Each name once.</param>
-    public JwtVerifiers Update(IEnumerable<JwtProvider> providers, Func<JwtProvider, JwtVerifier> create) =>
-        new(providers.Select(provider => FindUnchanged(provider) ?? create(provider)));
+    /// <param name="create">Also gets the former verifier of an edited provider.</param>
+    public JwtVerifiers Update(IEnumerable<JwtProvider> providers, Func<JwtProvider, JwtVerifier?, JwtVerifier> create) =>
+        new(providers.Select(provider => FindUnchanged(provider) ?? create(provider, _byName.GetValueOrDefault(provider.Name))));
 
     /// <summary>Starts to fetch the keys that are missing.</summary>
     /// <returns>The providers that have no keys yet.</returns>

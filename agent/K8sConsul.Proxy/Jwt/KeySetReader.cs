@@ -18,6 +18,11 @@ internal sealed class KeySetReader(JwksSource source, Func<string, string, byte[
 
     private static readonly TimeSpan _defaultTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Whether both read the same document, and trust the same CAs for it.</summary>
+    public static bool AreSame(JwksSource first, JwksSource second) => first.Local == second.Local
+        && first.Remote?.Uri == second.Remote?.Uri
+        && first.Remote?.JwksCluster?.TlsCertificates?.TrustedCa == second.Remote?.JwksCluster?.TlsCertificates?.TrustedCa;
+
     public DocumentSchedule Schedule()
     {
         var usual = new DocumentSchedule();

@@ -220,6 +220,36 @@ public sealed class VerifierTests : IDisposable
         Assert.Contains(_log.Lines, line => line.Contains("provider=sso", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Keys_outlast_an_edit_with_their_age_unless_their_source_changes()
+    {
+        _file = _issuer.KeySet;
+        Configure(FromFile, "'Audiences':['a']");
+        string former = _issuer.Sign("'aud':'a'");
+        string token = _issuer.Sign("'aud':'b'");
+        Assert.True((await JudgeAsync(Bearer(former))).IsAccepted);
+        _file = null;
+        _time.Advance(TimeSpan.FromHours(23));
+
+        Configure(FromFile, "'Audiences':['b']");
+
+        Assert.True((await JudgeAsync(Bearer(token))).IsAccepted);
+        Assert.Equal(TokenOutcome.Invalid, (await JudgeAsync(Bearer(former))).Outcome);
+        JwtVerifiers edited = _verifiers;
+        Configure(FromFile.Replace("/keys", "/others"));
+        Assert.Equal(TokenOutcome.NoKeys, (await JudgeAsync(Bearer(token))).Outcome);
+        _verifiers = edited;
+        _time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal(TokenOutcome.NoKeys, (await JudgeAsync(Bearer(token))).Outcome);
+    }
+
+    [Theory]
+    [InlineData("'URI':'https://a','CacheDuration':'1h','RequestTimeoutMs':9,'JWKSCluster':{'ConnectTimeout':'1s'}", true)]
+    [InlineData("'URI':'https://a/b'", false)]
+    [InlineData("'URI':'https://a','JWKSCluster':{'TLSCertificates':{'TrustedCA':{'Filename':'/ca'}}}", false)]
+    public void The_source_of_remote_keys_is_their_address_and_CA(string edited, bool isSame) => Assert.Equal(
+        isSame, KeySetReader.AreSame(Parse<JwksSource>("'Remote':{'URI':'https://a'}"), Parse<JwksSource>("'Remote':{" + edited + "}")));
+
     private static T Parse<T>(string members)
         where T : IMeshRecord<T> =>
         MeshJson.Parse<T>(Encoding.UTF8.GetBytes($"{{{members}}}".Replace('\'', '"')), strict: true);
@@ -245,7 +275,8 @@ public sealed class VerifierTests : IDisposable
     {
         JwtProviderSpec spec = Parse<JwtProviderSpec>(string.Join(',', members.Where(member => member.Length > 0)));
         Assert.Null(JwtProviderRules.Validate(spec));
-        _verifiers = _verifiers.Update([new() { Name = "sso", Spec = spec }], provider => new JwtVerifier(provider, ReadFile, _time, _log));
+        _verifiers = _verifiers.Update(
+            [new() { Name = "sso", Spec = spec }], (provider, earlier) => new JwtVerifier(provider, ReadFile, _time, _log, earlier));
     }
 
     private byte[] ReadFile(string field, string path)

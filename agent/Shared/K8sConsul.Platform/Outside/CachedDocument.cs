@@ -61,6 +61,18 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
         return next.IsCompletedSuccessfully ? await next.ConfigureAwait(false) : usable;
     }
 
+    /// <summary>Starts with the copy and the last failure of another instance, whose document has the same source.</summary>
+    /// <remarks>Call it before any other member. The copy keeps its age.</remarks>
+    public void TakeOver(CachedDocument<T> earlier)
+    {
+        lock (earlier._gate)
+        {
+            _copy = earlier._copy;
+            _fetchedAt = earlier._fetchedAt;
+            _failedAt = earlier._failedAt;
+        }
+    }
+
     /// <summary>Starts the first fetch, so that the first caller need not wait for it.</summary>
     public void Prefetch()
     {
