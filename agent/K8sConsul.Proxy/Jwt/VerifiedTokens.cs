@@ -66,16 +66,9 @@ internal sealed class VerifiedTokens
         }
 
         // The application may read any of the tokens.
-        JwtClaim? lacking = provider.VerifyClaims.FirstOrDefault(claim => !found.Claims.All(claims => Has(claims, claim)));
+        JwtClaim? lacking = provider.VerifyClaims.FirstOrDefault(claim => !found.Claims.All(claims => RequiredClaims.Has(claims, claim)));
         return lacking is null
             ? TokenVerdict.Accepted
             : new(TokenOutcome.LacksClaim, $"JWT provider {provider.Name}: the claim {string.Join('.', lacking.Path)} does not match");
-    }
-
-    private static bool Has(GoJsonValue claims, JwtClaim required)
-    {
-        GoJsonValue claim = required.Path.Aggregate(claims, static (parent, name) => parent[name]);
-        IReadOnlyList<GoJsonValue> values = claim.Kind == GoJsonKind.Array ? claim.Items : [claim];
-        return values.Any(value => value.Kind == GoJsonKind.String && value.Text == required.Value);
     }
 }

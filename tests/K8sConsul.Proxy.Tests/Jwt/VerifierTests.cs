@@ -85,9 +85,23 @@ public sealed class VerifierTests : IDisposable
     [InlineData("'org.role':'admin'", "'Path':['org','role'],'Value':'admin'", false)]
     [InlineData("'org':'admin'", "'Path':['org','role'],'Value':'admin'", false)]
     [InlineData("'role':'user admin'", "'Path':'role','Value':'admin'", false)]
-    [InlineData("'role':1", "'Path':'role','Value':'1'", false)]
+    [InlineData("'role':1", "'Path':'role','Value':'1'", true)]
+    [InlineData("'role':[2,1.5]", "'Path':'role','Value':'1.5'", true)]
+    [InlineData("'role':1.0", "'Path':'role','Value':'1'", false)]
+    [InlineData("'verified':true", "'Path':'verified','Value':'true'", true)]
+    [InlineData("'verified':false", "'Path':'verified','Value':'true'", false)]
+    [InlineData("'verified':false", "'Path':'verified','Value':'false'", true)]
+    [InlineData("'verified':null", "'Path':'verified','Value':'null'", false)]
+    [InlineData("'a':1", "'Path':'verified','Value':'false'", false)]
+    [InlineData("'scope':'read write'", "'Path':'scope','Value':'read'", true)]
+    [InlineData("'scp':'read  write'", "'Path':'scp','Value':'write'", true)]
+    [InlineData("'scp':['read','write']", "'Path':'scp','Value':'write'", true)]
+    [InlineData("'scope':'read write'", "'Path':'scope','Value':'read write'", true)]
+    [InlineData("'scope':'read write list'", "'Path':'scope','Value':'read write'", false)]
+    [InlineData("'scope':'unread read:all'", "'Path':'scope','Value':'read'", false)]
+    [InlineData("'org':{'scope':'read write'}", "'Path':['org','scope'],'Value':'read'", false)]
     [InlineData("'a':'1'", "'Path':'a','Value':'1'},{'Path':'b','Value':'2'", false)]
-    public async Task A_required_claim_is_a_string_or_in_a_list(string claims, string required, bool isAccepted)
+    public async Task A_required_claim_matches_as_providers_issue_it(string claims, string required, bool isAccepted)
     {
         Configure(_issuer.InlineKeys);
 
