@@ -38,7 +38,7 @@ internal sealed class KeySetReader(JwksSource source, Func<string, string, byte[
             ReadOnlyMemory<byte> json = source.Remote is { } remote
                 ? await FetchAsync(remote)
                 : await LongWork.RunAsync(() => ReadLocal(source.Local!), CancellationToken.None);
-            return SigningKeys.ReadKeySet(GoJsonParser.ParseRequest(json.Span), JwksRules.KeysMax) ?? throw NoKeySet();
+            return SigningKeys.ReadKeySet(GoJsonParser.ParseRequest(KeySetText.ToUtf8(json.Span)), JwksRules.KeysMax) ?? throw NoKeySet();
         }
         catch (GoJsonException)
         {

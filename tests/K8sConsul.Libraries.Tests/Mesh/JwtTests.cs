@@ -40,6 +40,21 @@ public sealed class JwtTests
         error, Entry("jwt-provider a 'JSONWebKeySet':{'Local':{'JWKS':'" + Convert.ToBase64String(Json(keys)) + "'}}").Validate());
 
     [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public void An_inline_key_set_is_stored_without_its_byte_order_mark(string encoding)
+    {
+        const string Keys = "{\"keys\":[{\"kty\":\"RSA\"}]}";
+        string marked = Convert.ToBase64String(System.Text.Encoding.GetEncoding(encoding).GetBytes("\uFEFF" + Keys));
+
+        ConfigEntry entry = Entry("jwt-provider a 'Issuer':'us','JSONWebKeySet':{'Local':{'JWKS':'" + marked + "'}}");
+
+        JwtProviderSpec stored = JwtProvider.Of(entry)!.Spec;
+        Assert.Equal(("us", Convert.ToBase64String(Json(Keys))), (stored.Issuer, stored.JsonWebKeySet!.Local!.Jwks));
+    }
+
+    [Theory]
     [InlineData("'URI':'http://a','UseSNI':true,'CacheDuration':'1h','RetryPolicy':{'NumRetries':3},'JWKSCluster':{}", "")]
     [InlineData("'URI':'file:///etc/keys'", "HTTP or HTTPS")]
     [InlineData("'URI':'https://user:secret@a'", "without a user name")]

@@ -235,6 +235,15 @@ public sealed class VerifierTests : IDisposable
     }
 
     [Fact]
+    public async Task A_key_set_may_begin_with_a_byte_order_mark()
+    {
+        _file = "\uFEFF" + _issuer.KeySet;
+        Configure(FromFile);
+
+        Assert.True((await JudgeAsync(Bearer(_issuer.Sign()))).IsAccepted);
+    }
+
+    [Fact]
     public async Task Keys_outlast_an_edit_with_their_age_unless_their_source_changes()
     {
         _file = _issuer.KeySet;

@@ -43,7 +43,11 @@ public static class ConfigEntryKinds
         Interpreted<HttpRouteSpec>(HttpRoute, AclScope.Mesh, ApiEntryRules.Validate),
         Interpreted<TcpRouteSpec>(TcpRoute, AclScope.Mesh, ApiEntryRules.Validate),
         Interpreted<FileCertificateSpec>(FileSystemCertificate, AclScope.Mesh, ApiEntryRules.Validate),
-        Interpreted<JwtProviderSpec>(JwtProvider, AclScope.Mesh, JwtProviderRules.Validate) with { WrittenSince = FormatVersion.Release22 },
+        Interpreted<JwtProviderSpec>(JwtProvider, AclScope.Mesh, JwtProviderRules.Validate) with
+        {
+            Normalize = KeySetText.Normalize,
+            WrittenSince = FormatVersion.Release22,
+        },
         Opaque("bound-api-gateway", "the Status of a route says where it is bound"),
         Opaque("inline-certificate", $"every snapshot would contain the private key; use a {FileSystemCertificate}"),
         Opaque("sameness-group", Enterprise),

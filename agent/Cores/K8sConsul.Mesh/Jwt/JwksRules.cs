@@ -51,7 +51,7 @@ public static class JwksRules
     {
         try
         {
-            object? keys = (MeshJson.ParseTree(json) as IReadOnlyDictionary<string, object?>)?.GetValueOrDefault("keys");
+            object? keys = (MeshJson.ParseTree(KeySetText.ToUtf8(json)) as IReadOnlyDictionary<string, object?>)?.GetValueOrDefault("keys");
             return keys is IReadOnlyList<object?> list ? [.. list.OfType<IReadOnlyDictionary<string, object?>>()] : [];
         }
         catch (MeshFormatException)

@@ -1,6 +1,7 @@
 using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Mesh;
 using K8sConsul.Outside;
 
 namespace K8sConsul.Server.Acl.Login;
@@ -58,7 +59,7 @@ internal sealed class ProviderResponse
     {
         try
         {
-            return GoJsonParser.ParseRequest(body);
+            return GoJsonParser.ParseRequest(KeySetText.ToUtf8(body));
         }
         catch (GoJsonException)
         {

@@ -56,6 +56,13 @@ public sealed class ProviderKeysTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_key_set_may_begin_with_a_byte_order_mark()
+    {
+        _keys = (200, "\uFEFF" + KeySet(_oldKey, "old"));
+        Assert.NotNull(await LoginAsync(_oldKey, "old"));
+    }
+
+    [Fact]
     public async Task Bad_signatures_cause_few_requests()
     {
         for (int i = 0; i < 20; i++)
