@@ -25,18 +25,26 @@ internal static class ClaimRules
         }
 
         long? from = claims["nbf"].IsNull ? long.MinValue : CompactJwt.SecondsOf(claims["nbf"]);
-        long? until = claims["exp"].IsNull ? long.MaxValue : CompactJwt.SecondsOf(claims["exp"]);
+        long? until = ExpiryOf(claims);
         if (from is null || until is null)
         {
             return "a time of the token (nbf, exp) is not a number";
         }
 
-        int skew = provider.ClockSkewSeconds > 0 ? provider.ClockSkewSeconds : DefaultClockSkewSeconds;
-        if (now.ToUnixTimeSeconds() + skew < from)
+        if (now.ToUnixTimeSeconds() + SkewOf(provider) < from)
         {
             return "the token is not valid yet (nbf)";
         }
 
-        return now.ToUnixTimeSeconds() - skew > until ? "the token has expired (exp)" : null;
+        return HasExpired(until.Value, provider, now) ? "the token has expired (exp)" : null;
     }
+
+    /// <returns>Seconds since 1970; null if the claim is no number.</returns>
+    public static long? ExpiryOf(GoJsonValue claims) => claims["exp"].IsNull ? long.MaxValue : CompactJwt.SecondsOf(claims["exp"]);
+
+    public static bool HasExpired(long expiry, JwtProviderSpec provider, DateTimeOffset now) =>
+        now.ToUnixTimeSeconds() - SkewOf(provider) > expiry;
+
+    private static int SkewOf(JwtProviderSpec provider) =>
+        provider.ClockSkewSeconds > 0 ? provider.ClockSkewSeconds : DefaultClockSkewSeconds;
 }

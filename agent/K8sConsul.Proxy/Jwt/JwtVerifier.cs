@@ -12,8 +12,8 @@ namespace K8sConsul.Proxy.Jwt;
 /// <summary>Verifies the tokens of one provider, and keeps its keys. Thread-safe.</summary>
 internal sealed class JwtVerifier
 {
-    /// <summary>Each may cost the check of a signature. A browser can have one in a cookie and a newer one in a header.</summary>
-    private const int TokensMax = 2;
+    /// <summary>A full <see cref="SignatureCache"/> of this size takes less than 1 MiB.</summary>
+    private const int DefaultCacheSize = 10_000;
 
     /// <summary>A token with hundreds of groups has about half of this.</summary>
     private const int TokenLengthMax = 32 * 1024;
@@ -21,6 +21,7 @@ internal sealed class JwtVerifier
     private readonly TimeProvider _time;
     private readonly CachedDocument<SigningKeys> _keys;
     private readonly SignatureCache? _signed;
+    private readonly RecentTokens? _recent;
 
     /// <summary>Null unless the last fetch of the keys has failed.</summary>
     private volatile FetchFailure? _failure;
@@ -34,7 +35,12 @@ internal sealed class JwtVerifier
         Provider = provider;
         Locations = new TokenLocations(provider.Spec.Locations);
         _time = time;
-        _signed = provider.Spec.CacheConfig is { Size: > 0 } cache ? new SignatureCache(cache.Size) : null;
+        if ((provider.Spec.CacheConfig?.Size ?? DefaultCacheSize) is > 0 and int size)
+        {
+            _signed = new SignatureCache(size);
+            _recent = new RecentTokens(size);
+        }
+
         var reader = new KeySetReader(provider.Spec.JsonWebKeySet!, readFile, time);
         _keys = new(() => FetchAsync(reader), reader.Schedule(), time, failure =>
         {
@@ -78,13 +84,19 @@ internal sealed class JwtVerifier
             return new TokenVerdict(TokenOutcome.NoToken, "the request has no token");
         }
 
-        if (tokens.Length > TokensMax)
+        if (tokens.Length > TokenLocations.TokensMax)
         {
-            return TokenVerdict.Invalid($"the request has more than {TokensMax} tokens");
+            return TokenVerdict.Invalid($"the request has more than {TokenLocations.TokensMax} tokens");
         }
 
         foreach (string token in tokens)
         {
+            if (FindAccepted(token) is { } known)
+            {
+                verified.Add(known);
+                continue;
+            }
+
             if (token.Length > TokenLengthMax || !CompactJwt.HasParts(token) || CompactJwt.ClaimsOf(token) is not { } claims)
             {
                 return TokenVerdict.Invalid("the token is malformed or too large");
@@ -93,7 +105,7 @@ internal sealed class JwtVerifier
             // The signature comes last, so that the tokens of other providers cost neither its check nor a fetch of keys.
             TokenVerdict verdict = FindFault(token, claims) is { } fault
                 ? TokenVerdict.Invalid(fault)
-                : await CheckSignatureAsync(token, cancellationToken);
+                : await CheckSignatureAsync(token, claims, cancellationToken);
             if (!verdict.IsAccepted)
             {
                 return verdict;
@@ -105,10 +117,9 @@ internal sealed class JwtVerifier
         return TokenVerdict.Accepted;
     }
 
-    /// <summary>Gives a request the form in which the application gets it, once <paramref name="token"/> is verified.</summary>
-    public void Forward(MessageHead request, string token)
+    /// <summary>Tells the application the claims of a verified token, if the provider has a header for them.</summary>
+    public void AddPayload(MessageHead request, string token)
     {
-        Locations.Remove(request);
         if (Provider.Spec.Forwarding is { } forwarding)
         {
             string payload = CompactJwt.PayloadOf(token);
@@ -117,12 +128,25 @@ internal sealed class JwtVerifier
         }
     }
 
+    /// <returns>The claims of a token that was accepted with the present keys and is still valid, or else null.</returns>
+    private GoJsonValue? FindAccepted(string token)
+    {
+        if (_keys.FindFresh() is not { } keys || _recent?.Find(token, keys) is not { } entry)
+        {
+            return null;
+        }
+
+        // A clock that was set back may be before the token's nbf again.
+        DateTimeOffset now = _time.GetUtcNow();
+        return now >= entry.AcceptedAt && !ClaimRules.HasExpired(entry.Expiry, Provider.Spec, now) ? entry.Claims : null;
+    }
+
     private string? FindFault(string token, GoJsonValue claims) =>
         SigningKeys.AsymmetricAlgorithms.Contains(CompactJwt.AlgorithmOf(token), StringComparer.Ordinal)
             ? ClaimRules.FindFault(claims, Provider.Spec, _time.GetUtcNow())
             : "the token is not signed with an RSA or ECDSA algorithm";
 
-    private async ValueTask<TokenVerdict> CheckSignatureAsync(string token, CancellationToken cancellationToken)
+    private async ValueTask<TokenVerdict> CheckSignatureAsync(string token, GoJsonValue claims, CancellationToken cancellationToken)
     {
         try
         {
@@ -130,10 +154,17 @@ internal sealed class JwtVerifier
             SignatureCheck check = await CheckSignatureAsync(token, keys);
             if (check == SignatureCheck.NoKey && await _keys.RefreshAsync(keys, cancellationToken) is { } newer)
             {
-                check = await CheckSignatureAsync(token, newer);
+                keys = newer;
+                check = await CheckSignatureAsync(token, keys);
             }
 
-            return check == SignatureCheck.Valid ? TokenVerdict.Accepted : TokenVerdict.Invalid("no key of the provider signed the token");
+            if (check != SignatureCheck.Valid)
+            {
+                return TokenVerdict.Invalid("no key of the provider signed the token");
+            }
+
+            _recent?.Add(token, keys, new RecentTokens.Entry(claims, _time.GetUtcNow(), ClaimRules.ExpiryOf(claims)!.Value));
+            return TokenVerdict.Accepted;
         }
         catch (OutsideException)
         {

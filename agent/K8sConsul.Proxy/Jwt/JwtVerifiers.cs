@@ -55,8 +55,13 @@ internal sealed class JwtVerifiers
     public async Task<VerifiedTokens> VerifyAsync(MessageHead request, IEnumerable<string> providers, CancellationToken cancellationToken)
     {
         var verified = new VerifiedTokens();
-        foreach (JwtVerifier verifier in providers.Select(name => _byName.GetValueOrDefault(name)).OfType<JwtVerifier>())
+        foreach (string name in providers)
         {
+            if (!_byName.TryGetValue(name, out JwtVerifier? verifier))
+            {
+                continue;
+            }
+
             string[] tokens = verifier.Locations.Find(request);
             List<GoJsonValue> claims = [];
             TokenVerdict verdict = await verifier.VerifyAsync(tokens, claims, cancellationToken);

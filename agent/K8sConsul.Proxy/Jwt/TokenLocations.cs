@@ -6,6 +6,9 @@ namespace K8sConsul.Proxy.Jwt;
 /// <summary>Finds the tokens of one provider in a request, and removes them once they are verified.</summary>
 internal sealed class TokenLocations
 {
+    /// <summary>Each may cost the check of a signature. A browser can have one in a cookie and a newer one in a header.</summary>
+    public const int TokensMax = 2;
+
     /// <summary>Those of RFC 6750.</summary>
     private static readonly JwtLocation[] _defaults =
     [
@@ -26,22 +29,43 @@ internal sealed class TokenLocations
     }
 
     /// <summary>Every distinct token, so that a valid one cannot carry a forged one to the application.</summary>
+    /// <returns>At most one more than <see cref="TokensMax"/>.</returns>
     public string[] Find(MessageHead request)
     {
-        IEnumerable<string> inHeaders = _headers.Select(header => TokenOf(request.Headers, header)).OfType<string>();
-        IEnumerable<string> inQuery = ParametersOf(request.Target).Where(IsTokenParameter).Select(ValueOf);
-        IEnumerable<string> inCookies = CookiesOf(request.Headers)
-            .Where(cookie => _cookies.Contains(NameOf(cookie).TrimEnd(), StringComparer.Ordinal))
-            .Select(static cookie => ValueOf(cookie).Trim(' ', '"'));
-        return [.. inHeaders.Concat(inQuery).Concat(inCookies).Where(static token => token.Length > 0).Distinct(StringComparer.Ordinal)];
+        string[] tokens = [];
+        foreach (JwtHeaderLocation header in _headers)
+        {
+            tokens = With(tokens, TokenOf(request.Headers, header));
+        }
+
+        foreach (string parameter in ParametersOf(request.Target))
+        {
+            if (IsTokenParameter(parameter))
+            {
+                tokens = With(tokens, ValueOf(parameter));
+            }
+        }
+
+        foreach (string cookie in CookiesOf(request.Headers))
+        {
+            if (_cookies.Contains(NameOf(cookie).TrimEnd(), StringComparer.Ordinal))
+            {
+                tokens = With(tokens, ValueOf(cookie).Trim(' ', '"'));
+            }
+        }
+
+        return tokens;
     }
 
     /// <summary>As in Envoy, cookies stay, and the query keeps its token only if a header does.</summary>
     public void Remove(MessageHead request)
     {
-        foreach (JwtHeaderLocation header in _headers.Where(header => !header.Forward && TokenOf(request.Headers, header) is not null))
+        foreach (JwtHeaderLocation header in _headers)
         {
-            request.Headers.Remove(header.Name);
+            if (!header.Forward && TokenOf(request.Headers, header) is not null)
+            {
+                request.Headers.Remove(header.Name);
+            }
         }
 
         string[] parameters = ParametersOf(request.Target);
@@ -52,6 +76,9 @@ internal sealed class TokenLocations
             request.Target = query.Length > 0 ? $"{path}?{query}" : path;
         }
     }
+
+    private static string[] With(string[] tokens, string? token) =>
+        string.IsNullOrEmpty(token) || tokens.Length > TokensMax || Array.IndexOf(tokens, token) >= 0 ? tokens : [.. tokens, token];
 
     /// <summary>Repeated lines are read as one value with commas, which is no valid token.</summary>
     private static string? TokenOf(HeaderList headers, JwtHeaderLocation location)
@@ -76,7 +103,7 @@ internal sealed class TokenLocations
     private static string ValueOf(string pair) => pair.Split('=', 2) is [_, var value] ? value : string.Empty;
 
     private string[] ParametersOf(string target) =>
-        _parameters.Length > 0 && target.Split('?', 2) is [_, var query] ? query.Split('&') : [];
+        _parameters.Length > 0 && target.IndexOf('?', StringComparison.Ordinal) is >= 0 and int mark ? target[(mark + 1)..].Split('&') : [];
 
     /// <summary>Applications decode the name.</summary>
     private bool IsTokenParameter(string pair) => _parameters.Contains(Uri.UnescapeDataString(NameOf(pair)), StringComparer.Ordinal);

@@ -7,31 +7,41 @@ namespace K8sConsul.Proxy.Jwt;
 /// <summary>What the providers made of one request's tokens. Requirements are judged against it, also after they have changed.</summary>
 internal sealed class VerifiedTokens
 {
-    private readonly Dictionary<string, (TokenVerdict Verdict, IReadOnlyList<GoJsonValue> Claims)> _byProvider =
-        new(StringComparer.Ordinal);
+    private readonly List<Result> _results = [];
 
-    private readonly List<(JwtVerifier Verifier, string Token)> _accepted = [];
-
-    /// <summary>The request as it came, for the review after a change of intentions. Null until <see cref="Forward"/> changes it.</summary>
+    /// <summary>The request as it came, for the review after a change of intentions. See <see cref="KeepReceived"/>.</summary>
     public MessageHead? Received { get; private set; }
 
     /// <param name="claims">Those of each token, if the verdict accepts them.</param>
-    public void Add(JwtVerifier verifier, TokenVerdict verdict, string[] tokens, IReadOnlyList<GoJsonValue> claims)
+    public void Add(JwtVerifier verifier, TokenVerdict verdict, string[] tokens, List<GoJsonValue> claims) =>
+        _results.Add(new Result(verifier, verdict, verdict.IsAccepted ? tokens[0] : null, claims));
+
+    /// <summary>Copies the request if <see cref="Forward"/> may change it.</summary>
+    public void KeepReceived(MessageHead request)
     {
-        _byProvider[verifier.Provider.Name] = (verdict, claims);
-        if (verdict.IsAccepted)
+        if (_results.Exists(static result => result.Token is not null))
         {
-            _accepted.Add((verifier, tokens[0]));
+            Received = request.Copy();
         }
     }
 
     /// <summary>Removes the valid tokens from a request that is allowed, and adds their payloads, as their providers say.</summary>
-    public void Forward(MessageHead request)
+    /// <param name="keepsTokens">Only adds the payloads.</param>
+    public void Forward(MessageHead request, bool keepsTokens = false)
     {
-        foreach ((JwtVerifier verifier, string token) in _accepted)
+        foreach (Result result in _results)
         {
-            Received ??= request.Copy();
-            verifier.Forward(request, token);
+            if (result.Token is null)
+            {
+                continue;
+            }
+
+            if (!keepsTokens)
+            {
+                result.Verifier.Locations.Remove(request);
+            }
+
+            result.Verifier.AddPayload(request, result.Token);
         }
     }
 
@@ -50,12 +60,24 @@ internal sealed class VerifiedTokens
     }
 
     /// <summary>One provider suffices. The verdict is that of the provider that came closest.</summary>
-    public TokenVerdict Judge(JwtFilter filter) =>
-        filter.Providers.Count == 0 ? TokenVerdict.Accepted : filter.Providers.Select(JudgeOne).MaxBy(static it => it.Outcome);
+    public TokenVerdict Judge(JwtFilter filter)
+    {
+        TokenVerdict closest = TokenVerdict.Accepted;
+        for (int i = 0; i < filter.Providers.Count; i++)
+        {
+            TokenVerdict verdict = JudgeOne(filter.Providers[i]);
+            if (i == 0 || verdict.Outcome > closest.Outcome)
+            {
+                closest = verdict;
+            }
+        }
+
+        return closest;
+    }
 
     private TokenVerdict JudgeOne(JwtProviderReference provider)
     {
-        if (!_byProvider.TryGetValue(provider.Name, out (TokenVerdict Verdict, IReadOnlyList<GoJsonValue> Claims) found))
+        if (_results.Find(result => result.Verifier.Provider.Name == provider.Name) is not { } found)
         {
             return new TokenVerdict(TokenOutcome.NoProvider, $"the JWT provider \"{provider.Name}\" is missing or invalid");
         }
@@ -65,10 +87,19 @@ internal sealed class VerifiedTokens
             return found.Verdict with { Reason = $"JWT provider {provider.Name}: {found.Verdict.Reason}" };
         }
 
-        // The application may read any of the tokens.
-        JwtClaim? lacking = provider.VerifyClaims.FirstOrDefault(claim => !found.Claims.All(claims => RequiredClaims.Has(claims, claim)));
-        return lacking is null
-            ? TokenVerdict.Accepted
-            : new(TokenOutcome.LacksClaim, $"JWT provider {provider.Name}: the claim {string.Join('.', lacking.Path)} does not match");
+        foreach (JwtClaim required in provider.VerifyClaims)
+        {
+            // The application may read any of the tokens.
+            if (!found.Claims.TrueForAll(claims => RequiredClaims.Has(claims, required)))
+            {
+                string name = string.Join('.', required.Path);
+                return new TokenVerdict(TokenOutcome.LacksClaim, $"JWT provider {provider.Name}: the claim {name} does not match");
+            }
+        }
+
+        return TokenVerdict.Accepted;
     }
+
+    /// <param name="Token">The first one; null unless the verdict accepts them all.</param>
+    private sealed record Result(JwtVerifier Verifier, TokenVerdict Verdict, string? Token, List<GoJsonValue> Claims);
 }

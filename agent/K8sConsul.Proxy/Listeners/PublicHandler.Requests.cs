@@ -103,6 +103,7 @@ internal sealed partial class PublicHandler
             }
 
             // Only now, or a permission that matches the place of a token would be skipped together with its claims.
+            exchange.Tokens?.KeepReceived(exchange.Request);
             exchange.Tokens?.Forward(exchange.Request);
             return exchange.Connection.Requests.Add(exchange);
         }

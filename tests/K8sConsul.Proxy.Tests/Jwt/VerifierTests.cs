@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
+using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
 using K8sConsul.Mesh.Serialization;
 using K8sConsul.Proxy.Jwt;
@@ -57,7 +58,7 @@ public sealed class VerifierTests : IDisposable
     [Fact]
     public async Task A_token_that_the_provider_has_not_signed_is_invalid()
     {
-        Configure(_issuer.InlineKeys, "'CacheConfig':{'Size':10}");
+        Configure(_issuer.InlineKeys);
         using var sameKeyId = new TestIssuer();
         string valid = _issuer.Sign();
         string[] parts = valid.Split('.');
@@ -179,7 +180,7 @@ public sealed class VerifierTests : IDisposable
     public async Task A_new_key_counts_at_once_and_a_withdrawn_one_no_longer_although_its_token_is_cached()
     {
         _file = _issuer.KeySet;
-        Configure(FromFile, "'CacheConfig':{'Size':10}");
+        Configure(FromFile);
         string old = _issuer.Sign();
         Assert.True((await JudgeAsync(Bearer(old))).IsAccepted);
 
@@ -193,13 +194,51 @@ public sealed class VerifierTests : IDisposable
     [Fact]
     public async Task A_cached_token_still_expires()
     {
-        Configure(_issuer.InlineKeys, "'CacheConfig':{'Size':1}");
+        Configure(_issuer.InlineKeys);
         string token = _issuer.Sign("'exp':1900000010");
         Assert.True((await JudgeAsync(Bearer(token))).IsAccepted);
 
         _time.Advance(TimeSpan.FromMinutes(1));
 
         Assert.Equal(TokenOutcome.Invalid, (await JudgeAsync(Bearer(token))).Outcome);
+    }
+
+    [Fact]
+    public async Task A_cached_token_ends_with_its_key_although_no_other_token_arrives()
+    {
+        _file = _issuer.KeySet;
+        Configure(FromFile);
+        string token = _issuer.Sign();
+        Assert.True((await JudgeAsync(Bearer(token))).IsAccepted);
+        _file = _other.KeySet;
+
+        _time.Advance(TimeSpan.FromMinutes(5));
+
+        Assert.Equal(TokenOutcome.Invalid, (await JudgeAsync(Bearer(token))).Outcome);
+    }
+
+    /// <summary>The same claims object shows that the token was not parsed again.</summary>
+    [Theory]
+    [InlineData("", 0, 0, true)]
+    [InlineData("", 6, 20_000, true)]
+    [InlineData("", 12, 20_000, false)]
+    [InlineData("'CacheConfig':{'Size':3}", 2, 0, true)]
+    [InlineData("'CacheConfig':{'Size':3}", 3, 0, false)]
+    [InlineData("'CacheConfig':{'Size':0}", 0, 0, false)]
+    public async Task Tokens_are_remembered_by_default_within_a_count_and_a_size(string settings, int others, int padding, bool isKept)
+    {
+        JwtProviderSpec spec = Parse<JwtProviderSpec>($"{_issuer.InlineKeys},{settings}".TrimEnd(','));
+        var verifier = new JwtVerifier(new() { Name = "sso", Spec = spec }, ReadFile, _time, _log);
+        string token = _issuer.Sign();
+        string[] between = [.. Enumerable.Range(0, others).Select(i => _issuer.Sign($"'pad':'{i}{new string('x', padding)}'"))];
+        List<GoJsonValue> claims = [];
+
+        foreach (string next in (string[])[token, .. between, token])
+        {
+            Assert.True((await verifier.VerifyAsync([next], claims, CancellationToken.None).InTimeAsync()).IsAccepted);
+        }
+
+        Assert.Equal(isKept, ReferenceEquals(claims[0], claims[^1]));
     }
 
     [Fact]

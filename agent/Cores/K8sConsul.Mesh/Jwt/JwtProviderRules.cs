@@ -10,7 +10,7 @@ public static class JwtProviderRules
     private const int LocationsMax = 8;
     private const int AudiencesMax = 64;
 
-    /// <summary>A remembered token takes about 50 bytes.</summary>
+    /// <summary>A remembered signature takes about 50 bytes.</summary>
     private const int CacheSizeMax = 100_000;
 
     /// <summary>The proxy removes and sets the headers that a provider names, and requests need these.</summary>

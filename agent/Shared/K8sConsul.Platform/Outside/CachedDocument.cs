@@ -61,6 +61,15 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
         return next.IsCompletedSuccessfully ? await next.ConfigureAwait(false) : usable;
     }
 
+    /// <returns>The copy if <see cref="GetAsync"/> would return it without a fetch, and otherwise null.</returns>
+    public T? FindFresh()
+    {
+        lock (_gate)
+        {
+            return time.GetElapsedTime(_fetchedAt) < schedule.FreshFor ? _copy : null;
+        }
+    }
+
     /// <summary>Starts with the copy and the last failure of another instance, whose document has the same source.</summary>
     /// <remarks>Call it before any other member. The copy keeps its age.</remarks>
     public void TakeOver(CachedDocument<T> earlier)
