@@ -40,21 +40,27 @@ public sealed class HttpMatcher
     /// <summary>The conditions that were compiled. Their paths are escaped like that of a request.</summary>
     public HttpMatch Conditions => _match;
 
+    internal bool Denies => _denies;
+
     public bool Matches<TRequest>(TRequest request)
         where TRequest : IHttpRequestView, allows ref struct => Matches(request, request.Path);
 
     /// <param name="path">Is matched in place of the request's own.</param>
     internal bool Matches<TRequest>(TRequest request, ReadOnlySpan<char> path)
+        where TRequest : IHttpRequestView, allows ref struct => Matches(request, request.Method, path);
+
+    /// <summary>Matches a method and a path in place of the request's own.</summary>
+    internal bool Matches<TRequest>(TRequest request, ReadOnlySpan<char> method, ReadOnlySpan<char> path)
         where TRequest : IHttpRequestView, allows ref struct
     {
-        if (!IsValid || !MatchesMethod(request.Method) || !MatchesPath(path))
+        if (!IsValid || !MatchesMethod(method) || !MatchesPath(path))
         {
             return false;
         }
 
         foreach ((HeaderMatch rule, TextMatcher value) in _headers)
         {
-            if (!MatchesHeader(request, path, rule, value))
+            if (!MatchesHeader(request, method, path, rule, value))
             {
                 return false;
             }
@@ -118,12 +124,13 @@ public sealed class HttpMatcher
         IgnoreCase = rule.IgnoreCase,
     };
 
-    private bool MatchesHeader<TRequest>(TRequest request, ReadOnlySpan<char> path, HeaderMatch rule, TextMatcher value)
+    private bool MatchesHeader<TRequest>(
+        TRequest request, ReadOnlySpan<char> method, ReadOnlySpan<char> path, HeaderMatch rule, TextMatcher value)
         where TRequest : IHttpRequestView, allows ref struct
     {
         bool? matches = rule.Name switch
         {
-            ":method" => value.Matches(request.Method),
+            ":method" => value.Matches(method),
 
             // An inverted deny lists what is allowed, so it sees only the path as it was sent, like an allow.
             ":path" when rule.Invert => value.Matches(request.Query.IsEmpty ? request.Path : $"{request.Path}?{request.Query}"),

@@ -22,28 +22,36 @@ public static partial class PathReadings
     }
 
     /// <summary>A few paths, without the given one. A plain path causes no allocation.</summary>
-    /// <param name="path">It must not hide a <c>..</c> segment.</param>
-    public static string[] Of(ReadOnlySpan<char> path)
-    {
-        if (RequestTarget.IsPlain(path) && !path.Contains(';'))
-        {
-            return [];
-        }
+    /// <param name="path">A <c>..</c> segment that it hides stays. See <see cref="Resolved"/>.</param>
+    public static string[] Of(ReadOnlySpan<char> path) =>
+        RequestTarget.IsPlain(path) && !path.Contains(';') ? [] : Collect(path.ToString(), Read);
 
+    /// <summary>The paths that result if a server also resolves a hidden <c>..</c> segment. None if the path hides none.</summary>
+    public static string[] Resolved(ReadOnlySpan<char> path) => HidesParentSegment(path) ? Collect(path.ToString(), Resolve) : [];
+
+    /// <summary>Decodes only the escapes of UTF-8 outside ASCII, for a regular expression that is written with the characters.</summary>
+    internal static string DecodeText(string path) => EscapedText().Replace(path, static escapes => Uri.UnescapeDataString(escapes.Value));
+
+    private static string[] Collect(string given, Func<string, IEnumerable<string>> read)
+    {
         // The digits of an escape mean the same in either case, and a rule may use either.
-        string given = path.ToString();
         string[] spellings = [given, ChangeEscapes(given, char.ToUpperInvariant), ChangeEscapes(given, char.ToLowerInvariant)];
-        string[] readings = [.. spellings.Distinct(StringComparer.Ordinal).SelectMany(Read)];
+        string[] readings = [.. spellings.Distinct(StringComparer.Ordinal).SelectMany(read)];
         return [.. readings.Concat(readings.Select(DecodeText)).Except([given], StringComparer.Ordinal)];
     }
 
-    private static IEnumerable<string> Read(string path)
+    private static IEnumerable<string> Read(string path) => Steps(path).Select(DropEmptySegments);
+
+    /// <summary>Some servers merge slashes first, and for others <c>..</c> removes an empty segment.</summary>
+    private static IEnumerable<string> Resolve(string path) =>
+        Steps(path).Concat(Read(path)).Select(RequestTarget.RemoveDotSegments).Select(DropEmptySegments);
+
+    /// <summary>Servers take different subsets of the steps, and in either order.</summary>
+    private static string[] Steps(string path)
     {
-        // Servers take different subsets of the steps, and in either order.
         string decoded = Decode(path);
         string cut = CutParameters(path);
-        string[] readings = [path, decoded, cut, Decode(cut), CutParameters(decoded)];
-        return readings.Select(DropEmptySegments);
+        return [path, decoded, cut, Decode(cut), CutParameters(decoded)];
     }
 
     private static string ChangeEscapes(string path, Func<char, char> change)
@@ -82,9 +90,6 @@ public static partial class PathReadings
 
         return decoded.ToString();
     }
-
-    /// <summary>Decodes only the escapes of UTF-8 outside ASCII, for a regular expression that is written with the characters.</summary>
-    private static string DecodeText(string path) => EscapedText().Replace(path, static escapes => Uri.UnescapeDataString(escapes.Value));
 
     [GeneratedRegex("(?:%[89A-Fa-f][0-9A-Fa-f])+", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex EscapedText();

@@ -15,6 +15,9 @@ public sealed class SourceRules
     /// <summary>The position of the first permission that restricts by the path, or <see cref="int.MaxValue"/>.</summary>
     private readonly int _firstPathDeny = int.MaxValue;
 
+    /// <summary>Whether a permission denies or needs a token.</summary>
+    private readonly bool _hasGuards;
+
     internal SourceRules(Intention? intention, bool defaultAllow)
     {
         string byDefault = $"the default is {(defaultAllow ? Intention.Allow : Intention.Deny)}";
@@ -35,6 +38,7 @@ public sealed class SourceRules
         Connection = Decision(allowed: false, $"intention {intention} allows only HTTP requests, not connections");
         _otherwise = Requiring(Decision(defaultAllow, $"no permission of intention {intention} matches; {byDefault}"), jwt);
         _rules = new(() => [.. Enumerable.Range(0, intention.Permissions.Count).SelectMany(index => Compile(intention, index, jwt))]);
+        _hasGuards = intention.Permissions.Any(Restricts);
         if (intention.Permissions.Any(static permission => permission.Http?.TestsPath() == true))
         {
             _ambiguousPath = Decision(allowed: false, $"intention {intention} has path rules, and the path hides a \"..\" segment");
@@ -69,7 +73,8 @@ public sealed class SourceRules
             var first => !MayAllow(first),
         };
 
-    public IntentionDecision Decide<TRequest>(TRequest request)
+    /// <param name="exactGuards">As in <see cref="ProxySettings.ExactGuards"/>.</param>
+    public IntentionDecision Decide<TRequest>(TRequest request, bool exactGuards = false)
         where TRequest : IHttpRequestView, allows ref struct
     {
         if (_ambiguousPath is not null && PathReadings.HidesParentSegment(request.Path))
@@ -78,9 +83,64 @@ public sealed class SourceRules
         }
 
         Rule[] rules = _rules?.Value ?? [];
-        int position = FirstMatch(rules, request, request.Path);
+        int position = FirstMatch(rules, request, request.Method, request.Path);
         IntentionDecision decision = position < rules.Length ? rules[position].Decision : _otherwise;
-        return _firstPathDeny < position && MayAllow(decision) ? FindEvadedDeny(rules.AsSpan(0, position), request) ?? decision : decision;
+        if (!_hasGuards || !MayAllow(decision))
+        {
+            return decision;
+        }
+
+        string[] readings = _firstPathDeny < int.MaxValue ? PathReadings.Of(request.Path) : [];
+        if (_firstPathDeny < position && FindEvadedDeny(rules.AsSpan(0, position), request, readings) is { } evaded)
+        {
+            return evaded;
+        }
+
+        if (exactGuards)
+        {
+            return decision;
+        }
+
+        HttpMatcher? own = position < rules.Length ? rules[position].Matcher : null;
+        decision = AddCoveringGuards(decision, rules, request, request.Path, own);
+        foreach (string path in readings)
+        {
+            decision = AddCoveringGuards(decision, rules, request, path, own);
+        }
+
+        return decision;
+    }
+
+    /// <summary>Adds what the guards demand that the request has missed only by a spelling such as <c>/Admin</c>.</summary>
+    private static IntentionDecision AddCoveringGuards<TRequest>(
+        IntentionDecision decision, Rule[] rules, TRequest request, ReadOnlySpan<char> path, HttpMatcher? own)
+        where TRequest : IHttpRequestView, allows ref struct
+    {
+        int foundPermission = -1;
+        for (int i = 0; i < rules.Length && MayAllow(decision); i++)
+        {
+            // Of a permission's two rules, the first counts.
+            if (rules[i].Decision.PermissionIndex == foundPermission || rules[i].Spellings?.Find(request, path, own) is not { } spelling)
+            {
+                continue;
+            }
+
+            foundPermission = rules[i].Decision.PermissionIndex;
+
+            // An earlier rule may take the respelled request. Otherwise this one does.
+            Rule covering = rules[FirstMatch(rules.AsSpan(0, i), request, spelling.Method, spelling.Path)];
+            if (covering.Denial is not null && covering.Matcher != own)
+            {
+                IntentionDecision guard = covering.Decision;
+                decision = guard with
+                {
+                    AllowedWith = MayAllow(guard) ? [.. decision.AllowedWith.Union(guard.AllowedWith)] : [],
+                    Reason = guard.Reason + " (an application may take the request for one that it matches)",
+                };
+            }
+        }
+
+        return decision;
     }
 
     /// <summary>Finds a deny that the request passed only because of how its path is spelled, such as <c>//admin</c>.</summary>
@@ -88,12 +148,12 @@ public sealed class SourceRules
     /// The rules before the one that allows. Later ones do not count: a final deny for all paths would otherwise refuse
     /// <c>/projects/a%2Fb</c> although <c>/projects/[^/]+</c> is allowed.
     /// </param>
-    private static IntentionDecision? FindEvadedDeny<TRequest>(ReadOnlySpan<Rule> passed, TRequest request)
+    private static IntentionDecision? FindEvadedDeny<TRequest>(ReadOnlySpan<Rule> passed, TRequest request, string[] readings)
         where TRequest : IHttpRequestView, allows ref struct
     {
-        foreach (string path in PathReadings.Of(request.Path))
+        foreach (string path in readings)
         {
-            int position = FirstMatch(passed, request, path);
+            int position = FirstMatch(passed, request, request.Method, path);
             if (position < passed.Length && passed[position].Denial is { } denial)
             {
                 return denial with { Reason = denial.Reason + " the path as an application may read it" };
@@ -104,11 +164,11 @@ public sealed class SourceRules
     }
 
     /// <returns>The number of rules if none matches.</returns>
-    private static int FirstMatch<TRequest>(ReadOnlySpan<Rule> rules, TRequest request, ReadOnlySpan<char> path)
+    private static int FirstMatch<TRequest>(ReadOnlySpan<Rule> rules, TRequest request, ReadOnlySpan<char> method, ReadOnlySpan<char> path)
         where TRequest : IHttpRequestView, allows ref struct
     {
         int position = 0;
-        while (position < rules.Length && rules[position].Matcher.IsValid && !rules[position].Matcher.Matches(request, path))
+        while (position < rules.Length && rules[position].Matcher.IsValid && !rules[position].Matcher.Matches(request, method, path))
         {
             position++;
         }
@@ -141,7 +201,7 @@ public sealed class SourceRules
         IntentionDecision denial = Decision(allowed: false, matcher.IsValid ? "denies" : "is invalid");
         if (!allows || !matcher.IsValid)
         {
-            return [new Rule(matcher, denial, denial)];
+            return [new Rule(matcher, denial, denial) { Spellings = new(matcher) }];
         }
 
         JwtFilter? jwt = permission.Jwt?.ToFilter();
@@ -152,12 +212,19 @@ public sealed class SourceRules
         }
 
         // A request that only a deny would match, such as one with its method in lower case, must not get past the need for a token.
-        return [new Rule(matcher, allowance, denial), new Rule(new HttpMatcher(permission.Http, denies: true), denial, denial)];
+        var wider = new HttpMatcher(permission.Http, denies: true);
+        Rule guard = new(matcher, allowance, denial) { Spellings = new(matcher) };
+        Rule evasion = new(wider, denial, denial) { Spellings = permission.Http is { Header.Count: > 0 } ? new(wider) : null };
+        return [guard, evasion];
 
         IntentionDecision Decision(bool allowed, string effect) =>
             new(allowed, intention, index, $"Permissions[{index}] of intention {intention} {effect}");
     }
 
     /// <param name="Denial">For a request that evades the rule by the spelling of its path. Null if the rule restricts nothing.</param>
-    private readonly record struct Rule(HttpMatcher Matcher, IntentionDecision Decision, IntentionDecision? Denial);
+    private readonly record struct Rule(HttpMatcher Matcher, IntentionDecision Decision, IntentionDecision? Denial)
+    {
+        /// <summary>Null if the rule is open, or if the one before it finds the same requests.</summary>
+        public SpellingMatcher? Spellings { get; init; }
+    }
 }

@@ -19,6 +19,7 @@ public static class ConfigKeys
     public const string HandshakeTimeout = "handshake_timeout_ms";
     public const string MaxInboundConnections = "max_inbound_connections";
     public const string MaxRequestHeadersKb = "max_request_headers_kb";
+    public const string ExactGuards = "exact_guards";
     public const string BalanceInboundConnections = "balance_inbound_connections";
 
     public const string NoDefaultBind = "envoy_gateway_no_default_bind";

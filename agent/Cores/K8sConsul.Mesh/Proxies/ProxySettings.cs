@@ -27,6 +27,9 @@ public sealed record ProxySettings
 
     public int? MaxRequestHeadersKb { get; init; }
 
+    /// <summary>Guards match as in release 2.2, and do not cover what a <see cref="SpellingMatcher"/> finds.</summary>
+    public bool ExactGuards { get; init; }
+
     /// <summary>Null for a sidecar.</summary>
     public GatewaySettings? Gateway { get; init; }
 
@@ -46,6 +49,11 @@ public sealed record ProxySettings
         if (kind is ServiceKinds.Sidecar or ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway)
         {
             settings = settings with { HandshakeTimeout = config.Milliseconds(ConfigKeys.HandshakeTimeout) };
+        }
+
+        if (kind is ServiceKinds.Sidecar or ServiceKinds.ApiGateway or ServiceKinds.TerminatingGateway)
+        {
+            settings = settings with { ExactGuards = config.Flag(ConfigKeys.ExactGuards) ?? false };
         }
 
         if (kind == ServiceKinds.Sidecar)

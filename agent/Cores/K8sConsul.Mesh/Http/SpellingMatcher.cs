@@ -1,0 +1,201 @@
+using System.Text;
+
+namespace K8sConsul.Mesh;
+
+/// <summary>
+/// Finds the requests that miss a guard only by the case of their path or method, by a final slash, or by <c>HEAD</c> for <c>GET</c>.
+/// Express ignores these differences, and ASP.NET Core the first two. Thread-safe. A usual request causes no allocation.
+/// </summary>
+/// <remarks>
+/// A guard is a rule that can refuse a request. Callers route the <see cref="Respelling"/> like any request, so precedence stays, and
+/// apply the guard that takes it in addition to the request's own rule.
+/// </remarks>
+public sealed class SpellingMatcher
+{
+    private const int StackLengthMax = 256;
+
+    private readonly HttpMatcher _exact;
+    private readonly HttpMatcher _anyCase;
+
+    /// <summary>The beginning of the path that the guard spells out, without a final slash.</summary>
+    private readonly string _stem;
+
+    /// <summary>The stem with its characters outside ASCII decoded; null if it has no escapes.</summary>
+    private readonly string? _stemText;
+
+    /// <summary>
+    /// Whether a path in lower case needs <see cref="_anyCase"/>. Capitals in brackets do not count, or a deny for <c>.*[A-Z].*</c>
+    /// would cover every path.
+    /// </summary>
+    private readonly bool _hasCapitals;
+
+    /// <summary>Whether a path may miss the guard because it has no final slash.</summary>
+    private readonly bool _mayNeedSlash;
+    private readonly bool _testsMethod;
+    private readonly bool _namesHead;
+
+    public SpellingMatcher(HttpMatcher guard)
+    {
+        HttpMatch match = guard.Conditions;
+        HeaderMatch[] paths = [.. HeadersOf(match, ":path")];
+        HeaderMatch[] methods = [.. HeadersOf(match, ":method")];
+        string[] patterns = [match.PathRegex, .. paths.Select(static header => header.Regex)];
+        string literal = LiteralOf(match);
+        _exact = guard;
+        _anyCase = match.TestsPath() ? IgnoringCase(guard) : guard;
+        _stem = literal.TrimEnd('/');
+        _stemText = _stem.Contains('%', StringComparison.Ordinal) ? PathReadings.DecodeText(_stem) : null;
+        _hasCapitals = _stemText is not null
+            || MayHaveCapitals(literal)
+            || patterns.Any(static pattern => MayHaveCapitals(PatternText.LettersOf(pattern)))
+            || paths.Any(static header => MayHaveCapitals(header.Suffix + header.Contains));
+        _mayNeedSlash = (_stem.Length > 0 && literal.EndsWith('/') && patterns.All(string.IsNullOrEmpty)) || patterns.Any(NamesPath);
+        _testsMethod = match.Methods.Count > 0 || methods.Length > 0;
+        _namesHead = match.Methods.Contains("HEAD", StringComparer.Ordinal)
+            || methods.Any(static header => (header.Exact + header.Regex).Contains("HEAD", StringComparison.Ordinal));
+    }
+
+    /// <param name="path">The request's own, or one of its <see cref="PathReadings"/>.</param>
+    /// <param name="own">The rule that takes the request; null if there is none.</param>
+    /// <returns>Null if the guard matches as it is or in no spelling, or if <paramref name="own"/> names this very spelling.</returns>
+    public Respelling? Find<TRequest>(TRequest request, ReadOnlySpan<char> path, HttpMatcher? own)
+        where TRequest : IHttpRequestView, allows ref struct
+    {
+        if (own == _exact || !_exact.IsValid)
+        {
+            return null;
+        }
+
+        string? otherMethod = FindOtherMethod(request.Method);
+        ReadOnlySpan<char> method = otherMethod is null ? request.Method : otherMethod;
+        HttpMatcher matcher = _hasCapitals || MayHaveCapitals(path) ? _anyCase : _exact;
+        scoped ReadOnlySpan<char> found = WithOwnEscapes(path);
+        if ((matcher == _exact && otherMethod is null) || !matcher.Matches(request, method, found))
+        {
+            if (found is [_, .., '/'])
+            {
+                found = found[..^1];
+            }
+            else if (_mayNeedSlash && found is not "/")
+            {
+                Span<char> longer = found.Length < StackLengthMax ? stackalloc char[found.Length + 1] : new char[found.Length + 1];
+                found.CopyTo(longer);
+                longer[^1] = '/';
+                found = longer;
+            }
+            else
+            {
+                return null;
+            }
+
+            if (!matcher.Matches(request, method, found))
+            {
+                return null;
+            }
+        }
+
+        return _exact.Matches(request, path) ? null : Respell(request, path, new Respelling(method.ToString(), found.ToString()), own);
+    }
+
+    private static IEnumerable<HeaderMatch> HeadersOf(HttpMatch match, string name) =>
+        match.Header.Where(header => header.Name == name && !header.Invert);
+
+    /// <summary>The beginning of a path that the conditions spell out; empty if there is none.</summary>
+    private static string LiteralOf(HttpMatch match)
+    {
+        IEnumerable<string> ofHeaders =
+            HeadersOf(match, ":path").Select(static header => header.Exact + header.Prefix + PatternText.BeginningOf(header.Regex));
+        string[] literals = [match.PathExact, match.PathPrefix, PatternText.BeginningOf(match.PathRegex), .. ofHeaders];
+        return Array.Find(literals, static literal => literal.StartsWith('/')) ?? string.Empty;
+    }
+
+    /// <summary>A pattern such as <c>.*/</c> is about the final slash itself. With one added, every path would match it.</summary>
+    private static bool NamesPath(string pattern) =>
+        PatternText.LettersOf(pattern).Length > 0 && pattern.AsSpan().TrimEnd('$') is not [.., '.', '*' or '+', '/'];
+
+    private static bool MayHaveCapitals(ReadOnlySpan<char> text) => text.ContainsAnyInRange('A', 'Z') || !Ascii.IsValid(text);
+
+    /// <summary>If a pattern becomes too large that way, it is left out, so that the guard covers too much and not too little.</summary>
+    private static HttpMatcher IgnoringCase(HttpMatcher guard)
+    {
+        HttpMatcher matcher = With(static pattern => pattern.Length > 0 ? "(?i)" + pattern : pattern);
+        return matcher.IsValid ? matcher : With(static _ => string.Empty);
+
+        HttpMatcher With(Func<string, string> change)
+        {
+            HttpMatch match = guard.Conditions;
+            IEnumerable<HeaderMatch> headers = match.Header.Select(header =>
+                header is { Name: ":path", Invert: false } ? header with { IgnoreCase = true, Regex = change(header.Regex) } : header);
+            return new(match with { CaseInsensitive = true, PathRegex = change(match.PathRegex), Header = [.. headers] }, guard.Denies);
+        }
+    }
+
+    /// <returns>Null if the guard spells the method as the request does.</returns>
+    private string? FindOtherMethod(ReadOnlySpan<char> method)
+    {
+        if (!_testsMethod)
+        {
+            return null;
+        }
+
+        if (!_namesHead && method.Equals("HEAD", StringComparison.OrdinalIgnoreCase))
+        {
+            return "GET";
+        }
+
+        return method.ContainsAnyInRange('a', 'z') ? method.ToString().ToUpperInvariant() : null;
+    }
+
+    /// <summary>ASP.NET Core also ignores the case of letters outside ASCII, whose escapes differ.</summary>
+    private ReadOnlySpan<char> WithOwnEscapes(ReadOnlySpan<char> path)
+    {
+        if (_stemText is null || path.Length < _stem.Length || !path.Contains('%'))
+        {
+            return path;
+        }
+
+        string text = PathReadings.DecodeText(path[.._stem.Length].ToString());
+        return text.Equals(_stemText, StringComparison.OrdinalIgnoreCase) ? string.Concat(_stem, path[_stem.Length..]) : path;
+    }
+
+    /// <param name="found">It matches the guard if case is ignored.</param>
+    private Respelling? Respell<TRequest>(TRequest request, ReadOnlySpan<char> path, Respelling found, HttpMatcher? own)
+        where TRequest : IHttpRequestView, allows ref struct
+    {
+        string spelled = WithStem(found.Path);
+        if (!_exact.Matches(request, found.Method, spelled))
+        {
+            spelled = WithStem(found.Path.ToLowerInvariant());
+        }
+
+        found = found with { Path = spelled };
+        return own is not null && NamesSpelling(own, request, path, found) ? null : found;
+    }
+
+    private string WithStem(string path) =>
+        path.StartsWith(_stem, StringComparison.OrdinalIgnoreCase) ? string.Concat(_stem, path.AsSpan(_stem.Length)) : path;
+
+    /// <summary>
+    /// Whether a rule is meant for this spelling: it spells out as much of the path as the guard does, including all that differs, and
+    /// does not match the guard's spelling.
+    /// </summary>
+    private bool NamesSpelling<TRequest>(HttpMatcher rule, TRequest request, ReadOnlySpan<char> path, Respelling guarded)
+        where TRequest : IHttpRequestView, allows ref struct
+    {
+        string literal = LiteralOf(rule.Conditions);
+        if (literal.Length < _stem.Length || !path.StartsWith(literal, StringComparison.OrdinalIgnoreCase))
+        {
+            return false;
+        }
+
+        bool isWhole = literal.Length == path.Length;
+        if (!_exact.Matches(request, guarded.Method, guarded.Path))
+        {
+            // The guard's own spelling is unknown.
+            return isWhole;
+        }
+
+        bool hasSameRest = guarded.Path.Length == path.Length && path[literal.Length..].SequenceEqual(guarded.Path.AsSpan(literal.Length));
+        return (isWhole || hasSameRest) && !rule.Matches(request, guarded.Method, guarded.Path);
+    }
+}
