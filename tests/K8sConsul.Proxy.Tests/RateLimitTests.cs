@@ -33,6 +33,34 @@ public sealed class RateLimitTests : MeshTest
         Assert.Equal("200 429 429 429 200", await StatusesAsync("/report", "//report", "/report;a", "/%2Freport", "//other"));
     }
 
+    [Theory]
+    [InlineData("/Report")]
+    [InlineData("/report/")]
+    [InlineData("/a/..%2freport")]
+    [InlineData("/a/..;/Report")]
+    [InlineData("/a//..%2f..%2freport")]
+    public async Task Another_spelling_counts_against_the_route_and_against_its_own_limit(string path)
+    {
+        Sidecar db = await AddServiceAsync();
+        string limits = Limits("'RequestsPerSecond':2,'Routes':[{'PathExact':'/report','RequestsPerSecond':1}]");
+        Apply(Http, limits);
+        Assert.Equal("200 429 429 200 429", await StatusesAsync(path, path, "/report", "/", "/"));
+
+        db.Config["exact_guards"] = true;
+        Apply(Http, limits);
+        Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal("200 200 429 200", await StatusesAsync(path, path, path, "/report"));
+    }
+
+    [Fact]
+    public async Task No_spelling_gets_the_higher_limit_of_a_route()
+    {
+        await AddServiceAsync();
+        Apply(Http, Limits("'RequestsPerSecond':1,'Routes':[{'PathPrefix':'/fast','RequestsPerSecond':9}]"));
+
+        Assert.Equal("200 429 429 200", await StatusesAsync("/Fast", "/Fast", "/fast/..%2fother", "/fast"));
+    }
+
     [Fact]
     public async Task A_denied_request_takes_no_token()
     {

@@ -27,6 +27,7 @@ internal sealed partial class ConfigCompiler
             Tls = TlsPolicy.Of(_mesh.Tls?.Incoming, _warnings),
             HandshakeTimeout = ConfigValues.Timeout(_settings.HandshakeTimeout) ?? MeshTls.HandshakeTimeout,
             Timeouts = default,
+            ExactGuards = _settings.ExactGuards,
             ConnectionsMax = _settings.MaxInboundConnections,
             ForwardsClientCert = _mesh.Http?.SanitizeXForwardedClientCert != true,
         };

@@ -215,6 +215,7 @@ internal sealed partial class ConfigCompiler
                 ConfigValues.Timeout(_settings.LocalRequestTimeout), ConfigValues.Timeout(_settings.LocalIdleTimeout)),
             ConnectionsMax = _settings.MaxInboundConnections,
             HeaderKilobytesMax = headerKilobytes,
+            ExactGuards = _settings.ExactGuards,
             RateLimits = InboundRateLimits.Of(_proxy.DestinationServiceName, _feed.RateLimits, _protocol, _warnings),
             PermissivePort = _proxy is { MutualTlsMode: "permissive", Mode: "transparent" } ? _proxy.LocalServicePort : null,
             ForwardsClientCert = _mesh.Http?.SanitizeXForwardedClientCert != true,

@@ -94,6 +94,9 @@ internal sealed record PublicListenerConfig(EndPoint Address, Protocol Protocol,
 
     public InboundRateLimits? RateLimits { get; init; }
 
+    /// <inheritdoc cref="ProxySettings.ExactGuards"/>
+    public bool ExactGuards { get; init; }
+
     /// <summary>Connections that were redirected from this port pass without TLS and intentions.</summary>
     public int? PermissivePort { get; init; }
 

@@ -55,7 +55,7 @@ internal sealed partial class PublicHandler
         try
         {
             // 7. Apply the rate limit, after the intentions, so that a denied caller takes nothing from the others.
-            if (config.RateLimits?.For(exchange.View) is { } limit && !service.Rates.TryTake(limit))
+            if (config.RateLimits?.TryTake(exchange.View, service.Rates, config.ExactGuards) == false)
             {
                 return _rateLimited;
             }

@@ -194,7 +194,7 @@ internal sealed partial class PublicHandler(PublicListenerConfig config, IInboun
     private bool Allows(Caller caller, RequestView? request, VerifiedTokens? tokens = null)
     {
         SourceRules rules = caller.RulesAt(config);
-        IntentionDecision decision = request is null ? rules.Connection : rules.Decide(request.Value);
+        IntentionDecision decision = request is null ? rules.Connection : rules.Decide(request.Value, config.ExactGuards);
         if (tokens is not null)
         {
             decision = tokens.Resolve(decision);
