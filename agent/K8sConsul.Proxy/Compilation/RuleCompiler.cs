@@ -25,6 +25,9 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
     /// <summary>The rules come from config entries, whose header modifiers may have variables.</summary>
     public bool HasVariables { get; init; }
 
+    /// <inheritdoc cref="ProxySettings.ExactGuards"/>
+    public bool ExactGuards { get; init; }
+
     public ApiRule Compile(GatewayRule rule)
     {
         var matcher = new HttpMatcher(rule.Match with
@@ -43,7 +46,11 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
             action = _actions[key] = ActionOf(rule);
         }
 
-        return new ApiRule(rule.Route, matcher, action.Targets) { Policy = action.Policy };
+        return new ApiRule(rule.Route, matcher, action.Targets)
+        {
+            Policy = action.Policy,
+            Spellings = action.Policy is { Restricts: true } && !ExactGuards ? new SpellingMatcher(matcher) : null,
+        };
     }
 
     private static RateLimit? LimitOf(GatewayRule rule, GatewayRate? rate)
@@ -78,6 +85,7 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
             Rate = LimitOf(rule, rule.Limits?.Rate),
             BodyBytesMax = rule.Limits is { MaxRequestBytes: > 0 } limits ? limits.MaxRequestBytes : null,
             Jwt = rule.Jwt,
+            JwtProviders = [.. JwtReferences.Of([rule.Jwt])],
             Mirrors = [.. rule.Mirrors.Select(mirror => MirrorOf(rule, mirror)).OfType<ApiMirror>()],
         };
 

@@ -31,10 +31,13 @@ internal static class JwtStep
     }
 
     /// <summary>Enforces the requirement of a route, with the responses of RFC 6750 §3.1.</summary>
+    /// <param name="providers">Those that the filter names.</param>
+    /// <param name="keepsTokens">As in <see cref="VerifiedTokens.Forward"/>.</param>
     /// <returns>Null if the request may go on.</returns>
-    public static async ValueTask<LocalReply?> CheckAsync(Exchange exchange, JwtVerifiers verifiers, JwtFilter filter)
+    public static async ValueTask<LocalReply?> CheckAsync(
+        Exchange exchange, JwtVerifiers verifiers, JwtFilter filter, IEnumerable<string> providers, bool keepsTokens)
     {
-        if (await VerifyAsync(exchange, verifiers, JwtReferences.Of([filter])) is { } interruption)
+        if (await VerifyAsync(exchange, verifiers, providers) is { } interruption)
         {
             return interruption;
         }
@@ -42,7 +45,7 @@ internal static class JwtStep
         TokenVerdict verdict = exchange.Tokens!.Judge(filter);
         if (verdict.IsAccepted)
         {
-            exchange.Tokens.Forward(exchange.Request);
+            exchange.Tokens.Forward(exchange.Request, keepsTokens);
             return null;
         }
 

@@ -31,6 +31,8 @@ public abstract class GatewayTest(int outsiderBound = 1024) : MeshTest(outsiderB
 
     internal GatewayForwarding? Forwarding { get; set; }
 
+    internal bool ExactGuards { get; set; }
+
     internal List<GatewayAuthority> Authorities { get; } = [];
 
     private SnapshotComposer Composer => field ??= new(new ProxyFeed { Service = Registration }, Time);
@@ -55,6 +57,7 @@ public abstract class GatewayTest(int outsiderBound = 1024) : MeshTest(outsiderB
         JwtProviders = [.. JwtProviders],
         AccessLogs = AccessLogs,
         Forwarding = Forwarding,
+        ExactGuards = ExactGuards,
         Authorities = [.. Authorities],
     };
 

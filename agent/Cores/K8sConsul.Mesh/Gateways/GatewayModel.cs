@@ -32,6 +32,9 @@ public sealed partial record GatewayModel
 
     /// <summary>If enabled, it replaces the setting in <c>proxy-defaults</c>, which a gateway without an agent does not see.</summary>
     public AccessLogsConfig? AccessLogs { get; init; }
+
+    /// <summary>As in <see cref="ProxySettings.ExactGuards"/>. An older gateway skips the field, and matches that way anyway.</summary>
+    public bool ExactGuards { get; init; }
 }
 
 /// <summary>

@@ -9,41 +9,82 @@ internal sealed partial class ApiHandler
 {
     protected override bool Admits(Connection connection) => RuleOf(connection)?.Policy?.Admits(connection.Remote?.Address) ?? true;
 
-    /// <summary>The steps of a rule's policy, in their order.</summary>
-    private async ValueTask<LocalReply?> EnforceAsync(Exchange exchange, ApiRule rule, RulePolicy policy, ForwardedOrigin origin)
+    /// <summary>The steps of the policies that a request must pass, in their order.</summary>
+    /// <param name="guards">The rules that cover its spelling, and then its own <paramref name="rule"/> if that has a policy.</param>
+    private async ValueTask<LocalReply?> EnforceAsync(Exchange exchange, ApiRule rule, ApiRule[] guards, ForwardedOrigin origin)
     {
         // 1. Check the address, first, so that other clients learn nothing and use up no limit.
-        if (!policy.Admits(exchange.ClientAddress))
+        foreach (ApiRule guard in guards)
         {
-            return await RefuseAddress(exchange, rule);
+            if (!guard.Policy!.Admits(exchange.ClientAddress))
+            {
+                return await RefuseAddress(exchange, guard);
+            }
         }
 
-        // 2. Respond to a preflight request, before the token, which browsers do not send with one.
-        exchange.Cors = policy.Cors?.HeadersFor(exchange.Request);
-        if (policy.Cors is not null && CorsPolicy.IsPreflight(exchange.Request))
+        // 2. An invalid rule may have lost a restriction, so it refuses with its error.
+        if (Array.Find(guards, static guard => guard.Policy!.IsInvalid) is { } invalid)
         {
+            return await Dispatch(exchange, invalid, origin);
+        }
+
+        // 3. Respond to a preflight request, before the token, which browsers do not send with one.
+        if (CorsPolicy.IsPreflight(exchange.Request) && Array.FindLast(guards, static it => it.Policy!.Cors is not null) is { } asked)
+        {
+            exchange.Cors = asked.Policy!.Cors!.HeadersFor(exchange.Request);
             return await Reply(exchange, LocalReply.Preflight);
         }
 
-        // 3. Apply the limits, before the token, because verifying one is expensive.
-        if ((LimitRate(exchange, rule, policy) ?? LimitSize(exchange, rule, policy)) is { } excess)
+        exchange.Cors = rule.Policy?.Cors?.HeadersFor(exchange.Request);
+
+        // 4. Apply the limits, before the token, because verifying one is expensive.
+        for (int i = 0; i < guards.Length; i++)
         {
-            return await Refuse(exchange, rule, excess);
+            LocalReply? excess = SharesRates(guards[i], guards.AsSpan(0, i)) ? null : LimitRate(exchange, guards[i], guards[i].Policy!);
+            if ((excess ?? LimitSize(exchange, guards[i], guards[i].Policy!)) is { } reply)
+            {
+                return await Refuse(exchange, guards[i], reply);
+            }
         }
 
-        // 4. Verify the token.
-        if (policy.Jwt is { } required && await JwtStep.CheckAsync(exchange, Service.Jwt, required) is { } refusal)
+        // 5. Verify the tokens. Only the request's own rule removes one, because its backend may verify it too.
+        foreach (ApiRule guard in guards)
         {
-            return await RefuseToken(exchange, rule, refusal.Because($"route {rule.Route}: {refusal.Cause ?? refusal.Text}"));
+            bool keepsTokens = !ReferenceEquals(guard, rule);
+            if (guard.Policy is { Jwt: { } required } policy
+                && await JwtStep.CheckAsync(exchange, Service.Jwt, required, policy.JwtProviders, keepsTokens) is { } refusal)
+            {
+                return await RefuseToken(exchange, guard, refusal.Because($"route {guard.Route}: {refusal.Cause ?? refusal.Text}"));
+            }
         }
 
-        // 5. Copy the request, last, so that mirrors get only what a backend would.
-        using RequestCopies? copies = CopiesOf(exchange, rule, policy);
+        // 6. Copy the request, last, so that mirrors get only what a backend would.
+        using RequestCopies? copies = rule.Policy is null ? null : CopiesOf(exchange, rule, rule.Policy);
         copies?.Start();
         LocalReply? failure = await Dispatch(exchange, rule, origin);
 
         // An attempt takes a body that is broken off at its limit for one that the caller has abandoned.
-        return failure is not null && exchange.Body.IsTooLarge ? TooLarge(rule, policy) : failure;
+        if (failure is not null && exchange.Body.IsTooLarge)
+        {
+            ApiRule strictest = guards.MinBy(static guard => guard.Policy!.BodyBytesMax ?? long.MaxValue)!;
+            return TooLarge(strictest, strictest.Policy!);
+        }
+
+        return failure;
+    }
+
+    /// <summary>The matches of one route's rule can have several policies with the same buckets. A request counts once.</summary>
+    private static bool SharesRates(ApiRule guard, ReadOnlySpan<ApiRule> earlier)
+    {
+        foreach (ApiRule other in earlier)
+        {
+            if (other.Policy!.Rate == guard.Policy!.Rate && other.Policy.ClientRate == guard.Policy.ClientRate)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private ValueTask<LocalReply?> RefuseAddress(Exchange exchange, ApiRule rule)
@@ -89,7 +130,7 @@ internal sealed partial class ApiHandler
         MessageHead request = exchange.Request;
         if (policy.BodyBytesMax is { } limit && request is { HasBody: true, ContentLength: null })
         {
-            exchange.Body.Limit = limit;
+            exchange.Body.Limit = Math.Min(exchange.Body.Limit, limit);
         }
 
         return request.ContentLength > policy.BodyBytesMax ? TooLarge(rule, policy) : null;

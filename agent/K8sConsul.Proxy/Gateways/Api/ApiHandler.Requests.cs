@@ -43,18 +43,22 @@ internal sealed partial class ApiHandler
         exchange.DropPayloadHeaders(Service.Jwt);
 
         // 5. Choose the rule. Its backend must not take the request for one that another rule protects.
-        if (listener.Match(host, exchange.View) is not { } rule)
+        RequestView view = exchange.View;
+        if (listener.Match(host, view) is not { } rule)
         {
             return Reply(exchange, LocalReply.NoRoute.Because($"no rule of the listener {listener.Name} matches"));
         }
 
-        if (listener.FindEvaded(host, request, rule) is { } evaded)
+        string[] readings = listener.ReadingsOf(view.Path);
+        if (listener.FindEvaded(host, view, readings, rule) is { } evaded)
         {
             return Reply(exchange, LocalReply.BadTarget.Because($"a backend may read the path as one that route {evaded.Route} restricts"));
         }
 
-        // 6. Enforce its policy, before a filter changes the request, and before a redirect tells a client anything.
-        return rule.Policy is { } policy ? EnforceAsync(exchange, rule, policy, origin) : Dispatch(exchange, rule, origin);
+        // 6. Enforce the policies, before a filter changes the request, and before a redirect tells a client anything.
+        ApiRule[] covering = listener.FindCovering(host, view, readings, rule);
+        ApiRule[] guards = rule.Policy is null ? covering : [.. covering, rule];
+        return guards.Length > 0 ? EnforceAsync(exchange, rule, guards, origin) : Dispatch(exchange, rule, origin);
     }
 
     /// <summary>The last step: one of the rule's targets responds or gets the request.</summary>

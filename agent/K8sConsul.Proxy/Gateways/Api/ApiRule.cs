@@ -9,6 +9,9 @@ internal sealed record ApiRule(string Route, HttpMatcher Matcher, ApiTarget[] Ta
     /// <summary>Null for the usual rule, which has none.</summary>
     public RulePolicy? Policy { get; init; }
 
+    /// <summary>Null unless the rule is a guard that also covers other spellings.</summary>
+    public SpellingMatcher? Spellings { get; init; }
+
     public long TotalWeight { get; } = Targets.Sum(static target => (long)target.Weight);
 
     /// <summary>How many characters of the path a change of the prefix replaces.</summary>

@@ -20,6 +20,9 @@ internal sealed class RulePolicy
 
     public JwtFilter? Jwt { get; init; }
 
+    /// <summary>Those that <see cref="Jwt"/> names, each once.</summary>
+    public IReadOnlyList<string> JwtProviders { get; init; } = [];
+
     public ApiMirror[] Mirrors { get; init; } = [];
 
     /// <summary>The rule responds with an error, and the setting that could not be used may have been a restriction.</summary>

@@ -9,6 +9,7 @@ namespace K8sConsul.Proxy.Gateways.Api;
 internal sealed record VirtualListener(string Name, string Hostname, int Port, HostIndex<HostRules> Hosts)
 {
     private readonly bool _hasRestrictions = Hosts.Values.Any(static host => host.Rules.Any(static it => it.Policy?.Restricts == true));
+    private readonly bool _coversSpellings = Hosts.Values.Any(static host => host.Rules.Any(static it => it.Spellings is not null));
 
     /// <summary>As in <see cref="GatewayListener.Protocol"/>.</summary>
     public string Protocol { get; init; } = GatewayListener.Http;
@@ -32,14 +33,15 @@ internal sealed record VirtualListener(string Name, string Hostname, int Port, H
         return Hosts.Values is [{ Rules: [var rule, ..] }, ..] ? rule : null;
     }
 
+    /// <param name="assumed">As in <see cref="HostRules.Match"/>.</param>
     /// <returns>The first matching rule of the most specific host name that has one; null if there is none.</returns>
-    public ApiRule? Match<TRequest>(ReadOnlySpan<char> host, TRequest request)
+    public ApiRule? Match<TRequest>(ReadOnlySpan<char> host, TRequest request, ApiRule? assumed = null)
         where TRequest : IHttpRequestView
     {
         int position = 0;
         while (Hosts.FindNext(host, ref position) is { } rules)
         {
-            if (rules.Match(request) is { } rule)
+            if (rules.Match(request, assumed) is { } rule)
             {
                 return rule;
             }
@@ -48,24 +50,76 @@ internal sealed record VirtualListener(string Name, string Hostname, int Port, H
         return null;
     }
 
-    /// <summary>Finds a restricted rule that a request has missed only by the spelling of its path, such as <c>//admin</c>.</summary>
-    /// <param name="matched">The result of <see cref="Match"/>.</param>
-    public ApiRule? FindEvaded(ReadOnlySpan<char> host, MessageHead request, ApiRule matched)
-    {
-        if (!_hasRestrictions)
-        {
-            return null;
-        }
+    /// <summary>The <see cref="PathReadings"/> of a path, if a rule could refuse one of them.</summary>
+    public string[] ReadingsOf(ReadOnlySpan<char> path) => _hasRestrictions ? PathReadings.Of(path) : [];
 
-        var view = new RequestView(request);
-        foreach (string path in PathReadings.Of(view.Path))
+    /// <summary>Finds a restricted rule that a request has missed only by the reading of its path, such as <c>//admin</c>.</summary>
+    /// <param name="matched">The result of <see cref="Match"/>.</param>
+    public ApiRule? FindEvaded(ReadOnlySpan<char> host, RequestView request, string[] readings, ApiRule matched)
+    {
+        foreach (string path in readings)
         {
-            if (Match(host, new PathReadingView(view, path)) is { Policy.Restricts: true } other && other.Policy != matched.Policy)
+            if (Match(host, new PathReadingView(request, path)) is { Policy.Restricts: true } other && other.Policy != matched.Policy)
             {
                 return other;
             }
         }
 
         return null;
+    }
+
+    /// <summary>Finds the guards that a request has missed only by a spelling such as <c>/Admin</c>, and must pass too.</summary>
+    /// <param name="matched">The result of <see cref="Match"/>.</param>
+    /// <returns>Each has another policy.</returns>
+    public ApiRule[] FindCovering(ReadOnlySpan<char> host, RequestView request, string[] readings, ApiRule matched)
+    {
+        if (!_coversSpellings)
+        {
+            return [];
+        }
+
+        ApiRule[] covering = WithRespelled([], host, request, request.Path, matched);
+        foreach (string path in readings)
+        {
+            covering = WithRespelled(covering, host, request, path, matched);
+        }
+
+        // Only a gateway without normalization lets such a path come this far.
+        foreach (string path in PathReadings.Resolved(request.Path))
+        {
+            covering = With(covering, Match(host, new PathReadingView(request, path)), matched);
+            covering = WithRespelled(covering, host, request, path, matched);
+        }
+
+        return covering;
+    }
+
+    private static ApiRule[] With(ApiRule[] covering, ApiRule? rule, ApiRule matched)
+    {
+        if (rule?.Policy is not { Restricts: true } policy || policy == matched.Policy)
+        {
+            return covering;
+        }
+
+        return Array.Exists(covering, known => known.Policy == policy) ? covering : [.. covering, rule];
+    }
+
+    private ApiRule[] WithRespelled(
+        ApiRule[] covering, ReadOnlySpan<char> host, RequestView request, ReadOnlySpan<char> path, ApiRule matched)
+    {
+        List<(ApiRule Guard, Respelling Spelling)>? found = null;
+        int position = 0;
+        while (Hosts.FindNext(host, ref position) is { } rules)
+        {
+            rules.AddRespellings(ref found, request, path, matched);
+        }
+
+        for (int i = 0; i < found?.Count; i++)
+        {
+            (ApiRule guard, Respelling spelling) = found[i];
+            covering = With(covering, Match(host, new PathReadingView(request, spelling.Path, spelling.Method), guard), matched);
+        }
+
+        return covering;
     }
 }
