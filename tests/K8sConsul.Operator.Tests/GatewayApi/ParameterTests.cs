@@ -32,6 +32,18 @@ public sealed class ParameterTests
         Assert.Equal((true, true), (forwarding.ProxyProtocol, forwarding.GenerateRequestId));
     }
 
+    [Theory]
+    [InlineData("true", true, false)]
+    [InlineData("false", false, false)]
+    [InlineData("yes", false, true)]
+    public void An_annotation_makes_the_guards_exact(string value, bool isExact, bool isRefused)
+    {
+        Add("shop/own", "replicas: 1");
+        _scene.Gateway.Metadata.Annotations = new Dictionary<string, string> { ["k8sconsul.io/exact-guards"] = value };
+
+        Assert.Equal((isExact, isRefused), (_scene.Plan.Model.ExactGuards, _scene.Plan.Refusal is not null));
+    }
+
     [Fact]
     public void A_load_balancer_can_be_limited_to_some_clients()
     {

@@ -10,6 +10,9 @@ namespace K8sConsul.Operator.GatewayApi.Core;
 /// <summary>All that follows for one Gateway: its listeners, the outcomes of routes and policies, and the model for its pods.</summary>
 internal sealed class GatewayPlan
 {
+    /// <summary>It is no field of a GatewayParameters, because an operator of 2.2 refuses one with an unknown field.</summary>
+    private const string ExactGuardsAnnotation = "k8sconsul.io/exact-guards";
+
     private readonly BackendResolver _backends;
     private readonly AuthorityResolver _authorities;
 
@@ -112,6 +115,11 @@ internal sealed class GatewayPlan
             return new Objection("InvalidParameters", $"spec.infrastructure cannot set {reserved}, which would change what the pods are");
         }
 
+        if (Gateway.Metadata.Annotation(ExactGuardsAnnotation) is not (null or "true" or "false"))
+        {
+            return new Objection("InvalidParameters", $"the annotation {ExactGuardsAnnotation} must be true or false");
+        }
+
         // An IP address without a value asks for what every gateway gets.
         if (spec.Addresses.Any(address => address is not { Type: null or "IPAddress", Value: null or "" }))
         {
@@ -174,6 +182,7 @@ internal sealed class GatewayPlan
             Authorities = ByName(authorities, authority => authority.Name),
             JwtProviders = ByName(routes.SelectMany(route => route.Providers), provider => provider.Name),
             AccessLogs = Input.Settings.AccessLogs ? new AccessLogsConfig { Enabled = true } : null,
+            ExactGuards = Gateway.Metadata.Annotation(ExactGuardsAnnotation) == "true",
             Forwarding = Parameters is null ? LastValidForwarding() : ParameterResolver.ForwardingOf(Parameters),
         };
     }
