@@ -98,6 +98,10 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
         await ExpectAsync("intention check -explain -path /%61dmin ui api", 1, @"GET /admin\nReason: Permissions\[1].*\nRule: .*/admin");
         await ExpectAsync("intention check -path /admin -method POST -header X-Role:root ui api", 0, "^Allowed$");
         await ExpectAsync("intention check -explain -path /other ui api", 0, "no permission .* the default is allow");
+        await ExpectAsync("intention check -explain -path /Admin ui api", 1, @"Permissions\[1].*may take the request");
+        await ExpectAsync("config write -", 0, "written", """{"Kind":"proxy-defaults","Name":"global","Config":{"exact_guards":true}}""");
+        await ExpectAsync("intention check -path /Admin ui api", 0, "^Allowed$");
+        await ExpectAsync("config delete -kind proxy-defaults -name global", 0, "deleted");
         await ExpectAsync("intention check -explain -path /%zz ui api", 1, "status 400");
         await ExpectAsync("intention check -explain peer:west/ui api", 1, @"peer:west/ui => api \(deny\)");
         await ExpectAsync("intention check -header x ui api", 2, "Name: value");

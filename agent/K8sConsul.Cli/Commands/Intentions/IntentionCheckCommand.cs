@@ -92,7 +92,14 @@ internal sealed class IntentionCheckCommand : IntentionCommand
         }
 
         string method = _method.Value.ToUpperInvariant();
-        IntentionDecision decision = rules.Decide(new DescribedRequest(method, target, headers));
+        var request = new DescribedRequest(method, target, headers);
+        IntentionDecision decision = rules.Decide(request);
+        IntentionDecision exact = rules.Decide(request, exactGuards: true);
+        if (exact.Allowed != decision.Allowed && HasExactGuards(client))
+        {
+            decision = exact;
+        }
+
         IntentionPermission? rule = decision.Intention?.Permissions.ElementAtOrDefault(decision.PermissionIndex);
         Require(rule is not null || knowsDefault, $"{Failed}: no permission matches, and the server does not report its default");
         string[] lines = [$"Request: {method} {target.Value}", "Reason: " + decision.Reason];
@@ -103,6 +110,11 @@ internal sealed class IntentionCheckCommand : IntentionCommand
         client.Send(ConfigEntryApi.Get(ConfigEntryKinds.Mesh, MeshEntry.EntryName, Http.Query)).Value is { } json
             ? MeshTree.Decode<MeshEntry>(MeshJson.ToTree(json))
             : null);
+
+    /// <summary>Only the central setting is read. The registration of a proxy can have another.</summary>
+    private bool HasExactGuards(ConsulClient client) => Attempt(Failed, () =>
+        client.Send(ConfigEntryApi.Get(ConfigEntryKinds.ProxyDefaults, ProxyDefaultsEntry.EntryName, Http.Query)).Value is { } json
+        && ProxySettings.Read(MeshTree.Decode<ProxyDefaultsEntry>(MeshJson.ToTree(json)).Config, ServiceKinds.Sidecar, []).ExactGuards);
 
     private int Report(bool allowed, params string[] explanation)
     {
