@@ -19,7 +19,7 @@ public sealed class CoveredSpellingTests
     [InlineData("deny ~/café", "/CAFÉ /cafÉ/", "deny")]
     [InlineData("deny ~/admin/.*", "/admin /Admin/x", "deny")]
     [InlineData("deny ~/[a-z]{2}/v[0-9]/userList", "/en/v1/userlist /EN/V1/USERLIST/", "deny")]
-    [InlineData("deny GET =/report", "HEAD:/report head:/Report/", "deny")]
+    [InlineData("deny GET =/report", "HEAD:/report HEAD:/Report/", "deny")]
     [InlineData("deny /admin,allow /", "/Admin", "deny")]
     [InlineData("deny /admin,allow ~.*", "/Admin", "deny")]
     [InlineData("deny /admin,allow ~/[A-Z].*", "/Admin", "deny")]

@@ -18,7 +18,7 @@ public sealed class CoveringGuardTests : GatewayTest
     [InlineData("'PathExact':'/admin/'", "GET /admin", "GET /admin/x")]
     [InlineData("'PathPrefix':'/café'", "GET /CAF%C3%89/x", "GET /CAF%C3%89s")]
     [InlineData("'PathRegex':'/v[0-9]/userList'", "GET /v1/userlist,GET /V1/userList/", "GET /v1/users")]
-    [InlineData("'PathPrefix':'/admin','Methods':['GET']", "HEAD /admin,get /admin", "POST /Admin")]
+    [InlineData("'PathPrefix':'/admin','Methods':['GET']", "HEAD /admin,head /Admin", "POST /Admin")]
     public async Task A_guard_covers_other_spellings_unless_guards_are_exact(string match, string covered, string others)
     {
         await AddBackendAsync("a");

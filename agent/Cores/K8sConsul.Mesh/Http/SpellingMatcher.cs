@@ -3,7 +3,7 @@ using System.Text;
 namespace K8sConsul.Mesh;
 
 /// <summary>
-/// Finds the requests that miss a guard only by the case of their path or method, by a final slash, or by <c>HEAD</c> for <c>GET</c>.
+/// Finds the requests that miss a guard only by the case of their path, by a final slash, or by <c>HEAD</c> for <c>GET</c>.
 /// Express ignores these differences, and ASP.NET Core the first two. Thread-safe. A usual request causes no allocation.
 /// </summary>
 /// <remarks>
@@ -31,14 +31,15 @@ public sealed class SpellingMatcher
 
     /// <summary>Whether a path may miss the guard because it has no final slash.</summary>
     private readonly bool _mayNeedSlash;
-    private readonly bool _testsMethod;
-    private readonly bool _namesHead;
+
+    /// <summary>Whether the guard lists methods, and <c>HEAD</c> is not among them.</summary>
+    private readonly bool _omitsHead;
 
     public SpellingMatcher(HttpMatcher guard)
     {
         HttpMatch match = guard.Conditions;
         HeaderMatch[] paths = [.. HeadersOf(match, ":path")];
-        HeaderMatch[] methods = [.. HeadersOf(match, ":method")];
+        string[] methods = [.. match.Methods, .. HeadersOf(match, ":method").Select(static header => header.Exact + header.Regex)];
         string[] patterns = [match.PathRegex, .. paths.Select(static header => header.Regex)];
         string literal = LiteralOf(match);
         _exact = guard;
@@ -50,9 +51,7 @@ public sealed class SpellingMatcher
             || patterns.Any(static pattern => MayHaveCapitals(PatternText.LettersOf(pattern)))
             || paths.Any(static header => MayHaveCapitals(header.Suffix + header.Contains));
         _mayNeedSlash = (_stem.Length > 0 && literal.EndsWith('/') && patterns.All(string.IsNullOrEmpty)) || patterns.Any(NamesPath);
-        _testsMethod = match.Methods.Count > 0 || methods.Length > 0;
-        _namesHead = match.Methods.Contains("HEAD", StringComparer.Ordinal)
-            || methods.Any(static header => (header.Exact + header.Regex).Contains("HEAD", StringComparison.Ordinal));
+        _omitsHead = methods.Length > 0 && !methods.Any(static method => method.Contains("HEAD", StringComparison.Ordinal));
     }
 
     /// <param name="path">The request's own, or one of its <see cref="PathReadings"/>.</param>
@@ -66,11 +65,11 @@ public sealed class SpellingMatcher
             return null;
         }
 
-        string? otherMethod = FindOtherMethod(request.Method);
-        ReadOnlySpan<char> method = otherMethod is null ? request.Method : otherMethod;
+        bool triesGet = _omitsHead && request.Method is "HEAD";
+        ReadOnlySpan<char> method = triesGet ? "GET" : request.Method;
         HttpMatcher matcher = _hasCapitals || MayHaveCapitals(path) ? _anyCase : _exact;
         scoped ReadOnlySpan<char> found = WithOwnEscapes(path);
-        if ((matcher == _exact && otherMethod is null) || !matcher.Matches(request, method, found))
+        if ((matcher == _exact && !triesGet) || !matcher.Matches(request, method, found))
         {
             if (found is [_, .., '/'])
             {
@@ -128,22 +127,6 @@ public sealed class SpellingMatcher
                 header is { Name: ":path", Invert: false } ? header with { IgnoreCase = true, Regex = change(header.Regex) } : header);
             return new(match with { CaseInsensitive = true, PathRegex = change(match.PathRegex), Header = [.. headers] }, guard.Denies);
         }
-    }
-
-    /// <returns>Null if the guard spells the method as the request does.</returns>
-    private string? FindOtherMethod(ReadOnlySpan<char> method)
-    {
-        if (!_testsMethod)
-        {
-            return null;
-        }
-
-        if (!_namesHead && method.Equals("HEAD", StringComparison.OrdinalIgnoreCase))
-        {
-            return "GET";
-        }
-
-        return method.ContainsAnyInRange('a', 'z') ? method.ToString().ToUpperInvariant() : null;
     }
 
     /// <summary>ASP.NET Core also ignores the case of letters outside ASCII, whose escapes differ.</summary>
