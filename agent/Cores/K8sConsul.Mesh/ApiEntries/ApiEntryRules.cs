@@ -136,7 +136,7 @@ internal static class ApiEntryRules
             "RetryFilter and TimeoutFilter belong to the Filters of the rule, and not to those of a service")
         ?? When(
             service.Filters is not { RequestRedirect: null, RequestMirrors.Count: 0, Cors: null, AllowedAddresses: null, Limits: null }
-                || service.Filters.Jwt.Providers.Count > 0,
+                || service.Filters.Jwt is { Providers.Count: > 0 },
             "RequestRedirect, RequestMirrors, CORS, AllowedAddresses, JWT and Limits belong to the Filters of the rule")
         ?? Filters(service.Filters, service.ResponseFilters);
 

@@ -34,6 +34,19 @@ public sealed partial record HttpRouteSpec
 
     [MeshField(Always = true)]
     public IReadOnlyList<string> Hostnames { get; init; } = [];
+
+    /// <summary>Every release accepts a JWT block without providers and ignores it, so it needs no format version.</summary>
+    internal HttpRouteSpec WithoutEmptyJwt() => this with
+    {
+        Rules =
+        [
+            .. Rules.Select(static rule => rule with
+            {
+                Filters = rule.Filters.WithoutEmptyJwt(),
+                Services = [.. rule.Services.Select(static service => service with { Filters = service.Filters.WithoutEmptyJwt() })],
+            }),
+        ],
+    };
 }
 
 [MeshRecord]
@@ -130,13 +143,15 @@ public sealed partial record RouteFilters
     [Since(FormatVersion.Release22)]
     public IReadOnlyList<string>? AllowedAddresses { get; init; }
 
-    /// <summary>Without providers, requests need no token.</summary>
+    /// <summary>Without providers, requests need no token. Such a block is stored, so that its author can be warned.</summary>
     [MeshField("JWT")]
     [Since(FormatVersion.Release22)]
-    public JwtFilter Jwt { get; init; } = new();
+    public JwtFilter? Jwt { get; init; }
 
     [Since(FormatVersion.Release22, IsInformational = true)]
     public GatewayLimits? Limits { get; init; }
+
+    internal RouteFilters WithoutEmptyJwt() => Jwt is { Providers.Count: 0 } ? this with { Jwt = null } : this;
 }
 
 [MeshRecord]

@@ -31,7 +31,7 @@ internal static class RouteTranslation
         Cors = filters.Cors,
         Mirrors = [.. filters.RequestMirrors.Select(MirrorOf)],
         AllowedAddresses = filters.AllowedAddresses,
-        Jwt = filters.Jwt.Providers.Count > 0 ? filters.Jwt : null,
+        Jwt = filters.WithoutEmptyJwt().Jwt,
         Limits = filters.Limits,
     };
 

@@ -40,7 +40,10 @@ public static class ConfigEntryKinds
         Typed<MeshEntry>(Mesh, read: null, AclScope.Mesh, MeshRules.Validate),
         Typed<ExportedServicesEntry>(ExportedServices, AclScope.Mesh, AclScope.Mesh, ExportRules.Validate, ExportRules.Normalize),
         Interpreted<ApiGatewaySpec>(ApiGateway, AclScope.Service, ApiEntryRules.Validate),
-        Interpreted<HttpRouteSpec>(HttpRoute, AclScope.Mesh, ApiEntryRules.Validate),
+        Interpreted<HttpRouteSpec>(HttpRoute, AclScope.Mesh, ApiEntryRules.Validate) with
+        {
+            ReadSpec = static entry => entry.ReadLeniently<HttpRouteSpec>().WithoutEmptyJwt(),
+        },
         Interpreted<TcpRouteSpec>(TcpRoute, AclScope.Mesh, ApiEntryRules.Validate),
         Interpreted<FileCertificateSpec>(FileSystemCertificate, AclScope.Mesh, ApiEntryRules.Validate),
         Interpreted<JwtProviderSpec>(JwtProvider, AclScope.Mesh, JwtProviderRules.Validate) with
