@@ -1,3 +1,4 @@
+using K8sConsul.Mesh.Reviews;
 using static K8sConsul.Go.GoText;
 
 namespace K8sConsul.Mesh.ApiEntries;
@@ -5,12 +6,15 @@ namespace K8sConsul.Mesh.ApiEntries;
 /// <summary>The <c>Status</c> of gateways and routes. It is derived at each read, so it is never stale and never stored.</summary>
 public static class ApiEntryStatus
 {
+    private const int WarningsMax = 16;
+
+    /// <param name="review">Of the same entries. A caller that reads many routes passes one for all.</param>
     /// <returns>Entries of other kinds as they are.</returns>
-    public static ConfigEntry WithStatus(this ConfigEntry entry, IConfigEntries entries) => entry switch
+    public static ConfigEntry WithStatus(this ConfigEntry entry, IConfigEntries entries, ConfigReview? review = null) => entry switch
     {
         OpaqueEntry { Kind: ConfigEntryKinds.ApiGateway } gateway => gateway.WithConditions(OfGateway(gateway, entries)),
         OpaqueEntry { Kind: ConfigEntryKinds.HttpRoute or ConfigEntryKinds.TcpRoute } route =>
-            route.WithConditions(OfRoute(RouteEntry.Read(route), entries)),
+            route.WithConditions(OfRoute(RouteEntry.Read(route), entries, review ?? new ConfigReview(entries))),
         _ => entry,
     };
 
@@ -27,7 +31,7 @@ public static class ApiEntryStatus
         }
     }
 
-    private static IEnumerable<EntryCondition> OfRoute(RouteEntry route, IConfigEntries entries)
+    private static IEnumerable<EntryCondition> OfRoute(RouteEntry route, IConfigEntries entries, ConfigReview review)
     {
         if (route.Error is { } error)
         {
@@ -52,9 +56,14 @@ public static class ApiEntryStatus
         {
             yield return Bound(route, parent, ApiGatewayEntries.Find(parent.Name, entries)) with { Resource = parent };
         }
+
+        foreach (RuleWarning warning in review.OfRules(route).Take(WarningsMax))
+        {
+            yield return Met(RuleWarning.Condition, warning.Text);
+        }
     }
 
-    private static EntryCondition Bound(RouteEntry route, EntryReference parent, ApiGatewayEntries? gateway)
+    internal static EntryCondition Bound(RouteEntry route, EntryReference parent, ApiGatewayEntries? gateway)
     {
         if (gateway is null)
         {

@@ -155,7 +155,7 @@ public sealed class HttpMatcher
         return _methods.Length == 0;
     }
 
-    private bool MatchesPath(ReadOnlySpan<char> path) =>
+    internal bool MatchesPath(ReadOnlySpan<char> path) =>
         (_match.PathExact.Length == 0 || (path.Length == _match.PathExact.Length && StartsWith(path, _match.PathExact)))
         && StartsWith(path, _match.PathPrefix)
         && _pathRegex.Matches(path);

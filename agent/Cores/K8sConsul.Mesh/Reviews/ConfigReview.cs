@@ -1,0 +1,121 @@
+using System.Runtime.CompilerServices;
+using K8sConsul.Mesh.ApiEntries;
+using static K8sConsul.Go.GoText;
+using static K8sConsul.Mesh.Reviews.EntryReview;
+
+namespace K8sConsul.Mesh.Reviews;
+
+/// <summary>The warnings about the config entries of one state. An instance serves one request.</summary>
+public sealed class ConfigReview(IConfigEntries entries)
+{
+    /// <summary>By the entry of a gateway: its last review, which holds for as long as it has the same routes.</summary>
+    private static readonly ConditionalWeakTable<OpaqueEntry, Reviewed> _reviewed = [];
+
+    /// <summary>The place of each of a route's <see cref="RouteEntry.Rules"/>.</summary>
+    private static readonly ConditionalWeakTable<RouteEntry, RulePlace[]> _places = [];
+
+    private readonly Dictionary<string, Reviewed?> _gateways = new(StringComparer.Ordinal);
+
+    /// <summary>All warnings about an entry, also those for which a route has a condition of its own.</summary>
+    public IEnumerable<RuleWarning> About(ConfigEntry entry) =>
+        AsRoute(entry) is { } route ? OfReferences(route).Concat(OfRules(route)) : Of(entry);
+
+    /// <summary>The warnings about an entry that has just been written or deleted, and those that it causes in other entries.</summary>
+    public IEnumerable<RuleWarning> AfterChange(string kind, string name)
+    {
+        ConfigEntry? entry = entries.Find(kind, name);
+        IEnumerable<RuleWarning> others = kind switch
+        {
+            ConfigEntryKinds.ApiGateway => RouteEntry.Of(name, entries).SelectMany(OfReferences),
+            ConfigEntryKinds.JwtProvider when entry is null =>
+                entries.OfKind(ConfigEntryKinds.HttpRoute).Select(AsRoute).OfType<RouteEntry>().SelectMany(OfProviders),
+            _ when AsRoute(entry) is { } route => GatewaysOf(route).SelectMany(static it => it.ByOwner).SelectMany(static same => same),
+            _ => [],
+        };
+        string owner = OwnerOf(kind, name);
+        return (entry is null ? [] : About(entry)).Concat(others.Where(warning => warning.Cause == owner)).Distinct();
+    }
+
+    internal IEnumerable<RuleWarning> OfRules(RouteEntry route)
+    {
+        RulePlace place = PlaceOf(route.Entry);
+        IEnumerable<RuleWarning> unbound = route.Parents.Count == 0 ? [new(place, "is not bound", "it has no Parents")] : [];
+        return unbound.Concat(Of(route.Entry)).Concat(GatewaysOf(route).SelectMany(gateway => gateway.ByOwner[place.Owner])).Distinct();
+    }
+
+    private static RouteEntry? AsRoute(ConfigEntry? entry) =>
+        entry is OpaqueEntry { Kind: ConfigEntryKinds.HttpRoute or ConfigEntryKinds.TcpRoute } route ? RouteEntry.Read(route) : null;
+
+    private static RulePlace[] PlacesOf(RouteEntry route) =>
+    [
+        .. from rule in route.Entry.ReadLeniently<HttpRouteSpec>().Rules.Index()
+           let place = PlaceOf(route.Entry, $"Rules[{rule.Index}]") with { HasSeveralMatches = rule.Item.Matches.Count > 1 }
+           from copy in Enumerable.Repeat(place, Math.Max(rule.Item.Matches.Count, 1))
+           select copy,
+    ];
+
+    private static Reviewed Review(ApiGatewayEntries gateway)
+    {
+        if (_reviewed.TryGetValue(gateway.Entry, out Reviewed? known) && known.Routes.SequenceEqual(gateway.Routes))
+        {
+            return known;
+        }
+
+        var places = new Dictionary<HttpMatch, RulePlace>(ReferenceEqualityComparer.Instance);
+        foreach (RouteEntry route in gateway.Routes.Where(static route => route.Protocol == GatewayListener.Http))
+        {
+            foreach ((GatewayRule rule, RulePlace place) in route.Rules.Zip(_places.GetValue(route, PlacesOf)))
+            {
+                places[rule.Match] = place;
+            }
+        }
+
+        RuleWarning[] warnings = GatewayReview.Of(gateway.ToModel(warnings: []), places);
+        var reviewed = new Reviewed(gateway.Routes, warnings.ToLookup(static warning => warning.Place.Owner, StringComparer.Ordinal));
+        _reviewed.AddOrUpdate(gateway.Entry, reviewed);
+        return reviewed;
+    }
+
+    private IEnumerable<RuleWarning> OfReferences(RouteEntry route)
+    {
+        RulePlace place = PlaceOf(route.Entry);
+        IEnumerable<RuleWarning> invalid = route.Error is { } error ? [new(place, "is not served", error)] : [];
+        IEnumerable<RuleWarning> unbound =
+            from parent in route.Parents
+            let bound = ApiEntryStatus.Bound(route, parent, ApiGatewayEntries.Find(parent.Name, entries))
+            where bound.Status != "True"
+            select new RuleWarning(place, $"is not bound to {Quote(parent.Name)}", bound.Message)
+            {
+                Cause = OwnerOf(ConfigEntryKinds.ApiGateway, parent.Name),
+            };
+        return invalid.Concat(unbound).Concat(OfProviders(route));
+    }
+
+    private IEnumerable<RuleWarning> OfProviders(RouteEntry route) =>
+        from name in JwtReferences.Of(route.Rules.Select(static rule => rule.Jwt))
+        where JwtProvider.Find(name, entries) is null
+        select new RuleWarning(PlaceOf(route.Entry), "cannot verify tokens", $"there is no valid jwt-provider entry {Quote(name)}")
+        {
+            Cause = OwnerOf(ConfigEntryKinds.JwtProvider, name),
+        };
+
+    private IEnumerable<Reviewed> GatewaysOf(RouteEntry route) => route.Parents
+        .Where(_ => route.Protocol == GatewayListener.Http)
+        .Select(static parent => parent.Name)
+        .Distinct(StringComparer.Ordinal)
+        .Select(GatewayOf)
+        .OfType<Reviewed>();
+
+    private Reviewed? GatewayOf(string name)
+    {
+        if (!_gateways.TryGetValue(name, out Reviewed? reviewed))
+        {
+            reviewed = ApiGatewayEntries.Find(name, entries) is { } gateway ? Review(gateway) : null;
+            _gateways.Add(name, reviewed);
+        }
+
+        return reviewed;
+    }
+
+    private sealed record Reviewed(IReadOnlyList<RouteEntry> Routes, ILookup<string, RuleWarning> ByOwner);
+}

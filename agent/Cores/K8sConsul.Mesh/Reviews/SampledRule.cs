@@ -1,0 +1,51 @@
+using K8sConsul.Mesh.Rules;
+
+namespace K8sConsul.Mesh.Reviews;
+
+/// <summary>One match of a rule or a permission during a review. Its regular expressions are compiled only if they are needed.</summary>
+internal sealed class SampledRule(RulePlace place, HttpMatch match, RuleGuards guards, ReviewBudget budget)
+{
+    private HttpMatcher? _matcher;
+
+    public RulePlace Place => place;
+
+    public HttpMatch Match => match;
+
+    public RuleGuards Guards => guards;
+
+    /// <summary>As at an API gateway: the prefix <c>/a</c> does not match <c>/ab</c>. It then has no final slash.</summary>
+    public bool MatchesWholeSegments { get; init; }
+
+    /// <summary>The text with which all its paths begin, apart from case.</summary>
+    public string Beginning => field ??= RequestTarget.EscapeText(match.PathExact.Or(match.PathPrefix).Or(BeginningOf(match.PathRegex)));
+
+    public string[] Paths => field ??= SampleRequests.PathsOf(match);
+
+    /// <returns>Empty if the pattern's matches have no beginning in common.</returns>
+    public static string BeginningOf(string regex) =>
+        regex.Length == 0 || new PatternSample(regex, variant: 0).HasAlternatives ? string.Empty : PatternText.BeginningOf(regex);
+
+    public bool Matches(DescribedRequest request) =>
+        budget.TrySpend(match.Header.Count + match.QueryParam.Count) && MatchesPath(request.Path) && _matcher!.Matches(request);
+
+    public bool MatchesPath(ReadOnlySpan<char> path)
+    {
+        if (!budget.TrySpend(1, path.Length) || (_matcher is null && !budget.TryCompile(HttpRules.RegexesIn(match))))
+        {
+            return false;
+        }
+
+        _matcher ??= new HttpMatcher(match, guards.Denies);
+        if (!_matcher.IsValid || !_matcher.MatchesPath(path))
+        {
+            return false;
+        }
+
+        int length = _matcher.Conditions.PathPrefix.Length;
+        return !MatchesWholeSegments || length == path.Length || path[length] == '/';
+    }
+
+    /// <summary>A rule that stays within the paths of a guard is an exception that its author has meant.</summary>
+    public bool IsWiderThan(SampledRule guard) =>
+        match.PathExact.Length == 0 && Array.Exists(Paths, path => !guard.MatchesPath(path) && MatchesPath(path));
+}
