@@ -4,6 +4,7 @@ using K8sConsul.Filter;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Mesh.ApiEntries;
+using K8sConsul.Mesh.Reviews;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
@@ -58,7 +59,8 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
 
         await log.RequireReadersAsync(ConfigEntryKinds.WrittenSince(entry), cancellationToken).ConfigureAwait(false);
         var change = new ConfigEntryChange(entry is ServiceIntentionsEntry intentions ? intentions.WithoutLegacyIds() : entry);
-        return ApiResponse.Json(request, await writer.WriteAsync(change, CasOf(request), cancellationToken).ConfigureAwait(false));
+        bool isWritten = await writer.WriteAsync(change, CasOf(request), cancellationToken).ConfigureAwait(false);
+        return ApiResponse.Json(request, isWritten).WithWarnings(isWritten ? WarningsAfterChange(entry) : []);
     }
 
     public ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -106,9 +108,10 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
         ulong? cas = CasOf(request);
         bool exists = reader.Current.ConfigEntry(entry.Kind, entry.Name).Entry is not null;
         bool isDeleted = cas != 0 && await writer.WriteAsync(new(entry, IsDeletion: true), cas, cancellationToken).ConfigureAwait(false);
+        IEnumerable<string> warnings = exists && isDeleted ? WarningsAfterChange(entry) : [];
         if (cas is not null)
         {
-            return ApiResponse.Json(request, isDeleted);
+            return ApiResponse.Json(request, isDeleted).WithWarnings(warnings);
         }
 
         ApiResponse response = ApiResponse.Json(request, static json =>
@@ -116,8 +119,12 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
             json.BeginObject();
             json.EndObject();
         });
-        return response.WithWarnings(exists ? null : ResponseWarnings.NothingDeleted("config entry", $"{kind}/{name}"));
+        return response.WithWarnings(exists ? warnings : [ResponseWarnings.NothingDeleted("config entry", $"{kind}/{name}")]);
     }
+
+    /// <remarks>Only gateways, routes and providers cause warnings in other entries, and their writers may read all routes.</remarks>
+    private IEnumerable<string> WarningsAfterChange(ConfigEntry entry) =>
+        MeshResponses.TextsOf(new ConfigReview(reader.Current.ConfigEntryView()).AfterChange(entry.Kind, entry.Name));
 
     private ValueTask<ApiResponse> ListAsync(ApiRequest request, string kind, CancellationToken cancellationToken)
     {
@@ -149,7 +156,8 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
     {
         (ulong index, RadixRange<ConfigEntry> stored) = state.ConfigEntries(kind, watches);
         IConfigEntries entries = state.ConfigEntryView(watches);
-        ConfigEntry[] shown = [.. stored.Select(entry => entry.WithStatus(entries))];
+        var review = new ConfigReview(entries);
+        ConfigEntry[] shown = [.. stored.Select(entry => entry.WithStatus(entries, review))];
         bool hasStatus = !shown.SequenceEqual<ConfigEntry>(stored, ReferenceEqualityComparer.Instance);
         return (hasStatus ? Math.Max(index, state.ConfigEntriesIndex) : index, shown);
     }

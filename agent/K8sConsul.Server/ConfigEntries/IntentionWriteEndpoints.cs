@@ -1,5 +1,6 @@
 using K8sConsul.Api;
 using K8sConsul.Mesh;
+using K8sConsul.Mesh.Reviews;
 
 namespace K8sConsul.Server.ConfigEntries;
 
@@ -17,7 +18,7 @@ internal sealed class IntentionWriteEndpoints(ConfigEntryWriter writer, TimeProv
         DateTimeOffset now = time.GetUtcNow();
         Intention intention = Validate(body with { Id = Uuid.Create(), CreatedAt = now, UpdatedAt = now });
         await EditAsync(request, edits => edits.Add(intention), cancellationToken).ConfigureAwait(false);
-        return IdResponse(request, intention.Id);
+        return IdResponse(request, intention.Id).WithWarnings(WarningsOf(intention));
     }
 
     public async ValueTask<ApiResponse> UpdateAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -31,7 +32,7 @@ internal sealed class IntentionWriteEndpoints(ConfigEntryWriter writer, TimeProv
                 edits.Add(intention with { Id = former.Id, CreatedAt = former.CreatedAt });
             },
             cancellationToken).ConfigureAwait(false);
-        return IdResponse(request, intention.Id);
+        return IdResponse(request, intention.Id).WithWarnings(WarningsOf(intention));
     }
 
     public async ValueTask<ApiResponse> DeleteAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -55,7 +56,7 @@ internal sealed class IntentionWriteEndpoints(ConfigEntryWriter writer, TimeProv
             UpdatedAt = null,
         });
         await EditAsync(request, edits => edits.Upsert(intention), cancellationToken).ConfigureAwait(false);
-        return ApiResponse.Json(request, value: true);
+        return ApiResponse.Json(request, value: true).WithWarnings(WarningsOf(intention));
     }
 
     public async ValueTask<ApiResponse> DeleteExactAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -73,6 +74,9 @@ internal sealed class IntentionWriteEndpoints(ConfigEntryWriter writer, TimeProv
             return edits.Changes;
         },
         cancellationToken);
+
+    private static IEnumerable<string> WarningsOf(Intention intention) => MeshResponses.TextsOf(
+        EntryReview.Of(new ServiceIntentionsEntry { Name = intention.DestinationName, Sources = [intention.ToSource()] }));
 
     private static Intention Parse(ApiRequest request)
     {

@@ -1,12 +1,19 @@
 using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
+using K8sConsul.Mesh.Reviews;
 
 namespace K8sConsul.Server.ConfigEntries;
 
 /// <summary>Writes the mesh's records with Go's escapes and indentation, like all other responses.</summary>
 internal static class MeshResponses
 {
+    /// <summary>More would not fit into the header.</summary>
+    private const int WarningsMax = 32;
+
+    public static IEnumerable<string> TextsOf(IEnumerable<RuleWarning> warnings) =>
+        warnings.Take(WarningsMax).Select(static warning => warning.ToString());
+
     /// <param name="value">A record, or a list or map of records.</param>
     public static ApiResponse Of(ApiRequest request, object value) =>
         ApiResponse.Json(request, json => Write(json, MeshTree.Encode(value)));
