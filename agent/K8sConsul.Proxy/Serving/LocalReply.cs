@@ -44,7 +44,7 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, Proxy
         new(429, 8, "too many requests", ProxyError.RequestError, ResponseFlag.RateLimited)
         {
             CauseCode = "rate_limited",
-            CountsAs = CallOutcome.Denied,
+            CountsAs = CallOutcome.Limited,
         };
     public static readonly LocalReply HeadersTooLarge =
         new(431, 8, "request headers too large", ProxyError.RequestError, ResponseFlag.CallerProtocolError);

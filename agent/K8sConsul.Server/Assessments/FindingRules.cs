@@ -96,9 +96,14 @@ public static class FindingRules
         {
             FindingCase found = CaseOf(node, part) with { Subject = row.Key.Source, Succeeded = row.Succeeded };
             var sighting = new Sighting(FindingNames.DeniedCalls, AreaOf(part, kind: null), Degrades: false, found, row.Key.Source);
-            if (row.Denied > 0)
+            if (row.Denied > row.Limited)
             {
-                yield return sighting with { Case = found with { Failed = row.Denied } };
+                yield return sighting with { Case = found with { Failed = row.Denied - row.Limited } };
+            }
+
+            if (row.Limited > 0)
+            {
+                yield return sighting with { Name = FindingNames.LimitedCalls, Case = found with { Failed = row.Limited } };
             }
 
             if (row.ApplicationErrors > 0)

@@ -34,6 +34,12 @@ internal static class FindingTexts
             (FindingNames.DeniedCalls, _) => (
                 "Calls to a service were denied.",
                 "If that is not intended, run \"consul intention check\" with the caller and the service."),
+            (FindingNames.LimitedCalls, _) => (
+                "Calls to a service exceeded its rate limit.",
+                "If that is not intended, raise the RateLimits in its service-defaults, or add instances."),
+            (FindingNames.RuleWarning, _) => (
+                "A rule does not take effect as it is written.",
+                "Correct the config entry. Writing it again with \"consul config write\" shows its other warnings."),
             (FindingNames.ApplicationErrors, _) => (
                 "An application responded with errors or not in time, or its proxy could not reach it.",
                 "Read the logs of the application and its proxy."),

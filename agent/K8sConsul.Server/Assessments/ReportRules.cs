@@ -65,6 +65,7 @@ public static class ReportRules
             key.Inbound, Name(key.Source), Name(key.Destination), Name(key.Route), Name(key.Target), Name(key.Subset));
         return new TrafficRow(cleaned, Count(row.Succeeded), Count(row.ApplicationErrors), Count(row.Denied), Count(row.Failed))
         {
+            Limited = Math.Min(Count(row.Limited), Count(row.Denied)),
             Seconds = Math.Max(1, Seconds(row.Seconds)),
             Latency = Array.ConvertAll(row.Latency[..Math.Min(row.Latency.Length, LatencyBuckets.Count)], Count),
         };

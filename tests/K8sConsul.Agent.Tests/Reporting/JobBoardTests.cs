@@ -107,9 +107,10 @@ public sealed class JobBoardTests
         calls.Count(CallOutcome.Succeeded, TimeSpan.FromMilliseconds(1));
         calls.Count(CallOutcome.ApplicationError, TimeSpan.FromMilliseconds(3));
         calls.Count(CallOutcome.Denied, duration: null);
+        calls.Count(CallOutcome.Limited, duration: null);
         TrafficRow row = Assert.Single(_board.Read().Traffic);
 
-        Assert.Equal((1, 1, 1, 0, 60), (row.Succeeded, row.ApplicationErrors, row.Denied, row.Failed, row.Seconds));
+        Assert.Equal((1, 1, 2, 1, 0, 60), (row.Succeeded, row.ApplicationErrors, row.Denied, row.Limited, row.Failed, row.Seconds));
         Assert.Equal([1, 0, 1], row.Latency);
     }
 

@@ -14,4 +14,7 @@ public enum CallOutcome
 
     /// <summary>The mesh could not deliver it.</summary>
     Failed,
+
+    /// <summary>A rate limit refused it. A <see cref="TrafficRow"/> also counts it as denied.</summary>
+    Limited,
 }

@@ -21,9 +21,18 @@ public static class FindingNames
     /// <summary>It never degrades.</summary>
     public const string ApplicationErrors = "application-errors";
 
+    /// <summary>It never degrades.</summary>
+    public const string LimitedCalls = "rate-limited-calls";
+
+    /// <summary>A config entry has a rule that does not do what it says. It never degrades.</summary>
+    public const string RuleWarning = "rule-warning";
+
     /// <summary>Causes come before their effects.</summary>
     public static readonly IReadOnlyList<string> All =
-        [Clock, .. JobKinds.All.Select(static kind => kind.Name), OtherJob, Silent, ApplicationErrors, DeniedCalls, NotReporting];
+    [
+        Clock, .. JobKinds.All.Select(static kind => kind.Name), OtherJob, Silent, RuleWarning, ApplicationErrors, DeniedCalls,
+        LimitedCalls, NotReporting,
+    ];
 
     /// <summary>The position in <see cref="All"/>. The names of later releases come last.</summary>
     public static int RankOf(string name) => All.TakeWhile(known => !string.Equals(known, name, StringComparison.Ordinal)).Count();

@@ -5,7 +5,7 @@ public sealed class TrafficCounter
 {
     internal const int Length = Outcomes + LatencyBuckets.Count;
 
-    private const int Outcomes = (int)CallOutcome.Failed + 1;
+    private const int Outcomes = (int)CallOutcome.Limited + 1;
 
     // One count for each outcome, and then the latency buckets.
     private readonly long[] _counts = new long[Length];
@@ -28,9 +28,10 @@ public sealed class TrafficCounter
         key,
         counts[(int)CallOutcome.Succeeded],
         counts[(int)CallOutcome.ApplicationError],
-        counts[(int)CallOutcome.Denied],
+        counts[(int)CallOutcome.Denied] + counts[(int)CallOutcome.Limited],
         counts[(int)CallOutcome.Failed])
     {
+        Limited = counts[(int)CallOutcome.Limited],
         Latency = counts[Outcomes..].TrimEnd(0L).ToArray(),
     };
 

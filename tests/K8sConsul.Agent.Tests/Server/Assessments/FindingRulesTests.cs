@@ -124,7 +124,7 @@ public sealed class FindingRulesTests
         {
             PartFinding found = Assert.Single(Assess(AgentWith(Failing(kind))).Findings);
 
-            string summary = kind.IsMinor ? kind.PastSummary! : kind.Summary;
+            string summary = kind is { IsMinor: true, IsLasting: false } ? kind.PastSummary! : kind.Summary;
             Assert.Equal((kind.Name, !kind.IsMinor, summary), (found.Name, found.Degrades, found.Summary));
         }
     }
@@ -149,6 +149,18 @@ public sealed class FindingRulesTests
         var evidence = new Evidence([new NodeEvidence("n1", [agent])], TimeSpan.FromSeconds(leaderSeconds));
 
         Assert.Equal(degrades, Assert.Single(FindingRules.Assess(evidence, Authorizer.Unlimited).Findings).Degrades);
+    }
+
+    [Theory]
+    [InlineData(5, "rate-limited-calls 5")]
+    [InlineData(2, "denied-calls 3, rate-limited-calls 2")]
+    public void Calls_above_a_rate_limit_are_not_called_denied(long limited, string expected)
+    {
+        TrafficRow row = Received("web", "api", 1, denied: 5) with { Limited = limited };
+
+        Assessment assessment = Assess(AgentWith(), ReportRules.Clean(Sidecar("api", row)));
+
+        Assert.Equal(expected, string.Join(", ", assessment.Findings.Select(it => $"{it.Name} {it.Cases[0].Failed}")));
     }
 
     [Fact]
