@@ -56,14 +56,15 @@ public sealed class ControllerReports
                 return;
             }
 
-            if (own.Length == 0)
+            if (Array.TrueForAll(own, IsNotice))
             {
                 sender.WellAt = _now;
             }
 
             // A process that fails at each start is young, but its controller has been failing for longer.
             int unwell = SecondsSince(sender.WellAt);
-            JobReport[] jobs = [.. own.Take(JobsMax).Select(job => job with { Seconds = Math.Max(job.Seconds, unwell) })];
+            JobReport[] jobs =
+                [.. own.Take(JobsMax).Select(job => IsNotice(job) ? job : job with { Seconds = Math.Max(job.Seconds, unwell) })];
             sender.Processes.RemoveAll(process => process.Instance == report.Instance);
             if (sender.Processes.Count == ProcessesMax)
             {
@@ -105,9 +106,13 @@ public sealed class ControllerReports
                 return [Silence(JobKinds.RegistratorSilent, "it has not reported since the agent started", TimeSpan.Zero)];
             }
 
-            return [.. _senders.SelectMany(JobsOf, AsShown).Concat(Refusals()).Where(static job => job.Seconds >= GraceSeconds)];
+            IEnumerable<JobReport> jobs = _senders.SelectMany(JobsOf, AsShown).Concat(Refusals());
+            return [.. jobs.Where(static job => job.Seconds >= GraceSeconds || IsNotice(job))];
         }
     }
+
+    /// <summary>It is no failure of the controller, so it needs no grace, and must not use up that of a later failure.</summary>
+    private static bool IsNotice(JobReport job) => JobKinds.Find(job.Name) is { IsMinor: true };
 
     private (TimeSpan First, TimeSpan Last)? RecentRefusals() => _now - _refusedSync?.Last <= _silentAfter ? _refusedSync : null;
 

@@ -16,6 +16,8 @@ internal sealed class FindingEndpoints(StateStore state, Func<MemberList> member
 
     private static readonly long _clockMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
+    private readonly RuleFindings _rules = new(state, time);
+
     // Null while this server does not lead.
     private volatile ReportStore? _store;
     private volatile ServiceSums? _services;
@@ -96,10 +98,12 @@ internal sealed class FindingEndpoints(StateStore state, Func<MemberList> member
     }
 
     /// <summary><c>GET /v1/operator/findings</c></summary>
-    public ValueTask<ApiResponse> FindingsAsync(ApiRequest request, CancellationToken cancellationToken)
+    public async ValueTask<ApiResponse> FindingsAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        Assessment assessment = FindingRules.Assess(Store.Evidence(members()), request.Authorizer);
-        return new(OutcomeBodies.Respond(request, assessment, OutcomeJson.Default.Assessment));
+        IEnumerable<PartFinding> ofRules = await _rules.ReadAsync(request.Authorizer, cancellationToken).ConfigureAwait(false);
+        Assessment reported = FindingRules.Assess(Store.Evidence(members()), request.Authorizer);
+        Assessment assessment = reported with { Findings = PartFinding.InOrder(reported.Findings.Concat(ofRules)) };
+        return OutcomeBodies.Respond(request, assessment, OutcomeJson.Default.Assessment);
     }
 
     /// <summary><c>GET /v1/internal/ui/traffic</c>, for all services or with <c>?service</c> for one.</summary>

@@ -80,6 +80,7 @@ internal static class ReportedProblems
             ControllerKinds.Registrator => "the registrator on " + (found.Node.Length > 0 ? found.Node : "a hidden node"),
             ControllerKinds.ServiceSync => "service sync",
             ControllerKinds.Operator => "the operator",
+            FindingCase.ConfigEntry => found.Hidden ? "a hidden config entry" : "a config entry",
             _ => ProxyName(found) + (found.Node.Length > 0 ? $" on {found.Node}" : string.Empty),
         };
         return found.Subject.Length > 0 ? $"{name} ({found.Subject})" : name;

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace K8sConsul.Outcomes;
 
-/// <summary>One part to which a <see cref="PartFinding"/> applies. It is always the part that reported, or that is silent.</summary>
+/// <summary>One part to which a <see cref="PartFinding"/> applies: the one that reported or is silent, or a config entry.</summary>
 /// <param name="Part">See <see cref="PartReport.Kind"/>.</param>
 /// <param name="Service">The service of a sidecar, or the name of a gateway.</param>
 /// <param name="Subject">See <see cref="Job.Subject"/>. For denied calls and application errors, it is the caller.</param>
@@ -24,4 +24,8 @@ public sealed record FindingCase(
     long Succeeded = 0,
     bool Hidden = false,
     int QuietSeconds = 0,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int OldestSeconds = 0);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int OldestSeconds = 0)
+{
+    /// <summary>The <see cref="Part"/> of a case that no report has caused. Its subject is the kind and the name of the entry.</summary>
+    public const string ConfigEntry = "config-entry";
+}

@@ -417,6 +417,13 @@ public static class JobKinds
         "Read the condition DnsForwarding in \"kubectl describe consulcluster\".")
     { IsLasting = true, Controller = ControllerKinds.Operator };
 
+    public static readonly JobKind GatewayApiRule = new(
+        "gateway-api-rule",
+        "gateways",
+        "A route or a policy of the Gateway API does not take effect as it is written.",
+        "Correct it. \"kubectl describe\" shows all its conditions and Events.")
+    { IsLasting = true, IsMinor = true, Controller = ControllerKinds.Operator };
+
     /// <summary>Causes come before their effects. Findings have the same order.</summary>
     public static readonly IReadOnlyList<JobKind> All =
     [
@@ -425,6 +432,7 @@ public static class JobKinds
         AgentTask, Watch, WatchProgram, WatchHandler, Check, Login, Audit, AuditLoss, Datacenter, DnsPort, Dns, Recursor, LoggedError,
         Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady, JwtKeys, Inbound, Delivery, Upstream, Handshake, AccessLog,
         RegistratorSilent, RegistratorSource, Registration, ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding,
+        GatewayApiRule,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =

@@ -86,6 +86,19 @@ public sealed class ControllerReportsTests
     }
 
     [Fact]
+    public void A_notice_is_shown_at_once_and_leaves_a_later_failure_its_grace()
+    {
+        PartReport warning = Failing(new PartReport(ControllerKinds.Operator), JobKinds.GatewayApiRule);
+        Put(warning);
+        Assert.Equal(["gateway-api-rule"], Shown);
+
+        Pass(300);
+        Put(warning);
+        Put(warning with { Jobs = [.. warning.Jobs, .. Failing(warning, JobKinds.DnsForwarding).Jobs] });
+        Assert.Equal(["gateway-api-rule"], Shown);
+    }
+
+    [Fact]
     public void The_operator_is_never_silent_and_its_last_failure_holds()
     {
         PartReport failing = Failing(new PartReport(ControllerKinds.Operator), JobKinds.DnsForwarding);
