@@ -9,20 +9,13 @@ internal sealed class TokenLocations
     /// <summary>Each may cost the check of a signature. A browser can have one in a cookie and a newer one in a header.</summary>
     public const int TokensMax = 2;
 
-    /// <summary>Those of RFC 6750.</summary>
-    private static readonly JwtLocation[] _defaults =
-    [
-        new() { Header = new() { Name = "Authorization", ValuePrefix = "Bearer " } },
-        new() { QueryParam = new() { Name = "access_token" } },
-    ];
-
     private readonly JwtHeaderLocation[] _headers;
     private readonly string[] _parameters;
     private readonly string[] _cookies;
 
     public TokenLocations(IReadOnlyList<JwtLocation> configured)
     {
-        IReadOnlyList<JwtLocation> locations = configured.Count > 0 ? configured : _defaults;
+        IReadOnlyList<JwtLocation> locations = configured.Count > 0 ? configured : JwtProviderSpec.DefaultLocations;
         _headers = [.. locations.Select(static location => location.Header).OfType<JwtHeaderLocation>()];
         _parameters = [.. locations.Select(static location => location.QueryParam?.Name).OfType<string>()];
         _cookies = [.. locations.Select(static location => location.Cookie?.Name).OfType<string>()];

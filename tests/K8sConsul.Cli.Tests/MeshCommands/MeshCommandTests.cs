@@ -245,6 +245,49 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
     }
 
     [Fact]
+    public async Task A_write_and_a_deletion_warn_of_rules_without_effect_and_succeed()
+    {
+        const string Route = """
+            kind = "http-route" name = "till" parents { name = "counter" }
+            rules { services { name = "till" } filters { jwt { providers { name = "badge" } } } }
+            """;
+        await WriteAsync("""kind = "jwt-provider" name = "badge" JSONWebKeySet { remote { uri = "https://id.test/keys" } }""");
+        await ExpectAsync("config write -", 0, "written: http-route/till\nWarning: The entry http-route/till is not bound to", Route);
+        await WriteAsync("""kind = "api-gateway" name = "counter" listeners = [{ name = "web", port = 80, protocol = "http" }]""");
+        await ExpectAsync("config write -", 0, "^Config entry written: http-route/till$", Route);
+        await ExpectAsync("config delete -kind jwt-provider -name badge", 0, "Warning: The entry http-route/till cannot verify tokens");
+
+        await Eventually.TrueAsync(
+            "the leader's findings name the route",
+            async () => (await _agent.Http.GetStringAsync("/v1/operator/findings")).Contains("http-route/till", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Troubleshoot_finds_a_gateway_that_removes_the_token_which_the_sidecar_requires()
+    {
+        const string Provider = """kind = "jwt-provider" name = "pass" JSONWebKeySet { remote { uri = "https://id.test/keys" } }""";
+        const string Jwt = """jwt { providers { name = "pass" } }""";
+        await RegisterAsync("lobby", proxy: null, kind: "api-gateway");
+        await RegisterAsync("safe", "{}");
+        await WriteAsync("""kind = "service-defaults" name = "safe" protocol = "http" """);
+        await WriteAsync(Provider);
+        await WriteAsync("""kind = "api-gateway" name = "lobby" listeners = [{ name = "web", port = 80, protocol = "http" }]""");
+        await WriteAsync($$"""kind = "service-intentions" name = "safe" {{Jwt}} sources { name = "lobby" action = "allow" }""");
+        await WriteRouteAsync(string.Empty);
+        await ExpectAsync("troubleshoot upstream lobby safe", 0, "Nothing to fix");
+        await WriteRouteAsync("""headers { remove = ["authorization"] }""");
+        await ExpectAsync("troubleshoot upstream lobby safe", 1, "to fix: the route safe removes the JWT of pass.*\n.*Remove");
+        await WriteRouteAsync(Jwt);
+        await ExpectAsync("troubleshoot upstream lobby safe", 1, "to fix: the route safe removes the JWT of pass.*\n.*Forward = true");
+        await WriteAsync(Provider + """ locations { header { name = "Authorization" value_prefix = "Bearer " forward = true } }""");
+        await ExpectAsync("troubleshoot upstream lobby safe", 0, "Nothing to fix");
+
+        Task WriteRouteAsync(string filters) => WriteAsync($$"""
+            kind = "http-route" name = "safe" parents { name = "lobby" } rules { services { name = "safe" } filters { {{filters}} } }
+            """);
+    }
+
+    [Fact]
     public async Task Troubleshoot_expects_no_instance_of_a_destination()
     {
         await RegisterAsync("courier", """{"Mode":"transparent"}""");

@@ -4,6 +4,13 @@ namespace K8sConsul.Mesh;
 [MeshRecord]
 public sealed partial record JwtProviderSpec
 {
+    /// <summary>Those of RFC 6750.</summary>
+    public static IReadOnlyList<JwtLocation> DefaultLocations { get; } =
+    [
+        new() { Header = new() { Name = "Authorization", ValuePrefix = "Bearer " } },
+        new() { QueryParam = new() { Name = "access_token" } },
+    ];
+
     [MeshField("JSONWebKeySet")]
     public JwksSource? JsonWebKeySet { get; init; }
 

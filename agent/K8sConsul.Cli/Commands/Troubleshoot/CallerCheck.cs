@@ -24,9 +24,12 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
         }
 
         List<ServiceEntry> gateways = reader.Gateways(source);
-        return gateways is [{ Service: var first }, ..]
-            ? [GatewayHealth(gateways), first.Kind == ServiceKinds.ApiGateway ? CheckRoutes(first) : CheckGateway()]
-            : [HealthFindings.Absent(Caller, source, reader.Absence(source, datacenter: string.Empty))];
+        return gateways switch
+        {
+            [{ Service: { Kind: ServiceKinds.ApiGateway } first }, ..] => [GatewayHealth(gateways), .. CheckRoutes(first)],
+            [_, ..] => [GatewayHealth(gateways), CheckGateway()],
+            _ => [HealthFindings.Absent(Caller, source, reader.Absence(source, datacenter: string.Empty))],
+        };
     }
 
     /// <summary>An unhealthy service can still make calls, but not if its proxy does not even accept the connection of its check.</summary>
@@ -94,33 +97,40 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
     private static string NameOf(CatalogUpstream upstream) =>
         upstream.DestinationPeer is { Length: > 0 } peer ? $"{upstream.DestinationName} in the peer {peer}" : upstream.DestinationName;
 
-    private Finding CheckRoutes(NodeService instance)
+    private IEnumerable<Finding> CheckRoutes(NodeService instance)
     {
         if (instance.Meta?.ContainsKey(PodMeta.Node) == true)
         {
-            return new(Severity.Ok, Upstream, $"the routes of {source} are in Kubernetes; `kubectl describe httproute` shows their status");
+            string text = $"the routes of {source} are in Kubernetes; `kubectl describe httproute` shows their status";
+            return WithJwtCheck(new(Severity.Ok, Upstream, text), rules: null);
         }
 
         if (reader.ApiGateway(source) is not { } gateway)
         {
-            return new(Severity.Failure, Upstream, $"there is no api-gateway entry {source}", "Its Name must be that of the service.");
+            return [new(Severity.Failure, Upstream, $"there is no api-gateway entry {source}", "Its Name must be that of the service.")];
         }
 
         List<string> warnings = [];
-        IEnumerable<(int Port, string Route)> served =
-            from listener in gateway.ToModel(warnings).Listeners
-            from host in listener.Hosts
-            from rule in host.Rules
-            where rule.Targets.Any(target => target.Backend == destination)
-            select (listener.Port, rule.Route);
-        if (served.FirstOrDefault() is (int port, { } route))
+        (int Port, GatewayRule Rule)[] served =
+        [
+            .. from listener in gateway.ToModel(warnings).Listeners
+               from host in listener.Hosts
+               from rule in host.Rules
+               where rule.Targets.Any(target => target.Backend == destination)
+               select (listener.Port, rule),
+        ];
+        if (served is [var first, ..])
         {
-            return new(Severity.Ok, Upstream, $"the gateway {source} serves {destination} on port {port}, by the route {route}");
+            string text = $"the gateway {source} serves {destination} on port {first.Port}, by the route {first.Rule.Route}";
+            return WithJwtCheck(new(Severity.Ok, Upstream, text), [.. served.Select(static one => one.Rule)]);
         }
 
         string fix = warnings.FirstOrDefault() ?? "Add a route, or see its Status with `consul config read`.";
-        return new(Severity.Failure, Upstream, $"no route of {source} leads to {destination}", fix);
+        return [new(Severity.Failure, Upstream, $"no route of {source} leads to {destination}", fix)];
     }
+
+    private Finding[] WithJwtCheck(Finding routes, GatewayRule[]? rules) =>
+        new JwtCheck(reader, source, destination).Run(rules) is { } token ? [routes, token] : [routes];
 
     private Finding CheckGateway()
     {

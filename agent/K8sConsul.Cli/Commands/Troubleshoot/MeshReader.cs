@@ -83,6 +83,12 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
         }
     }
 
+    /// <returns>Null if there is no valid entry of that name.</returns>
+    public JwtProvider? Provider(string name) =>
+        client.Send(ConfigEntryApi.Get(ConfigEntryKinds.JwtProvider, name, options)).Value is { } json
+            ? JwtProvider.Of(MeshTree.DecodeEntry(MeshJson.ToTree(json), strict: false))
+            : null;
+
     /// <summary>Whether a name stands for addresses outside of the catalog. Config entries are the same in all datacenters.</summary>
     public bool IsDestination(string service) =>
         client.Send(ConfigEntryApi.Get(ConfigEntryKinds.ServiceDefaults, service, options)).Value is { } json
