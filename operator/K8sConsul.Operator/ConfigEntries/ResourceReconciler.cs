@@ -62,7 +62,8 @@ internal sealed class ResourceReconciler(
     {
         foreach (Declaration stored in results.Keys.Where(one => results[one].IsSynced).ToArray())
         {
-            results[stored] = GatewayEntryCheck.FindMismatch(stored, cluster) ?? results[stored];
+            SyncResult result = GatewayEntryCheck.FindMismatch(stored, cluster) ?? results[stored];
+            results[stored] = result with { Warning = ResourceWarnings.Of(stored) };
         }
     }
 

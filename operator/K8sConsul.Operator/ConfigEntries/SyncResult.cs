@@ -10,5 +10,8 @@ public sealed record SyncResult(string Reason, string Message, bool WasWritten =
     /// <summary>Null for other kinds than peerings, and while the state is unknown.</summary>
     public PeeringCondition? Peering { get; init; }
 
+    /// <summary>The message of the condition RuleWarning. Without one, the condition is absent.</summary>
+    public string Warning { get; init; } = "";
+
     public bool IsSynced => Reason == Synced;
 }

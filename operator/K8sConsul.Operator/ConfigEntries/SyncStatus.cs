@@ -4,6 +4,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
+using K8sConsul.Mesh.Reviews;
 
 namespace K8sConsul.Operator.ConfigEntries;
 
@@ -41,7 +42,10 @@ internal sealed partial class SyncStatus(KubeApi api, EventRecorder events, Time
         MeshResource resource = declaration.Resource;
         string message = result.Message[..Math.Min(result.Message.Length, MessageCharactersMax)];
         V1Condition? before = ConditionOf(declaration);
-        bool isSame = before?.Message == message && ConditionOf(declaration, PeeringCondition.Type)?.Message == result.Peering?.Message;
+        string warning = result.Warning[..Math.Min(result.Warning.Length, MessageCharactersMax)];
+        bool isSame = before?.Message == message
+            && ConditionOf(declaration, PeeringCondition.Type)?.Message == result.Peering?.Message
+            && (ConditionOf(declaration, RuleWarning.Condition)?.Message ?? "") == warning;
 
         // consul-k8s's own CRDs prune observedGeneration.
         if (!result.WasWritten && isSame && (before!.ObservedGeneration is null || IsCurrent(declaration)))
@@ -57,6 +61,15 @@ internal sealed partial class SyncStatus(KubeApi api, EventRecorder events, Time
         if (result.Peering is { } peering)
         {
             conditions.Set(PeeringCondition.Type, peering.IsActive, peering.Reason, peering.Message);
+        }
+
+        if (warning.Length > 0)
+        {
+            conditions.Set(RuleWarning.Condition, isTrue: true, RuleWarning.Condition, warning);
+        }
+        else
+        {
+            conditions.Remove(RuleWarning.Condition);
         }
 
         var status = new MeshResourceStatus { Conditions = conditions.All, LastSyncedTime = result.IsSynced ? now : null };

@@ -61,6 +61,18 @@ public sealed class DeclarationTests
         Assert.Contains(cause ?? "", mismatch?.Message ?? "", StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("/", "Permissions[1] of web does not guard all its requests: Permissions[0] of web has precedence, and takes GET /a")]
+    [InlineData("/b", "")]
+    public void A_permission_without_effect_gives_a_warning(string allowed, string expected)
+    {
+        string permissions = $"{{'action': 'allow', 'http': {{'pathPrefix': '{allowed}'}}}}, "
+            + "{'action': 'deny', 'http': {'pathPrefix': '/a'}}";
+        string spec = $"{{'destination': {{'name': 'api'}}, 'sources': [{{'name': 'web', 'permissions': [{permissions}]}}]}}";
+
+        Assert.Equal(expected, ResourceWarnings.Of(Declare("ServiceIntentions", "consul/api", spec)));
+    }
+
     [Fact]
     public void A_gateway_with_a_mismatch_still_owns_its_entry()
     {
