@@ -112,6 +112,11 @@ public static class OperatorRun
         GatewayApiController? gatewayApi = options.GatewayApi is { } settings
             ? new GatewayApiController(api, settings, options.Image, OwnIfListed, time, loggers) { Platform = platform, Claims = Claims }
             : null;
+        if (gatewayApi is not null)
+        {
+            Array.ForEach(scopes, scope => scope.GatewayWarnings = gatewayApi.WarningsOf);
+        }
+
         var podEvents = new WarningEvents(new EventRecorder(api, OperatorIdentity.Name, time, loggers.CreateLogger("events")), time);
         var agentless = new AgentlessPodWatcher(api, platform, Own, podEvents.Tell, time, loggers.CreateLogger("pods"))
         {

@@ -56,6 +56,9 @@ public sealed class ScopeControllers
     /// <summary>See <see cref="AgentWatches.Latest"/>. None in a replica that does not lead.</summary>
     internal IEnumerable<IEnumerable<V1Pod>> AgentPods => _agents?.Latest ?? [];
 
+    /// <inheritdoc cref="OutcomeExchange.GatewayWarnings"/>
+    internal Func<ConsulCluster, IEnumerable<(string Subject, string Text)>> GatewayWarnings { get; set; } = static _ => [];
+
     /// <summary>Runs in every replica, because each of them serves the webhook.</summary>
     public Task WatchAsync(CancellationToken cancellationToken) => Task.WhenAll(
         Clusters.RunAsync(cancellationToken),
@@ -78,7 +81,7 @@ public sealed class ScopeControllers
             Clusters = clusters,
             Claims = claims,
             AgentWatches = agents,
-            Outcomes = new OutcomeExchange(consul, _time, _loggers.CreateLogger<OutcomeExchange>()),
+            Outcomes = new OutcomeExchange(consul, _time, _loggers.CreateLogger<OutcomeExchange>()) { GatewayWarnings = GatewayWarnings },
         };
         var deletions = new NamespaceDeletionWatcher(_api, () => OwnClusters, _time, _loggers.CreateLogger("namespaces"));
         Informer<ConsulRestore> restores = InformerOf(ConsulRestore.Resource);

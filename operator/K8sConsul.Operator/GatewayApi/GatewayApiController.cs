@@ -3,8 +3,11 @@ using System.Threading.Channels;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Queueing;
+using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Mesh.Reviews;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.GatewayApi.Core;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Timing;
@@ -32,6 +35,9 @@ public sealed partial class GatewayApiController(
     /// <summary>Changes within this time after a plan share the next one.</summary>
     private static readonly TimeSpan PlanInterval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Kubernetes keeps an Event for an hour.</summary>
+    private static readonly TimeSpan _eventInterval = TimeSpan.FromMinutes(30);
+
     private readonly ILogger _logger = loggers.CreateLogger<GatewayApiController>();
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(capacity: 1);
     private readonly GatewayApiPlanner _planner = new();
@@ -39,6 +45,11 @@ public sealed partial class GatewayApiController(
     private readonly AuthorityConfigMaps _authorities = new(api, loggers.CreateLogger<GatewayApiController>());
     private readonly GatewayWriter _writer = new(api, image, time, loggers.CreateLogger<GatewayApiController>());
     private readonly StatusPatcher _statuses = new(api, time);
+    private readonly RouteReviews _reviews = new();
+    private readonly EventRecorder _events = new(api, OperatorIdentity.Name, time, loggers.CreateLogger<GatewayApiController>());
+
+    /// <summary>By UID: the objects that have had their Event.</summary>
+    private readonly ExpiringCache _warned = new(_eventInterval, time);
 
     /// <summary>Set before the first key is queued. Workers always use the latest one.</summary>
     private volatile GatewayApiPlan _plan = null!;
@@ -64,6 +75,8 @@ public sealed partial class GatewayApiController(
         using var newAuthorities = new WorkQueue<ObjectKey>(time);
         using var knownAuthorities = new WorkQueue<ObjectKey>(time);
         using var uncheckedRoutes = new WorkQueue<string>(time);
+        using var reviews = new WorkQueue<ObjectKey>(time);
+        using var warnings = new WorkQueue<ObjectWarning>(time);
         var backlog = new RouteBacklog(route => _planner.Translate(route));
         var cache = new GatewayApiCache(api, Wake, time, loggers);
         Task caching = cache.RunAsync(cancellationToken);
@@ -71,7 +84,7 @@ public sealed partial class GatewayApiController(
         {
             await cache.Synced.WaitAsync(cancellationToken);
             await Task.WhenAll(
-                ResyncAsync(knownSecrets, knownAuthorities, cancellationToken),
+                ResyncAsync(knownSecrets, knownAuthorities, warnings, cancellationToken),
                 PlanAsync(cache, backlog, QueueAll, cancellationToken),
                 WorkAsync(uncheckedRoutes, uid => CheckRouteAsync(backlog, uid, cancellationToken), cancellationToken),
                 WorkAsync(newSecrets, ReadNewSecretAsync, cancellationToken),
@@ -80,6 +93,8 @@ public sealed partial class GatewayApiController(
                 WorkAsync(knownAuthorities, key => ReadAuthorityAsync(key, cancellationToken), cancellationToken),
                 WorkAsync(classes, key => ReconcileClassAsync(key, cache.ClassResource, cancellationToken), cancellationToken),
                 WorkAsync(gateways, key => ReconcileGatewayAsync(key, cancellationToken), cancellationToken),
+                WorkAsync(reviews, key => ReviewAsync(key, cancellationToken), cancellationToken),
+                WorkAsync(warnings, warning => WarnAsync(warning, cancellationToken), cancellationToken),
                 WorkAsync(statuses, key => WriteStatusAsync(key, cancellationToken), cancellationToken));
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -101,14 +116,24 @@ public sealed partial class GatewayApiController(
             backlog.Waiting.ToList().ForEach(uncheckedRoutes.Add);
             input.Classes.Keys.Append(new ObjectKey("", settings.ClassName)).ToList().ForEach(classes.Add);
             input.Gateways.Keys.Where(key => !_plan.IsReused(key)).ToList().ForEach(gateways.Add);
+            _plan.Gateways.Keys.Where(key => !_plan.IsReused(key)).ToList().ForEach(reviews.Add);
             _statusWrites.Keys.ToList().ForEach(statuses.Add);
         }
     }
 
+    /// <summary>What <c>consul status</c> shows about the Gateways in a cluster's mesh. Any thread may call it.</summary>
+    internal IEnumerable<(string Subject, string Text)> WarningsOf(ConsulCluster cluster) => _plan is { } plan
+        ? ObjectWarnings.OfMesh(plan, ObjectKey.Of(cluster)).Select(one => ($"{one.Source.Kind} {ObjectKey.Of(one.Source)}", one.Text))
+        : [];
+
     /// <summary>If the channel is full, a plan is due anyway.</summary>
     private void Wake() => _changes.Writer.TryWrite(true);
 
-    private async Task ResyncAsync(WorkQueue<SecretUse> secrets, WorkQueue<ObjectKey> authorities, CancellationToken cancellationToken)
+    private async Task ResyncAsync(
+        WorkQueue<SecretUse> secrets,
+        WorkQueue<ObjectKey> authorities,
+        WorkQueue<ObjectWarning> warnings,
+        CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -116,6 +141,29 @@ public sealed partial class GatewayApiController(
             await Task.Delay(ResyncInterval, time, cancellationToken);
             _secrets.Known.ToList().ForEach(secrets.Add);
             _authorities.Known.ToList().ForEach(authorities.Add);
+
+            // Not after each plan: objects that are applied together arrive in any order.
+            if (_plan is { } plan)
+            {
+                ObjectWarnings.OfMissingTargets(plan.Input).ToList().ForEach(warnings.Add);
+            }
+        }
+    }
+
+    private async Task ReviewAsync(ObjectKey key, CancellationToken cancellationToken)
+    {
+        if (_plan.Gateways.GetValueOrDefault(key) is { IsIncomplete: false } plan && await _reviews.ReviewAsync(plan, cancellationToken))
+        {
+            Wake();
+        }
+    }
+
+    private async Task WarnAsync(ObjectWarning warning, CancellationToken cancellationToken)
+    {
+        if (!_warned.Has(warning.Source.Uid(), warning.Text))
+        {
+            _warned.Set(warning.Source.Uid(), warning.Text);
+            await _events.RecordAsync(warning.Source, RuleWarning.Condition, warning.Text, isWarning: true, cancellationToken);
         }
     }
 
@@ -166,7 +214,7 @@ public sealed partial class GatewayApiController(
                         Secrets = _secrets.Keep(GatewayApiPlanner.SecretsOf(input)),
                         Authorities = _authorities.Snapshot(),
                     };
-                    Publish(Plan(input));
+                    Publish(Plan(input) with { Reviews = _reviews.Keep(input.Gateways.Keys) });
                     cache.Focus(_plan);
                     _authorities.Keep(_plan.ConfigMaps);
                     planned(input);

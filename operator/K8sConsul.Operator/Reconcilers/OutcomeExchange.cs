@@ -1,6 +1,7 @@
 using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Outcomes;
 
@@ -10,6 +11,9 @@ namespace K8sConsul.Operator.Reconcilers;
 /// <remarks>No step depends on either, so a failure is only logged. Servers of earlier releases respond with 404.</remarks>
 internal sealed partial class OutcomeExchange(IConsulGateway consul, TimeProvider time, ILogger logger)
 {
+    /// <summary>The leader keeps eight jobs of a controller, and failures come first.</summary>
+    private const int WarningsMax = 6;
+
     /// <summary>The findings take every report of the datacenter, and a busy cluster is reconciled many times in this period.</summary>
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(5);
 
@@ -22,6 +26,9 @@ internal sealed partial class OutcomeExchange(IConsulGateway consul, TimeProvide
 
     // Guarded by _gate. By the cluster's UID.
     private readonly Dictionary<string, (Problem? Failing, long ReadAt)> _known = new(StringComparer.Ordinal);
+
+    /// <summary>The routes and policies of the Gateway API that do not take effect in a cluster's mesh.</summary>
+    public Func<ConsulCluster, IEnumerable<(string Subject, string Text)>> GatewayWarnings { get; init; } = static _ => [];
 
     /// <returns>The value for <see cref="ReconcileContext.FailingController"/>.</returns>
     public async Task<Problem?> RunAsync(ReconcileContext context, CancellationToken cancellationToken)
@@ -52,7 +59,7 @@ internal sealed partial class OutcomeExchange(IConsulGateway consul, TimeProvide
             .Where(static outcome => outcome.Value is not null)
             .Select(static outcome => new JobReport(
                 outcome.Key.Name, Lasting: true, Streak: 1, Error: ReportLimits.Cut(outcome.Value!, ReportLimits.ErrorLengthMax)));
-        var report = new PartReport(ControllerKinds.Operator) { Jobs = [.. jobs] };
+        var report = new PartReport(ControllerKinds.Operator) { Jobs = [.. jobs, .. NoticesOf(context.Cluster)] };
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(report, OutcomeJson.Default.PartReport);
         try
         {
@@ -62,6 +69,19 @@ internal sealed partial class OutcomeExchange(IConsulGateway consul, TimeProvide
         {
             LogFailed(address, failure.Message);
         }
+    }
+
+    private IEnumerable<JobReport> NoticesOf(ConsulCluster cluster)
+    {
+        (string Subject, string Text)[] warnings = [.. GatewayWarnings(cluster).Take(WarningsMax + 1)];
+        return warnings.Take(WarningsMax).Select(warning => new JobReport(
+            JobKinds.GatewayApiRule.Name,
+            ReportLimits.Cut(warning.Subject, ReportLimits.NameLengthMax),
+            Lasting: true,
+            Minor: true,
+            Streak: 1,
+            Error: ReportLimits.Cut(warning.Text, ReportLimits.ErrorLengthMax),
+            HasMore: warnings.Length > WarningsMax));
     }
 
     private async Task ReadAsync(string address, string uid, CancellationToken cancellationToken)

@@ -46,6 +46,21 @@ public sealed class OutcomeExchangeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Some_warnings_about_Gateways_are_reported_as_notices()
+    {
+        _exchange = new OutcomeExchange(new ScriptedConsul { Server = _server.Client }, _time, NullLogger.Instance)
+        {
+            GatewayWarnings = _ => Enumerable.Range(0, 100).Select(index => ($"HTTPRoute shop/{index}", "it gets no requests")),
+        };
+
+        await RunAsync(Context());
+
+        IReadOnlyList<JobReport> jobs = Assert.Single(_server.Reports).Jobs;
+        Assert.Equal(6, jobs.Count);
+        Assert.All(jobs, job => Assert.Equal((JobKinds.GatewayApiRule.Name, true, true), (job.Name, job.Minor, job.HasMore)));
+    }
+
+    [Fact]
     public async Task The_leader_is_asked_once_in_an_interval()
     {
         Assert.Equal(Failing, await RunAsync(Context()));

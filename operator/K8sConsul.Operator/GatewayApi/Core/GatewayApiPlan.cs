@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.GatewayApi;
 
@@ -20,6 +21,24 @@ internal sealed record GatewayApiPlan(
 
     /// <summary>The ConfigMaps that the next plan needs in <see cref="GatewayApiInput.Authorities"/>.</summary>
     public IReadOnlySet<ObjectKey> ConfigMaps { get; } = Gateways.Values.SelectMany(gateway => gateway.ConfigMaps).ToHashSet();
+
+    /// <summary>The latest <see cref="RouteWarnings"/> of each Gateway. A Gateway is absent until its first review.</summary>
+    public IReadOnlyDictionary<ObjectKey, ILookup<string, string>> Reviews { get; init; } =
+        ReadOnlyDictionary<ObjectKey, ILookup<string, string>>.Empty;
+
+    /// <returns>Null if they are not known yet.</returns>
+    public IEnumerable<string>? WarningsOf(RouteAttachment attachment)
+    {
+        if (attachment.Refusal is not null)
+        {
+            return [];
+        }
+
+        string route = attachment.Route.Name;
+        return Input.GatewayOf(attachment.Route.Source, attachment.Parent) is { } key && Reviews.GetValueOrDefault(key) is { } review
+            ? Gateways[key].PlainTextWarnings[route].Concat(review[route])
+            : null;
+    }
 
     /// <summary>Whether a Gateway has kept the plan that was made from an earlier input.</summary>
     public bool IsReused(ObjectKey gateway) => Gateways.TryGetValue(gateway, out GatewayPlan? plan) && !ReferenceEquals(plan.Input, Input);

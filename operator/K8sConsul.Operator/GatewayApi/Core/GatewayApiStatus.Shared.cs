@@ -2,6 +2,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Mesh.Reviews;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
 
@@ -9,6 +10,11 @@ namespace K8sConsul.Operator.GatewayApi.Core;
 internal static partial class GatewayApiStatus
 {
     private const string PartiallyInvalid = "PartiallyInvalid";
+
+    /// <summary>The API wants a domain before the conditions that it does not define.</summary>
+    private const string WarningCondition = "k8sconsul.io/" + RuleWarning.Condition;
+
+    private const int WarningsMax = 16;
 
     /// <summary>The limit of the CRD.</summary>
     private const int AncestorsMax = 16;
@@ -21,7 +27,7 @@ internal static partial class GatewayApiStatus
         {
             ParentRef = ParentOf(attachment),
             ControllerName = controller,
-            Conditions = OfParent(attachment, FormerConditions(present, controller, ParentOf(attachment)), now),
+            Conditions = OfParent(attachment, plan, FormerConditions(present, controller, ParentOf(attachment)), now),
         });
         return new KubeRouteStatus(Merge(present, wanted, controller, parent => plan.IsUnsettled(plan.Input.GatewayOf(route, parent))));
     }
@@ -78,13 +84,19 @@ internal static partial class GatewayApiStatus
     private static TargetReference AncestorOf(ObjectKey gateway) =>
         new(GatewayApiObject.Group, KubeGateway.KindName, gateway.Namespace, gateway.Name, SectionName: null, Port: null);
 
-    private static IList<V1Condition> OfParent(RouteAttachment attachment, IList<V1Condition>? former, DateTime now)
+    private static IList<V1Condition> OfParent(RouteAttachment attachment, GatewayApiPlan plan, IList<V1Condition>? former, DateTime now)
     {
         var conditions = new Conditions(former, attachment.Route.Source.Generation(), now);
         conditions.Report(Accepted, attachment.Refusal);
         conditions.Report(ResolvedRefs, attachment.Unresolved);
         string? faults = attachment.Refusal is null ? attachment.Route.Faults : null;
         conditions.Warn(PartiallyInvalid, faults is null ? null : new Objection("UnsupportedValue", "Dropped " + faults));
+        if (plan.WarningsOf(attachment) is { } warnings)
+        {
+            string message = string.Join("; ", warnings.Take(WarningsMax));
+            conditions.Warn(WarningCondition, message.Length == 0 ? null : new Objection(RuleWarning.Condition, message));
+        }
+
         return conditions.All;
     }
 

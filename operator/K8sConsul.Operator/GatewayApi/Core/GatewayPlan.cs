@@ -33,6 +33,7 @@ internal sealed class GatewayPlan
         _backends = new BackendResolver(input, endpoints, policies, Mesh, whyNoMesh);
         Attachments = Attach(routes);
         Policies = [.. policies.OutcomesFor(PolicyTargets())];
+        PlainTextWarnings = FindPlainText(policies);
         Certificates = [.. CertificatesInUse().Distinct().Order()];
         IsIncomplete = HasUnreadObjects();
         Model = BuildModel();
@@ -63,6 +64,9 @@ internal sealed class GatewayPlan
 
     /// <summary>For the policies of the Services that attached routes use.</summary>
     public IReadOnlyList<PolicyOutcome> Policies { get; }
+
+    /// <summary>By <see cref="TranslatedRoute.Name"/>. See <see cref="TlsPolicyResolver.WarnOfPlainText"/>.</summary>
+    public ILookup<string, string> PlainTextWarnings { get; }
 
     /// <summary>The Secrets of the model's certificates.</summary>
     public IReadOnlyList<ObjectKey> Certificates { get; }
@@ -155,6 +159,12 @@ internal sealed class GatewayPlan
         .Select(backend => backend.PolicyTarget)
         .OfType<ObjectKey>()
         .Distinct();
+
+    private ILookup<string, string> FindPlainText(TlsPolicyResolver policies) => Listeners.SelectMany(one => one.Routes)
+        .Where(_ => Policies.Count > 0)
+        .SelectMany(route => route.Backends.Select(policies.WarnOfPlainText).OfType<string>(), (route, text) => (route.Name, Text: text))
+        .Distinct()
+        .ToLookup(one => one.Name, one => one.Text, StringComparer.Ordinal);
 
     private IEnumerable<ObjectKey> CertificatesInUse()
     {

@@ -40,6 +40,8 @@ internal sealed class ResolvedRoute
         _bytes = _rules.Sum(rule => (long)MeshJson.Serialize(rule).Length);
     }
 
+    public string Name => _route.Name;
+
     /// <summary>One for each match.</summary>
     public IReadOnlyList<GatewayRule> Rules => _rules;
 

@@ -51,6 +51,21 @@ internal sealed class TlsPolicyResolver(GatewayApiInput input, AuthorityResolver
         return new ResolvedBackend(backend with { Tls = tls }) { Authority = outcome.Authority?.Authority };
     }
 
+    /// <summary>A policy for a port that the Service does not have applies to nothing, but was probably meant for this backend.</summary>
+    /// <returns>Null unless the backend is called in plain text, and its Service has such a policy.</returns>
+    public string? WarnOfPlainText(ResolvedBackend resolved)
+    {
+        if (resolved is not { PolicyTarget: { } key, Backend: { Tls: null, Kind: not GatewayBackend.Mesh } }
+            || !input.Services.TryGetValue(key, out V1Service? service))
+        {
+            return null;
+        }
+
+        return _targets[key].Select(one => one.Section).FirstOrDefault(section => LacksPort(service, section)) is { } name
+            ? $"it calls the Service {key} in plain text: a BackendTLSPolicy names the port {name}, which that Service does not have"
+            : null;
+    }
+
     /// <summary>One for each policy that targets any of the Services.</summary>
     public IEnumerable<PolicyOutcome> OutcomesFor(IEnumerable<ObjectKey> services) => services
         .SelectMany(service => _targets[service], (service, one) => (one.Policy, Fault: CheckTarget(service, one.Policy, one.Section)))
@@ -76,6 +91,9 @@ internal sealed class TlsPolicyResolver(GatewayApiInput input, AuthorityResolver
         };
     }
 
+    private static bool LacksPort(V1Service service, string? section) =>
+        section is not null && service.Spec.Ports?.Any(port => port.Name == section) != true;
+
     private static bool IsValid(SubjectAltNameSpec name) =>
         name is { Type: HostnameType, Hostname.Length: > 0 } or { Type: UriType, Uri.Length: > 0 };
 
@@ -89,7 +107,7 @@ internal sealed class TlsPolicyResolver(GatewayApiInput input, AuthorityResolver
             return new Objection("TargetNotFound", $"the Service {key} does not exist");
         }
 
-        if (section is not null && service.Spec.Ports?.Any(port => port.Name == section) != true)
+        if (LacksPort(service, section))
         {
             return new Objection("TargetNotFound", $"the Service {key} has no port named {section}");
         }
