@@ -37,7 +37,9 @@ internal sealed class Instance : Backend
 
     private readonly ClusterConfig _cluster;
     private readonly ServiceContext _service;
-    private readonly ConnectionPool? _pool;
+
+    /// <summary>Null if the address is that of mesh gateways.</summary>
+    private volatile PoolGeneration? _generation;
     private long _timedOutAt;
     private volatile bool _isUnreachable;
 
@@ -57,13 +59,13 @@ internal sealed class Instance : Backend
         Tunnels = cluster is { UsesTunnels: true, Outside: null } && address.Datacenter == service.Credentials.Datacenter
             ? new TunnelPool(address, cluster, service)
             : null;
-        _pool = CreatePool();
+        _generation = new PoolGeneration(CreatePool(), DigestOfFiles);
     }
 
     public InstanceAddress Address { get; }
 
     /// <summary>The pool for the next attempt.</summary>
-    public ConnectionPool Pool => _pool ?? GatewayPools!.Next();
+    public ConnectionPool Pool => GatewayPools?.Next() ?? CurrentPool();
 
     public TunnelPool? Tunnels { get; }
 
@@ -76,6 +78,8 @@ internal sealed class Instance : Backend
     /// <summary>A gateway that answers relays the next attempt to another instance, so a call may try it several times.</summary>
     public bool LeadsToOthers => GatewayPools is not null && !_isUnreachable;
 
+    private string? DigestOfFiles => (_cluster.Outside as TlsTransport)?.DigestOfFiles(_service);
+
     /// <summary>Opens a connection for the application's own bytes.</summary>
     /// <exception cref="ConnectException">The instance is unreachable, has another identity, or cannot reach its application.</exception>
     public Task<(Link, Greeting)> ConnectTcpAsync(CancellationToken cancellationToken) =>
@@ -84,9 +88,28 @@ internal sealed class Instance : Backend
     /// <summary>Closes the connections once their requests and streams have ended.</summary>
     public void Retire()
     {
-        _pool?.Retire();
+        _generation?.Pool.Retire();
         Tunnels?.Retire();
         GatewayPools?.Retire();
+    }
+
+    /// <summary>A connection that was made with other CAs or another certificate gets no further request.</summary>
+    private ConnectionPool CurrentPool()
+    {
+        while (true)
+        {
+            PoolGeneration known = _generation!;
+            string? digest = DigestOfFiles;
+            if (known.DigestOfFiles == digest)
+            {
+                return known.Pool;
+            }
+
+            if (ReferenceEquals(Interlocked.CompareExchange(ref _generation, new PoolGeneration(CreatePool(), digest), known), known))
+            {
+                known.Pool.Retire();
+            }
+        }
     }
 
     private ConnectionPool CreatePool() =>
@@ -141,4 +164,6 @@ internal sealed class Instance : Backend
             throw;
         }
     }
+
+    private sealed record PoolGeneration(ConnectionPool Pool, string? DigestOfFiles);
 }

@@ -12,6 +12,9 @@ internal abstract record TlsTransport : OutsideTransport
 {
     public abstract SslClientAuthenticationOptions TlsOptions(InstanceAddress instance, Offer offer, ServiceContext service);
 
+    /// <summary>Changes when the CAs or the own certificate do. Null if a change of them replaces this record.</summary>
+    public virtual string? DigestOfFiles(ServiceContext service) => null;
+
     /// <summary>The caller adds a validation callback, which must call <see cref="TrustedAuthorities.Judge"/>.</summary>
     /// <param name="own">Null unless TLS is mutual.</param>
     protected static SslClientAuthenticationOptions OptionsFor(
@@ -21,6 +24,8 @@ internal abstract record TlsTransport : OutsideTransport
             ClientCertificateContext = own,
             CertificateChainPolicy = roots.Policy(service.Runtime.Time.GetUtcNow()),
             EnabledSslProtocols = TlsPolicy.Of(config: null, warnings: []).Versions,
+
+            // The runtime finds a session by the server name, in a cache that does not tell services or their CAs apart.
             AllowTlsResume = false,
             AllowRenegotiation = false,
             ApplicationProtocols = offer switch

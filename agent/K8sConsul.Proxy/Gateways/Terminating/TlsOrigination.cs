@@ -25,6 +25,8 @@ internal sealed record TlsOrigination(TlsFiles Files, string Sni) : TlsTransport
         return options;
     }
 
+    public override string? DigestOfFiles(ServiceContext service) => service.Links.Files.GetValueOrDefault(Files)?.Value?.Digest;
+
     /// <summary>Throws in place of returning false, so that the log has the reason.</summary>
     private bool Verify(string name, X509Chain? chain, SslPolicyErrors errors)
     {
