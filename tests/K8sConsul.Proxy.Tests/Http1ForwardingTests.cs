@@ -369,6 +369,25 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         Assert.StartsWith("HTTP/1.1 403", await client.ReadHeadAsync());
     }
 
+    [Fact]
+    public async Task A_sidecar_keeps_an_idle_connection_until_shortly_before_the_timeout_that_its_application_announces()
+    {
+        const string Announcing = "HTTP/1.1 200 OK\r\nKeep-Alive: timeout=5\r\nContent-Length: 0\r\n\r\n";
+        (RawPeer client, RawPeer server) = await StartAsync(Get);
+        await server.ReadHeadAsync();
+        await server.SendAsync(Announcing);
+        Assert.Equal(Ok, await client.ReadHeadAsync());
+
+        Time.Advance(TimeSpan.FromSeconds(3));
+        await client.SendAsync(Get);
+        Assert.Equal(Get, await server.ReadHeadAsync());
+        await server.SendAsync(Announcing);
+        await client.ReadHeadAsync();
+
+        Time.Advance(TimeSpan.FromSeconds(4.9));
+        Assert.Empty(await server.ReadThroughAsync(end: null));
+    }
+
     private async Task<(RawPeer Client, RawPeer Server)> StartAsync(string request)
     {
         _peers.Add(await RawPeer.ConnectAsync(Web.UpstreamPort));

@@ -45,6 +45,9 @@ internal sealed class Http1ClientConnection : Http1Stream
     /// <summary>How long it was idle before the current exchange; null in its first one.</summary>
     public TimeSpan? IdleTime { get; set; }
 
+    /// <summary>How long it may be idle according to the peer's last response; zero if that did not say.</summary>
+    public TimeSpan AnnouncedIdleTimeout { get; private set; }
+
     /// <summary>For an idle connection: the peer has closed it, or has sent something unasked. Any thread may ask.</summary>
     public bool IsDisturbed => Input.IsReadComplete;
 
@@ -219,6 +222,7 @@ internal sealed class Http1ClientConnection : Http1Stream
 
             // Even after it has refused an upgrade, a server may no longer read HTTP, or may pass all bytes on to its own backend.
             _isReusable &= response.KeepsAlive && _request.Upgrade is null && !mayHaveUnreadBody;
+            AnnouncedIdleTimeout = KeepAliveHeader.IdleTimeoutFor(response.KeepAliveSeconds);
             _hasFinalResponse = true;
             Body.Start(response);
         }

@@ -8,6 +8,7 @@ namespace K8sConsul.Proxy.Http1;
 /// A request that crosses the peer's closing of an idle connection can be repeated only if the kernel proves that it was not received.
 /// So the pool learns after what time the peer closes, and does not use connections of about that age.
 /// </remarks>
+/// <param name="idleTimeout">For a connection whose peer has not announced a longer one.</param>
 internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWakeable
 {
     private const int IdleMax = 1024;
@@ -80,7 +81,7 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
         {
             for (int i = _idle.Count - 1; i >= 0; i--)
             {
-                if (_idle[i].IsDisturbed || time.GetElapsedTime(_idle[i].IdleSince) >= idleTimeout || _isRetired)
+                if (_idle[i].IsDisturbed || IsExpired(_idle[i], time.GetElapsedTime(_idle[i].IdleSince)) || _isRetired)
                 {
                     closing.Add(_idle[i]);
                     _idle.RemoveAt(i);
@@ -96,6 +97,9 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
 
         closing.ForEach(Close);
     }
+
+    private bool IsExpired(Http1ClientConnection connection, TimeSpan idle) =>
+        idle >= idleTimeout && idle >= connection.AnnouncedIdleTimeout;
 
     private void Close(Http1ClientConnection connection)
     {
@@ -142,7 +146,7 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
 
             Http1ClientConnection connection = _idle[^1];
             TimeSpan idle = time.GetElapsedTime(connection.IdleSince, now);
-            if (idle >= idleTimeout || idle >= (_peerClosesAfter / 2) - _earliness)
+            if (IsExpired(connection, idle) || idle >= (_peerClosesAfter / 2) - _earliness)
             {
                 return null;
             }

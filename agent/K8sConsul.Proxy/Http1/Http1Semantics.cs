@@ -93,6 +93,9 @@ internal static class Http1Semantics
                 case HeaderKind.Te:
                     head.AcceptsTrailers |= HttpSyntax.ListContains(value, "trailers"u8);
                     break;
+                case HeaderKind.KeepAlive when head.Status != 0 && headers.NameAt(i).Length == "keep-alive".Length:
+                    head.KeepAliveSeconds = KeepAliveHeader.TimeoutSecondsOf(value);
+                    break;
             }
 
             if (kind >= HeaderKind.Connection)

@@ -76,6 +76,9 @@ internal sealed class MessageHead(HeaderList headers)
     /// <summary>The sender's HTTP/1 connection may carry another exchange.</summary>
     public bool KeepsAlive { get; set; }
 
+    /// <summary>For how long the sender of a response says that it keeps an idle HTTP/1 connection; zero if it does not say.</summary>
+    public int KeepAliveSeconds { get; set; }
+
     /// <summary>A 1xx response after which another response follows.</summary>
     public bool IsInterim => Status is >= 100 and < 200 and not 101;
 

@@ -8,7 +8,7 @@ namespace K8sConsul.Proxy.Serving;
 
 /// <summary>The HTTP connections to one peer. A pool is never shared by identities, even at the same address.</summary>
 /// <param name="connect">Opens a connection, TLS included.</param>
-/// <param name="idleTimeout">For HTTP/1.1 connections.</param>
+/// <param name="idleTimeout">For HTTP/1.1 connections, unless their peer announces a longer one.</param>
 internal sealed class ConnectionPool(
     Func<VersionChoice, CancellationToken, Task<PeerLink>> connect, TimeSpan idleTimeout, ProxyRuntime runtime)
 {

@@ -66,6 +66,50 @@ public sealed class TlsOriginationTests : GatewayTest
     }
 
     [Theory]
+    [InlineData("Keep-Alive: timeout=75\r\n", 1.1, 1)]
+    [InlineData("Keep-Alive: timeout=5, max=100\r\n", 3.5, 1)]
+    [InlineData("Keep-Alive: timeout=5, max=100\r\n", 4, 5)]
+    [InlineData("Proxy-Connection: timeout=75\r\n", 1.1, 5)]
+    [InlineData("", 1.1, 5)]
+    [InlineData("Keep-Alive: timeout=1\r\n", 0.5, 1)]
+    public async Task A_quiet_caller_keeps_its_connection_for_as_long_as_the_server_says(string headers, double pause, int handshakes)
+    {
+        using TlsSite site = Link("db.example", sni: "");
+        site.Serve("db.example", keepAlive: headers);
+        Configure(Http);
+
+        for (int i = 0; i < 5; i++)
+        {
+            await AssertCallAsync("200 sni=db.example client=");
+            Time.Advance(TimeSpan.FromSeconds(pause));
+        }
+
+        Assert.Equal(handshakes, site.Connections);
+    }
+
+    [Fact]
+    public async Task Neither_a_kept_connection_nor_its_session_outlasts_a_change_of_the_files()
+    {
+        using TlsSite site = Link("db.example", sni: "");
+        Links[0] = Links[0] with { CertFile = site.PathOf("client.pem"), KeyFile = site.PathOf("client.key") };
+        site.Serve("db.example", demandsCertificate: true, keepAlive: "Keep-Alive: timeout=75\r\n");
+        foreach (string name in new[] { "first", "second" })
+        {
+            site.WriteClient(name);
+            for (int reads = 0; reads < 2; reads++)
+            {
+                Configure(Http);
+                await AssertCallAsync($"200 sni=db.example client=CN={name}");
+            }
+        }
+
+        Assert.Equal(2, site.Connections);
+        await File.WriteAllTextAsync(site.PathOf("ca.pem"), TlsSite.NewRoot().ExportCertificatePem());
+        Configure(Http);
+        await AssertCallAsync("is not trusted by");
+    }
+
+    [Theory]
     [InlineData("DIR/ca.pem", "DIR/client.pem", "DIR/client.key", null)]
     [InlineData("DIR/sub/../ca.pem", "", "", null)]
     [InlineData("DIR/../ca.pem", "", "", "is not in a directory")]

@@ -13,12 +13,16 @@ internal sealed class TlsSite : IDisposable
 {
     private readonly X509Certificate2 _root = NewRoot();
     private readonly TcpListener _listener = new(IPAddress.Loopback, Ports.Take());
+    private int _connections;
 
     public TlsSite() => File.WriteAllText(PathOf("ca.pem"), _root.ExportCertificatePem());
 
     public string Folder { get; } = Directory.CreateTempSubdirectory().FullName;
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+
+    /// <summary>How many connections <see cref="Serve"/> has accepted.</summary>
+    public int Connections => Volatile.Read(ref _connections);
 
     public static X509Certificate2 NewRoot()
     {
@@ -43,8 +47,9 @@ internal sealed class TlsSite : IDisposable
         CertificateChainPolicy = Policy(),
     };
 
-    /// <summary>Responds to one request on each connection, with the server name that it was asked for and the client's name.</summary>
-    public void Serve(string name, bool demandsCertificate = false)
+    /// <summary>Responds with the server name that it was asked for and the client's name.</summary>
+    /// <param name="keepAlive">Header lines for responses after which the connection stays open; null closes it after the first.</param>
+    public void Serve(string name, bool demandsCertificate = false, string? keepAlive = null)
     {
         var options = new SslServerAuthenticationOptions
         {
@@ -57,7 +62,9 @@ internal sealed class TlsSite : IDisposable
         {
             while (true)
             {
-                _ = RespondAsync(await _listener.AcceptSocketAsync(), options);
+                Socket socket = await _listener.AcceptSocketAsync();
+                Interlocked.Increment(ref _connections);
+                _ = RespondAsync(socket, options, keepAlive);
             }
         });
     }
@@ -83,21 +90,31 @@ internal sealed class TlsSite : IDisposable
 
     private static CertificateRequest Request(string name, ECDsa key) => new($"CN={name}", key, HashAlgorithmName.SHA256);
 
-    private static async Task RespondAsync(Socket socket, SslServerAuthenticationOptions options)
+    private static async Task RespondAsync(Socket socket, SslServerAuthenticationOptions options, string? keepAlive)
     {
         await using var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
         try
         {
             await tls.AuthenticateAsServerAsync(options);
             using var reader = new StreamReader(tls, leaveOpen: true);
-            while (await reader.ReadLineAsync() is { Length: > 0 })
+            string body = $"sni={tls.TargetHostName} client={tls.RemoteCertificate?.Subject}";
+            string headers = keepAlive ?? "Connection: close\r\n";
+            byte[] response = Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\n{headers}Content-Length: {body.Length}\r\n\r\n{body}");
+            while (await reader.ReadLineAsync() is { } line)
             {
                 // The request's head has no meaning here.
+                if (line.Length > 0)
+                {
+                    continue;
+                }
+
+                await tls.WriteAsync(response);
+                if (keepAlive is null)
+                {
+                    break;
+                }
             }
 
-            string body = $"sni={tls.TargetHostName} client={tls.RemoteCertificate?.Subject}";
-            string head = $"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n";
-            await tls.WriteAsync(Encoding.ASCII.GetBytes(head + body));
             await tls.ShutdownAsync();
         }
         catch (Exception failure) when (Link.IsFailure(failure))
