@@ -21,6 +21,7 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
         Metrics = new ProxyMetrics(time);
         Jobs = new JobBoard(time);
         Links = new LinkMonitor(time);
+        Alarms = new AlarmPool(time);
         Failures = new FailureLog(logger, time);
         _accessLog = new(() => new AccessLog(this, Output, ErrorOutput));
     }
@@ -78,6 +79,8 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
 
     public LinkMonitor Links { get; }
 
+    public AlarmPool Alarms { get; }
+
     public FailureLog Failures { get; }
 
     public AccessLog AccessLog => _accessLog.Value;
@@ -94,6 +97,7 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Links.Dispose();
+        Alarms.Dispose();
         if (_accessLog.IsValueCreated)
         {
             await AccessLog.DisposeAsync();

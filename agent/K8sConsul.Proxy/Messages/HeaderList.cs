@@ -21,11 +21,26 @@ internal enum HeaderKind : byte
 }
 
 /// <summary>Header or trailer lines as they came: in their order, with their spelling, and with repeated names apart.</summary>
-internal sealed class HeaderList(int capacityBytes = 128)
+internal sealed partial class HeaderList
 {
-    private byte[] _bytes = new byte[capacityBytes];
-    private Field[] _fields = new Field[8];
+    private const int InitialFields = 8;
+
+    /// <summary>Longer lines are encoded on the heap.</summary>
+    private const int StackBytesMax = 512;
+
+    private byte[] _bytes;
+    private Field[] _fields;
     private int _used;
+
+    /// <summary>Has the <see cref="BitOf"/> each name that was added. Most searches are for absent names, and end here.</summary>
+    private ulong _nameLengths;
+
+    public HeaderList(int capacityBytes = 128)
+    {
+        Arrays spare = TakeSpare();
+        _bytes = spare.Bytes is { } bytes && bytes.Length >= capacityBytes ? bytes : NewBytes(capacityBytes);
+        _fields = spare.Fields ?? new Field[InitialFields];
+    }
 
     public int Count { get; private set; }
 
@@ -52,12 +67,13 @@ internal sealed class HeaderList(int capacityBytes = 128)
 
         if (Count == _fields.Length)
         {
-            Array.Resize(ref _fields, 2 * Count);
+            Array.Resize(ref _fields, Math.Max(2 * Count, InitialFields));
         }
 
         name.CopyTo(_bytes.AsSpan(_used));
         value.CopyTo(_bytes.AsSpan(_used + name.Length));
         _fields[Count++] = new Field(_used, name.Length, value.Length, KindOf(name), isSensitive);
+        _nameLengths |= BitOf(name.Length);
         _used += length;
         Bytes += length;
     }
@@ -77,18 +93,22 @@ internal sealed class HeaderList(int capacityBytes = 128)
     {
         Add(name, value);
         Field added = _fields[Count - 1];
-        Array.Copy(_fields, 0, _fields, 1, Count - 1);
+        _fields.AsSpan(0, Count - 1).CopyTo(_fields.AsSpan(1));
         _fields[0] = added;
     }
 
     /// <summary>Adds text, as UTF-8. A character that could end the line becomes a space (RFC 9110 §5.5).</summary>
     public void Add(string name, string value)
     {
-        Span<byte> bytes = Encoding.UTF8.GetBytes(value);
+        int length = name.Length + Encoding.UTF8.GetByteCount(value);
+        Span<byte> line = length <= StackBytesMax ? stackalloc byte[length] : new byte[length];
+        Span<byte> bytes = line[name.Length..];
+        Encoding.ASCII.GetBytes(name, line);
+        Encoding.UTF8.GetBytes(value, bytes);
         bytes.Replace((byte)'\r', (byte)' ');
         bytes.Replace((byte)'\n', (byte)' ');
         bytes.Replace((byte)0, (byte)' ');
-        Add(Encoding.ASCII.GetBytes(name), HttpSyntax.Trim(bytes));
+        Add(line[..name.Length], HttpSyntax.Trim(bytes));
     }
 
     public void Add(string name, long value) => Add(name, value.ToString(CultureInfo.InvariantCulture));
@@ -103,7 +123,7 @@ internal sealed class HeaderList(int capacityBytes = 128)
     {
         Bytes -= _fields[index].NameLength + _fields[index].ValueLength;
         Count--;
-        Array.Copy(_fields, index + 1, _fields, index, Count - index);
+        _fields.AsSpan(index + 1, Count - index).CopyTo(_fields.AsSpan(index));
     }
 
     /// <returns>Whether there was such a line.</returns>
@@ -120,6 +140,11 @@ internal sealed class HeaderList(int capacityBytes = 128)
 
     public int IndexOf(string name, int start = 0)
     {
+        if ((_nameLengths & BitOf(name.Length)) == 0)
+        {
+            return -1;
+        }
+
         for (int i = start; i < Count; i++)
         {
             if (_fields[i].NameLength == name.Length && Ascii.EqualsIgnoreCase(NameAt(i), name))
@@ -163,6 +188,8 @@ internal sealed class HeaderList(int capacityBytes = 128)
 
         return joined is null ? ValueAt(first) : joined.ToArray();
     }
+
+    private static ulong BitOf(int nameLength) => 1UL << (nameLength & 63);
 
     private static HeaderKind KindOf(ReadOnlySpan<byte> name) => name.Length switch
     {

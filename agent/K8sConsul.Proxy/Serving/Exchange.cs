@@ -14,6 +14,7 @@ namespace K8sConsul.Proxy.Serving;
 /// <summary>One request of a caller, from its head to the end of its response. An <see cref="Attempt"/> forwards it once.</summary>
 /// <remarks>
 /// One loop at a time works on it, and waits only for <see cref="Signal"/>. Other threads may call <see cref="Interrupt"/>.
+/// It releases the headers of both messages at its end, so whatever outlasts it needs a <see cref="MessageHead.Copy"/>.
 /// </remarks>
 internal sealed partial class Exchange(Connection connection, HttpStream caller, MessageHead request, Signal signal, ProxyRuntime runtime)
     : IDisposable
@@ -55,7 +56,7 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     /// <summary>Is woken by both streams and by the timeouts.</summary>
     public Signal Signal => signal;
 
-    public Alarm Alarm => _alarm ??= new Alarm(runtime.Time, signal);
+    public Alarm Alarm => _alarm ??= runtime.Alarms.Rent(signal);
 
     public TimeProvider Time => runtime.Time;
 
@@ -241,6 +242,7 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         HasResponseEnded = true;
         HideProxyStatus(trailers);
         caller.SendEnd(trailers);
+        trailers?.Release();
     }
 
     /// <summary>Sends the proxy's own response, or breaks off the one that has begun.</summary>
@@ -284,9 +286,20 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         }
         finally
         {
-            _alarm?.Dispose();
+            ReturnAlarm();
             Body.Release();
+            request.Headers.Release();
+            Response?.Headers.Release();
             caller.Close(_resetCode);
+        }
+    }
+
+    private void ReturnAlarm()
+    {
+        if (_alarm is { } alarm)
+        {
+            _alarm = null;
+            runtime.Alarms.Return(alarm);
         }
     }
 

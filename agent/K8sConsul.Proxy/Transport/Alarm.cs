@@ -8,6 +8,7 @@ internal sealed class Alarm(TimeProvider time, IWakeable owner) : IDisposable
 {
     private static readonly TimeSpan _longestWait = TimeSpan.FromDays(1);
 
+    private volatile IWakeable? _owner = owner;
     private ITimer? _timer;
     private long _dueAt;
     private volatile bool _isArmed;
@@ -31,6 +32,15 @@ internal sealed class Alarm(TimeProvider time, IWakeable owner) : IDisposable
         return false;
     }
 
+    /// <summary>Hands the alarm to another loop, or to none. The timer stays armed, so the new owner may be woken early once.</summary>
+    public void Assign(IWakeable? next)
+    {
+        _owner = next;
+
+        // With the barrier in Ring: either the new owner finds the timer unarmed, or the timer finds the new owner.
+        Interlocked.MemoryBarrier();
+    }
+
     public void Dispose() => _timer?.Dispose();
 
     private void Arm(long now, TimeSpan delay)
@@ -50,6 +60,7 @@ internal sealed class Alarm(TimeProvider time, IWakeable owner) : IDisposable
     private void Ring()
     {
         _isArmed = false;
-        owner.Wake();
+        Interlocked.MemoryBarrier();
+        _owner?.Wake();
     }
 }
