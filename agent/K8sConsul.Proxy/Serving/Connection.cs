@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Messages;
@@ -27,6 +28,9 @@ internal sealed class Connection(Listener listener, Link link) : AcceptedConnect
 
     /// <summary>It costs a system call, so it is read at its first use.</summary>
     public IPEndPoint? Local => field ??= ProxyHeader?.Destination ?? ReadLocalAddress();
+
+    /// <summary>What a gateway adds to <c>X-Forwarded-For</c>. It is made at the first request, when the client is known.</summary>
+    public byte[] ForwardedFor => field ??= Encoding.ASCII.GetBytes(Remote?.Address.ToString() ?? "unknown");
 
     public string? ServerName { get; set; }
 

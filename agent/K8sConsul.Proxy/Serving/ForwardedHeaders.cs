@@ -8,9 +8,6 @@ namespace K8sConsul.Proxy.Serving;
 /// <summary>The headers with which a gateway tells its backends about the client.</summary>
 internal static class ForwardedHeaders
 {
-    /// <summary>Longer than an IPv6 address with a scope.</summary>
-    private const int AddressBytesMax = 64;
-
     private static readonly string[] _names = ["X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "X-Forwarded-Port"];
 
     /// <summary>Drops what an application could read in place of the gateway's headers.</summary>
@@ -31,12 +28,9 @@ internal static class ForwardedHeaders
     public static void AddCaller(Exchange exchange)
     {
         HeaderList headers = exchange.Request.Headers;
-        Span<byte> address = stackalloc byte[AddressBytesMax];
-        int length = 0;
-        bool isKnown = exchange.Connection.Remote?.Address.TryFormat(address, out length) == true;
 
         // One line, because applications that read only the first one would get the value that the client has chosen.
-        headers.Add("X-Forwarded-For"u8, isKnown ? address[..length] : "unknown"u8);
+        headers.Add("X-Forwarded-For"u8, exchange.Connection.ForwardedFor);
         headers.Join("X-Forwarded-For");
         headers.Remove("X-Forwarded-Proto");
         headers.Add("X-Forwarded-Proto"u8, IsHttps(exchange) ? "https"u8 : "http"u8);

@@ -18,14 +18,15 @@ internal sealed partial class ApiHandler
         IdentifyClient(exchange);
 
         // 1. Normalize, before any rule reads the request, so that /a/../admin is judged as /admin.
-        if ((exchange.Normalize(Service.Config.Normalization) ?? RefuseAmbiguous(exchange)) is { } invalid)
+        LocalReply? refusal = exchange.Normalize(Service.Config.Normalization);
+        MessageHead request = exchange.Request;
+        string? authority = request.Headers.Text("host");
+        if ((refusal ?? RefuseAmbiguous(exchange, authority)) is { } invalid)
         {
             return Reply(exchange, invalid);
         }
 
         // 2. Choose the listener. The rules of the others do not count, even if its own have no match.
-        MessageHead request = exchange.Request;
-        string authority = request.Headers.Text("host")!;
         ReadOnlySpan<char> host = HostNames.Of(authority);
         if (config.Listeners.Find(host) is not { } listener)
         {
@@ -99,9 +100,9 @@ internal sealed partial class ApiHandler
         target.Path?.Apply(request.Target, rule.MatchedLength) ?? request.Target;
 
     /// <summary>A backend must not read another host or path from a request than the rules do.</summary>
-    private LocalReply? RefuseAmbiguous(Exchange exchange)
+    private LocalReply? RefuseAmbiguous(Exchange exchange, ReadOnlySpan<char> authority)
     {
-        if (!HostNames.IsValid(exchange.Request.Headers.Text("host")))
+        if (!HostNames.IsValid(authority))
         {
             return LocalReply.BadRequest.Because("the host is not a name or an address with an optional port");
         }
