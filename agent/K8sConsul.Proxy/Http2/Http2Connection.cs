@@ -286,6 +286,8 @@ internal abstract partial class Http2Connection(Wire wire, WindowBudget windows,
             Unblock();
         }
 
+        input.ReleaseIfEmpty();
+
         // Streams are woken after all frames, so that a head and the body that came with it are forwarded in one write.
         WakeStreams();
         StartExchanges();

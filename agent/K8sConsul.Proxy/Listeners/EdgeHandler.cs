@@ -168,7 +168,11 @@ internal abstract class EdgeHandler(Protocol protocol, bool usesTls, EdgeSetting
 
             // SslStream's own reading of the name decodes "xn--", and fails for a hello in several records.
             connection.ServerName = ClientHello.ServerName(hello.Span);
-            return await AcceptTlsAsync(connection, hello, deadline.Token);
+            Protocol chosen = await AcceptTlsAsync(connection, hello, deadline.Token);
+
+            // A gateway has many clients, and most of them are idle.
+            connection.Link.ReleaseBuffersWhenIdle();
+            return chosen;
         }
         catch (Exception failure) when (Link.IsFailure(failure))
         {

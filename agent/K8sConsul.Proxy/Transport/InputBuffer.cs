@@ -17,8 +17,10 @@ internal sealed class InputBuffer : IDisposable
     private readonly IWakeable _owner;
     private readonly Action _onRead;
 
-    /// <summary>Used unless reads are large. Any other array in <see cref="_bytes"/> belongs to the shared pool.</summary>
-    private readonly byte[] _small = new byte[SmallBytes];
+    /// <summary>
+    /// Used unless reads are large, and empty if it waits without a buffer. Any other array in <see cref="_bytes"/> is the shared pool's.
+    /// </summary>
+    private readonly byte[] _small;
     private byte[] _bytes;
     private int _start;
 
@@ -30,8 +32,13 @@ internal sealed class InputBuffer : IDisposable
     private bool _isReading;
     private bool _isHeld;
 
-    public InputBuffer(Stream stream, IWakeable owner)
+    /// <summary>The latest read has no buffer. It only waits until the next one has a result at once.</summary>
+    private bool _isEmptyRead;
+
+    /// <param name="waitsWithoutBuffer">An empty read precedes each other one, so that an idle connection holds no array.</param>
+    public InputBuffer(Stream stream, IWakeable owner, bool waitsWithoutBuffer = false)
     {
+        _small = waitsWithoutBuffer ? [] : new byte[SmallBytes];
         _stream = stream;
         _owner = owner;
         _bytes = _small;
@@ -40,7 +47,7 @@ internal sealed class InputBuffer : IDisposable
 
     public IReadBrake? Brake { get; init; }
 
-    /// <summary>Valid until the next <see cref="Fill"/>.</summary>
+    /// <summary>Valid until the next <see cref="Fill"/> or <see cref="ReleaseIfEmpty"/>.</summary>
     public ReadOnlySpan<byte> Data => _bytes.AsSpan(_start, _end - _start);
 
     public int Length => _end - _start;
@@ -56,7 +63,18 @@ internal sealed class InputBuffer : IDisposable
     /// <summary>The pending read has a result. Any thread may ask.</summary>
     public bool IsReadComplete => _isReadComplete;
 
+    private bool WaitsWithoutBuffer => _small.Length == 0;
+
     public void Consume(int count) => _start += count;
+
+    /// <summary>Returns the array if all is consumed and no read needs it. <see cref="Fill"/> does that too.</summary>
+    public void ReleaseIfEmpty()
+    {
+        if (_isEmptyRead && Length == 0)
+        {
+            MoveTo(_small);
+        }
+    }
 
     /// <summary>Takes what has arrived, until <paramref name="lengthMax"/> bytes are unconsumed. It never waits.</summary>
     /// <returns>Whether more bytes or the end have arrived.</returns>
@@ -75,10 +93,14 @@ internal sealed class InputBuffer : IDisposable
             {
                 _isReading = false;
                 _isReadComplete = false;
-                hasNews = true;
-                _lastCount = _read.GetResult();
-                _end += _lastCount;
-                HasEnded = _lastCount == 0;
+                int count = _read.GetResult();
+                if (!_isEmptyRead)
+                {
+                    hasNews = true;
+                    _lastCount = count;
+                    _end += count;
+                    HasEnded = count == 0;
+                }
             }
         }
         catch (Exception failure) when (Link.IsFailure(failure))
@@ -88,6 +110,7 @@ internal sealed class InputBuffer : IDisposable
             return true;
         }
 
+        ReleaseIfEmpty();
         return hasNews;
     }
 
@@ -100,7 +123,7 @@ internal sealed class InputBuffer : IDisposable
         _start = _end;
 
         // A pending read may still write to the array, which is then left to the garbage collector.
-        if (!_isReading)
+        if (!_isReading || _isEmptyRead)
         {
             MoveTo(_small);
         }
@@ -109,9 +132,10 @@ internal sealed class InputBuffer : IDisposable
     /// <returns>Whether the read has completed at once.</returns>
     private bool StartRead()
     {
-        MakeRoom();
+        _isEmptyRead = WaitsWithoutBuffer && !_isEmptyRead;
+        Memory<byte> room = _isEmptyRead ? Memory<byte>.Empty : MakeRoom();
 #pragma warning disable CA2012 // Fill takes the result exactly once, after the read has completed.
-        _read = _stream.ReadAsync(_bytes.AsMemory(_end)).ConfigureAwait(false).GetAwaiter();
+        _read = _stream.ReadAsync(room).ConfigureAwait(false).GetAwaiter();
 #pragma warning restore CA2012
         if (_read.IsCompleted)
         {
@@ -123,12 +147,12 @@ internal sealed class InputBuffer : IDisposable
         return false;
     }
 
-    private void MakeRoom()
+    private Memory<byte> MakeRoom()
     {
         // After a large read another one is likely.
         bool isSmall = _lastCount < SmallBytes / 2 && Length <= SmallBytes / 2;
-        int wanted = Math.Max(LargeBytes, Length + RoomMin);
-        if (isSmall)
+        int wanted = isSmall ? SmallBytes : Math.Max(LargeBytes, Length + RoomMin);
+        if (isSmall && !WaitsWithoutBuffer)
         {
             MoveTo(_small);
         }
@@ -136,6 +160,8 @@ internal sealed class InputBuffer : IDisposable
         {
             MoveTo(_bytes.Length >= wanted ? _bytes : ArrayPool<byte>.Shared.Rent(wanted));
         }
+
+        return _bytes.AsMemory(_end);
     }
 
     private void MoveTo(byte[] target)

@@ -53,6 +53,9 @@ internal class Link : IDisposable
     /// <summary>For a <see cref="Wire"/> that is created afterwards.</summary>
     public IReadBrake? Brake { get; set; }
 
+    /// <summary>Set by <see cref="ReleaseBuffersWhenIdle"/>.</summary>
+    public bool WaitsWithoutBuffer { get; private set; }
+
     /// <summary>Whether the network, the peer or a local abort explains an exception.</summary>
     public static bool IsFailure(Exception failure) =>
         failure is IOException or SocketException or AuthenticationException or OperationCanceledException or ObjectDisposedException;
@@ -80,6 +83,17 @@ internal class Link : IDisposable
         var tls = new SslStream(Plain);
         Stream = tls;
         return tls;
+    }
+
+    /// <summary>Saves memory while a TLS connection is idle, for a little work with each message. Call it after the handshake.</summary>
+    /// <remarks>Without TLS, waiting without a buffer would cost another system call for each message above 2 KiB.</remarks>
+    public void ReleaseBuffersWhenIdle()
+    {
+        if (Stream is SslStream tls)
+        {
+            WaitsWithoutBuffer = true;
+            _ = TlsBuffers.TryReleaseWhenEmpty(tls);
+        }
     }
 
     /// <summary>Closes the sending half. Reading continues.</summary>

@@ -17,7 +17,9 @@ internal sealed class SocketStream(Socket socket) : AsyncStream
     private const int AtomicWriteBytes = 2048;
 
     private readonly NetworkStream _network = new(socket, ownsSocket: true);
-    private byte[] _ahead = new byte[ReadAheadBytes];
+
+    /// <summary>Empty until it is needed, which it never is for most connections without TLS.</summary>
+    private byte[] _ahead = [];
     private int _start;
     private int _end;
     private long _bytesWritten;
@@ -59,7 +61,7 @@ internal sealed class SocketStream(Socket socket) : AsyncStream
         for (int received = -1; _end < count && received != 0; _end += received)
         {
             // Doubling, because a client that sends tiny TLS records makes its reader peek a little further each time.
-            Array.Resize(ref _ahead, Math.Max((int)BitOperations.RoundUpToPowerOf2((uint)count), _ahead.Length));
+            Array.Resize(ref _ahead, Math.Max((int)BitOperations.RoundUpToPowerOf2((uint)count), ReadAheadBytes));
             received = await _network.ReadAsync(_ahead.AsMemory(_end), cancellationToken);
         }
 
@@ -82,6 +84,12 @@ internal sealed class SocketStream(Socket socket) : AsyncStream
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<int> ReadAheadAsync(CancellationToken cancellationToken)
     {
+        // A large peek may have left a larger one.
+        if (_ahead.Length != ReadAheadBytes)
+        {
+            _ahead = new byte[ReadAheadBytes];
+        }
+
         _end = await _network.ReadAsync(_ahead, cancellationToken);
         _start = 0;
         return 0;

@@ -10,7 +10,7 @@ internal sealed class Wire : IDisposable
     {
         Link = link;
         Time = time;
-        Input = new InputBuffer(link.Stream, Signal) { Brake = link.Brake };
+        Input = new InputBuffer(link.Stream, Signal, link.WaitsWithoutBuffer) { Brake = link.Brake };
         Output = new OutputQueue(link, Signal);
         Alarm = new Alarm(time, Signal);
     }
