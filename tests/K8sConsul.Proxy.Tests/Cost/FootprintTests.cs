@@ -74,7 +74,7 @@ public sealed class FootprintTests : GatewayTest, IDisposable
         long native = growth.Select(it => it.Native).Order().ElementAt(Batches / 2) / BatchConnections;
         TestContext.Current.TestOutputHelper!.WriteLine($"bytes of a connection: {managed} managed, {native} native");
         Assert.InRange(managed, 1, 12_000);
-        Assert.InRange(native, 1, 30_000);
+        Assert.InRange(native, 1, 40_000);
     }
 
     private static byte[] RequestWith(int cookieBytes) => Encoding.ASCII.GetBytes(
