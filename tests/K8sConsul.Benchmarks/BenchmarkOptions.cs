@@ -13,7 +13,7 @@ internal sealed record BenchmarkOptions
           --etcd PATH      etcd, for the rows etcd-..., which need --only; default: $K8SCONSUL_TESTBED/bin/etcd
           --rounds N       rounds, the median of which counts; default 3
           --only ROW,ROW   only rows whose names begin so, such as kv-write,dns. The rows mesh-..., distance-... and
-                           gateway-... need this, nginx and haproxy; the last also Traefik
+                           gateway-... need this, nginx and haproxy; the last also Traefik and Valgrind
           --quick          one round, short loads, fewer keys and watchers: shows that it runs, not how fast
           --markdown PATH  write the table there as markdown too
           --json PATH      write every round there as JSON too

@@ -23,6 +23,8 @@ internal sealed class ChildProcess : IDisposable
         _process.BeginOutputReadLine();
     }
 
+    public int Id => _process.Id;
+
     public ProcessUsage Usage => ProcessUsage.Of(_process.Id);
 
     public void Dispose()

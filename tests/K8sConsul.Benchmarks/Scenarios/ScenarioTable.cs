@@ -48,6 +48,7 @@ internal static class ScenarioTable
         new GatewayScenario(options, "traefik", routes: 1000),
         new GatewayScenario(options, "haproxy", routes: 10),
         new GatewayScenario(options, "haproxy", routes: 1000),
+        new GatewayCostScenario(options),
         new GrowthScenario(options),
     ];
 }

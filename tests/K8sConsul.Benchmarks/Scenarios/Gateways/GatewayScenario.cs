@@ -47,13 +47,13 @@ internal sealed class GatewayScenario(BenchmarkOptions options, string peer, int
         sink.Add(_memory, gateway.Usage.ResidentMegabytes);
     }
 
-    private static void AwaitRoute(int port, string path)
+    public static void AwaitRoute(int port, string path)
     {
         // The certificate was made a moment ago, for this gateway alone.
         using var handler = new SocketsHttpHandler { UseProxy = false };
         handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
         using var client = new HttpClient(handler);
-        if (!SpinWait.SpinUntil(IsServed, TimeSpan.FromSeconds(60)))
+        if (!SpinWait.SpinUntil(IsServed, TimeSpan.FromMinutes(3)))
         {
             throw new BenchmarkException($"the gateway does not serve {path}");
         }

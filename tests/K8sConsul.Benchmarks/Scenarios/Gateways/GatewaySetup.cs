@@ -11,6 +11,14 @@ internal sealed record GatewaySetup(string Directory, int Port, int ApplicationP
 
     private const string Backend = "application";
 
+    /// <summary>If it is set, the last route of our gateway requires a token of this provider.</summary>
+    public JwtProvider? Provider { get; init; }
+
+    /// <summary>Variables and a program that <c>env</c> starts our gateway or haproxy with.</summary>
+    public string[] Launcher { get; init; } = [];
+
+    public int HaproxyConnectionsMax { get; init; } = 1000;
+
     public GatewayModel Model() => new()
     {
         Listeners =
@@ -25,11 +33,12 @@ internal sealed record GatewaySetup(string Directory, int Port, int ApplicationP
         ],
         Backends = [new GatewayBackend { Name = Backend, Kind = GatewayBackend.Fixed, Endpoints = [$"127.0.0.1:{ApplicationPort}"] }],
         Certificates = [new GatewayCertificate { Name = CertificateName, Digest = "1" }],
+        JwtProviders = Provider is null ? [] : [Provider],
     };
 
     public ChildProcess StartOurs(string program, string kubeConfig) => new(
         "env",
-        ["KUBECONFIG=" + kubeConfig, program, "connect", "proxy", "-gateway=api", "-service=edge", "-config-map=default/edge",
+        ["KUBECONFIG=" + kubeConfig, .. Launcher, program, "connect", "proxy", "-gateway=api", "-service=edge", "-config-map=default/edge",
             $"-http-addr=127.0.0.1:{Ports.Take()}", $"-metrics-addr=127.0.0.1:{Ports.Take()}", "-log-level=err"]);
 
     public ChildProcess StartTraefik()
@@ -56,27 +65,29 @@ internal sealed record GatewaySetup(string Directory, int Port, int ApplicationP
     {
         string pem = Fixtures.Write(Directory, "haproxy.pem", File.ReadAllText(Certificate) + "\n" + File.ReadAllText(Key));
         string map = Fixtures.Write(Directory, "routes.map", string.Join('\n', Prefixes.Select(static prefix => $"{prefix} {Backend}")));
-        return new ChildProcess("haproxy", "-db", "-f", Fixtures.Write(Directory, "haproxy.cfg", $"""
+        string file = Fixtures.Write(Directory, "haproxy.cfg", $"""
             global
-              maxconn 1000
+              maxconn {HaproxyConnectionsMax}
             defaults
               mode http
               option forwardfor
               timeout connect 5s
-              timeout client 1m
+              timeout client 1h
               timeout server 1m
             frontend edge
               bind 127.0.0.1:{Port} ssl crt {pem}
               use_backend %[path,map_beg({map})]
             backend {Backend}
               server nginx 127.0.0.1:{ApplicationPort}
-            """));
+            """);
+        return new ChildProcess("env", [.. Launcher, "haproxy", "-db", "-f", file]);
     }
 
-    private static GatewayRule RuleFor(string prefix) => new()
+    private GatewayRule RuleFor(string prefix) => new()
     {
         Route = prefix,
         Match = new HttpMatch { PathPrefix = prefix },
         Targets = [new GatewayTarget { Backend = Backend, Weight = 1 }],
+        Jwt = Provider is not null && prefix == Prefixes[^1] ? new JwtFilter { Providers = [new() { Name = TokenIssuer.Name }] } : null,
     };
 }
