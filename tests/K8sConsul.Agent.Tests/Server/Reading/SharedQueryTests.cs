@@ -109,7 +109,7 @@ public sealed class SharedQueryTests
     }
 
     [Fact]
-    public async Task A_waiting_request_does_not_keep_deleted_data_in_memory()
+    public async Task A_waiting_request_does_not_keep_replaced_data_in_memory()
     {
         WeakReference value = PutUnrelatedValue();
         Task<ApiResponse> first = WatchAsync(Request("index=3"));
@@ -117,7 +117,8 @@ public sealed class SharedQueryTests
         Task<ApiResponse> second = WatchAsync(Request("index=3"));
         Assert.Equal(1, _runs);
 
-        _log.Apply(new KvCommand(KvVerb.Delete, new KvRecord { Key = "other" }));
+        // The first deletion of a key would wake the requests, and they refer to the old state while they run.
+        Put("other");
         GC.Collect();
         Assert.False(value.IsAlive);
 
