@@ -31,7 +31,7 @@ internal sealed class Callgrind(string directory)
     private void Send(ChildProcess program, string command)
     {
         string process = string.Create(CultureInfo.InvariantCulture, $"--pid={program.Id}");
-        var start = new ProcessStartInfo("vgdb", [_pipeOption, process, command]) { RedirectStandardError = true };
+        var start = new ProcessStartInfo("vgdb", [_pipeOption, process, command]) { RedirectStandardError = true, UseShellExecute = false };
         using Process vgdb = Process.Start(start)!;
         string errors = vgdb.StandardError.ReadToEnd();
         vgdb.WaitForExit();
