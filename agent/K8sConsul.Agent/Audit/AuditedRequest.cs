@@ -17,7 +17,7 @@ internal sealed record AuditedRequest(string Method, string Endpoint, string Que
     /// <summary>The agent that forwarded the request; null for one that came by HTTP. Only its address is known for certain.</summary>
     public (string Address, string Node, string Datacenter)? Via { get; init; }
 
-    /// <summary>A caller may repeat its own secret where an ID belongs, as in <c>/v1/acl/token/SECRET</c>.</summary>
+    /// <summary>A caller may repeat its own secret where a name belongs, as in <c>/v1/kv/tokens/SECRET</c>.</summary>
     /// <param name="secret">One that is shorter than a UUID is left alone, because it could be a part of any name.</param>
     public AuditedRequest Without(string secret) => secret.Length < Uuid.Length ? this : this with
     {

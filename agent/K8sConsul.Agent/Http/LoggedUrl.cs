@@ -20,8 +20,14 @@ internal static class LoggedUrl
     /// <summary>A wrong separator, or a client that escapes the query, makes this a part of the path or of another parameter.</summary>
     private const string MistypedToken = "token=";
 
+    /// <summary>Enough to find a record by its ID. Of a secret, 90 random bits stay unknown.</summary>
+    private const int IdLengthShown = 8;
+
+    /// <summary>Below these, a caller may give a token's secret where an ID belongs. Both are UUIDs.</summary>
+    private static readonly string[] _idPaths = ["/v1/acl/", "/v1/agent/token/"];
+
     /// <summary>The legacy ACL endpoints take a token's secret in the path.</summary>
-    private static readonly string[] SecretPaths = ["/v1/acl/info/", "/v1/acl/clone/", "/v1/acl/destroy/"];
+    private static readonly string[] SecretPaths = ["/v1/acl/info/", "/v1/acl/clone/", "/v1/acl/destroy/", "/v1/acl/rules/translate/"];
 
     /// <param name="path">Decoded.</param>
     /// <param name="rawQuery">Left out if it cannot be parsed.</param>
@@ -40,7 +46,16 @@ internal static class LoggedUrl
             }
         }
 
-        return TextBeforeToken(path) is { } before ? Encode(before) + MistypedToken + Hidden : Encode(path);
+        bool hasIds = false;
+        foreach (string endpoint in _idPaths)
+        {
+            hasIds |= path.StartsWith(endpoint, StringComparison.Ordinal) || clean.StartsWith(endpoint, StringComparison.Ordinal);
+        }
+
+        string shown = hasIds ? clean : path;
+        string? before = TextBeforeToken(shown);
+        string encoded = hasIds ? EncodeWithoutIds(before ?? shown) : Encode(before ?? shown);
+        return before is null ? encoded : encoded + MistypedToken + Hidden;
     }
 
     public static string OfQuery(ApiQuery query) =>
@@ -62,12 +77,31 @@ internal static class LoggedUrl
         // A mistyped URL, such as ?recurse?token=... or ?dc=a;token=..., has the secret in another parameter.
         bool isSecret = name is OidcCode or CheckNote
             || name.EndsWith("token", StringComparison.OrdinalIgnoreCase)
+            || name.Contains("secret", StringComparison.OrdinalIgnoreCase)
             || TextBeforeToken(value) is not null;
         return $"{logged}={(isSecret ? Hidden : Cut(Uri.EscapeDataString(value), ParameterLengthMax))}";
     }
 
     private static string? TextBeforeToken(string text) =>
         text.IndexOf(MistypedToken, StringComparison.OrdinalIgnoreCase) is >= 0 and int start ? text[..start] : null;
+
+    /// <summary>Shortens each UUID. A configured secret can be any text, so other text in the place of a token is hidden whole.</summary>
+    private static string EncodeWithoutIds(string path)
+    {
+        const string TokenPath = "/v1/acl/token/";
+        int firstOfToken = path.StartsWith(TokenPath, StringComparison.Ordinal) ? TokenPath.AsSpan().Count('/') : int.MaxValue;
+        return Cut(string.Join('/', Cut(path, LengthMax).Split('/').Select(Show)), LengthMax);
+
+        string Show(string segment, int position)
+        {
+            if (segment.Length >= Uuid.Length && Guid.TryParseExact(segment.AsSpan(0, Uuid.Length), "D", out _))
+            {
+                return Encode(segment[..IdLengthShown]) + Hidden;
+            }
+
+            return position >= firstOfToken && segment is not ("" or "self" or "clone") ? Hidden : Encode(segment);
+        }
+    }
 
     private static string Encode(string path) => Cut(GoPath.Encode(Cut(path, LengthMax)), LengthMax);
 

@@ -7,6 +7,8 @@ namespace K8sConsul.Agent.Tests.Audit;
 /// <summary>What an event takes from a request. Whatever must stay out of the log is spelled <c>s3cret</c>.</summary>
 public sealed class AuditContentTests
 {
+    private const string Id = "0123abcd-1111-2222-3333-444444444444";
+
     [Theory]
     [InlineData("txn", """[{"KV":{"Verb":"set","Key":"a","Value":"s3cret"}},{"kv":{"verb":"get","KEY":"b"}}]""", "set key a|get key b")]
     [InlineData("txn", """[{"KV":{"Verb":"get","verb":"delete","Key":"decoy","key":"a"}}]""", "delete, get key a, decoy")]
@@ -58,6 +60,16 @@ public sealed class AuditContentTests
     [InlineData("/v1/kv/a", "token=s3cret&x=%zz", "/v1/kv/a")]
     [InlineData("/v1/kv/acl/info/a", "", "/v1/kv/acl/info/a")]
     [InlineData("//v1/./acl/destroy/s3cret", "", "/v1/acl/destroy/<hidden>")]
+    [InlineData("/v1/acl/token/" + Id, "", "/v1/acl/token/0123abcd<hidden>")]
+    [InlineData("//v1/acl/./token/" + Id + "/clone", "", "/v1/acl/token/0123abcd<hidden>/clone")]
+    [InlineData("/v1/acl/token/" + Id + "&token=s3cret", "", "/v1/acl/token/0123abcd<hidden>token=<hidden>")]
+    [InlineData("/v1/acl/token/s3cret", "", "/v1/acl/token/<hidden>")]
+    [InlineData("/v1/acl/token/self", "SecretID=s3cret", "/v1/acl/token/self?SecretID=<hidden>")]
+    [InlineData("/v1/acl/update/" + Id, "", "/v1/acl/update/0123abcd<hidden>")]
+    [InlineData("/v1/acl/rules/translate/s3cret", "", "/v1/acl/rules/translate/<hidden>")]
+    [InlineData("/v1/acl/policy/name/a b", "", "/v1/acl/policy/name/a%20b")]
+    [InlineData("/v1/agent/token/default/" + Id, "", "/v1/agent/token/default/0123abcd<hidden>")]
+    [InlineData("/v1/session/destroy/" + Id, "", "/v1/session/destroy/" + Id)]
     [InlineData("/v1/agent/check/pass/c", "note=s3cret", "/v1/agent/check/pass/c?note=<hidden>")]
     [InlineData("/ui/oidc/callback", "code=s3cret", "/ui/oidc/callback?code=<hidden>")]
     public void A_URL_loses_its_secrets(string path, string query, string expected) => Assert.Equal(expected, LoggedUrl.Of(path, query));
