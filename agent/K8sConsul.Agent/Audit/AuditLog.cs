@@ -44,6 +44,9 @@ internal sealed class AuditLog(AuditSink[] sinks, ITokenResolver tokens, TimePro
             sink.Path == AuditSinkConfig.StandardOutput ? new AuditStream(standardOutput) : new AuditFile(sink, time);
     }
 
+    /// <summary>Whether a sink takes such a request.</summary>
+    public bool Takes(string method, string path) => Array.Exists(sinks, sink => !sink.Excludes(method, path));
+
     /// <summary>Begins the events of a request. The caller must complete the entry.</summary>
     /// <param name="path">Decoded. Exclusions are compared with it.</param>
     /// <param name="describe">Gives the request and the secret of its token. It is called only if a sink takes the request.</param>

@@ -401,6 +401,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             }
 
             string presentedToken = RequestReader.Token(query, request, fallback: string.Empty);
+            AuditEntry? audited = Audit is null ? null : context.Get<AuditEntry>();
             var apiRequest = new ApiRequest
             {
                 Method = request.Method,
@@ -414,9 +415,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 Pretty = options.AlwaysPretty || query.Has("pretty"),
                 Source = _source() with { ClientAddress = RequestReader.ClientAddress(context), TranslatesAddresses = options.TranslatesAddresses },
                 Headers = RequestReader.Headers(request, path, query),
-                IsAudited = Audit is not null,
+                IsAudited = audited is not null,
             };
-            AuditEntry? audited = Audit is null ? null : context.Get<AuditEntry>();
             audited?.Targets = AuditTargets.Of(path, apiRequest.Body.Span);
             if (IsFromProxy(path, rawQuery))
             {

@@ -77,7 +77,7 @@ public sealed class ApiRequest
     /// <summary>Whether another server forwarded the request here, to the presumed leader. It is not forwarded again.</summary>
     public bool Forwarded { get; init; }
 
-    /// <summary>Whether this agent has an audit log. The leader does not log such a request again when a server forwards it.</summary>
+    /// <summary>Whether this agent's audit log has the request. The leader does not log it again when a server forwards it.</summary>
     public bool IsAudited { get; set; }
 
     /// <summary>The values of the headers that some endpoints use, by lower-case name.</summary>

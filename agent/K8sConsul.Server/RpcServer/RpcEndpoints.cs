@@ -179,7 +179,7 @@ public sealed partial class RpcEndpoints(
     private async ValueTask<ApiResponse> InvokeBatchedAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         metrics.Request.Increment();
-        request.IsAudited = Audit is not null;
+        request.IsAudited = Audit is { } audit && audit.Takes(request);
         ApiResponse response = await api.InvokeAsync(request, cancellationToken).ConfigureAwait(false);
         CountIfFailed(response);
         return response;
@@ -205,11 +205,11 @@ public sealed partial class RpcEndpoints(
             context.CancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>In each datacenter, the first server on a request's way that has an audit log writes the request to it.</summary>
+    /// <summary>In each datacenter, the first server on a request's way whose audit log takes the request writes it.</summary>
     private ValueTask<ApiResponse> InvokeAsync(ApiCall call, Stream? body, ServerCallContext context)
     {
         ApiRequest request = ApiWire.FromCall(call, body);
-        if (Audit is not { } audit)
+        if (Audit is not { } audit || !audit.Takes(request))
         {
             return api.InvokeAsync(request, context.CancellationToken);
         }

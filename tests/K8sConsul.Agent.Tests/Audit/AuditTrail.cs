@@ -12,7 +12,9 @@ internal sealed class AuditTrail(string directory, string name)
 
     private readonly string _path = Path.Combine(directory, name + ".json");
 
-    public string Settings => $$"""audit { enabled = true sink "file" { path = "{{_path}}" exclude = ["GET /v1/kv/excluded"] } }""";
+    public string Excluded { get; init; } = "GET /v1/kv/excluded";
+
+    public string Settings => $$"""audit { enabled = true sink "file" { path = "{{_path}}" exclude = ["{{Excluded}}"] } }""";
 
     public string Text => File.Exists(_path) ? File.ReadAllText(_path) : string.Empty;
 

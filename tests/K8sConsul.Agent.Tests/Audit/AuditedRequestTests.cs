@@ -45,10 +45,17 @@ public sealed class AuditedRequestTests(AuditedAgents agents) : IClassFixture<Au
     [Fact]
     public async Task A_secret_in_the_place_of_an_accessor_ID_is_hidden()
     {
-        await agents.Client.SendAsync(Root, "GET acl/token/" + Root);
+        string secret = await agents.Server.TokenAsync("""key "misplaced" { policy = "read" }""");
 
-        await agents.OfClient.CompletionAsync("/v1/acl/token/<hidden>");
-        await agents.OfServer.CompletionAsync("/v1/acl/token/<hidden>");
+        await agents.Client.SendAsync(Root, "DELETE acl/token/" + secret);
+        await agents.Client.SendAsync(secret, "GET kv/own/" + secret);
+
+        foreach (AuditTrail trail in new[] { agents.OfClient, agents.OfServer })
+        {
+            await trail.CompletionAsync($"/v1/acl/token/{secret[..8]}<hidden>");
+            await trail.CompletionAsync("/v1/kv/own/<hidden>");
+            Assert.DoesNotContain(secret, trail.Text);
+        }
     }
 
     [Theory]
@@ -139,13 +146,14 @@ public sealed class AuditedRequestTests(AuditedAgents agents) : IClassFixture<Au
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_write_at_a_follower_is_logged_by_the_first_server_that_has_a_log(bool followerAudits)
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    public async Task A_write_at_a_follower_is_logged_by_the_first_server_whose_log_takes_it(bool followerAudits, bool followerExcludes)
     {
         using var directory = new TemporaryDirectory();
         var ofLeader = new AuditTrail(directory.Path, "leader");
-        var ofFollower = new AuditTrail(directory.Path, "follower");
+        var ofFollower = new AuditTrail(directory.Path, "follower") { Excluded = followerExcludes ? "/v1/kv/" : "/v1/health/" };
         await using var leader = new ServerAgent(
             "n1", AuditTrail.Acls, ofLeader.Settings, "bootstrap = true performance { raft_multiplier = 1 }");
         await using var follower = new ServerAgent(
@@ -165,7 +173,8 @@ public sealed class AuditedRequestTests(AuditedAgents agents) : IClassFixture<Au
         await follower.StopAsync();
         await leader.StopAsync();
 
-        Assert.Equal(followerAudits ? (2, 0) : (0, 2), (ofFollower.Of("/v1/kv/direct").Length, ofLeader.Of("/v1/kv/direct").Length));
+        (int, int) expected = followerAudits && !followerExcludes ? (2, 0) : (0, 2);
+        Assert.Equal(expected, (ofFollower.Of("/v1/kv/direct").Length, ofLeader.Of("/v1/kv/direct").Length));
         Assert.Equal(2, ofFollower.Of("/v1/kv/forwarded").Length + ofLeader.Of("/v1/kv/forwarded").Length);
     }
 

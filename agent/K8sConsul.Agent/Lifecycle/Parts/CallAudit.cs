@@ -10,6 +10,8 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// <summary>Enters the requests that other agents send to this server into its audit log, so that no agent needs one of its own.</summary>
 internal sealed class CallAudit(AuditLog log) : ICallAudit
 {
+    public bool Takes(ApiRequest request) => !IsRoutine(request) && log.Takes(request.Method, request.Path);
+
     public async ValueTask<ApiResponse> InvokeAsync(
         IClusterApi api, ApiRequest request, IPEndPoint sender, CancellationToken cancellationToken)
     {
