@@ -32,7 +32,7 @@ internal static class KvChangesApi
 
     private static KvChanges? ReadChanges(ConsulAnswer answer)
     {
-        if (answer.StatusCode is (>= 400 and < 500 and not 429) or 501)
+        if (IsRefusal(answer))
         {
             return null;
         }
@@ -46,4 +46,13 @@ internal static class KvChangesApi
         changes?.SizeBytes = answer.Body.Length;
         return changes;
     }
+
+    /// <summary>A web page is never Consul's response: a reverse proxy has no backend for the path, or has a default page.</summary>
+    private static bool IsRefusal(ConsulAnswer answer) => answer.StatusCode switch
+    {
+        // A rate limit and a timeout say nothing about the route.
+        429 or 504 => false,
+        (>= 300 and < 500) or 501 => true,
+        _ => answer.IsHtml,
+    };
 }

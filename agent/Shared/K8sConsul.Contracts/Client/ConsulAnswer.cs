@@ -26,6 +26,8 @@ internal sealed class ConsulAnswer
 
     public string BodyText => Encoding.UTF8.GetString(Body);
 
+    public bool IsHtml => _headers.Find("Content-Type")?.StartsWith("text/html", StringComparison.OrdinalIgnoreCase) == true;
+
     /// <summary>Refuses everything but 200, with the body in the message.</summary>
     public ConsulAnswer RequireOk()
     {

@@ -97,6 +97,7 @@ public sealed class KeyCopyTests
     }
 
     [Theory]
+    [InlineData(302)]
     [InlineData(400)]
     [InlineData(403)]
     [InlineData(404)]
@@ -125,6 +126,29 @@ public sealed class KeyCopyTests
             FromStart + "&wait=300000ms", "/v1/kv/p?index=3&recurse=", "/v1/kv/p?index=4&recurse=", FromStart + "&wait=300000ms",
         ];
         Assert.Equal(expected, _requests);
+    }
+
+    [Theory]
+    [InlineData(200)]
+    [InlineData(503)]
+    public async Task The_web_page_of_a_reverse_proxy_is_a_refusal(int status)
+    {
+        Respond(status, 0, "<html>", "text/html; charset=utf-8");
+        List(2, "b=2");
+
+        Assert.Equal("b=2", Show(await ReadAsync()));
+    }
+
+    [Theory]
+    [InlineData(503, "text/plain")]
+    [InlineData(429, "text/html")]
+    [InlineData(504, "text/html")]
+    public async Task An_overload_or_a_timeout_causes_no_fallback(int status, string type)
+    {
+        Respond(status, 0, type: type);
+
+        Assert.Equal(status, (await Assert.ThrowsAsync<ConsulException>(ReadAsync)).StatusCode);
+        Assert.Equal([FromStart], _requests);
     }
 
     [Fact]
@@ -174,9 +198,10 @@ public sealed class KeyCopyTests
 
     private void List(ulong index, string entries) => Respond(200, index, JsonSerializer.Serialize(Entries(entries)));
 
-    private void Respond(int status, ulong index, string body = "")
+    private void Respond(int status, ulong index, string body = "", string type = "application/json")
     {
         var headers = new HeaderList();
+        headers.Add("Content-Type", type);
         headers.Add("X-Consul-Index", $"{index}");
         _responses.Enqueue(new ConsulAnswer(status, headers, Encoding.UTF8.GetBytes(body)));
     }
