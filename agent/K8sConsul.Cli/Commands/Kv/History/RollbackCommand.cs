@@ -148,19 +148,21 @@ internal sealed class RollbackCommand : KeyCommand
     private int Apply(ConsulClient client, RollbackPlan plan, ulong from)
     {
         int done = 0;
-        foreach (List<TxnOperation> transaction in plan.Transactions)
+        for (int i = 0; i < plan.Transactions.Count; i++)
         {
-            List<TxnOperation> operations = transaction;
-            while (operations.Count > 0 && TryWrite(client, operations) is [var first, ..] errors)
+            List<TxnOperation> operations = plan.Transactions[i];
+            while (operations.Count > 0 && TryWrite(client, operations, out bool isInDoubt) is [var first, ..] errors)
             {
-                List<TxnOperation> others = [.. operations.Where((_, index) => !errors.Exists(error => error.OpIndex == index))];
-                if (done == 0)
+                if (done == 0 && !isInDoubt)
                 {
                     return Fail($"{FailedText}: {first.What}");
                 }
 
+                List<TxnOperation> others = [.. operations.Where((_, index) => !errors.Exists(error => error.OpIndex == index))];
                 if (others.Count == operations.Count)
                 {
+                    NameKeys(isInDoubt ? "Perhaps rolled back" : "Not rolled back", operations);
+                    NameKeys("Not rolled back", plan.Transactions.Skip(i + 1).SelectMany(static later => later));
                     return Fail($"Error! The rollback from index {from} stopped after {done} of {plan.Changes.Count} keys: {first.What}");
                 }
 
@@ -180,9 +182,19 @@ internal sealed class RollbackCommand : KeyCommand
         return ExitCode.Success;
     }
 
-    /// <returns>Empty after a success. An error of the whole request has the index of no operation.</returns>
-    private List<TxnError> TryWrite(ConsulClient client, List<TxnOperation> transaction)
+    private void NameKeys(string outcome, IEnumerable<TxnOperation> operations)
     {
+        foreach (TxnOperation operation in operations)
+        {
+            Terminal.Error($"{outcome}: {PrintableText.Line(operation.KV!.Key)}");
+        }
+    }
+
+    /// <summary>Sets <paramref name="isInDoubt"/> if a request has failed in a way that does not tell whether it was applied.</summary>
+    /// <returns>Empty after a success. An error of the whole request has the index of no operation.</returns>
+    private List<TxnError> TryWrite(ConsulClient client, List<TxnOperation> transaction, out bool isInDoubt)
+    {
+        isInDoubt = false;
         try
         {
             if (transaction is [{ KV: { } large } only] && !RollbackPlan.FitsTransaction(only))
@@ -196,6 +208,7 @@ internal sealed class RollbackCommand : KeyCommand
         }
         catch (ConsulException failure)
         {
+            isInDoubt = failure.StatusCode is < 400 or >= 500;
             return [new TxnError { OpIndex = -1, What = failure.MessageWithBody }];
         }
     }
