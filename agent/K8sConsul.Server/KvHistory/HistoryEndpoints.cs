@@ -24,7 +24,7 @@ internal sealed class HistoryEndpoints(StateReader reader, ICommandLog log, KvSt
             : ListVersionsAsync(keys, cancellationToken);
     }
 
-    /// <summary>DELETE: drops the earlier versions.</summary>
+    /// <summary>DELETE: drops the earlier versions. The response says whether there were any.</summary>
     public async ValueTask<ApiResponse> PurgeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         var keys = KeyRequest.Parse(request);
@@ -39,7 +39,7 @@ internal sealed class HistoryEndpoints(StateReader reader, ICommandLog log, KvSt
         }
 
         string? warning = hasPurged ? null : $"{GoText.Quote(keys.Key)} has no earlier versions, so nothing was purged.";
-        return ApiResponse.Json(request, value: true).WithWarnings(warning);
+        return ApiResponse.Json(request, hasPurged).WithWarnings(warning);
     }
 
     private ValueTask<ApiResponse> ListVersionsAsync(KeyRequest keys, CancellationToken cancellationToken)
@@ -122,6 +122,12 @@ internal sealed class HistoryEndpoints(StateReader reader, ICommandLog log, KvSt
         if (!state.KeepsKvHistory(keys.Key, keys.IsPrefix))
         {
             throw ApiRefusedException.BadRequest($"{GoText.Quote(keys.Key)} has no history, because no retention rule asks for it");
+        }
+
+        if (state.KvRestoreThatUndid(at) is { } restore)
+        {
+            throw ApiRefusedException.BadRequest(
+                $"The keys at index {at} are not known, because an older snapshot was restored at index {restore}");
         }
 
         if (!keys.IsPrefix)

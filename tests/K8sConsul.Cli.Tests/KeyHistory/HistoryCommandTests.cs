@@ -170,6 +170,57 @@ public sealed class HistoryCommandTests(SecuredAgent agent) : IClassFixture<Secu
         Assert.Equal("many/kept\n", await OutputAsync("kv get -keys many/"));
     }
 
+    /// <summary>The proxy passes a transaction on, and closes the connection in place of its response.</summary>
+    [Theory]
+    [InlineData("lost-first/", 0, 172)]
+    [InlineData("lost-second/", 1, 44)]
+    public async Task A_rollback_that_loses_a_response_names_the_keys_in_doubt_and_the_rest(string prefix, int answered, int left)
+    {
+        await RunAllAsync($"kv retention set {prefix}", $"kv put {prefix}kept 1");
+        ulong first = await IndexAsync(prefix + "kept");
+        foreach (int[] keys in Enumerable.Range(1000, 300).Chunk(100))
+        {
+            string operations = string.Join(',', keys.Select(key => $$$"""{"KV":{"Verb":"set","Key":"{{{prefix}}}{{{key}}}"}}"""));
+            Assert.Equal(200, (await SendAsync(new PeerRequest("PUT", "/v1/txn", null, Bytes($"[{operations}]")))).Status);
+        }
+
+        int transactions = 0;
+        await using var proxy = new HttpPeer(async request =>
+        {
+            PeerAnswer response = await SendAsync(request);
+            bool isLost = request.Target == "/v1/txn" && Interlocked.Increment(ref transactions) > answered;
+            return isLost ? throw new IOException("the connection is lost") : response;
+        });
+
+        RunResult result = await RawRun.OfAsync(proxy.Address, $"kv rollback -recurse -split -to={first} {prefix}");
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains($"stopped after {128 * answered} of 300 keys", result.Error, StringComparison.Ordinal);
+        Assert.Equal(128, Named("Perhaps rolled back: ").Length);
+        Assert.Equal(left, Named("Not rolled back: ").Length);
+        Assert.Equal($"{string.Join('\n', Named("Not rolled back: "))}\n{prefix}kept\n", await OutputAsync("kv get -keys " + prefix));
+
+        string[] Named(string outcome) =>
+        [
+            .. result.Error.Split('\n')
+                .Where(line => line.StartsWith(outcome, StringComparison.Ordinal))
+                .Select(line => line[outcome.Length..]),
+        ];
+    }
+
+    [Fact]
+    public async Task A_purge_that_finds_no_version_fails()
+    {
+        await RunAllAsync("kv retention set typo/", "kv put typo/password old", "kv put typo/password new");
+
+        foreach (string name in new[] { "typo/pasword", "typo/", "-recurse tpyo/" })
+        {
+            await AssertRefusedAsync("kv purge " + name, "nothing was purged");
+        }
+
+        Assert.StartsWith("Success!", await OutputAsync("kv purge typo/password"));
+    }
+
     [Theory]
     [InlineData("large/a", "")]
     [InlineData("large/b", "-ttl=1h")]

@@ -41,6 +41,7 @@ public static class KvHistoryApi
         Page(HistoryRoot + key, Json.KvPastPage, page).With("at", Number(index)).WithFlag("changed", onlyChanged).With(options);
 
     /// <summary>Drops the earlier versions of a key, or of all keys with a prefix. The keys themselves stay.</summary>
+    /// <returns>A request whose result is false if there were no such versions.</returns>
     public static ConsulRequest<bool> Purge(string key, bool recurse, QueryOptions? options = null) =>
         Request("DELETE", HistoryRoot + key, Json.Boolean).WithFlag("recurse", recurse).With(options);
 

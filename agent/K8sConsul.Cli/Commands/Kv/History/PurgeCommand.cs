@@ -18,7 +18,8 @@ internal sealed class PurgeCommand : KeyCommand
         Usage: consul kv purge [options] KEY_OR_PREFIX
 
           Erases the earlier versions of a key from its history. The present value
-          stays, so change or delete the key first.
+          stays, so change or delete the key first. It is an error if there are no
+          earlier versions.
 
           Former values remain in backups, and for a while in the servers' Raft logs.
           Treat a leaked secret as leaked.
@@ -33,7 +34,11 @@ internal sealed class PurgeCommand : KeyCommand
 
     protected override int Execute(ConsulClient client, string key)
     {
-        Receive(client, KvHistoryApi.Purge(key, _recurse.Value));
+        if (!Receive(client, KvHistoryApi.Purge(key, _recurse.Value)))
+        {
+            return Fail($"{FailedText}: check the name{(_recurse.Value ? string.Empty : ", and add -recurse for a folder")}");
+        }
+
         Terminal.PrintLine($"Success! Purged the history of: {Shown(key)}");
         return ExitCode.Success;
     }
