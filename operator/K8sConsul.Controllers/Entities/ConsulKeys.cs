@@ -54,8 +54,8 @@ public sealed class ConsulKeysSpec : ResourceSpec
     public string DeletionPolicy { get; set; } = "Retain";
 
     /// <summary>
-    /// Keeps the earlier versions of all keys below the prefix. The versions are purged when you remove this field or the resource, or
-    /// change the prefix. After the first use, the cluster can no longer go back to release 2.2. Default: no history.
+    /// Keeps the earlier versions of all keys below the prefix. The versions are purged when you remove this field or the resource.
+    /// They stay if the prefix changes. After the first use, the cluster can no longer go back to release 2.2. Default: no history.
     /// </summary>
     [JsonPropertyName("history")]
     public KeyHistorySpec? History { get; set; }

@@ -51,15 +51,14 @@ internal sealed class RetentionPlan
         List<(RetentionClaim Claim, KvRetentionEntry Rule)> wishes = [];
         foreach (RetentionClaim claim in claims)
         {
-            IEnumerable<KvRetentionEntry> own = byOwner[AnyCluster(claim.Mark)];
-            if (TryReadWish(claim, out KvRetentionEntry? wish))
+            if (TryReadWish(claim, out KvRetentionEntry? wish) && wish is null)
             {
-                own = own.Where(rule => rule.Prefix == wish?.Prefix);
+                continue;
             }
 
-            foreach (KvRetentionEntry rule in own)
+            foreach (KvRetentionEntry rule in byOwner[AnyCluster(claim.Mark)])
             {
-                Keep(claim, wish ?? rule);
+                Keep(claim, wish is not null && wish.Prefix == rule.Prefix ? wish : rule);
             }
 
             if (wish is not null)
@@ -169,6 +168,14 @@ internal sealed class RetentionPlan
         if (!isNew && holder.Owner != claim.Mark)
         {
             return new ReconcileException(Reasons.Duplicate, $"the ConsulKeys {holder.Owner.Resource} has the history of this prefix");
+        }
+
+        // A mistyped prefix deletes the resource's keys, so their history is needed most.
+        if (isNew && _planned.Values.Where(planned => planned.Owner == claim.Mark).ToList() is [var former, ..])
+        {
+            return ReconcileException.InvalidSpec(
+                $"spec.prefix has changed, and the history of \"{former.Rule.Prefix}\" is kept: "
+                + "restore the prefix, or remove spec.history to purge that history, and then add it again");
         }
 
         // The longest prefix decides, so a namespace could otherwise shorten an administrator's history, or record what is excluded.

@@ -91,6 +91,7 @@ public sealed class RetentionPlanTests
     [Theory]
     [InlineData("source", "a:InvalidSpec")]
     [InlineData("prefix", "a:Forbidden")]
+    [InlineData("granted prefix", "a:InvalidSpec")]
     [InlineData("bytes", "a:InvalidSpec")]
     [InlineData("age", "a:InvalidSpec")]
     [InlineData("decoding", "")]
@@ -102,6 +103,7 @@ public sealed class RetentionPlanTests
         {
             "source" => () => spec.Data = null,
             "prefix" => () => spec.Prefix = "shpo/a/",
+            "granted prefix" => () => spec.Prefix = "shop/aa/",
             "bytes" => () => spec.History!.MaxBytes = new ResourceQuantity("16m"),
             "age" => () => spec.History!.MaxAge = "999999h",
             _ => () => _resources[new ObjectKey("shop", "a")] = null,
@@ -118,7 +120,7 @@ public sealed class RetentionPlanTests
     }
 
     [Fact]
-    public void The_rule_goes_with_the_field_and_with_the_prefix()
+    public void The_rule_goes_with_the_field_and_only_then_moves_to_another_prefix()
     {
         ConsulKeysSpec moved = Declare("shop/a", 60);
         ConsulKeysSpec ended = Declare("shop/b", 40);
@@ -126,7 +128,12 @@ public sealed class RetentionPlanTests
 
         moved.Prefix = "shop/c/";
         ended.History = null;
+        Assert.Equal("shop/a/=60 a:InvalidSpec", Reconcile());
 
+        moved.History = null;
+        Assert.Empty(Reconcile());
+
+        Declare("shop/a", 60, "shop/c/");
         Assert.Equal("shop/c/=60", Reconcile());
     }
 
