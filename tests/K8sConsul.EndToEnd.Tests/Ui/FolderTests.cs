@@ -50,6 +50,25 @@ public sealed class FolderTests(Browser browser, DemoAgent agent)
         await Tab.SeesAsync(tab.Page.GetByText("an older release, which has no history"));
     }
 
+    [Theory]
+    [InlineData(403)]
+    [InlineData(503)]
+    public async Task Behind_a_proxy_that_refuses_the_new_routes_a_key_is_listed_and_saved(int status)
+    {
+        await agent.PutAsync($"/v1/kv/proxied-{status}/key", "1");
+        await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);
+        await tab.Page.RouteAsync(
+            static url => url.Contains("/v1/kv-", StringComparison.Ordinal),
+            route => route.FulfillAsync(new RouteFulfillOptions { Status = status, ContentType = "text/html", Body = "<html>" }));
+
+        await tab.Page.GotoAsync($"/ui/dc1/kv/proxied-{status}/");
+        await tab.Link("key").ClickAsync();
+        await tab.Field("Value").FillAsync("2");
+        await tab.SaveKeyAsync();
+
+        Assert.Equal("2", await agent.Http.GetStringAsync($"/v1/kv/proxied-{status}/key?raw"));
+    }
+
     private async Task FillAsync(string folder, int keys)
     {
         foreach (int[] some in Enumerable.Range(0, keys).Chunk(100))

@@ -31,6 +31,11 @@ let lastWriteAt = -Infinity;
 
 const writeListeners = new Set<(warnings: string[]) => void>();
 
+/** The page can do without these reads, so a refusal counts as the 404 of an older release. */
+const optionalRoutes = ['/v1/kv-list/', '/v1/kv-ttl/'];
+
+const servedRoutes = new Set<string>();
+
 export interface CallOptions {
   body?: BodyInit | undefined;
   signal?: AbortSignal | undefined;
@@ -51,11 +56,31 @@ export async function call(method: string, path: string, options: CallOptions = 
     throw new ApiError(0, 'The agent is not responding.');
   }
 
+  const optional = method === 'GET' ? optionalRoutes.find((route) => path.startsWith(route)) : undefined;
+  if (optional && isRefusal(optional, response)) {
+    return new Response(null, { status: 404 });
+  }
+
   if (!response.ok && response.status !== 404) {
     throw new ApiError(response.status, (await response.text()).trim() || `The agent answered with status ${response.status}.`);
   }
 
+  if (optional) {
+    servedRoutes.add(optional);
+  }
+
   return response;
+}
+
+/** A reverse proxy that allows only the routes that it knows has a status or a web page of its own. A refused token fails again at `kv`. */
+function isRefusal(route: string, { status, headers }: Response): boolean {
+  if (status === 408 || status === 429 || status === 504) {
+    return false;
+  }
+
+  // Once the route has worked, such a page is an outage. Taking it for a refusal would make a key lose its TTL.
+  const isPage = headers.get('Content-Type')?.startsWith('text/html') === true;
+  return (status >= 400 && status < 500) || status === 501 || (isPage && !servedRoutes.has(route));
 }
 
 /** The JSON of a response. The flags of keys become strings, because a JavaScript number holds only 53 of their 64 bits. */

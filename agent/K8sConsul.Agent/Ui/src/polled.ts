@@ -6,8 +6,14 @@ import { nothing, pause, pollMs, untilVisible, type Live } from './live';
 /** Returns undefined if there is no such thing. */
 type Load<T> = (signal: AbortSignal) => Promise<T | undefined>;
 
+/** The time until the next read, after one that has succeeded. */
+type PauseMs<T> = (data: T | undefined) => number;
+
+/** For a read that is costly, or whose result rarely changes. */
+export const slowPollMs = 60_000;
+
 /** Calls `load` again and again until `key` changes. The key null reads nothing. A new `revision` calls it at once. */
-export function usePolled<T>(key: string | null, load: Load<T>, revision = 0, pauseMs = pollMs): Live<T> {
+export function usePolled<T>(key: string | null, load: Load<T>, revision = 0, pauseMs?: PauseMs<T>): Live<T> {
   return useLoads(key, load, () => false, revision, pauseMs);
 }
 
@@ -16,7 +22,7 @@ export function useReadOnce<T>(key: string | null, load: Load<T>): Live<T> {
   return useLoads(key, load, (live) => !live.error);
 }
 
-function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) => boolean, revision = 0, pauseMs = pollMs): Live<T> {
+function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) => boolean, revision = 0, pauseMs: PauseMs<T> = () => pollMs): Live<T> {
   const [state, setState] = useState<{ key: string | null; live: Live<T> }>({ key, live: nothing });
   useEffect(() => {
     const end = new AbortController();
@@ -38,7 +44,7 @@ function useLoads<T>(key: string | null, load: Load<T>, isLast: (live: Live<T>) 
   return state.key === key ? state.live : nothing;
 }
 
-async function poll<T>(load: Load<T>, report: (live: Live<T>) => void, pauseMs: number, end: AbortSignal) {
+async function poll<T>(load: Load<T>, report: (live: Live<T>) => void, pauseMs: PauseMs<T>, end: AbortSignal) {
   let last: Live<T> = nothing;
   while (!end.aborted) {
     try {
@@ -50,7 +56,7 @@ async function poll<T>(load: Load<T>, report: (live: Live<T>) => void, pauseMs: 
 
     if (!end.aborted) {
       report(last);
-      await pause(last.error ? pollMs : pauseMs, end);
+      await pause(last.error ? pollMs : pauseMs(last.data), end);
       await untilVisible(end);
     }
   }

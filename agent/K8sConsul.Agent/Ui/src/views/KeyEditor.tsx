@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { apiPath, keyPath, messageOf, read, write } from '../api';
 import { formatOf } from '../formats';
-import { useLive } from '../live';
+import { pollMs, useLive } from '../live';
 import { numberText, type Entry, type Session } from '../model';
 import { folderOf, keyAddress } from '../keyAddress';
 import { deleteKey, putKey, readExpiry, readTtl } from '../keyWrites';
@@ -10,7 +10,7 @@ import { Difference } from '../parts/Difference';
 import { Facts } from '../parts/Facts';
 import { Notice, Trouble } from '../parts/Notices';
 import { ValueField } from '../parts/ValueField';
-import { usePolled } from '../polled';
+import { slowPollMs, usePolled } from '../polled';
 import { navigate, to } from '../router';
 import { useUnsavedEdit } from '../unsaved';
 import { useValueCheck } from '../valueCheck';
@@ -66,8 +66,8 @@ function Editor({ datacenter, name, now, answer }: EditorProps) {
   const isSameValue = now !== undefined && (now.Value ?? '') === (base?.Value ?? '');
   const hasConflict = isOutdated && isEdited && !isSameValue;
 
-  // A renewal wakes no blocking query, so the deadline is polled.
-  const expiry = usePolled(now ? name : null, (signal) => readExpiry(datacenter, name, signal), now?.ModifyIndex);
+  // A renewal wakes no blocking query, so the deadline is polled. A permanent key rarely gets a TTL, and a save reads it again.
+  const expiry = usePolled(now ? name : null, (signal) => readExpiry(datacenter, name, signal), now?.ModifyIndex, (found) => (found ? pollMs : slowPollMs));
   // A key that expires during the edit must come back with its TTL.
   const lastTtl = useRef<string | undefined>(undefined);
   if (expiry.data || (expiry.isMissing && !isEdited)) {

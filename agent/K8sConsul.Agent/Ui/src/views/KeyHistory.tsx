@@ -7,7 +7,7 @@ import { count } from '../model';
 import { DangerButton } from '../parts/Dialog';
 import { Loaded, Notice } from '../parts/Notices';
 import { Pages, usePageStart } from '../parts/Pages';
-import { usePolled } from '../polled';
+import { slowPollMs, usePolled } from '../polled';
 import type { RollbackTarget } from '../rollback';
 import { currentToken } from '../token';
 import { KeyVersion } from './KeyVersion';
@@ -22,14 +22,12 @@ const queries: Record<Scope, Record<string, string>> = { key: {}, folder: { recu
 
 const rollbackLabels: Record<Scope, string> = { key: 'Roll back to this', folder: 'Roll back folder to this', deleted: 'Restore' };
 
-/** For each page, the server visits all versions below the folder. */
-const folderPollMs = 60_000;
-
 export function KeyHistory({ datacenter, name, scope }: { datacenter: string; name: string; scope: Scope }) {
   const start = usePageStart();
   const path = historyPath(datacenter, name, { ...queries[scope], ...start, novalues: '', limit: '50' });
   const [done, setDone] = useState({ writes: 0, message: '' });
-  const pauseMs = scope === 'key' ? pollMs : folderPollMs;
+  // For each page of a folder, the server visits all versions below it.
+  const pauseMs = () => (scope === 'key' ? pollMs : slowPollMs);
   const live = usePolled(path, async (signal) => (await readForDisplay<VersionPage>(path, signal)).data, done.writes, pauseMs);
   const [target, setTarget] = useState<RollbackTarget>();
   const finish = (message: string) => {
@@ -41,8 +39,7 @@ export function KeyHistory({ datacenter, name, scope }: { datacenter: string; na
     return found && <button type="button" onClick={() => setTarget(found)}>{rollbackLabels[scope]}</button>;
   };
   const purge = async () => {
-    await write('DELETE', historyPath(datacenter, name));
-    finish('Purged.');
+    finish((await write<boolean>('DELETE', historyPath(datacenter, name))) ? 'Purged.' : '');
   };
   return (
     <>
