@@ -92,7 +92,7 @@ internal class Link : IDisposable
         if (Stream is SslStream tls)
         {
             WaitsWithoutBuffer = true;
-            _ = TlsBuffers.TryReleaseWhenEmpty(tls);
+            OpenSslHandshake.ReleaseIdleBuffers(tls);
         }
     }
 
