@@ -13,6 +13,9 @@ internal sealed class SocketStream(Socket socket) : AsyncStream
 {
     private const int ReadAheadBytes = 2048;
 
+    /// <summary>An idle connection holds its buffer, so the buffer has only this size until a read has filled it.</summary>
+    private const int InitialReadAheadBytes = 512;
+
     /// <summary>If a write of at most this size fails at once, none of it was sent.</summary>
     private const int AtomicWriteBytes = 2048;
 
@@ -20,6 +23,7 @@ internal sealed class SocketStream(Socket socket) : AsyncStream
 
     /// <summary>Empty until it is needed, which it never is for most connections without TLS.</summary>
     private byte[] _ahead = [];
+    private int _readAheadBytes = InitialReadAheadBytes;
     private int _start;
     private int _end;
     private long _bytesWritten;
@@ -84,14 +88,19 @@ internal sealed class SocketStream(Socket socket) : AsyncStream
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<int> ReadAheadAsync(CancellationToken cancellationToken)
     {
-        // A large peek may have left a larger one.
-        if (_ahead.Length != ReadAheadBytes)
+        // A peek may have left a larger one.
+        if (_ahead.Length != _readAheadBytes)
         {
-            _ahead = new byte[ReadAheadBytes];
+            _ahead = new byte[_readAheadBytes];
         }
 
         _end = await _network.ReadAsync(_ahead, cancellationToken);
         _start = 0;
+        if (_end == _ahead.Length)
+        {
+            _readAheadBytes = ReadAheadBytes;
+        }
+
         return 0;
     }
 }
