@@ -50,6 +50,8 @@ internal sealed class Http1ServerConnection(AcceptedConnection connection, Wire 
                     _closes |= !await TryDiscardBodyAsync();
                 }
 
+                // An idle connection would keep its target, which may be as large as a head.
+                _request = null!;
                 idleSince = wire.Time.GetTimestamp();
                 isFirst = false;
                 wire.Signal.Wake();
