@@ -156,11 +156,7 @@ internal abstract class Http1Stream(InputBuffer input, OutputQueue output) : Htt
         HasSentEnd = !head.HasBody;
     }
 
-    protected void SendScratch()
-    {
-        output.Write(Scratch.Span);
-        Scratch.Clear();
-    }
+    protected void SendScratch() => output.MoveFrom(Scratch);
 
     protected void Fail(StreamFault fault) => _fault = fault;
 

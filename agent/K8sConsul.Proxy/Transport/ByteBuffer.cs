@@ -35,6 +35,22 @@ internal sealed class ByteBuffer
     /// <summary>Adds one byte for each character.</summary>
     public void Append(string text) => Encoding.Latin1.GetBytes(text, Extend(text.Length));
 
+    /// <summary>Adds the bytes of another buffer, and empties that one. An empty buffer takes over its array, and copies nothing.</summary>
+    public void MoveFrom(ByteBuffer source)
+    {
+        if (Length == 0)
+        {
+            (_bytes, source._bytes) = (source._bytes, _bytes);
+            Length = source.Length;
+        }
+        else
+        {
+            Append(source.Span);
+        }
+
+        source.Clear();
+    }
+
     /// <summary>Returns the array to the pool. Spans of it must not be used afterwards.</summary>
     public void Clear()
     {

@@ -105,6 +105,22 @@ internal sealed class OutputQueue(Link link, IWakeable owner) : IThreadPoolWorkI
         }
     }
 
+    /// <summary>Like <see cref="Write"/>, for all bytes of a buffer, which is empty afterwards.</summary>
+    public void MoveFrom(ByteBuffer source)
+    {
+        lock (_lock)
+        {
+            if (_isComplete)
+            {
+                source.Clear();
+            }
+            else
+            {
+                _queued.MoveFrom(source);
+            }
+        }
+    }
+
     /// <summary>Starts to send on this thread.</summary>
     public void Flush()
     {
