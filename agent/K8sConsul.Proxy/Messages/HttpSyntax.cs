@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 
@@ -106,8 +107,7 @@ internal static class HttpSyntax
     public static bool TryParseNumber(ReadOnlySpan<byte> text, out long number)
     {
         number = 0;
-        return !text.ContainsAnyExceptInRange((byte)'0', (byte)'9')
-            && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+        return !text.ContainsAnyExceptInRange((byte)'0', (byte)'9') && Utf8Parser.TryParse(text, out number, out _);
     }
 
     /// <summary>Whether a comma-separated list has this member, in any case.</summary>
