@@ -55,4 +55,14 @@ internal static class PatternText
 
         return letters.ToString();
     }
+
+    /// <summary>Whether a pattern is that of a guard, apart from case, a final slash, and a final <c>/.*</c> of the guard.</summary>
+    public static bool IsSpellingOf(string pattern, string guard)
+    {
+        ReadOnlySpan<char> own = Trim(pattern);
+        ReadOnlySpan<char> other = Trim(guard);
+        return !own.IsEmpty && other.StartsWith(own, StringComparison.OrdinalIgnoreCase) && other[own.Length..] is "" or "/.*";
+
+        static ReadOnlySpan<char> Trim(string text) => text.AsSpan().TrimStart('^').TrimEnd('$').TrimEnd('/');
+    }
 }

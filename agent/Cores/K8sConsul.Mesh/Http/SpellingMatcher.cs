@@ -159,26 +159,43 @@ public sealed class SpellingMatcher
         path.StartsWith(_stem, StringComparison.OrdinalIgnoreCase) ? string.Concat(_stem, path.AsSpan(_stem.Length)) : path;
 
     /// <summary>
-    /// Whether a rule is meant for this spelling: it spells out as much of the path as the guard does, including all that differs, and
-    /// does not match the guard's spelling.
+    /// Whether a rule is meant for this spelling: it does not match the guard's spelling, and it spells out all that differs and all that
+    /// the guard tests.
     /// </summary>
     private bool NamesSpelling<TRequest>(HttpMatcher rule, TRequest request, ReadOnlySpan<char> path, Respelling guarded)
         where TRequest : IHttpRequestView, allows ref struct
     {
-        string literal = LiteralOf(rule.Conditions);
-        if (literal.Length < _stem.Length || !path.StartsWith(literal, StringComparison.OrdinalIgnoreCase))
+        bool isGuardedKnown = _exact.Matches(request, guarded.Method, guarded.Path);
+        if (isGuardedKnown && rule.Matches(request, guarded.Method, guarded.Path))
         {
             return false;
         }
 
-        bool isWhole = literal.Length == path.Length;
-        if (!_exact.Matches(request, guarded.Method, guarded.Path))
+        if (PatternText.IsSpellingOf(rule.Conditions.PathRegex, guard: _exact.Conditions.PathExact + _exact.Conditions.PathRegex))
         {
-            // The guard's own spelling is unknown.
-            return isWhole;
+            return rule.Matches(request, path);
         }
 
-        bool hasSameRest = guarded.Path.Length == path.Length && path[literal.Length..].SequenceEqual(guarded.Path.AsSpan(literal.Length));
-        return (isWhole || hasSameRest) && !rule.Matches(request, guarded.Method, guarded.Path);
+        string literal = LiteralOf(rule.Conditions);
+        if (!path.StartsWith(literal, StringComparison.OrdinalIgnoreCase))
+        {
+            return false;
+        }
+
+        if (literal.Length == path.Length)
+        {
+            // The prefix /users/ is meant for the paths below /users, and must not open /users itself.
+            return guarded.Path.Length >= path.Length || rule.Conditions.PathExact.Length > 0;
+        }
+
+        ReadOnlySpan<char> rest = path[literal.Length..];
+        if (!isGuardedKnown || guarded.Path.Length != path.Length || !guarded.Path.AsSpan().EndsWith(rest, StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        // The rule is wider than the guard unless the guard also takes the rule's own path.
+        return _exact.Matches(request, guarded.Method, guarded.Path.AsSpan(0, literal.Length))
+            || (rest[0] == '/' && _exact.Matches(request, guarded.Method, guarded.Path.AsSpan(0, literal.Length + 1)));
     }
 }
