@@ -109,6 +109,17 @@ public sealed class CoveringGuardTests : GatewayTest
         Assert.StartsWith("500", await CallAsync(Port, "OPTIONS /Admin"));
     }
 
+    [Fact]
+    public async Task A_preflight_reaches_its_own_backend_if_the_covering_rule_needs_no_token()
+    {
+        await AddBackendAsync("a");
+        Serve(Rule("a", Admin + "'Limits':{'MaxRequestBytes':9},'CORS':{'AllowOrigins':['https://b']}"), Rule("a"));
+
+        string response = await CallAsync(Port, "OPTIONS /Admin", "Origin: https://a\r\nAccess-Control-Request-Method: PUT\r\n");
+
+        Assert.Equal("200 a OPTIONS /Admin", response);
+    }
+
     private async Task ExpectAsync(string status, string requests)
     {
         foreach (string request in requests.Split(','))

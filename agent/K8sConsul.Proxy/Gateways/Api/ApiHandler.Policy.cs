@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using K8sConsul.Proxy.Messages;
 using K8sConsul.Proxy.Overload;
 using K8sConsul.Proxy.Serving;
@@ -11,6 +12,7 @@ internal sealed partial class ApiHandler
 
     /// <summary>The steps of the policies that a request must pass, in their order.</summary>
     /// <param name="guards">The rules that cover its spelling, and then its own <paramref name="rule"/> if that has a policy.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<LocalReply?> EnforceAsync(Exchange exchange, ApiRule rule, ApiRule[] guards, ForwardedOrigin origin)
     {
         // 1. Check the address, first, so that other clients learn nothing and use up no limit.
@@ -29,9 +31,9 @@ internal sealed partial class ApiHandler
         }
 
         // 3. Respond to a preflight request, before the token, which browsers do not send with one.
-        if (CorsPolicy.IsPreflight(exchange.Request) && Array.FindLast(guards, static it => it.Policy!.Cors is not null) is { } asked)
+        if (CorsPolicy.IsPreflight(exchange.Request) && PreflightPolicyOf(rule, guards) is { } cors)
         {
-            exchange.Cors = asked.Policy!.Cors!.HeadersFor(exchange.Request);
+            exchange.Cors = cors.HeadersFor(exchange.Request);
             return await Reply(exchange, LocalReply.Preflight);
         }
 
@@ -72,6 +74,10 @@ internal sealed partial class ApiHandler
 
         return failure;
     }
+
+    /// <summary>A covering rule responds in place of the request's own backend only if it would otherwise ask for a token.</summary>
+    private static CorsPolicy? PreflightPolicyOf(ApiRule rule, ApiRule[] guards) =>
+        rule.Policy?.Cors ?? Array.Find(guards, static guard => guard.Policy is { Cors: not null, Jwt: not null })?.Policy!.Cors;
 
     /// <summary>The matches of one route's rule can have several policies with the same buckets. A request counts once.</summary>
     private static bool SharesRates(ApiRule guard, ReadOnlySpan<ApiRule> earlier)
