@@ -1,3 +1,4 @@
+using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Messages;
 
@@ -55,7 +56,7 @@ internal sealed class TokenLocations
     {
         foreach (JwtHeaderLocation header in _headers)
         {
-            if (!header.Forward && TokenOf(request.Headers, header) is not null)
+            if (!header.Forward && HasToken(request.Headers, header))
             {
                 request.Headers.Remove(header.Name);
             }
@@ -73,15 +74,27 @@ internal sealed class TokenLocations
     private static string[] With(string[] tokens, string? token) =>
         string.IsNullOrEmpty(token) || tokens.Length > TokensMax || Array.IndexOf(tokens, token) >= 0 ? tokens : [.. tokens, token];
 
+    /// <summary>A token is long, so the usual header is not decoded for this.</summary>
+    private static bool HasToken(HeaderList headers, JwtHeaderLocation location) =>
+        HasPrefix(headers.First(location.Name), location.ValuePrefix) || TokenOf(headers, location) is not null;
+
     /// <summary>Repeated lines are read as one value with commas, which is no valid token.</summary>
     private static string? TokenOf(HeaderList headers, JwtHeaderLocation location)
     {
-        // Applications split at any white space.
-        if (headers.Text(location.Name)?.Replace('\t', ' ') is not { } value)
+        int first = headers.IndexOf(location.Name);
+        if (first < 0)
         {
             return null;
         }
 
+        ReadOnlySpan<byte> bytes = headers.Joined(location.Name, first);
+        if (HasPrefix(bytes, location.ValuePrefix))
+        {
+            return Decode(bytes[location.ValuePrefix.Length..]).Trim(' ');
+        }
+
+        // The prefix may have a tab in place of a space, or characters outside ASCII.
+        string value = Decode(bytes);
         if (value.StartsWith(location.ValuePrefix, StringComparison.OrdinalIgnoreCase))
         {
             return value[location.ValuePrefix.Length..].Trim(' ');
@@ -90,6 +103,12 @@ internal sealed class TokenLocations
         // An application may read a token from a later line, so the whole value counts as a malformed one.
         return value.Contains(location.ValuePrefix, StringComparison.OrdinalIgnoreCase) ? value : null;
     }
+
+    private static bool HasPrefix(ReadOnlySpan<byte> value, string prefix) =>
+        value.Length >= prefix.Length && Ascii.EqualsIgnoreCase(value[..prefix.Length], prefix);
+
+    /// <summary>Applications split at any white space.</summary>
+    private static string Decode(ReadOnlySpan<byte> value) => Encoding.UTF8.GetString(value).Replace('\t', ' ');
 
     private static string NameOf(string pair) => pair.Split('=', 2)[0];
 

@@ -77,7 +77,7 @@ internal sealed class VerifiedTokens
 
     private TokenVerdict JudgeOne(JwtProviderReference provider)
     {
-        if (_results.Find(result => result.Verifier.Provider.Name == provider.Name) is not { } found)
+        if (ResultOf(provider.Name) is not { } found)
         {
             return new TokenVerdict(TokenOutcome.NoProvider, $"the JWT provider \"{provider.Name}\" is missing or invalid");
         }
@@ -87,8 +87,10 @@ internal sealed class VerifiedTokens
             return found.Verdict with { Reason = $"JWT provider {provider.Name}: {found.Verdict.Reason}" };
         }
 
-        foreach (JwtClaim required in provider.VerifyClaims)
+        for (int i = 0; i < provider.VerifyClaims.Count; i++)
         {
+            JwtClaim required = provider.VerifyClaims[i];
+
             // The application may read any of the tokens.
             if (!found.Claims.TrueForAll(claims => RequiredClaims.Has(claims, required)))
             {
@@ -98,6 +100,19 @@ internal sealed class VerifiedTokens
         }
 
         return TokenVerdict.Accepted;
+    }
+
+    private Result? ResultOf(string provider)
+    {
+        foreach (Result result in _results)
+        {
+            if (result.Verifier.Provider.Name == provider)
+            {
+                return result;
+            }
+        }
+
+        return null;
     }
 
     /// <param name="Token">The first one; null unless the verdict accepts them all.</param>

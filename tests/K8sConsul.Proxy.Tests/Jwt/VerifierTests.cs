@@ -242,6 +242,23 @@ public sealed class VerifierTests : IDisposable
     }
 
     [Fact]
+    public void Finding_and_removing_a_token_copies_it_once()
+    {
+        var locations = new TokenLocations([]);
+        string token = new('x', 10_000);
+        MessageHead request = Bearer(token);
+        Assert.Equal(token, Assert.Single(locations.Find(request)));
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        _ = locations.Find(request);
+        locations.Remove(request);
+        long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+
+        Assert.Equal("/", Show(request));
+        Assert.InRange(allocated, 0, (2 * token.Length * sizeof(char)) - 1);
+    }
+
+    [Fact]
     public async Task Neither_forged_tokens_nor_other_changes_of_the_configuration_multiply_the_reads_of_keys()
     {
         _file = _issuer.KeySet;
