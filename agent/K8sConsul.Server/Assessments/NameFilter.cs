@@ -39,7 +39,7 @@ internal sealed class NameFilter(Authorizer reader)
 
         // An agent's errors can also name keys and queries, so they need the right to read its log. The text about a clock has no names.
         bool showsText = seen.Name == FindingNames.Clock
-            || (ReportRules.IsAgent(found.Part) ? reader.May(AclAccess.Read, AclResource.Agent, found.Node) : ShowsTextOf(found.Part));
+            || (ReportRules.IsAgent(found.Part) ? reader.May(AclAccess.Read, AclResource.Agent, found.Node) : ShowsTextOf(seen));
         bool showsSubject = seen.SubjectService.Length > 0 ? showsService && ShowsService(seen.SubjectService) : showsText;
         FindingCase shown = found with
         {
@@ -52,6 +52,10 @@ internal sealed class NameFilter(Authorizer reader)
         return shown with { Hidden = shown != found };
     }
 
-    /// <summary>The errors of an API gateway also name its routes.</summary>
-    private bool ShowsTextOf(string proxyKind) => _showsText && (_showsGatewayEntries || proxyKind != ServiceKinds.ApiGateway);
+    /// <summary>The errors of an API gateway also name its routes, and so do the operator's warnings about them.</summary>
+    private bool ShowsTextOf(Sighting seen)
+    {
+        bool namesRoutes = seen.Case.Part == ServiceKinds.ApiGateway || seen.Name == JobKinds.GatewayApiRule.Name;
+        return _showsText && (_showsGatewayEntries || !namesRoutes);
+    }
 }

@@ -269,6 +269,22 @@ public sealed class FindingRulesTests
     }
 
     [Fact]
+    public void A_warning_about_a_route_of_the_Gateway_API_needs_the_right_to_read_the_mesh()
+    {
+        PartReport leader = AgentWith(Failing(JobKinds.GatewayApiRule, subject: "HTTPRoute shop/admin"));
+        AclRule[] names = [AclRule.All(AclResource.Node, AclAccess.Read), AclRule.All(AclResource.Service, AclAccess.Read)];
+
+        FindingCase shown = SeenWith([.. names, AclRule.One(AclResource.Mesh, "", AclAccess.Read)]);
+        FindingCase hidden = SeenWith(names);
+
+        Assert.Equal(("HTTPRoute shop/admin", "broken"), (shown.Subject, shown.Error));
+        Assert.Equal(("", ""), (hidden.Subject, hidden.Error));
+
+        FindingCase SeenWith(AclRule[] rules) =>
+            FindingRules.Assess(new Evidence([new NodeEvidence("n1", [leader])], _longAgo), TokenWith(rules)).Findings[0].Cases[0];
+    }
+
+    [Fact]
     public void Merging_adds_what_only_the_agent_knows_and_counts_nothing_twice()
     {
         Assessment leaders = Assess(AgentWith(Failing(JobKinds.Dns)));
