@@ -53,7 +53,7 @@ internal readonly struct PackedTraffic
             writer.Write(name);
         }
 
-        foreach (long count in (ReadOnlySpan<long>)[row.Succeeded, row.ApplicationErrors, row.Denied, row.Failed])
+        foreach (long count in (ReadOnlySpan<long>)[row.Succeeded, row.ApplicationErrors, row.Denied, row.Failed, row.Limited])
         {
             writer.Write7BitEncodedInt64(count);
         }
@@ -82,6 +82,7 @@ internal readonly struct PackedTraffic
             Denied: reader.Read7BitEncodedInt64(),
             Failed: reader.Read7BitEncodedInt64())
         {
+            Limited = reader.Read7BitEncodedInt64(),
             Seconds = reader.Read7BitEncodedInt(),
             Latency = new long[reader.Read7BitEncodedInt()],
         };

@@ -11,6 +11,7 @@ internal sealed class TrafficSum
     private long _succeeded;
     private long _applicationErrors;
     private long _denied;
+    private long _limited;
     private long _failed;
 
     public bool IsEmpty => _calls == 0;
@@ -23,6 +24,7 @@ internal sealed class TrafficSum
         _succeeded += row.Succeeded;
         _applicationErrors += row.ApplicationErrors;
         _denied += row.Denied;
+        _limited += row.Limited;
         _failed += row.Failed;
         for (int index = 0; index < row.Latency.Length; index++)
         {
@@ -32,7 +34,10 @@ internal sealed class TrafficSum
 
     /// <summary>The sum must not be empty.</summary>
     public TrafficStats Stats() => new(
-        _rate, _calls, (double)_succeeded / _calls, _applicationErrors, _denied, _failed, Latency(0.5), Latency(0.95), Latency(0.99));
+        _rate, _calls, (double)_succeeded / _calls, _applicationErrors, _denied, _failed, Latency(0.5), Latency(0.95), Latency(0.99))
+    {
+        Limited = _limited,
+    };
 
     private double? Latency(double rank) => LatencyBuckets.Quantile(_latency, rank) is { } exact ? Math.Round(exact, 3) : null;
 }

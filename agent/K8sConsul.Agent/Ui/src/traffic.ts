@@ -13,6 +13,8 @@ export interface Stats {
   SuccessRate: number;
   ApplicationErrors: number;
   Denied: number;
+  /** The part of `Denied` that a rate limit has refused. Absent if it is zero. */
+  Limited?: number;
   /** By the mesh: the call has not reached the application, or its response has not come back. */
   Failed: number;
   /** In milliseconds; null for TCP, whose calls are connections. */
@@ -171,6 +173,7 @@ export function sumOf(rows: readonly { Stats: Stats }[]): Stats | undefined {
     SuccessRate: sum((stats) => stats.SuccessRate * stats.Calls) / Math.max(Calls, 1),
     ApplicationErrors: sum((stats) => stats.ApplicationErrors),
     Denied: sum((stats) => stats.Denied),
+    Limited: sum((stats) => stats.Limited ?? 0),
     Failed: sum((stats) => stats.Failed),
     P50: highest('P50'),
     P95: highest('P95'),
@@ -186,11 +189,12 @@ export function percentText(share: number): string {
 }
 
 /** Such as "900 application errors, 3 denied"; empty if all calls have succeeded. */
-export function failuresText({ ApplicationErrors, Failed, Denied }: Stats): string {
+export function failuresText({ ApplicationErrors, Failed, Denied, Limited = 0 }: Stats): string {
   return [
     ApplicationErrors > 0 && count(ApplicationErrors, 'application error'),
     Failed > 0 && count(Failed, 'mesh error'),
-    Denied > 0 && `${numberText(Denied)} denied`,
+    Denied > Limited && `${numberText(Denied - Limited)} denied`,
+    Limited > 0 && `${numberText(Limited)} rate-limited`,
   ].filter(Boolean).join(', ');
 }
 

@@ -33,6 +33,16 @@ public sealed class TrafficSummariesTests
     }
 
     [Fact]
+    public void A_sum_tells_how_many_of_the_denied_calls_a_rate_limit_refused()
+    {
+        PartReport proxy = Sidecar("api", Received("web", "api", 1, denied: 5) with { Limited = 2 });
+
+        TrafficStats sum = Assert.Single(TrafficSummaries.Services(PackedTraffic.Of([proxy, proxy], long.MaxValue).Rows())).Stats!;
+
+        Assert.Equal((12L, 10L, 4L), (sum.Calls, sum.Denied, sum.Limited));
+    }
+
+    [Fact]
     public void What_callers_see_is_kept_apart_and_gives_no_finding_about_the_service()
     {
         PartReport[] proxies = [Sidecar("api", Received("web", "api", 60)), Sidecar("liar", Sent("liar", "api", 0, errors: 6000))];

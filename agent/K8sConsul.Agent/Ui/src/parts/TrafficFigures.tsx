@@ -21,11 +21,16 @@ export function TrafficLine({ stats, isOfCallers }: { stats: Stats; isOfCallers?
   const isDenied = statusOfErrors(stats) === 'passing' && statusOfSuccess(stats) !== 'passing';
   return (
     <span class="traffic">
-      {isDenied ? <StatusMark status="warning" word={`${percentText(stats.Denied / stats.Calls)} denied`} />
+      {isDenied ? <StatusMark status="warning" word={refusalsText(stats)} />
         : <SuccessRate stats={stats} word={isOfCallers ? 'success for callers' : 'success'} />}{' '}
       <span class="load">{rateText(stats)}{latency && ` · p95 ${latency}`}</span>
     </span>
   );
+}
+
+function refusalsText({ Calls, Denied, Limited = 0 }: Stats): string {
+  const word = Limited === 0 ? 'denied' : Limited === Denied ? 'rate-limited' : 'refused';
+  return `${percentText(Denied / Calls)} ${word}`;
 }
 
 export interface TrafficRow {
@@ -37,8 +42,10 @@ export interface TrafficRow {
 /** The rows with the lowest success rate come first. */
 export function TrafficTable({ label, columns, rows }: { label: string; columns: string[]; rows: TrafficRow[] }) {
   const counted = (calls: number) => <td>{calls > 0 ? numberText(calls) : <span class="muted">0</span>}</td>;
+  const hasLimited = rows.some(({ stats }) => stats.Limited);
+  const refusals = hasLimited ? ['Denied', 'Rate-limited'] : ['Denied'];
   return (
-    <Table label={label} columns={[...columns, 'Success', 'Rate', 'p50', 'p95', 'p99', 'Application errors', 'Mesh errors', 'Denied']}>
+    <Table label={label} columns={[...columns, 'Success', 'Rate', 'p50', 'p95', 'p99', 'Application errors', 'Mesh errors', ...refusals]}>
       {[...rows].sort((a, b) => a.stats.SuccessRate - b.stats.SuccessRate).map(({ cells, stats }) => (
         <tr class="unbroken">
           {cells.map((cell) => <td>{cell}</td>)}
@@ -49,7 +56,8 @@ export function TrafficTable({ label, columns, rows }: { label: string; columns:
           <td>{latencyText(stats, 'P99')}</td>
           {counted(stats.ApplicationErrors)}
           {counted(stats.Failed)}
-          {counted(stats.Denied)}
+          {counted(stats.Denied - (stats.Limited ?? 0))}
+          {hasLimited && counted(stats.Limited ?? 0)}
         </tr>
       ))}
     </Table>
