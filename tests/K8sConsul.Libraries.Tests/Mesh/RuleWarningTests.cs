@@ -14,6 +14,7 @@ public sealed class RuleWarningTests
     private const string Jwt = "'JWT':{'Providers':[{'Name':'sso'}]}";
     private const string Admin = "'JWT':{'Providers':[{'Name':'sso','VerifyClaims':[{'Path':['role'],'Value':'admin'}]}]}";
     private const string Office = "'AllowedAddresses':['10.0.0.0/8']";
+    private const string PerClient = "'Limits':{'ClientRate':{'RequestsPerMinute':2}}";
     private const string Unguarded = "does not guard all its requests: ";
 
     [Theory]
@@ -21,6 +22,8 @@ public sealed class RuleWarningTests
     [InlineData("prefix /admin " + Office, "regex /[^/]+/export", Unguarded + "Rules[1] has precedence, and takes GET /admin/export")]
     [InlineData("prefix /admin " + Admin, "regex .*[.]css " + Jwt, Unguarded)]
     [InlineData("prefix /admin " + Jwt, "regex /admin(/.*)?", Unguarded)]
+    [InlineData("prefix /login " + PerClient, "regex .*[.]json 'Limits':{'MaxRequestBytes':1024}", Unguarded)]
+    [InlineData("prefix /login " + PerClient, "regex .*[.]json 'Limits':{'ClientRate':{'RequestsPerMinute':9}}", "")]
     [InlineData("prefix /admin " + Jwt, "regex .*[.]css " + Admin, "")]
     [InlineData("prefix /admin " + Jwt, "regex /admin/public/.*", "")]
     [InlineData("prefix /admin " + Jwt, "regex /administrators/.*", "")]
@@ -146,6 +149,32 @@ public sealed class RuleWarningTests
     }
 
     [Theory]
+    [InlineData(1100, "exact /longer-than-each-guard", 1000, 1)]
+    [InlineData(100, "prefix /", 200, 500)]
+    public void The_work_for_all_pairs_of_a_host_name_and_a_guard_is_bounded(int hosts, string path, int guards, int addresses)
+    {
+        IEnumerable<string> ranges = Enumerable.Range(0, addresses).Select(index => $"'10.{index / 256}.{index % 256}.0/24'");
+        string filter = $"'AllowedAddresses':[{string.Join(',', ranges)}]";
+        ConfigEntry[] routes =
+        [
+            Route("a", [.. Enumerable.Range(0, guards).Select(rule => $"prefix /g{rule} {filter}")]),
+            .. Enumerable.Range(0, hosts).Select(host => Route($"h{host}", [$"{path} {filter}"], $"h{host}.test")),
+        ];
+
+        AssertWarning("is not fully checked", string.Empty, Warnings(routes));
+    }
+
+    [Fact]
+    public void A_review_reads_a_gateway_and_a_provider_once_for_all_their_routes()
+    {
+        ConfigEntry[] routes = [.. Enumerable.Range(0, 10).Select(index => Route($"r{index}", [$"prefix /{index} {Jwt}"]))];
+        var entries = new RecordingEntries(new ConfigEntrySet([Entry(Gateway), Entry(Provider), .. routes]));
+
+        Assert.Empty(routes.SelectMany(new ConfigReview(entries).About));
+        Assert.Equal(["gw", "sso"], entries.Found);
+    }
+
+    [Theory]
     [InlineData(@"^/v[0-9]+/(?:users|groups)/\d{2,4}$")]
     [InlineData(@"(?i)/a/[^/]+?/(?P<name>\w*)\.json")]
     [InlineData(@"/[[:digit:]a-f_-]{3}/[]x]?|/b")]
@@ -196,5 +225,18 @@ public sealed class RuleWarningTests
 
         Assert.All(warnings, warning => Assert.Equal(rule, warning.Place.Rule));
         Assert.Contains(expected, string.Join('\n', warnings.Select(warning => warning.Text)), StringComparison.Ordinal);
+    }
+
+    private sealed class RecordingEntries(IConfigEntries entries) : IConfigEntries
+    {
+        public List<string> Found { get; } = [];
+
+        public ConfigEntry? Find(string kind, string name)
+        {
+            Found.Add(name);
+            return entries.Find(kind, name);
+        }
+
+        public IEnumerable<ConfigEntry> OfKind(string kind) => entries.OfKind(kind);
     }
 }

@@ -14,7 +14,7 @@ public static class ApiEntryStatus
     {
         OpaqueEntry { Kind: ConfigEntryKinds.ApiGateway } gateway => gateway.WithConditions(OfGateway(gateway, entries)),
         OpaqueEntry { Kind: ConfigEntryKinds.HttpRoute or ConfigEntryKinds.TcpRoute } route =>
-            route.WithConditions(OfRoute(RouteEntry.Read(route), entries, review ?? new ConfigReview(entries))),
+            route.WithConditions(OfRoute(RouteEntry.Read(route), review ?? new ConfigReview(entries))),
         _ => entry,
     };
 
@@ -31,7 +31,7 @@ public static class ApiEntryStatus
         }
     }
 
-    private static IEnumerable<EntryCondition> OfRoute(RouteEntry route, IConfigEntries entries, ConfigReview review)
+    private static IEnumerable<EntryCondition> OfRoute(RouteEntry route, ConfigReview review)
     {
         if (route.Error is { } error)
         {
@@ -47,14 +47,14 @@ public static class ApiEntryStatus
         }
 
         IEnumerable<string> providers = JwtReferences.Of(route.Rules.Select(static rule => rule.Jwt));
-        if (providers.FirstOrDefault(name => JwtProvider.Find(name, entries) is null) is { } missing)
+        if (providers.FirstOrDefault(name => !review.HasProvider(name)) is { } missing)
         {
             yield return Unmet("ResolvedRefs", "JWTProviderNotFound", $"there is no valid jwt-provider entry {Quote(missing)}");
         }
 
         foreach (EntryReference parent in route.Parents)
         {
-            yield return Bound(route, parent, ApiGatewayEntries.Find(parent.Name, entries)) with { Resource = parent };
+            yield return Bound(route, parent, review.FindGateway(parent.Name)) with { Resource = parent };
         }
 
         foreach (RuleWarning warning in review.OfRules(route).Take(WarningsMax))
@@ -77,7 +77,7 @@ public static class ApiEntryStatus
 
     private static string? WhyNotBound(RouteEntry route, EntryReference parent, ApiGatewayEntries gateway)
     {
-        if (gateway.Entry.Validate() is not null)
+        if (!gateway.IsValid)
         {
             return "the gateway is not accepted";
         }

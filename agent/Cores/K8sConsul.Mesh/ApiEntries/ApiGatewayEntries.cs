@@ -8,6 +8,7 @@ namespace K8sConsul.Mesh.ApiEntries;
 public sealed class ApiGatewayEntries
 {
     private readonly IConfigEntries _entries;
+    private bool? _isValid;
 
     private ApiGatewayEntries(OpaqueEntry entry, IConfigEntries entries)
     {
@@ -28,6 +29,8 @@ public sealed class ApiGatewayEntries
     /// <summary>The services that the attached routes lead to, each once.</summary>
     public IEnumerable<string> Services =>
         Listeners.SelectMany(RoutesOn).SelectMany(static route => route.Services).Distinct(StringComparer.Ordinal);
+
+    internal bool IsValid => _isValid ??= Entry.Validate() is null;
 
     internal GatewaySize Size => Listeners
         .SelectMany(RoutesOn, (listener, route) => (route.Size, Copies: route.HostnamesOn(Entry.Name, listener).Length))

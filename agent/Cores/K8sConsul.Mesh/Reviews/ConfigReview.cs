@@ -14,7 +14,9 @@ public sealed class ConfigReview(IConfigEntries entries)
     /// <summary>The place of each of a route's <see cref="RouteEntry.Rules"/>.</summary>
     private static readonly ConditionalWeakTable<RouteEntry, RulePlace[]> _places = [];
 
-    private readonly Dictionary<string, Reviewed?> _gateways = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ApiGatewayEntries?> _gateways = new(StringComparer.Ordinal);
+    private readonly Dictionary<ApiGatewayEntries, Reviewed> _reviews = [];
+    private readonly Dictionary<string, bool> _providers = new(StringComparer.Ordinal);
 
     /// <summary>All warnings about an entry, also those for which a route has a condition of its own.</summary>
     public IEnumerable<RuleWarning> About(ConfigEntry entry) =>
@@ -41,6 +43,30 @@ public sealed class ConfigReview(IConfigEntries entries)
         RulePlace place = PlaceOf(route.Entry);
         IEnumerable<RuleWarning> unbound = route.Parents.Count == 0 ? [new(place, "is not bound", "it has no Parents")] : [];
         return unbound.Concat(Of(route.Entry)).Concat(GatewaysOf(route).SelectMany(gateway => gateway.ByOwner[place.Owner])).Distinct();
+    }
+
+    /// <summary>All routes share one instance, so the gateway is decoded and validated once, and its routes are listed once.</summary>
+    internal ApiGatewayEntries? FindGateway(string name)
+    {
+        if (!_gateways.TryGetValue(name, out ApiGatewayEntries? gateway))
+        {
+            gateway = ApiGatewayEntries.Find(name, entries);
+            _gateways.Add(name, gateway);
+        }
+
+        return gateway;
+    }
+
+    /// <summary>Validating a provider parses its keys, so that happens once for all routes.</summary>
+    internal bool HasProvider(string name)
+    {
+        if (!_providers.TryGetValue(name, out bool isValid))
+        {
+            isValid = JwtProvider.Find(name, entries) is not null;
+            _providers.Add(name, isValid);
+        }
+
+        return isValid;
     }
 
     private static RouteEntry? AsRoute(ConfigEntry? entry) =>
@@ -82,7 +108,7 @@ public sealed class ConfigReview(IConfigEntries entries)
         IEnumerable<RuleWarning> invalid = route.Error is { } error ? [new(place, "is not served", error)] : [];
         IEnumerable<RuleWarning> unbound =
             from parent in route.Parents
-            let bound = ApiEntryStatus.Bound(route, parent, ApiGatewayEntries.Find(parent.Name, entries))
+            let bound = ApiEntryStatus.Bound(route, parent, FindGateway(parent.Name))
             where bound.Status != "True"
             select new RuleWarning(place, $"is not bound to {Quote(parent.Name)}", bound.Message)
             {
@@ -93,7 +119,7 @@ public sealed class ConfigReview(IConfigEntries entries)
 
     private IEnumerable<RuleWarning> OfProviders(RouteEntry route) =>
         from name in JwtReferences.Of(route.Rules.Select(static rule => rule.Jwt))
-        where JwtProvider.Find(name, entries) is null
+        where !HasProvider(name)
         select new RuleWarning(PlaceOf(route.Entry), "cannot verify tokens", $"there is no valid jwt-provider entry {Quote(name)}")
         {
             Cause = OwnerOf(ConfigEntryKinds.JwtProvider, name),
@@ -103,15 +129,16 @@ public sealed class ConfigReview(IConfigEntries entries)
         .Where(_ => route.Protocol == GatewayListener.Http)
         .Select(static parent => parent.Name)
         .Distinct(StringComparer.Ordinal)
-        .Select(GatewayOf)
-        .OfType<Reviewed>();
+        .Select(FindGateway)
+        .OfType<ApiGatewayEntries>()
+        .Select(ReviewOnce);
 
-    private Reviewed? GatewayOf(string name)
+    private Reviewed ReviewOnce(ApiGatewayEntries gateway)
     {
-        if (!_gateways.TryGetValue(name, out Reviewed? reviewed))
+        if (!_reviews.TryGetValue(gateway, out Reviewed? reviewed))
         {
-            reviewed = ApiGatewayEntries.Find(name, entries) is { } gateway ? Review(gateway) : null;
-            _gateways.Add(name, reviewed);
+            reviewed = Review(gateway);
+            _reviews.Add(gateway, reviewed);
         }
 
         return reviewed;

@@ -18,6 +18,9 @@ internal sealed record RuleGuards
 
     public bool Restricts => Denies || Jwt is not null || Addresses is not null || Limits is not null;
 
+    /// <summary>The addresses and claims that <see cref="Replace"/> compares.</summary>
+    public int ItemCount => (Addresses?.Count ?? 0) + (Jwt?.Providers.Sum(static provider => provider.VerifyClaims.Count) ?? 0);
+
     /// <summary>Whether a request gains nothing if it meets these guards in place of the others. Limits may differ in size.</summary>
     public bool Replace(RuleGuards other)
     {
@@ -26,7 +29,7 @@ internal sealed record RuleGuards
             return true;
         }
 
-        return !other.Denies && Requires(other.Jwt) && AdmitsOnly(other.Addresses) && (other.Limits is null || Limits is not null);
+        return !other.Denies && Requires(other.Jwt) && AdmitsOnly(other.Addresses) && HasKindsOf(other.Limits);
     }
 
     private static bool Implies(JwtProviderReference own, JwtProviderReference wanted) =>
@@ -39,4 +42,9 @@ internal sealed record RuleGuards
 
     private bool AdmitsOnly(IReadOnlyList<string>? wanted) =>
         wanted is null || Addresses?.Except(wanted, StringComparer.Ordinal).Any() == false;
+
+    private bool HasKindsOf(GatewayLimits? wanted) =>
+        (wanted is not { MaxRequestBytes: > 0 } || Limits is { MaxRequestBytes: > 0 })
+        && (wanted?.Rate is null || Limits?.Rate is not null)
+        && (wanted?.ClientRate is null || Limits?.ClientRate is not null);
 }

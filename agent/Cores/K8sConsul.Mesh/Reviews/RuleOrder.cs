@@ -3,6 +3,11 @@ namespace K8sConsul.Mesh.Reviews;
 /// <summary>Rules of which the first that matches takes a request. It routes sample requests through them.</summary>
 internal sealed class RuleOrder
 {
+    /// <summary>What a search costs even without a candidate. Each guard of a wide host name has one for every narrower name.</summary>
+    private const int StepsPerSearch = 4;
+
+    private const int GuardItemsPerStep = 4;
+
     private readonly ReviewBudget _budget;
 
     /// <summary>Ascending positions, by <see cref="SampledRule.Beginning"/>.</summary>
@@ -66,6 +71,11 @@ internal sealed class RuleOrder
     /// <param name="count">Of the rules that come before the guard.</param>
     public (SampledRule Taker, string Request)? FindBypass(SampledRule guard, int count)
     {
+        if (!_budget.TrySpend(StepsPerSearch))
+        {
+            return null;
+        }
+
         IEnumerable<SampledRule> earlier = guard.Match.PathRegex.Length > 0 ? SharingBeginning(guard, count) : Above(guard, count);
         foreach (SampledRule wider in earlier.Where(Bypasses))
         {
@@ -83,7 +93,10 @@ internal sealed class RuleOrder
 
         return null;
 
-        bool Bypasses(SampledRule other) => !other.Guards.Replace(guard.Guards) && other.IsWiderThan(guard);
+        bool Bypasses(SampledRule other) =>
+            _budget.TrySpend((other.Guards.ItemCount + guard.Guards.ItemCount) / GuardItemsPerStep)
+            && !other.Guards.Replace(guard.Guards)
+            && other.IsWiderThan(guard);
     }
 
     /// <summary>A rule that begins below a literal path is no wider than it.</summary>
