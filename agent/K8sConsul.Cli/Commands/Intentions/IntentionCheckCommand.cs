@@ -95,7 +95,7 @@ internal sealed class IntentionCheckCommand : IntentionCommand
         var request = new DescribedRequest(method, target, headers);
         IntentionDecision decision = rules.Decide(request);
         IntentionDecision exact = rules.Decide(request, exactGuards: true);
-        if (exact.Allowed != decision.Allowed && HasExactGuards(client))
+        if (exact != decision && HasExactGuards(client))
         {
             decision = exact;
         }
