@@ -1,3 +1,4 @@
+using K8sConsul.Api;
 using K8sConsul.Go;
 using Microsoft.Extensions.Logging;
 
@@ -18,6 +19,7 @@ public sealed partial class ClockGuard(
     private readonly Lock _gate = new();
     private readonly long _started = time.GetTimestamp();
     private readonly SteadyClock _steady = new(time.GetUtcNow());
+    private readonly RecentClocks _recent = new(readOthers, time);
     private TimeSpan _nextWarning;
 
     /// <summary>Whether something is due both by this server's clock and by the confirmed time.</summary>
@@ -51,6 +53,28 @@ public sealed partial class ClockGuard(
 
             return median < wall ? median : wall;
         }
+    }
+
+    /// <summary>
+    /// The time from which a TTL counts: the median of the voters' clocks, or the later of two in the middle. So one wrong clock, even
+    /// the leader's, cannot shorten a TTL.
+    /// </summary>
+    /// <exception cref="ApiRefusedException">503: no quorum responds.</exception>
+    public async ValueTask<DateTimeOffset> StartOfTtlAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<DateTimeOffset> others = await _recent.ReadAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new ApiRefusedException(503, "The leader cannot set a TTL now, because too few servers have reported their time");
+        DateTimeOffset[] clocks = [.. others.Append(time.GetUtcNow()).Order()];
+        if (others.Count == 0)
+        {
+            // A sole clock may be behind. Once the steady clock has seen that, it takes the correction for a jump.
+            lock (_gate)
+            {
+                _ = _steady.Read(time.GetUtcNow(), time.GetElapsedTime(_started));
+            }
+        }
+
+        return clocks[clocks.Length / 2];
     }
 
     private void Warn(TimeSpan lead, bool isContradicted)

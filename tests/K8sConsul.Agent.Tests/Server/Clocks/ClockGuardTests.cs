@@ -1,3 +1,4 @@
+using K8sConsul.Api;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Clocks;
@@ -80,6 +81,65 @@ public sealed class ClockGuardTests
     {
         var guard = new ClockGuard(static _ => Task.FromResult<IReadOnlyList<DateTimeOffset>?>(null), _own, _logger);
         Assert.False(await guard.IsDueAsync(static now => now > DateTimeOffset.UnixEpoch, Token));
+        Assert.Equal(503, (await Assert.ThrowsAsync<ApiRefusedException>(async () => await guard.StartOfTtlAsync(Token))).Status);
+    }
+
+    /// <summary>All numbers are hours ahead of the true time.</summary>
+    [Theory]
+    [InlineData(-2, new[] { 0, 0 }, 0)]
+    [InlineData(2, new[] { 0, 0 }, 0)]
+    [InlineData(0, new[] { -2, 2 }, 0)]
+    [InlineData(-2, new[] { 0 }, 0)]
+    [InlineData(0, new[] { -2 }, 0)]
+    [InlineData(0, new[] { 2 }, 2)]
+    public async Task One_wrong_clock_does_not_shorten_a_ttl(int own, int[] others, int expected)
+    {
+        ClockGuard guard = TestClocks.Guard(
+            _own, [.. others.Select(hours => new ShiftedTime(_real) { Shift = TimeSpan.FromHours(hours) })]);
+        await guard.StartOfTtlAsync(Token);
+
+        _own.Shift = TimeSpan.FromHours(own);
+        _real.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(_real.GetUtcNow().AddHours(expected), await guard.StartOfTtlAsync(Token));
+    }
+
+    [Fact]
+    public async Task A_ttl_that_began_while_a_sole_clock_was_behind_survives_the_correction()
+    {
+        ClockGuard guard = TestClocks.Guard(_own, others: []);
+        _own.Shift = TimeSpan.FromHours(-2);
+        DateTimeOffset deadline = (await guard.StartOfTtlAsync(Token)).AddMinutes(1);
+        _own.Shift = TimeSpan.Zero;
+
+        Assert.False(await guard.IsDueAsync(now => now >= deadline, Token));
+        _real.Advance(TimeSpan.FromMinutes(1));
+        Assert.True(await guard.IsDueAsync(now => now >= deadline, Token));
+    }
+
+    [Fact]
+    public async Task Writes_with_a_ttl_share_a_reading_and_wait_only_if_it_is_too_old()
+    {
+        List<TaskCompletionSource<IReadOnlyList<DateTimeOffset>?>> readings = [];
+        var clocks = new RecentClocks(
+            _ =>
+            {
+                readings.Add(new(TaskCreationOptions.RunContinuationsAsynchronously));
+                return readings[^1].Task;
+            },
+            _own);
+        Task[] first = [clocks.ReadAsync(Token).AsTask(), clocks.ReadAsync(Token).AsTask()];
+        Assert.Single(readings).SetResult([_real.GetUtcNow()]);
+        await Task.WhenAll(first);
+
+        _real.Advance(RecentClocks.RenewalAge);
+        Assert.Equal(_real.GetUtcNow(), Assert.Single((await clocks.ReadAsync(Token))!));
+        _real.Advance(RecentClocks.AgeMax);
+        Task<IReadOnlyList<DateTimeOffset>?> late = clocks.ReadAsync(Token).AsTask();
+
+        Assert.Equal((2, false), (readings.Count, late.IsCompleted));
+        readings[1].SetResult(null);
+        Assert.Null(await late);
     }
 
     [Fact]
