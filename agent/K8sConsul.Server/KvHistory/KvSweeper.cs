@@ -17,6 +17,9 @@ internal sealed class KvSweeper(StateStore store, ICommandLog log, ClockGuard cl
     /// <summary>Nobody could renew a key without a leader, or while the key was only in a snapshot. Its owner gets this long.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
+    /// <inheritdoc cref="KvSweepCommand.HistoryBytesMax"/>
+    public long HistoryBytesMax { get; init; } = long.MaxValue;
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -61,17 +64,20 @@ internal sealed class KvSweeper(StateStore store, ICommandLog log, ClockGuard cl
 
     private async Task SweepAsync(int restores, CancellationToken cancellationToken)
     {
-        if (!store.Current.IsKvSweepDue(time.GetUtcNow()))
+        if (!IsDue(time.GetUtcNow()))
         {
             return;
         }
 
         DateTimeOffset now = await clock.ConfirmedTimeAsync(cancellationToken).ConfigureAwait(false);
         bool isDone = now == DateTimeOffset.MinValue;
-        while (!isDone && store.Current.Restores == restores && store.Current.IsKvSweepDue(now))
+        while (!isDone && store.Current.Restores == restores && IsDue(now))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            isDone = (await log.ApplyAsync(new KvSweepCommand(now, StepsMax)).ConfigureAwait(false)).Result.Succeeded;
+            var sweep = new KvSweepCommand(now, StepsMax) { HistoryBytesMax = HistoryBytesMax };
+            isDone = (await log.ApplyAsync(sweep).ConfigureAwait(false)).Result.Succeeded;
         }
     }
+
+    private bool IsDue(DateTimeOffset now) => store.Current.IsKvSweepDue(now) || store.Current.KvHistoryBytes() > HistoryBytesMax;
 }

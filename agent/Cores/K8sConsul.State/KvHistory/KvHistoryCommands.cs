@@ -95,6 +95,9 @@ public sealed partial record KvSweepCommand(DateTimeOffset Time, int StepsMax) :
     /// <summary>Does nothing but put the format version of history and expiry to use.</summary>
     public static KvSweepCommand Empty { get; } = new(DateTimeOffset.MinValue, StepsMax: 0);
 
+    /// <summary>The limit for the versions of all rules together. It is in the command, because servers may differ in memory.</summary>
+    public long HistoryBytesMax { get; init; } = long.MaxValue;
+
     public override CommandType Type => CommandType.KvSweep;
 
     internal static KvSweepCommand Read(ref MsgPackReader reader)
@@ -105,6 +108,7 @@ public sealed partial record KvSweepCommand(DateTimeOffset Time, int StepsMax) :
             ReadOnlySpan<byte> name = reader.ReadTextBytes();
             command = name switch
             {
+                _ when name.SequenceEqual("HistoryBytes"u8) => command with { HistoryBytesMax = reader.ReadInt() },
                 _ when name.SequenceEqual("Steps"u8) => command with { StepsMax = reader.ReadInt32() },
                 _ when name.SequenceEqual("Time"u8) => command with { Time = KvHistoryCodec.ReadTime(ref reader) },
                 _ => CatalogCodec.Skip(ref reader, command),
@@ -116,11 +120,12 @@ public sealed partial record KvSweepCommand(DateTimeOffset Time, int StepsMax) :
 
     protected internal override void WriteBody(MsgPackWriter writer)
     {
-        writer.WriteMapHeader(2);
+        writer.WriteMapHeader(3);
+        writer.Field("HistoryBytes"u8, HistoryBytesMax);
         writer.Field("Steps"u8, (long)StepsMax);
         writer.Field("Time"u8, Time);
     }
 
     internal override CommandResult ApplyTo(StateTransaction transaction) =>
-        CommandResult.Of(transaction.KvSweep(Time, StepsMax) < StepsMax);
+        CommandResult.Of(transaction.KvSweep(Time, HistoryBytesMax, StepsMax) < StepsMax);
 }

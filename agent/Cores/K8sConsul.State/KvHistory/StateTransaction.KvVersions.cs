@@ -118,7 +118,7 @@ internal sealed partial class StateTransaction
 
     private void EnforceMaxBytes(KvRetentionRecord rule)
     {
-        while (Get(Schema.KvHistory.Bytes, TableKey.Exact(rule.Prefix))?.Count > rule.MaxBytes && OldestVersion(rule) is { } oldest)
+        while (HistoryBytes(rule) > rule.MaxBytes && OldestVersion(rule) is { } oldest)
         {
             DropVersions(oldest);
         }
@@ -138,6 +138,8 @@ internal sealed partial class StateTransaction
             Set(Schema.KvHistory.Rules, rule with { CompleteFrom = newest.Index });
         }
     }
+
+    private int HistoryBytes(KvRetentionRecord rule) => Get(Schema.KvHistory.Bytes, TableKey.Exact(rule.Prefix))?.Count ?? 0;
 
     private KvRetentionRecord? RuleOf(string key) => LongestPrefix(Schema.KvHistory.Rules, TableKey.Exact(key));
 

@@ -56,6 +56,9 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <summary>The part of a client agent's data for the records of its views. Their rendered responses get a quarter as much.</summary>
     public long ViewBytesMax => DataBytesMax / 3;
 
+    /// <summary>The part of the data for earlier versions of keys, as their rules count them. Small ones take three times that.</summary>
+    public long KeyHistoryBytesMax => DataBytesMax / 8;
+
     /// <summary>The part of the data for the requests in which proxies wait for changes of instances.</summary>
     public long ProxyWatchBytesMax => DataBytesMax / 3;
 

@@ -85,6 +85,29 @@ public sealed class KvSweeperTests
         await term.EndAsync(running);
     });
 
+    [Fact]
+    public async Task History_beyond_the_memory_for_it_is_taken_from_the_rule_that_keeps_the_most()
+    {
+        foreach ((string key, int writes) in ((string, int)[])[("quiet", 3), ("busy", 30)])
+        {
+            var rule = new KvRetentionRecord { Prefix = key, Versions = 100, MaxBytes = 1_000_000 };
+            _log.Apply(new KvRetentionCommand(rule, IsDeletion: false));
+            for (int flags = 0; flags < writes; flags++)
+            {
+                var entry = new KvRecord { Key = key, Value = new byte[800], Flags = (ulong)flags };
+                _log.Apply(new KvCommand(KvVerb.Set, entry) { Stamp = new KvStamp(_time.GetUtcNow(), Author: null) });
+            }
+        }
+
+        using var term = new CancellationTokenSource();
+        var sweeper = new KvSweeper(_log.Store, _log, TestClocks.Guard(_time, []), _time) { HistoryBytesMax = 10_000 };
+        Task running = sweeper.RunAsync(term.Token);
+        await Eventually.TrueAsync(() => _log.Store.Current.KvHistoryBytes() <= 10_000, "the history fits");
+        await term.EndAsync(running);
+
+        Assert.Equal((3, 9), (_log.Store.Current.KvVersions("quiet").Count(), _log.Store.Current.KvVersions("busy").Count()));
+    }
+
     /// <summary>
     /// A rule keeps the sweep on its timer, and on a thread of the pool the timer's continuation runs inside <c>Advance</c>. So a seed
     /// always gives the same run.

@@ -62,7 +62,7 @@ public sealed class KvHistoryModelTests
         {
             _second += random.Next(3);
             Copy();
-            _store.Run(hasLimits && random.Chance(12) ? Administration(random) : Change(random));
+            _store.Run(hasLimits && random.Chance(12) ? Administration(random) : Change(random, hasLimits));
             Plant(bug);
             Copy();
             if (random.Chance(5))
@@ -79,14 +79,14 @@ public sealed class KvHistoryModelTests
         }
     }
 
-    private StateCommand Change(SeededRandom random)
+    private StateCommand Change(SeededRandom random, bool hasLimits)
     {
         KvCommand write = Write(random);
         return random.Next(20) switch
         {
             0 or 1 => new SessionCommand(Destroy: false, new SessionRecord { Id = "s", Node = "n", Behavior = SessionBehavior.Delete }),
             2 => new SessionCommand(Destroy: true, new SessionRecord { Id = "s", Node = "n" }),
-            3 or 4 => new KvSweepCommand(At(_second), 1 + random.Next(5)),
+            3 or 4 => new KvSweepCommand(At(_second), 1 + random.Next(5)) { HistoryBytesMax = hasLimits ? 2000 : long.MaxValue },
             5 or 6 or 7 => new TxnCommand([Step(write), Step(Write(random)), Step(Write(random))]) { Stamp = write.Stamp },
             _ => write,
         };

@@ -75,6 +75,21 @@ public sealed class KvHistoryTests
     }
 
     [Fact]
+    public void A_time_in_the_future_does_not_keep_its_version_and_the_later_ones()
+    {
+        _store.Rule(string.Empty, maxAge: 100);
+        Array.ForEach(["a", "b", "c"], key => _store.Write(key, "old"));
+        _store.Write("a", "new", second: 1_000_000);
+        _store.Write("b", "new", second: 10);
+        _store.Write("c", "new", second: 11);
+
+        Assert.False(_store.Now.IsKvSweepDue(At(109)));
+        _store.Sweep(110);
+
+        Assert.Equal(("new", "new", "new old"), (_store.History("a"), _store.History("b"), _store.History("c")));
+    }
+
+    [Fact]
     public void The_byte_limit_drops_what_was_replaced_first_and_a_value_that_cannot_fit_drops_no_other()
     {
         string kilobyte = new('x', 1000);
