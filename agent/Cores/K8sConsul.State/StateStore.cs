@@ -116,6 +116,7 @@ public sealed partial class StateStore
         _indexLead = Math.Max(_indexLead, restored.AppliedIndex > appliedIndex ? restored.AppliedIndex - appliedIndex : 0);
         if (isRestore)
         {
+            _tables = restored.TablesRestoredAt(_appliedIndex + _indexLead);
             Observer?.OnRestored(_appliedIndex + _indexLead);
         }
         else
@@ -149,6 +150,15 @@ public sealed partial class StateStore
         }
 
         _appliedIndex = index;
+    }
+
+    /// <summary>The result that a command would have on the current version. Nothing changes, and any thread may call it.</summary>
+    public CommandResult DryRun(ChangeCommand command)
+    {
+        StateSnapshot current = _current;
+        var transaction = new StateTransaction(current.Tables);
+        transaction.Begin(current.AppliedIndex + 1);
+        return command.ApplyTo(transaction);
     }
 
     /// <summary>Runs read-only operations of a transaction against the current version, without the log.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using K8sConsul.Go;
 using K8sConsul.State.Radix;
 using K8sConsul.State.Records;
@@ -103,8 +104,37 @@ public sealed partial class StateSnapshot
     public bool NeedsKvSweeps(WatchSet watches) =>
         !_tables.All(Schema.KvHistory.Rules, watches).IsEmpty || !_tables.All(Schema.KvHistory.Deadlines, watches).IsEmpty;
 
-    /// <summary>Whether a sweep with this time would change anything. Once that is true, it is true for all later times.</summary>
+    /// <summary>Whether a sweep with this time would change anything, apart from its limit in bytes.</summary>
     public bool IsKvSweepDue(DateTimeOffset now) => new StateTransaction(_tables).IsKvSweepDue(now);
+
+    /// <summary>Whether a restore has undone the entry with this index. <see cref="KvAt"/> would then give the snapshot's keys.</summary>
+    /// <returns>The index of the restore, or null.</returns>
+    public ulong? KvRestoreThatUndid(ulong index)
+    {
+        foreach (IndexRecord row in _tables.Prefix(Schema.Indexes, new(IndexNames.KvRestoreFamily)))
+        {
+            ReadOnlySpan<char> number = row.Name.AsSpan(IndexNames.KvRestoreFamily.Length);
+            if (ulong.TryParse(number, CultureInfo.InvariantCulture, out ulong saved) && saved < index && index < row.Value)
+            {
+                return row.Value;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The tables of this snapshot, with the record for <see cref="KvRestoreThatUndid"/> if it has any history.</summary>
+    internal Tables TablesRestoredAt(ulong index)
+    {
+        if (!HasKvRetention || index <= AppliedIndex + 1)
+        {
+            return _tables;
+        }
+
+        var edits = new StateTransaction(_tables);
+        edits.Set(Schema.Indexes, new IndexRecord(IndexNames.KvRestoreFamily + AppliedIndex.ToString(CultureInfo.InvariantCulture), index));
+        return edits.Commit();
+    }
 
     private KvPast PastOf(KvVersionRecord version) => version.Operation == KvOperations.Set
         ? new KvPast(IsKnown: true, KvValueOf(version), version.Flags, version.Ttl)

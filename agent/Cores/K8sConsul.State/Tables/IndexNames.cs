@@ -17,6 +17,9 @@ internal static class IndexNames
     /// <summary>Followed by the number of a format version after those two: when the first command that requires it was applied.</summary>
     public const string FormatVersionFamily = "format-version.";
 
+    /// <summary>Followed by the index of a snapshot with retention rules: when it was restored. The indexes between are lost.</summary>
+    public const string KvRestoreFamily = "kv-history-restore.";
+
     /// <summary>When the config entry of this kind last changed.</summary>
     public const string ExportedServices = "exported-services";
 
