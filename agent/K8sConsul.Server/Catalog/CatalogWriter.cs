@@ -17,16 +17,24 @@ public sealed class CatalogWriter(StateStore store, ICommandLog log, NodeIdGuard
     private readonly List<PendingWrite> _pending = [];
 
     /// <param name="authorize">Throws, or returns the errors of a transaction. It may run several times, and not at all without ACLs.</param>
+    public ValueTask<CommandResult> WriteAsync(
+        Authorizer authorizer,
+        StateCommand command,
+        Func<CatalogAuthorizer, IReadOnlyList<TxnError>> authorize,
+        CancellationToken cancellationToken) => WriteAsync(authorizer, command, authorize, apply: null, cancellationToken);
+
+    /// <summary>The same for a caller that proposes the command itself. <paramref name="apply"/> runs once it is authorized.</summary>
     public async ValueTask<CommandResult> WriteAsync(
         Authorizer authorizer,
         StateCommand command,
         Func<CatalogAuthorizer, IReadOnlyList<TxnError>> authorize,
+        Func<ValueTask<CommandResult>>? apply,
         CancellationToken cancellationToken)
     {
         await nodeIds.WaitForVerdictAsync(command, cancellationToken).ConfigureAwait(false);
         if (authorizer.IsUnlimited)
         {
-            return await ProposeAsync(command).ConfigureAwait(false);
+            return await ProposeAsync(command, apply).ConfigureAwait(false);
         }
 
         while (true)
@@ -52,18 +60,18 @@ public sealed class CatalogWriter(StateStore store, ICommandLog log, NodeIdGuard
 
             if (earlier is null)
             {
-                return await CommitAsync(write, command).ConfigureAwait(false);
+                return await CommitAsync(write, command, apply).ConfigureAwait(false);
             }
 
             await earlier.Done.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async ValueTask<CommandResult> CommitAsync(PendingWrite write, StateCommand command)
+    private async ValueTask<CommandResult> CommitAsync(PendingWrite write, StateCommand command, Func<ValueTask<CommandResult>>? apply)
     {
         try
         {
-            return await ProposeAsync(command).ConfigureAwait(false);
+            return await ProposeAsync(command, apply).ConfigureAwait(false);
         }
         finally
         {
@@ -77,8 +85,15 @@ public sealed class CatalogWriter(StateStore store, ICommandLog log, NodeIdGuard
     }
 
     /// <summary>Comes after the authorization, because a refusal names the agent that has the node ID.</summary>
-    private async ValueTask<CommandResult> ProposeAsync(StateCommand command) =>
-        nodeIds.Refuse(command) ?? (await log.ApplyAsync(command).ConfigureAwait(false)).Result;
+    private async ValueTask<CommandResult> ProposeAsync(StateCommand command, Func<ValueTask<CommandResult>>? apply)
+    {
+        if (nodeIds.Refuse(command) is { } refusal)
+        {
+            return refusal;
+        }
+
+        return apply is null ? (await log.ApplyAsync(command).ConfigureAwait(false)).Result : await apply().ConfigureAwait(false);
+    }
 
     /// <summary>Records which keys the authorization looked up, whether or not they exist.</summary>
     private sealed class PendingWrite(StateSnapshot state) : ICatalogRecords

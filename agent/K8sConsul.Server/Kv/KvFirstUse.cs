@@ -7,28 +7,39 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.Kv;
 
 /// <summary>The step with which a cluster begins to use history or expiry, and can no longer go back to release 2.2.</summary>
-/// <remarks>
-/// It is a command of its own. A transaction that fails marks no format version, although an older server could not read its log entry.
-/// </remarks>
-public sealed partial class KvFirstUse(StateStore store, ICommandLog log, ILogger<KvFirstUse> logger)
+/// <param name="becomeFresh">Waits until this server has applied all that is committed. It returns false without a leader.</param>
+public sealed partial class KvFirstUse(
+    StateStore store, ICommandLog log, Func<CancellationToken, ValueTask<bool>> becomeFresh, ILogger<KvFirstUse> logger)
 {
     public const string Consequence = "The cluster now stores format version 10, so its servers can no longer go back to release 2.2.";
 
     public const string Warning = "This is the first use of history or expiry. " + Consequence;
 
-    /// <summary>Call it on the leader, once the request is known to be valid and permitted.</summary>
-    /// <returns>The warning for the caller, or null if the version was in use already.</returns>
+    /// <summary>Applies a command with a rule or a TTL. One that would fail is not proposed, so it cannot be the first use.</summary>
+    /// <returns>The result, and the warning for the caller if this was the first use.</returns>
     /// <exception cref="Api.ApiRefusedException">500: a server cannot read the version.</exception>
-    public async ValueTask<string?> BeginAsync()
+    public async ValueTask<(CommandResult Result, string? Warning)> ApplyAsync(ChangeCommand command, CancellationToken cancellationToken)
     {
-        if (store.Current.Knows(FormatVersion.Release23))
+        bool isFirst = !store.Current.Knows(FormatVersion.Release23);
+        if (isFirst && await becomeFresh(cancellationToken).ConfigureAwait(false) && store.DryRun(command) is { Succeeded: false } failure)
         {
-            return null;
+            return (failure, null);
         }
 
-        await log.ApplyAsync(KvSweepCommand.Empty).ConfigureAwait(false);
+        CommandResult result = (await log.ApplyAsync(command).ConfigureAwait(false)).Result;
+        if (!isFirst)
+        {
+            return (result, null);
+        }
+
         LogFirstUse();
-        return Warning;
+        if (!result.Succeeded)
+        {
+            // Another write came in between. A refused command marks no format version, but an older server cannot read its log entry.
+            await log.ApplyAsync(KvSweepCommand.Empty).ConfigureAwait(false);
+        }
+
+        return (result, Warning);
     }
 
     [LoggerMessage(

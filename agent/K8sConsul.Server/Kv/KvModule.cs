@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
 using Microsoft.Extensions.Logging;
@@ -13,12 +14,12 @@ internal sealed class KvModule : IServerModule<KvModule>
     private readonly KvEndpoints _keys;
     private readonly TombstoneCollector _tombstones;
 
-    public KvModule(ServerContext server, RaftHost raft)
+    public KvModule(ServerContext server, RaftHost raft, ConsistencyGate gate)
     {
         LockDelays = new LockDelayTable(server.Time);
         raft.OnLockDelay = LockDelays.Add;
         Stamps = new KvStamps(server.Store, server.Time);
-        FirstUse = new KvFirstUse(server.Store, server.Log, server.Loggers.CreateLogger<KvFirstUse>());
+        FirstUse = new KvFirstUse(server.Store, server.Log, gate.TryBecomeFreshAsync, server.Loggers.CreateLogger<KvFirstUse>());
         _keys = new KvEndpoints(server.Reader, server.Log, LockDelays, Stamps, server.Options.Acl.EnableKeyListPolicy);
         _tombstones = new TombstoneCollector(server.Store, server.Log, server.Time, server.Metrics.Leader);
     }

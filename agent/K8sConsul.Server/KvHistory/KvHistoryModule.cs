@@ -20,10 +20,11 @@ internal sealed class KvHistoryModule : IServerModule<KvHistoryModule>
     public KvHistoryModule(ServerContext server, KvModule keys)
     {
         bool requiresListPermission = server.Options.Acl.EnableKeyListPolicy;
-        _rules = new RetentionEndpoints(server.Reader, server.Log, keys.FirstUse);
+        long historyBytesMax = server.Options.Memory.Shares.KeyHistoryBytesMax;
+        _rules = new RetentionEndpoints(server.Reader, server.Log, keys.FirstUse, historyBytesMax);
         _history = new HistoryEndpoints(server.Reader, server.Log, keys.Stamps, requiresListPermission);
-        _deadlines = new TtlEndpoints(server.Reader, server.Log, keys.Stamps, keys.FirstUse, server.Time, requiresListPermission);
-        _sweeper = new KvSweeper(server.Store, server.Log, server.Clock, server.Time);
+        _deadlines = new TtlEndpoints(server.Reader, keys.Stamps, keys.FirstUse, server.Clock, requiresListPermission);
+        _sweeper = new KvSweeper(server.Store, server.Log, server.Clock, server.Time) { HistoryBytesMax = historyBytesMax };
     }
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<KvHistoryModule> bind)

@@ -2,6 +2,7 @@ using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
+using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Kv;
@@ -13,7 +14,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.KvHistory;
 
 /// <summary><c>/v1/kv-retention/:prefix</c></summary>
-internal sealed class RetentionEndpoints(StateReader reader, ICommandLog log, KvFirstUse firstUse)
+internal sealed class RetentionEndpoints(StateReader reader, ICommandLog log, KvFirstUse firstUse, long historyBytesMax)
 {
     private const int PrefixBytesMax = 1024;
     private const int DescriptionBytesMax = 1024;
@@ -58,18 +59,18 @@ internal sealed class RetentionEndpoints(StateReader reader, ICommandLog log, Kv
         }
 
         KvRetentionRecord rule = Decode(request.Body.Span) with { Prefix = prefix };
-        string? warning = await firstUse.BeginAsync().ConfigureAwait(false);
-        ApplyOutcome outcome = await log.ApplyAsync(new KvRetentionCommand(rule, IsDeletion: false)).ConfigureAwait(false);
-        if (outcome.Result.Refused is { } reason)
+        var command = new KvRetentionCommand(rule, IsDeletion: false);
+        (CommandResult result, string? warning) = await firstUse.ApplyAsync(command, cancellationToken).ConfigureAwait(false);
+        if (result.Refused is { } reason)
         {
-            return ApiResponse.Text(409, reason);
+            return ApiResponse.Text(409, reason).WithWarnings(warning);
         }
 
         // Another request may have removed the rule already.
         StateSnapshot state = reader.Current;
         KvRetentionRecord stored = Find(state, prefix) ?? rule;
         return GeneratedJson.Respond(request, RetentionJson.Of(stored, state), KvHistoryJsonContext.Default.RetentionJson)
-            .WithWarnings(warning);
+            .WithWarnings(warning, FindExcess(state));
     }
 
     /// <summary>DELETE: removes a rule with its versions.</summary>
@@ -86,6 +87,15 @@ internal sealed class RetentionEndpoints(StateReader reader, ICommandLog log, Kv
 
         await log.ApplyAsync(new KvRetentionCommand(rule, IsDeletion: true)).ConfigureAwait(false);
         return ApiResponse.Json(request, value: true);
+    }
+
+    private string? FindExcess(StateSnapshot state)
+    {
+        long wanted = state.KvRetentionsFor(string.Empty).Where(static rule => rule.KeepsHistory).Sum(static rule => (long)rule.MaxBytes);
+        return wanted <= historyBytesMax
+            ? null
+            : $"The rules allow {MemoryText.Mebibytes(wanted)} of history, but the leader has memory for "
+                + $"{MemoryText.Mebibytes(historyBytesMax)}. Beyond that, the rules that keep the most lose their oldest versions.";
     }
 
     private static KvRetentionRecord? Find(StateSnapshot state, string prefix) =>

@@ -1,7 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
-using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Clocks;
 using K8sConsul.Server.Kv;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
@@ -11,8 +11,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.KvHistory;
 
 /// <summary><c>/v1/kv-ttl/:key</c></summary>
-internal sealed class TtlEndpoints(
-    StateReader reader, ICommandLog log, KvStamps stamps, KvFirstUse firstUse, TimeProvider time, bool requiresListPermission)
+internal sealed class TtlEndpoints(StateReader reader, KvStamps stamps, KvFirstUse firstUse, ClockGuard clock, bool requiresListPermission)
 {
     /// <summary>GET: the deadline of a key, or those of all keys with a prefix.</summary>
     public ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -58,19 +57,9 @@ internal sealed class TtlEndpoints(
             ModifyIndex = expected ?? 0,
         };
 
-        // Applying checks the lock again. Refusing here keeps a mistake from being the first use.
-        if (KvExpiry.RefuseFor(reader.Current.KvGet(key).Entry) is { } locked)
-        {
-            return ApiResponse.Text(409, locked);
-        }
-
-        string? warning = await firstUse.BeginAsync().ConfigureAwait(false);
-        var command = new KvCommand(verb, entry)
-        {
-            Expiry = new KvExpiry(ttl, time.GetUtcNow() + ttl),
-            Stamp = stamps.For(request, verb, key),
-        };
-        CommandResult result = (await log.ApplyAsync(command).ConfigureAwait(false)).Result;
+        DateTimeOffset now = await clock.StartOfTtlAsync(cancellationToken).ConfigureAwait(false);
+        var command = new KvCommand(verb, entry) { Expiry = new KvExpiry(ttl, now + ttl), Stamp = stamps.For(request, verb, key) };
+        (CommandResult result, string? warning) = await firstUse.ApplyAsync(command, cancellationToken).ConfigureAwait(false);
         ApiResponse response = result.Refused is { } reason ? ApiResponse.Text(409, reason) : ApiResponse.Json(request, result.Succeeded);
         return response.WithWarnings(warning);
     }

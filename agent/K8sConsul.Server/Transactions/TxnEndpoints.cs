@@ -5,6 +5,7 @@ using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Catalog;
+using K8sConsul.Server.Clocks;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Kv;
@@ -23,7 +24,7 @@ public sealed class TxnEndpoints(
     LockDelayTable lockDelays,
     KvStamps stamps,
     KvFirstUse firstUse,
-    TimeProvider time,
+    ClockGuard clock,
     string datacenter,
     long valueBytesMax,
     RpcMetrics metrics)
@@ -56,11 +57,9 @@ public sealed class TxnEndpoints(
             return Respond(request, new CommandResult { Errors = refused }, read: null);
         }
 
-        string? warning = null;
         if (operations.Exists(static operation => operation is TxnKvOperation { Expiry: not null }))
         {
-            warning = await firstUse.BeginAsync().ConfigureAwait(false);
-            operations = WithDeadlines(operations, time.GetUtcNow());
+            return await WriteWithTtlAsync(request, operations, cancellationToken).ConfigureAwait(false);
         }
 
         long started = metrics.Now;
@@ -69,8 +68,27 @@ public sealed class TxnEndpoints(
             .WriteAsync(request.Authorizer, command, catalog => TxnPermissions.Refuse(catalog, operations), cancellationToken)
             .ConfigureAwait(false);
         metrics.TxnApply.Since(started);
-        ApiResponse response = Respond(request, result, read: null);
-        return warning is null ? response : response.WithWarnings(warning);
+        return Respond(request, result, read: null);
+    }
+
+    private async ValueTask<ApiResponse> WriteWithTtlAsync(
+        ApiRequest request, List<TxnOperation> operations, CancellationToken cancellationToken)
+    {
+        DateTimeOffset now = await clock.StartOfTtlAsync(cancellationToken).ConfigureAwait(false);
+        long started = metrics.Now;
+        var command = new TxnCommand(WithDeadlines(operations, now)) { Stamp = stamps.For(request, operations) };
+        string? warning = null;
+        CommandResult result = await writer
+            .WriteAsync(request.Authorizer, command, catalog => TxnPermissions.Refuse(catalog, operations), ApplyAsync, cancellationToken)
+            .ConfigureAwait(false);
+        metrics.TxnApply.Since(started);
+        return Respond(request, result, read: null).WithWarnings(warning);
+
+        async ValueTask<CommandResult> ApplyAsync()
+        {
+            (CommandResult applied, warning) = await firstUse.ApplyAsync(command, cancellationToken).ConfigureAwait(false);
+            return applied;
+        }
     }
 
     private static List<TxnOperation> WithDeadlines(List<TxnOperation> operations, DateTimeOffset now) =>

@@ -17,7 +17,7 @@ internal sealed class TxnModule(ServerContext server, ClusterParts cluster, KvMo
         keys.LockDelays,
         keys.Stamps,
         keys.FirstUse,
-        server.Time,
+        server.Clock,
         server.Options.Datacenter,
         server.Options.Routes.KvValueBytesMax,
         server.Metrics.Rpc);

@@ -5,7 +5,7 @@ namespace K8sConsul.Chaos.Load;
 
 /// <summary>Writes a key with a TTL, renews it a few times, waits for it to expire, and starts again. It uses any agent.</summary>
 /// <remarks>
-/// A deadline is only as good as the clock of the leader that sets it. So nothing is written while a clock is wrong, and a key is given up
+/// A wrong clock can move a deadline if few servers respond. So nothing is written while a clock is wrong, and a key is given up
 /// if a write may have met such a clock. Keys that were written earlier are followed through the fault.
 /// </remarks>
 internal sealed class KeyOwner(int seed, AgentCluster cluster, Recorder recorder)

@@ -46,6 +46,11 @@ public sealed class KvHistoryApiTests : IAsyncLifetime
             (Root, "PUT txn", """[{"KV":{"Verb":"delete","Key":"k","TTL":"1h"}}]""", 400),
             (Root, "PUT txn", """[{"KV":{"Verb":"set","Key":"k","TTL":10}}]""", 400),
             (Root, "PUT txn", """[{"KV":{"Verb":"set","Key":"","TTL":"1h"}}]""", 409),
+            (Root, "PUT txn", """[{"KV":{"Verb":"set","Key":"held","TTL":"1h"}}]""", 409),
+            (Root, "PUT txn", """[{"KV":{"Verb":"set","Key":"new","TTL":"1h"}},{"KV":{"Verb":"get","Key":"none"}}]""", 409),
+            (keysOnly, "PUT txn", """[{"KV":{"Verb":"set","Key":"n","TTL":"1h"}},{"Node":{"Verb":"delete","Node":{"Node":"n1"}}}]""", 409),
+            (Root, "PUT kv-ttl/new?ttl=1h&cas=1", "v", 200),
+            (Root, "GET kv/new", "", 404),
             (Root, "PUT kv-retention/a/", """{"Versions":-1}""", 400),
             (Root, "PUT kv-retention/a/", """{"Versions":1001}""", 400),
             (Root, "PUT kv-retention/a/", """{"MaxBytes":0}""", 400),
@@ -73,8 +78,8 @@ public sealed class KvHistoryApiTests : IAsyncLifetime
     [Theory]
     [InlineData("kv-retention/a/", "")]
     [InlineData("kv-ttl/k?ttl=1h", "v")]
-    [InlineData("txn", """[{"KV":{"Verb":"cas","Key":"k","Index":1,"TTL":"1h"}}]""")]
-    public async Task The_first_use_says_that_it_ends_going_back_even_if_its_write_fails(string path, string body)
+    [InlineData("txn", """[{"KV":{"Verb":"cas","Key":"k","Index":0,"TTL":"1h"}}]""")]
+    public async Task The_first_use_says_that_it_ends_going_back(string path, string body)
     {
         Assert.Contains("can no longer go back to release 2.2", await WarningAsync(HttpMethod.Put, path, body), StringComparison.Ordinal);
 
@@ -92,6 +97,28 @@ public sealed class KvHistoryApiTests : IAsyncLifetime
         Assert.Empty(await RestoreAsync(used));
         Assert.Empty(await RestoreAsync(unused));
         Assert.Contains("can no longer go back to release 2.2", await RestoreAsync(used), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_index_that_a_restore_has_undone_is_refused_and_earlier_ones_are_known()
+    {
+        await _agent.JsonAsync("PUT kv-retention/a/");
+        await PutAsync(("a/k", "saved"));
+        ulong saved = _agent.Server.Store.Current.AppliedIndex;
+        byte[] archive = await _agent.Http.GetByteArrayAsync("/v1/snapshot");
+        await PutAsync(("a/k", "undone"));
+        ulong undone = _agent.Server.Store.Current.AppliedIndex;
+
+        await RestoreAsync(archive);
+        await RestoreAsync(await _agent.Http.GetByteArrayAsync("/v1/snapshot"));
+
+        (int status, string body) = await _agent.SendAsync(Root, $"GET kv-history/a/?recurse&at={undone}", string.Empty);
+        Assert.Equal(400, status);
+        Assert.Contains("an older snapshot was restored", body, StringComparison.Ordinal);
+        foreach (ulong known in (ulong[])[saved, _agent.Server.Store.Current.AppliedIndex])
+        {
+            Assert.Equal(["a/k=saved"], Describe(await _agent.JsonAsync($"GET kv-history/a/?recurse&at={known}"), "Keys"));
+        }
     }
 
     [Fact]
