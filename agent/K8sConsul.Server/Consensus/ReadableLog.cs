@@ -36,7 +36,7 @@ public sealed class ReadableLog(
     /// <summary>The highest version in which config entries can be stored now. It is never below that of release 2.0.</summary>
     public async ValueTask<FormatVersion> HighestEntryVersionAsync(CancellationToken cancellationToken)
     {
-        foreach (FormatVersion version in FormatVersions.All.Where(static version => version > FormatVersions.Unstated).Reverse())
+        foreach (FormatVersion version in FormatVersions.All.Where(AddsToEntries).Reverse())
         {
             if (await AllServersReadAsync(version, cancellationToken).ConfigureAwait(false))
             {
@@ -46,6 +46,9 @@ public sealed class ReadableLog(
 
         return FormatVersions.Unstated;
     }
+
+    /// <summary>Asking about any other version would cost a call to each server in every round of replication, for nothing.</summary>
+    private static bool AddsToEntries(FormatVersion version) => version is > FormatVersions.Unstated and not FormatVersion.Release23;
 
     private async ValueTask<ApplyOutcome> ApplyFirstAsync(StateCommand command, FormatVersion version)
     {

@@ -1,3 +1,4 @@
+using System.Reflection;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Mesh;
@@ -49,6 +50,20 @@ public sealed class ReadableLogTests
     [Fact]
     public void Every_policy_template_is_a_declared_value() =>
         Assert.Equal(PolicyTemplate.All.Select(template => template.Name).Order(), PolicyTemplateNames.All.Names.Order());
+
+    [Fact]
+    public async Task The_replication_of_config_entries_asks_only_about_the_versions_that_they_use()
+    {
+        IEnumerable<FormatVersion> used = typeof(ConfigEntry).Assembly.GetTypes()
+            .SelectMany(static type => type.GetMembers(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance
+                | BindingFlags.Static).Append(type))
+            .Select(static member => member.GetCustomAttribute<SinceAttribute>()?.Version ?? FormatVersion.Initial)
+            .Where(static version => version > FormatVersions.Unstated);
+
+        Assert.Equal(FormatVersions.Unstated, await Log.HighestEntryVersionAsync(TestContext.Current.CancellationToken));
+
+        Assert.Equal(used.Distinct().OrderDescending(), _asked);
+    }
 
     [Fact]
     public async Task Other_tokens_do_not_wait()
