@@ -28,18 +28,13 @@ internal sealed class KvChangeEndpoints(
         UInt128 scope = scopes.Of(rights, request.Argument);
         KvCursor? since = KvCursor.Parse(request.Query["since"], scope, request.Argument);
         var query = new KvChangeQuery(request.Argument, scope, since, PageLimit.Parse(request), request.Pretty);
-        if (since is not { Position: null } complete)
+        if (since is { Position: null } complete && request.MayBlock && options.Wait > TimeSpan.Zero)
         {
-            return await reader.ScanAsync(request, ReadNow, cancellationToken).ConfigureAwait(false);
+            KvFeedResult result = await WaitAsync(request, query, rights, reader.WaitOf(options), cancellationToken).ConfigureAwait(false);
+            return feed.Respond(request, result, options with { MinIndex = complete.Index });
         }
 
-        if (!request.MayBlock || options.Wait <= TimeSpan.Zero)
-        {
-            return ReadNow();
-        }
-
-        KvFeedResult result = await feed.WaitAsync(query, rights, reader.WaitOf(options), cancellationToken).ConfigureAwait(false);
-        return feed.Respond(request, result, options with { MinIndex = complete.Index });
+        return IsRecent(since) ? ReadNow() : await reader.ScanAsync(request, ReadNow, cancellationToken).ConfigureAwait(false);
 
         ApiResponse ReadNow() => feed.Respond(request, feed.Read(query, rights), options);
     }
@@ -55,7 +50,7 @@ internal sealed class KvChangeEndpoints(
         {
             var since = new KvCursor(options.MinIndex, Position: null);
             var query = new KvChangeQuery(prefix, scopes.Of(rights, prefix), since, Limit: 1, Pretty: false);
-            await feed.WaitAsync(query, rights, reader.WaitOf(options), cancellationToken).ConfigureAwait(false);
+            await WaitAsync(request, query, rights, reader.WaitOf(options), cancellationToken).ConfigureAwait(false);
         }
 
         return await reader.ScanAsync(request, ReadPage, cancellationToken).ConfigureAwait(false);
@@ -68,6 +63,27 @@ internal sealed class KvChangeEndpoints(
             return ApiResponse.Json(request, page.Write).WithMeta(meta with { IsFilteredByAcls = page.IsFilteredByAcls });
         }
     }
+
+    /// <summary>An old cursor first takes its turn among the scans. The wait itself must not hold up the other scans.</summary>
+    private async ValueTask<KvFeedResult> WaitAsync(
+        ApiRequest request, KvChangeQuery query, Authorizer rights, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        KvChangeQuery recent = query;
+        if (!IsRecent(query.Since))
+        {
+            KvFeedResult first = await reader.ScanAsync(request, () => feed.Read(query, rights), cancellationToken).ConfigureAwait(false);
+            if (!first.Changes.IsEmpty)
+            {
+                return first;
+            }
+
+            recent = query with { Since = new KvCursor(first.Changes.Index, Position: null) };
+        }
+
+        return await feed.WaitAsync(recent, rights, wait, cancellationToken).ConfigureAwait(false);
+    }
+
+    private bool IsRecent(KvCursor? since) => since is { } cursor && cursor.IsRecent(reader.Current);
 
     /// <summary>
     /// A caller never gets older data than it has, even with <c>?stale</c> or with a cursor of another scope. If the index is still ahead

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Text;
+using K8sConsul.State;
 
 namespace K8sConsul.Server.KvChanges;
 
@@ -17,6 +18,9 @@ internal readonly record struct KvCursor(ulong Index, string? Position)
     private const int HeadBytes = IndexOffset + sizeof(ulong) + 1;
 
     private const int IndexOffset = 16;
+
+    /// <summary>The changes of this many log entries are usually read within a millisecond.</summary>
+    private const int RecentEntriesMax = 1000;
 
     /// <summary>Whether a page may end with this key.</summary>
     public static bool CanHold(string prefix, string key) => Encoding.UTF8.GetByteCount(key.AsSpan(prefix.Length)) <= PositionBytesMax;
@@ -41,6 +45,10 @@ internal readonly record struct KvCursor(ulong Index, string? Position)
         Span<byte> bytes = stackalloc byte[HeadBytes + PositionBytesMax];
         return TryDecode(text, bytes, out _) ? BinaryPrimitives.ReadUInt64BigEndian(bytes[IndexOffset..]) : 0;
     }
+
+    /// <summary>Whether the response needs neither a page of keys nor a long part of the journal.</summary>
+    public bool IsRecent(StateSnapshot state) =>
+        Position is null && Index >= state.KvJournalFloor && Index <= state.AppliedIndex && state.AppliedIndex - Index <= RecentEntriesMax;
 
     public string Format(UInt128 scope, string prefix)
     {

@@ -29,7 +29,7 @@ internal sealed class ScanQueue(TimeProvider time)
     public static bool IsScan(ApiRequest request) => KindOf(request) >= 0;
 
     /// <param name="request">One for which <see cref="IsScan"/> is true.</param>
-    public async ValueTask<ApiResponse> RunAsync(ApiRequest request, Func<ApiResponse> read, CancellationToken cancellationToken)
+    public async ValueTask<T> RunAsync<T>(ApiRequest request, Func<T> read, CancellationToken cancellationToken)
     {
         int kind = KindOf(request);
         if (!_isSlow[kind])
@@ -77,11 +77,11 @@ internal sealed class ScanQueue(TimeProvider time)
         return -1;
     }
 
-    private ApiResponse Measure(int kind, Func<ApiResponse> read)
+    private T Measure<T>(int kind, Func<T> read)
     {
         long started = time.GetTimestamp();
-        ApiResponse response = read();
+        T result = read();
         _isSlow[kind] = time.GetElapsedTime(started) >= SlowMin;
-        return response;
+        return result;
     }
 }

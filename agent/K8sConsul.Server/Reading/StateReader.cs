@@ -80,7 +80,7 @@ public sealed class StateReader(
     }
 
     /// <summary>Runs a read that may visit a whole table, when its turn has come.</summary>
-    internal ValueTask<ApiResponse> ScanAsync(ApiRequest request, Func<ApiResponse> read, CancellationToken cancellationToken) =>
+    internal ValueTask<T> ScanAsync<T>(ApiRequest request, Func<T> read, CancellationToken cancellationToken) =>
         _scans.RunAsync(request, read, cancellationToken);
 
     /// <summary>How long a blocking query waits, including its jitter.</summary>

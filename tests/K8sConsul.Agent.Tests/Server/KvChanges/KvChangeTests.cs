@@ -6,6 +6,7 @@ using K8sConsul.Api;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Kv;
+using K8sConsul.Server.KvChanges;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -44,6 +45,28 @@ public sealed class KvChangeTests
 
         Assert.Equal("+app/z", (await waiting).Summary);
         Assert.Equal("full +app/a +app/z", (await _server.ChangesAsync("app/", $"since={first.Cursor}&wait=1m")).Summary);
+    }
+
+    [Fact]
+    public async Task A_cursor_far_behind_counts_as_a_scan_and_still_waits_for_its_change()
+    {
+        ChangeReply first = await _server.ChangesAsync("app/");
+        var cursor = new KvCursor(first.Index, Position: null);
+        Assert.True(cursor.IsRecent(_server.Store.Current));
+        for (int entry = 0; entry <= 1000; entry++)
+        {
+            Delete("missing");
+        }
+
+        Assert.False(cursor.IsRecent(_server.Store.Current));
+        Task<ChangeReply> waiting = _server.ChangesAsync("app/", $"since={first.Cursor}&wait=1m");
+        Assert.False(waiting.IsCompleted);
+        Put("app/z");
+
+        ChangeReply second = await waiting;
+        Assert.Equal("+app/z", second.Summary);
+        Overflow(second);
+        Assert.False(new KvCursor(second.Index, Position: null).IsRecent(_server.Store.Current));
     }
 
     [Fact]
