@@ -2,9 +2,11 @@ using System.Text.RegularExpressions;
 
 namespace K8sConsul.Tidy.Tests;
 
-/// <summary>A reader reaches every page from the index, and no link or named page leads nowhere.</summary>
+/// <summary>The index lists every page, no link or named page leads nowhere, and the docs stay within their budget.</summary>
 public sealed partial class ManualTests
 {
+    private const int WordsMax = 115_000;
+
     private static readonly string[] _folders = ["agent", "charts", "crds", "docs", "operator", "registrator", "tests"];
 
     private static IEnumerable<string> Pages => Directory.EnumerateFiles(Repository.Root, "*.md").Concat(SourceFiles("*.md"));
@@ -28,6 +30,40 @@ public sealed partial class ManualTests
         Assert.Empty(Repository.Files("*.md", "docs").Except([index, .. listed], StringComparer.Ordinal));
     }
 
+    /// <summary>What a user must know is in the manual. A README beside the code is for those who change that code.</summary>
+    [Fact]
+    public void No_page_of_the_manual_links_to_a_readme_beside_the_code()
+    {
+        IEnumerable<string> found =
+            from page in Repository.Files("*.md", "docs")
+            from link in LinksOf(page)
+            where IsReadmeBesideCode(Path.GetFullPath(link.Split('#')[0], Path.GetDirectoryName(page)!))
+            select $"{Repository.Relative(page)}: {link}";
+        AssertNone([.. found]);
+    }
+
+    [Theory]
+    [InlineData("agent/K8sConsul.Proxy/README.md", true)]
+    [InlineData("agent/K8sConsul.Proxy", true)]
+    [InlineData("README.md", false)]
+    [InlineData("docs/README.md", false)]
+    [InlineData("tests/results/gossip.md", false)]
+    public void A_readme_beside_the_code_is_recognized(string path, bool expected) =>
+        Assert.Equal(expected, IsReadmeBesideCode(Path.GetFullPath(path, Repository.Root)));
+
+    [Fact]
+    public async Task All_tracked_markdown_stays_within_the_word_budget()
+    {
+        int words = (await TrackedPagesAsync()).Sum(page => CountWords(File.ReadAllText(page)));
+        Assert.InRange(words, 1, WordsMax);
+    }
+
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData(" one\ttwo\n\nthree \n", 3)]
+    [InlineData("| a | b |\n|---|---|\n", 6)]
+    public void Words_are_counted_as_wc_counts_them(string text, int expected) => Assert.Equal(expected, CountWords(text));
+
     /// <summary>Error messages, help texts and the chart name pages by their path in the repository.</summary>
     [Theory]
     [InlineData("*.cs")]
@@ -45,6 +81,32 @@ public sealed partial class ManualTests
     }
 
     private static void AssertNone(string[] broken) => Assert.True(broken.Length == 0, string.Join('\n', broken));
+
+    /// <summary>GitHub shows the README of a folder, so a link to that folder counts too.</summary>
+    private static bool IsReadmeBesideCode(string target)
+    {
+        string file = Directory.Exists(target) ? Path.Combine(target, "README.md") : target;
+        string[] parts = Repository.Relative(file).Split(Path.DirectorySeparatorChar);
+        return File.Exists(file) && parts is [not "docs", .., "README.md"];
+    }
+
+    /// <summary>Without git, as in a release's source archive, these are the pages in the folders of the source.</summary>
+    private static async Task<IEnumerable<string>> TrackedPagesAsync()
+    {
+        string? listed = await Git.TryRunAsync(Repository.Root, "ls-files", "-z", "*.md");
+        if (string.IsNullOrEmpty(listed))
+        {
+            return Pages;
+        }
+
+        // Git still lists a deleted file until the deletion is staged.
+        return listed.Split('\0', StringSplitOptions.RemoveEmptyEntries)
+            .Select(page => Path.Combine(Repository.Root, page))
+            .Where(File.Exists);
+    }
+
+    /// <summary>As <c>wc -w</c> counts: whatever stands between white space is a word, also a bar of a table.</summary>
+    private static int CountWords(string text) => text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length;
 
     private static IEnumerable<string> SourceFiles(string pattern) =>
         Repository.Files(pattern, _folders).Where(file => !file.Contains("/node_modules/", StringComparison.Ordinal));
