@@ -2,14 +2,13 @@ using K8sConsul.EndToEnd.Tests.Image;
 
 namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 
-/// <summary>The manual's upgrade of a production installation from the previous release.</summary>
+/// <summary>The manual's upgrade of a production installation from the previous release, and its rollback.</summary>
 public sealed partial class KubernetesTests
 {
     [Fact]
     [FullTier(Part.Upgrades)]
-    public async Task An_upgrade_under_traffic_through_a_Gateway_and_the_mesh_fails_no_request_and_loses_no_write()
+    public async Task An_upgrade_and_a_rollback_under_traffic_through_a_Gateway_and_the_mesh_fail_no_request_and_lose_no_write()
     {
-        const string Images = "-o jsonpath='{.items[*].spec.containers[0].image}'";
         Release release = Release.Previous;
         string image = Containers.ImageUnderTest();
         _cluster = await kubernetes.EmptyAsync();
@@ -28,18 +27,36 @@ public sealed partial class KubernetesTests
             string refusal = await _cluster.RunAsync($"! helm upgrade k8s-consul {ChartFolder} --set gatewayApi.enabled=true 2>&1");
             Assert.Contains("pass gatewayApi.serviceType", refusal, StringComparison.Ordinal);
             await _cluster.RunAsync("helm get values k8s-consul -o yaml >values.yaml");
-            await ReplaceServersAsync($"helm upgrade k8s-consul {ChartFolder} --wait -f values.yaml --set operator.image={image}");
-            await _cluster.PrintsAsync($"kubectl get pods -l k8sconsul.io/cluster {Images}", $"^({image} ?){{6}}$");
-            await _cluster.PrintsAsync($"kubectl get pods -l k8sconsul.io/api-gateway {Images}", $"^({image} ?){{2}}$");
-            await _cluster.RunAsync("kubectl rollout status daemonset/consul-client --timeout=120s");
+            await ChangeReleaseAsync($"helm upgrade k8s-consul {ChartFolder} --wait -f values.yaml --set operator.image={image}", image);
         });
-        await WithoutGatewayFailureAsync("new sidecars", () => RollAsync("api-v1"));
+        await ReplaceSidecarsAsync(image);
 
-        await _cluster.PrintsAsync(SidecarImagesOf("-l version=v1"), $"^({image} ?){{2}}$");
-        Assert.Equal("v1\n", await _cluster.RunAsync("kubectl logs caller -c requests | sort -u"));
-        Tell($"{(await _cluster.RunAsync("kubectl logs caller -c requests | wc -l")).Trim()} calls in the mesh, none failed");
+        await WithoutGatewayFailureAsync("helm rollback", () => ChangeReleaseAsync("helm rollback k8s-consul 1 --wait", release.Image));
+        await ReplaceSidecarsAsync(release.Image);
+
+        // The servers of the previous release respond with what both releases have written.
         await EndWithoutOutageAsync(writes);
         await DeleteGatewayAsync();
+    }
+
+    /// <summary>Runs a command of Helm, and waits until the operator, the servers, the agents and the gateway run the image.</summary>
+    private async Task ChangeReleaseAsync(string command, string image)
+    {
+        const string Images = "-o jsonpath='{.items[*].spec.containers[0].image}'";
+        await ReplaceServersAsync(command);
+        await _cluster.PrintsAsync($"kubectl get pods -l app.kubernetes.io/component=operator {Images}", $"^{image}$");
+        await _cluster.PrintsAsync($"kubectl get pods -l k8sconsul.io/cluster {Images}", $"^({image} ?){{6}}$");
+        await _cluster.PrintsAsync($"kubectl get pods -l k8sconsul.io/api-gateway {Images}", $"^({image} ?){{2}}$");
+        await _cluster.RunAsync("kubectl rollout status daemonset/consul-client --timeout=120s");
+    }
+
+    /// <summary>The pods of <c>api</c> get sidecars of the image, and no call to them has failed so far.</summary>
+    private async Task ReplaceSidecarsAsync(string image)
+    {
+        await WithoutGatewayFailureAsync("sidecars of " + image, () => RollAsync("api-v1"));
+        await _cluster.PrintsAsync(SidecarImagesOf("-l version=v1"), $"^({image} ?){{2}}$");
+        Assert.Equal("v1\n", await _cluster.RunAsync("kubectl logs caller -c requests | sort -u"));
+        Tell($"{(await _cluster.RunAsync("kubectl logs caller -c requests | wc -l")).Trim()} calls in the mesh so far, none failed");
     }
 
     private async Task StartMeshCallerAsync()

@@ -21,6 +21,11 @@ public sealed class RollingUpgradeTests
 
     [Fact]
     [FullTier(Part.Upgrades)]
+    public Task Writes_and_intentions_work_through_an_upgrade_and_a_rollback_of_all_agents() =>
+        UpgradeAndRollBackAsync(Release.Previous, rollsAllBack: true);
+
+    [Fact]
+    [FullTier(Part.Upgrades)]
     public Task Writes_and_intentions_work_through_an_upgrade_from_the_release_before_cluster_IDs_and_a_rollback() =>
         UpgradeAndRollBackAsync(Release.BeforeClusterIds);
 
@@ -29,7 +34,8 @@ public sealed class RollingUpgradeTests
     public Task Writes_and_intentions_work_through_an_upgrade_from_the_release_before_gateways_and_a_rollback() =>
         UpgradeAndRollBackAsync(Release.BeforeGateways);
 
-    private async Task UpgradeAndRollBackAsync(Release release)
+    /// <param name="rollsAllBack">Otherwise only one server goes back.</param>
+    private async Task UpgradeAndRollBackAsync(Release release, bool rollsAllBack = false)
     {
         string earlier = release.Program;
         await using Cluster cluster = await Cluster.StartWithAclsAsync(
@@ -50,7 +56,10 @@ public sealed class RollingUpgradeTests
         }
 
         // The earlier release reads what this one has written.
-        await RestartAsync(cluster.Servers[0], earlier);
+        foreach (AgentProcess agent in rollsAllBack ? cluster.All : cluster.Servers.Take(1))
+        {
+            await RestartAsync(agent, earlier);
+        }
 
         await load.StopAsync();
         foreach (AgentProcess server in cluster.Servers)
