@@ -262,6 +262,22 @@ public sealed partial class StatusCommandTests
     }
 
     [Theory]
+    [InlineData("", "read this agent's log.")]
+    [InlineData("No servers to join: no pod runs", "check the lookup in retry_join")]
+    [InlineData("Failed to join 10.0.0.1: connection refused", "check retry_join, and that port 8301")]
+    public async Task An_agent_without_servers_first_advises_to_start_them(string joinError, string secondStep)
+    {
+        _responses["status/leader"] = (500, "No known Consul servers");
+        _responses[ClusterPath] = (500, "No known Consul servers");
+        _responses["agent/members"] = (200, """[{"Name":"c1","Status":1}]""");
+        _responses["agent/status"] = (200, $$"""{"NodeName":"c1","JoinError":"{{joinError}}"}""");
+        await ExpectAsync(
+            2,
+            "Next: Start the servers if they are down. On Kubernetes, \"kubectl describe consulcluster\" says what they wait for. "
+            + $"If they run, {secondStep}");
+    }
+
+    [Theory]
     [InlineData("health -stale", "health/state/any", "[]")]
     [InlineData("catalog nodes -stale", "catalog/nodes", """[{"Node":"c1"}]""")]
     [InlineData("kv get -stale a", "kv/a", """[{"Key":"a","Value":"Yg=="}]""")]

@@ -9,9 +9,6 @@ public sealed partial class KubernetesTests
     public async Task A_registrator_without_the_API_server_is_named_with_its_node_and_no_request_by_name_fails()
     {
         const string Phase = "kubectl get consulcluster/consul -o jsonpath='{.status.phase} {.status.message}'";
-
-        // The command's exit code is 1 while anything is degraded. Its lines are joined, because it wraps them.
-        const string Status = "! kubectl exec consul-server-0 -c consul -- consul status | tr -s '\\n ' ' '";
         await StartAsync(servers: 1, "dns: {forwarding: manage}\n  acl: {enabled: true}");
         await DeployWebAsync();
         var requests = new RequestsByName(_cluster);
@@ -28,7 +25,9 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync($"{iptables} -I {rule}");
         try
         {
-            await TimeAsync("consul status", () => _cluster.PrintsAsync(Status, $"cannot follow its pods.* the registrator on {node}"));
+            await TimeAsync("consul status", () => _cluster.PrintsAsync(
+                StatusIn("consul-server-0"),
+                $"cannot follow its pods.* the registrator on {node}.* Next: Check its connection to the Kubernetes API.* exit 1\n$"));
             await TimeAsync("kubectl get", () => _cluster.PrintsAsync(Phase, $"^Degraded {node}: A registrator"));
             await _cluster.RunAsync("kubectl wait consulcluster/consul --for=condition=Ready --timeout=30s");
             await _cluster.PrintsAsync(failingWatches, @"\} 1\n");
@@ -43,4 +42,8 @@ public sealed partial class KubernetesTests
         await _cluster.PrintsAsync(failingWatches, @"\} 0\n");
         Tell($"{await requests.AssertNoneFailedAsync()} requests, none failed");
     }
+
+    /// <summary>Prints the screen of <c>consul status</c> as one line, because it wraps them. An exit code other than 0 follows.</summary>
+    private static string StatusIn(string pod) =>
+        $"kubectl exec {pod} -c consul -- consul status -timeout=30s | tr -s '\\n ' ' ' || echo exit $?";
 }

@@ -1,6 +1,6 @@
 namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 
-/// <summary>DNS through the Service while no server runs.</summary>
+/// <summary>DNS through the Service, and <c>consul status</c>, while no server runs.</summary>
 public sealed partial class KubernetesTests
 {
     [Fact]
@@ -39,8 +39,10 @@ public sealed partial class KubernetesTests
             await _cluster.RunAsync($"curl -fsS -m 5 '{agent}:8500/v1/status/leader?ready'");
             string after = await _cluster.RunAsync($"{ask}\nfor _ in $(seq 30); do ask web; ask cold; done");
             Assert.Equal(Enumerable.Repeat("status: NOERROR", 60), after.TrimEnd().Split('\n'));
+            await _cluster.PrintsAsync($"dig +short +tries=1 @{dns} cold.service.consul", @"^(10\.245\..*\n){2}$");
             await _cluster.PrintsAsync($"{ask}\nask nobody", "^status: SERVFAIL\n$");
             Assert.Equal("3", await _cluster.RunAsync("kubectl get daemonset consul-client -o jsonpath={.status.numberReady}"));
+            await TimeAsync("consul status", AssertStatusLeadsToPendingServersAsync);
         }
         finally
         {
@@ -48,5 +50,15 @@ public sealed partial class KubernetesTests
         }
 
         await _cluster.PrintsAsync($"dig +tries=1 @{dns} nobody.service.consul", "status: NXDOMAIN");
+    }
+
+    /// <summary>Runs the command where docs/operate/kubernetes.md says, and then follows its next step.</summary>
+    private async Task AssertStatusLeadsToPendingServersAsync()
+    {
+        const string NextStep = "kubectl describe consulcluster";
+        await _cluster.PrintsAsync(
+            StatusIn("daemonset/consul-client"),
+            $"Problem: The agent reaches no server.* Next: Start the servers if they are down.*\"{NextStep}\".* exit 2\n$");
+        await _cluster.PrintsAsync(NextStep, "consul-server-[012] is Pending .*unschedulable");
     }
 }

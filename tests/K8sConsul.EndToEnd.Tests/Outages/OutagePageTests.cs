@@ -48,6 +48,23 @@ public sealed class OutagePageTests : IAsyncDisposable
         Assert.Equal("kept", await survivor.Http.GetStringAsync("/v1/kv/before?raw", Stop));
     }
 
+    /// <summary>The manual has no section for it, so the test follows the next step that the command prints.</summary>
+    [Fact]
+    public async Task No_running_server()
+    {
+        AgentProcess server = _site.Start("server-1", 1);
+        AgentProcess client = _site.Start("app-1", 0);
+        _site.Start("app-2", 0);
+        await _site.UntilAsync(client, "consul status", exitCode: 0, "agents ok 3 alive, 0 failed");
+
+        await server.KillAsync();
+        await _site.UntilAsync(
+            client, "consul status", Down, "Problem: The agent reaches no server.\nNext: Start the servers if they are down.…");
+
+        server.Start();
+        await _site.UntilAsync(client, "consul status", exitCode: null, "quorum ok server-1 leads, 1 of 1 voter up…");
+    }
+
     [Fact]
     public async Task A_full_disk()
     {

@@ -9,6 +9,10 @@ internal static class QuorumCheck
 {
     private const string NoLeader = "There is no leader, so writes and all but stale reads fail.";
 
+    /// <summary>Without a server, the agent can tell neither whether any runs, nor whether an operator manages them.</summary>
+    private const string StartServers =
+        "Start the servers if they are down. On Kubernetes, \"kubectl describe consulcluster\" says what they wait for.";
+
     private const string RestartOrRecover =
         "Start the missing servers with their data, and they will elect a leader. Only if they are lost for good, "
         + "run \"consul operator raft recover -h\".";
@@ -103,14 +107,14 @@ internal static class QuorumCheck
         }
 
         // Without a server, the agent can verify no token but its recovery token, so it does not tell why it cannot join.
-        string look = seen.Agent.HasValue ? "Read this agent's log." : "Read this agent's log, or pass its agent_recovery token.";
+        string look = seen.Agent.HasValue ? "read this agent's log." : "read this agent's log, or pass its agent_recovery token.";
         return new Problem(
             "no-server",
             Severity.Down,
             Symptom,
             gap.Reason,
-            $"{look} If the log says \"No installed keys\", the gossip key is wrong. Otherwise run \"consul status\" on a server, "
-            + "and check retry_join, the certificates, and the ports 8300 and 8301.");
+            $"{StartServers} If they run, {look} If the log says \"No installed keys\", the gossip key is wrong. "
+            + "Otherwise run \"consul status\" on a server, and check retry_join, the certificates, and the ports 8300 and 8301.");
     }
 
     private static Problem? JoinProblem(Observations seen)
@@ -124,7 +128,9 @@ internal static class QuorumCheck
         string symptom = $"The agent {agent.Name} cannot join the datacenter.";
         if (agent.HasNoAddressToJoin)
         {
-            const string Next = "Check the lookup in retry_join: its tags or selector, its region and its permissions, or its program.";
+            // A lookup finds only the machines and pods that run.
+            const string Next = StartServers
+                + " If they run, check the lookup in retry_join: its tags or selector, its region and its permissions, or its program.";
             return new Problem("cannot-join", Severity.Down, symptom, agent.JoinError, Next);
         }
 
@@ -140,7 +146,7 @@ internal static class QuorumCheck
                 Severity.Down,
                 symptom,
                 agent.JoinError,
-                "Start the servers if they are down. Otherwise check retry_join, and that port 8301 is open for TCP and UDP.");
+                $"{StartServers} If they run, check retry_join, and that port 8301 is open for TCP and UDP.");
     }
 
     /// <summary>The server that responded has no Raft configuration.</summary>
