@@ -44,6 +44,7 @@ public sealed partial class KubernetesTests
 
         await _cluster.RunAsync("""kubectl patch service shop -p '{"spec": {"selector": {"workload": "green"}}}'""");
         await _cluster.PrintsAsync(RoutingCalls("default", count: 20, "shop"), "^shop green:8081\n$");
+        await TimeAsync("zones", AssertCallsStayInTheirZoneAsync);
 
         await _cluster.RunAsync($"kubectl delete serviceintentions/all namespace/{PlainNamespace} consulcluster/consul --timeout=90s");
 

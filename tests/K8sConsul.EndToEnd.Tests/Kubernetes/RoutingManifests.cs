@@ -13,6 +13,12 @@ internal sealed class RoutingManifests(string inNamespace, bool isInMesh)
         spec: {destination: {name: "*"}, sources: [{name: caller, action: allow}, {name: two, action: allow}]}
         """;
 
+    private const string ApartFromDb = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "
+        + "[{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}]}}";
+
+    private const string BesideDb = "affinity: {podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "
+        + "[{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: db}}}]}}";
+
     private static readonly string[] Accounts = ["caller", "blue", "green", "two", "store", "db"];
 
     public string Workloads => string.Join("\n---\n", (string[])
@@ -35,13 +41,17 @@ internal sealed class RoutingManifests(string inNamespace, bool isInMesh)
         Deployment("store-web", account: "store", "app: store-web", Server("store-web", [8080], "{containerPort: 8080}")),
         Deployment("store-cache", account: "store", "app: store-cache", Server("store-cache", [6379], string.Empty)),
 
+        // The two members are in different zones, and the caller is on the node of one.
         Service("db", "app: db", "{name: sql, port: 5432}, {name: peers, port: 7000}", "clusterIP: None"),
         Resource("apps/v1", "StatefulSet", "db", $$"""
             spec: {serviceName: db, replicas: 2, podManagementPolicy: Parallel, selector: {matchLabels: {app: db} },
-              template: {{Template("db", "app: db", Server("$POD", [5432, 7000], "{containerPort: 5432}"))}} }
+              template: {{Template("db", "app: db", Server("$POD", [5432, 7000], "{containerPort: 5432}"), ApartFromDb)}} }
             """),
-        Deployment("caller", account: "caller", "app: caller", Container("exec sleep 900")),
+        Deployment("caller", account: "caller", "app: caller", Container("exec sleep 900"), BesideDb),
     ]);
+
+    /// <summary>Leads to either member of <c>db</c>.</summary>
+    public string AnyDb => Service("db-any", "app: db", "{port: 80, targetPort: 5432}");
 
     /// <summary>Shares the account of a server, as a migration does. It makes one call, and then keeps running.</summary>
     public string Job => Resource("batch/v1", "Job", "migration", $$"""
@@ -66,10 +76,10 @@ internal sealed class RoutingManifests(string inNamespace, bool isInMesh)
     private string Service(string name, string selector, string ports, string fields = "") =>
         Resource("v1", "Service", name, $"spec: {{selector: {{{selector}}}, ports: [{ports}], {fields}}}");
 
-    private string Deployment(string name, string account, string label, string container)
+    private string Deployment(string name, string account, string label, string container, string fields = "")
     {
         string labels = $"{label}, workload: {name}";
-        string template = Template(account, labels, container);
+        string template = Template(account, labels, container, fields);
         return Resource("apps/v1", "Deployment", name, $"spec: {{selector: {{matchLabels: {{{labels}}} }}, template: {template} }}");
     }
 
