@@ -14,9 +14,9 @@ public sealed class VaultServer : IAsyncDisposable
     private readonly BackgroundProcess _process;
     private readonly HttpClient _http;
 
-    private VaultServer(bool tls, string? clientCaFile)
+    private VaultServer(bool tls, string? clientCaFile, string host)
     {
-        string listener = $"127.0.0.1:{TakePortAndNext()}";
+        string listener = $"{host}:{TakePortAndNext()}";
         Address = $"{(tls ? "https" : "http")}://{listener}";
         string[] mode = tls ? ["-dev-tls", "-dev-tls-cert-dir=" + _folder.FullName] : ["-dev"];
         if (clientCaFile is not null)
@@ -46,9 +46,10 @@ public sealed class VaultServer : IAsyncDisposable
     /// <summary>For signals: <c>STOP</c> makes a Vault that accepts connections and does not respond.</summary>
     public BackgroundProcess Process => _process;
 
-    public static async Task<VaultServer> StartAsync(bool tls = false, string? clientCaFile = null)
+    /// <param name="host">The address of this machine at which Vault listens.</param>
+    public static async Task<VaultServer> StartAsync(bool tls = false, string? clientCaFile = null, string host = "127.0.0.1")
     {
-        var vault = new VaultServer(tls, clientCaFile);
+        var vault = new VaultServer(tls, clientCaFile, host);
         try
         {
             await vault._process.WaitUntilAsync(

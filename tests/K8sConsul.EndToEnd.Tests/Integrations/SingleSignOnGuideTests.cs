@@ -6,7 +6,8 @@ namespace K8sConsul.EndToEnd.Tests.Integrations;
 [FullTier(Part.Integrations)]
 public sealed class SingleSignOnGuideTests
 {
-    private const string Page = "docs/guides/single-sign-on.md";
+    internal const string Page = "docs/guides/single-sign-on.md";
+
     private const string Manager = "7a52e7ac-5b6c-4bd0-8f9e-3ad2a4c37e11";
 
     private readonly string _listenAddress = $"localhost:{Ports.Take()}";
@@ -31,7 +32,8 @@ public sealed class SingleSignOnGuideTests
         await Eventually.TrueAsync(
             "the token is valid", async () => (await agent.Http.GetAsync("/v1/acl/token/self")).IsSuccessStatusCode, () => agent.Log);
         await shell.RunAsync("""printf '#!/bin/sh\necho "$1" > url.new && mv url.new url\n' > browser && chmod +x browser""");
-        await File.WriteAllTextAsync(Path.Combine(shell.Directory, "sso.json"), ConfigFor(provider));
+        string config = ConfigFor(provider).Replace("localhost:8550", _listenAddress, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Path.Combine(shell.Directory, "sso.json"), config);
 
         foreach (ConsoleStep step in ConsoleStep.Parse(string.Concat(Readme.BlocksOf(Page, "console"))))
         {
@@ -50,11 +52,11 @@ public sealed class SingleSignOnGuideTests
         Assert.DoesNotContain(provider.ClientSecret, agent.Log, StringComparison.Ordinal);
     }
 
-    private string ConfigFor(VaultOidcProvider provider) => Readme.BlocksOf(Page, "json").Single()
+    /// <summary>The page's <c>sso.json</c>.</summary>
+    internal static string ConfigFor(VaultOidcProvider provider) => Readme.BlocksOf(Page, "json").Single()
         .Replace("https://id.example.com", provider.Issuer, StringComparison.Ordinal)
         .Replace("CLIENT_ID", provider.ClientId, StringComparison.Ordinal)
-        .Replace("CLIENT_SECRET", provider.ClientSecret, StringComparison.Ordinal)
-        .Replace("localhost:8550", _listenAddress, StringComparison.Ordinal);
+        .Replace("CLIENT_SECRET", provider.ClientSecret, StringComparison.Ordinal);
 
     private async Task BrowseAsync(VaultOidcProvider provider, string urlFile)
     {

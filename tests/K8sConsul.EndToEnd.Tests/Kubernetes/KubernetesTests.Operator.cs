@@ -136,6 +136,7 @@ public sealed partial class KubernetesTests
 
         await _cluster.PrintsAsync($"curl -s -o /dev/null -w '%{{http_code}}' -X PUT -d b {_consul}/v1/kv/a", "^403$");
         await _cluster.PrintsAsync($"curl -s -H 'X-Consul-Token: {Token}' '{_consul}/v1/health/service/web?passing' | jq length", "^2$");
+        await TimeAsync("single sign-on", AssertSingleSignOnGivesReadAccessAsync);
     }
 
     [Fact]
