@@ -19,10 +19,15 @@ public sealed partial class KubernetesTests
         await DeployWebAsync();
         var requests = new RequestsByName(_cluster);
         await requests.StartAsync();
+        await using var application = new DotnetApplication(_cluster, _consul, await SecretEntryAsync("consul-acl", "bootstrap"));
+        await application.StartAsync();
+        await application.AssertFollowsClusterAsync("before");
 
         await WithoutFailureAsync("Deployment rollout", "kubectl rollout restart deployment/web && kubectl rollout status deployment/web");
         await WithoutFailureAsync(
             "agent rollout", "kubectl rollout restart daemonset/consul-client && kubectl rollout status daemonset/consul-client");
+        await TimeAsync(".NET packages after the rollouts", () => application.AssertFollowsClusterAsync("after"));
+        await application.AssertLastInstanceLeadsAsync();
         string node = await NodeOfWebAsync();
         await WithoutFailureAsync(
             "drain", $"kubectl drain {node} --ignore-daemonsets --delete-emptydir-data && kubectl rollout status deployment/web");
