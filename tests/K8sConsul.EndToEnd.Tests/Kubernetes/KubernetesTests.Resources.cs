@@ -22,6 +22,7 @@ public sealed partial class KubernetesTests
             .Replace("metadata: {", "metadata: {namespace: shop, ")
             .Replace("image: k8s-consul", "image: " + Containers.ImageUnderTest()));
         await AssertAccessAsync();
+        await AssertTemplateRendersKeyAsync();
 
         await _cluster.RunAsync($"{ConsulAsAdmin} snapshot restore /tmp/empty.snap");
         await AssertAccessAsync();
@@ -35,5 +36,17 @@ public sealed partial class KubernetesTests
             await _cluster.PrintsAsync(Read + " shop/greeting", "^hello\n$");
             Assert.Contains("403", await _cluster.RunAsync($"! {Read} bank/pin 2>&1"));
         }
+    }
+
+    /// <summary>The renderer of the image takes the address and the token from the pod's Secret.</summary>
+    private async Task AssertTemplateRendersKeyAsync()
+    {
+        const string Render = """
+            kubectl -n shop exec -i web -- sh -c 'cat >/tmp/in && consul-template -template /tmp/in:/tmp/out -once' <<'END'
+            greeting = {{ key "shop/greeting" }}
+            END
+            """;
+        await _cluster.RunAsync(Render);
+        Assert.Equal("greeting = hello\n", await _cluster.RunAsync("kubectl -n shop exec web -- cat /tmp/out"));
     }
 }
