@@ -69,11 +69,13 @@ public sealed partial class KubernetesTests
         await TimeAsync("killed: registrator", () => CrashAsync("-l app.kubernetes.io/component=client", "registrator"));
         await TimeAsync("killed: agent", () => CrashAsync("-l app.kubernetes.io/component=client", "consul"));
         await TimeAsync("killed: a server", () => CrashAsync(follower, "consul"));
-        await TimeAsync("killed: the leader", () => CrashAsync(leader, "consul"));
+        await TimeAsync("killed: the leader", () => AssertNoWriteIsLostAsync(() => CrashAsync(leader, "consul")));
         await TimeAsync("killed: the operator", () => CrashAsync("-l app.kubernetes.io/name=k8s-consul", "operator"));
         await TimeAsync("killed: kubelet", KillKubeletAsync);
         await TimeAsync($"API server away for {s_absence.TotalSeconds} s", LoseApiServerAsync);
         await TimeAsync("every query of the dashboard and the alerts has data", () => HasDataAsync(prometheus));
+        await TimeAsync("killed: all servers", () => AssertNoWriteIsLostAsync(CrashAllServersAsync));
+        await TimeAsync("frozen: the leader", AssertWriteToFrozenLeaderFailsAsync);
     }
 
     [Fact]
@@ -290,6 +292,14 @@ public sealed partial class KubernetesTests
     {
         const string Restarts = "kubectl get pods -o json | jq '[.items[].status.containerStatuses[]?.restartCount] | add'";
         int before = int.Parse(await _cluster.RunAsync(Restarts), CultureInfo.InvariantCulture);
+        string[] killed = await KillContainersAsync(pods, container);
+        await _cluster.PrintsAsync(Restarts, string.Create(CultureInfo.InvariantCulture, $"^{before + killed.Length}\n$"));
+        await HealthyAsync();
+    }
+
+    /// <returns>The IDs of the containers.</returns>
+    private async Task<string[]> KillContainersAsync(string pods, string container)
+    {
         string containers = $"""
             (.items // [.])[] | .spec.nodeName as $node | .status.containerStatuses[] | select(.name == "{container}")
             | "\($node) \(.containerID | ltrimstr("containerd://"))"
@@ -300,8 +310,7 @@ public sealed partial class KubernetesTests
             await _cluster.RunAsync($"ctr -a '{KubernetesCluster.Folder}/{place[0]}/containerd.sock' -n k8s.io tasks kill -s KILL {place[1]}");
         }
 
-        await _cluster.PrintsAsync(Restarts, string.Create(CultureInfo.InvariantCulture, $"^{before + killed.Length}\n$"));
-        await HealthyAsync();
+        return [.. killed.Select(static line => line.Split(' ')[1])];
     }
 
     /// <summary>Kills a kubelet, which its node starts again.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 
 namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 
@@ -79,7 +80,7 @@ internal sealed class PausedWrites : IAsyncDisposable
                     }
                 }
             }
-            catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
+            catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or OperationCanceledException)
             {
                 // Not acknowledged: it may or may not be there.
                 if (!_stop.IsCancellationRequested)
