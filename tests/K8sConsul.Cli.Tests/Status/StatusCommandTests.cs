@@ -233,6 +233,19 @@ public sealed partial class StatusCommandTests
         Assert.Equal(isSuggested, (await ExpectAsync(2, text)).Contains("raft recover", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Under_an_operator_a_lost_quorum_is_recovered_by_its_annotation()
+    {
+        _cluster["Kubernetes"] =
+            JsonNode.Parse("""{"Phase":"QuorumLost","Step":"Stuck","Message":"","Updated":"2026-01-01T00:00:00Z","Backups":[]}""");
+        Change("s1", """{"Role":"candidate"}""");
+        Change("s2", """{"Role":"unknown"}""");
+        Change("s3", """{"Role":"unknown"}""");
+        _cluster["Members"]![1]!["Status"] = "failed";
+        _cluster["Members"]![2]!["Status"] = "failed";
+        Assert.DoesNotContain("raft recover", await ExpectAsync(2, "set the annotation k8sconsul.io/recover-quorum"));
+    }
+
     [Theory]
     [InlineData("certificate", -1, "The TLS certificate of s1 has expired")]
     [InlineData("ca", -1, "The TLS CA of s1 has expired")]

@@ -376,6 +376,9 @@ public sealed partial class KubernetesTests
 
         await _cluster.RunAsync("kubectl delete pod consul-server-1 consul-server-2 --grace-period=0 --force");
         await _cluster.PrintsAsync("kubectl get consulcluster/consul --no-headers", " QuorumLost ");
+        await AssertOnlyStaleReadsWorkAsync();
+        await _cluster.PrintsAsync(
+            StatusIn("consul-server-0"), "Problem: There is no leader.* Next: .* k8sconsul.io/recover-quorum .* exit 2\n$");
         await _cluster.RunAsync("kubectl annotate consulcluster/consul k8sconsul.io/recover-quorum=$(kubectl get consulcluster/consul -o jsonpath={.metadata.uid})");
         await _cluster.PrintsAsync("kubectl get consulcluster/consul --no-headers", " 3/3 .* Ready ");
         await _cluster.PrintsAsync($"curl -sf {_consul}/v1/kv/kept?raw", "^before$");

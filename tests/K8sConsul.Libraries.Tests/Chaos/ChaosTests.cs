@@ -38,6 +38,16 @@ public sealed class ChaosTests(ITestOutputHelper output)
         await AssertKeptAsync(new ChaosOptions { Only = ["clock", "kill", "pause"], Minutes = 1.5, Seed = seed.Value }, seed);
     }
 
+    /// <summary>A leader must not respond after its lease has ended. A short run of all faults may have neither of these two.</summary>
+    [Fact]
+    public async Task Reads_stay_in_order_while_the_leader_is_isolated_or_paused()
+    {
+        FreshSeed seed = FreshSeed.Take(fallback: 1);
+        await AssertKeptAsync(
+            new ChaosOptions { Only = ["isolate-leader", "pause-leader"], Skip = ["pause-leader-"], Minutes = 0.5, Seed = seed.Value },
+            seed);
+    }
+
     /// <summary>The run ends after its first fault, which checks the time.</summary>
     [Theory]
     [InlineData("slow-disk-leader")]

@@ -17,6 +17,10 @@ internal static class QuorumCheck
         "Start the missing servers with their data, and they will elect a leader. Only if they are lost for good, "
         + "run \"consul operator raft recover -h\".";
 
+    private const string RestartOrAnnotate =
+        "Bring the missing servers back with their volumes, and they will elect a leader. Only if they are lost for good, "
+        + "set the annotation k8sconsul.io/recover-quorum of the ConsulCluster to its UID.";
+
     private const string FinishRecovery =
         "If the recovery was meant to keep all of these servers, stop them, run \"consul operator raft recover\" with the same names on "
         + "every survivor, and start them. Otherwise stop the servers that it gave up, and start them only with empty data directories.";
@@ -209,7 +213,9 @@ internal static class QuorumCheck
         string[] alive = [.. silent.Where(cluster.IsAliveInGossip).Select(static server => server.Name)];
         if (alive.Length == 0)
         {
-            return new Problem("no-leader", Severity.Down, NoLeader, cause, RestartOrRecover);
+            // The command for a recovery needs a stopped server, which has no container to run it in.
+            string recovery = cluster.Kubernetes is null ? RestartOrRecover : RestartOrAnnotate;
+            return new Problem("no-leader", Severity.Down, NoLeader, cause, recovery);
         }
 
         // A recovery would give up the data of servers that still run.
