@@ -8,6 +8,9 @@ internal static class FlushFault
 
     public static Task<BackgroundProcess> FailAsync(int processId) => InjectAsync(processId, "error=EIO");
 
+    public static Task<BackgroundProcess> DelayAsync(int processId, TimeSpan delay) =>
+        InjectAsync(processId, $"delay_enter={(long)delay.TotalMicroseconds}");
+
     private static async Task<BackgroundProcess> InjectAsync(int processId, string fault)
     {
         var strace = new BackgroundProcess(

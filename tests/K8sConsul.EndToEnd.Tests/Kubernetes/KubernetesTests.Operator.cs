@@ -76,6 +76,8 @@ public sealed partial class KubernetesTests
         await TimeAsync("every query of the dashboard and the alerts has data", () => HasDataAsync(prometheus));
         await TimeAsync("killed: all servers", () => AssertNoWriteIsLostAsync(CrashAllServersAsync));
         await TimeAsync("frozen: the leader", AssertWriteToFrozenLeaderFailsAsync);
+        await TimeAsync("slow disk: the leader", AssertLeaderWithSlowDiskGivesWayAsync);
+        await TimeAsync("large packets lost: the leader", AssertLeaderWithBrokenLinkGivesWayAsync);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed partial class KubernetesTests
 
         // The table raw comes before kube-proxy's translation, so the rule sees the address of the Service.
         string api = await _cluster.RunAsync("kubectl get service kubernetes -o jsonpath={.spec.clusterIP}");
-        string iptables = $"nsenter --net=/run/netns/bed-{node} {Testbed.Program("iptables")} -w -t raw";
+        string iptables = RawTableOf(node);
         string rule = $"PREROUTING -s {address} -d {api} -j DROP";
         await _cluster.RunAsync($"{iptables} -I {rule}");
         try
@@ -42,6 +42,9 @@ public sealed partial class KubernetesTests
         await _cluster.PrintsAsync(failingWatches, @"\} 0\n");
         Tell($"{await requests.AssertNoneFailedAsync()} requests, none failed");
     }
+
+    /// <summary>The command iptables, for the table <c>raw</c> of a node.</summary>
+    private static string RawTableOf(string node) => $"nsenter --net=/run/netns/bed-{node} {Testbed.Program("iptables")} -w -t raw";
 
     /// <summary>Prints the screen of <c>consul status</c> as one line, because it wraps them. An exit code other than 0 follows.</summary>
     private static string StatusIn(string pod) =>
