@@ -2,7 +2,7 @@ using System.Net;
 
 namespace K8sConsul.EndToEnd.Tests;
 
-/// <summary>A write needs the disks of a majority of the servers.</summary>
+/// <summary>A write needs the disks of a majority of the servers, and no more than those.</summary>
 [FullTier(Part.Faults)]
 public sealed class MajorityTests
 {
@@ -29,5 +29,27 @@ public sealed class MajorityTests
         Assert.Equal(HttpStatusCode.InternalServerError, refusal.StatusCode);
         await Eventually.TrueAsync(
             () => (first.Log + second.Log).Contains(FlushFault.FailureMark, StringComparison.Ordinal), "a flush has failed");
+    }
+
+    [Fact]
+    public async Task Five_servers_tolerate_the_loss_of_the_leader_and_a_follower()
+    {
+        await using Cluster cluster = await Cluster.StartAsync(servers: 5, clients: 0);
+        await cluster.WaitForVotersAsync();
+        AgentProcess leader = await cluster.LeaderAsync();
+        await leader.PutKeyAsync("before", "x");
+
+        await Task.WhenAll(leader.KillAsync(), cluster.Servers.First(server => server != leader).KillAsync());
+
+        AgentProcess survivor = cluster.Servers.First(static server => server.IsRunning);
+        await Eventually.TrueAsync(
+            "a new leader acknowledges a write",
+            async () =>
+            {
+                await survivor.PutKeyAsync("after", "x");
+                return true;
+            },
+            () => survivor.Log);
+        Assert.Equal("""["after","before"]""", (await survivor.Http.GetStringAsync("/v1/kv/?keys&consistent")).Trim());
     }
 }

@@ -41,6 +41,7 @@ public sealed partial class KubernetesTests
         {
             await TimeAsync("1 to 3 servers", () => ScaleAsync(3));
             await TimeAsync("3 to 5 servers", () => ScaleAsync(5));
+            await TimeAsync("two of five servers are frozen", AssertFiveServersTolerateTwoFailuresAsync);
             await TimeAsync("5 to 3 servers", () => ScaleAsync(3));
             await TimeAsync("new image", UpdateImageAsync);
             await TimeAsync("the leader's node is drained and comes back", DrainLeaderAsync);

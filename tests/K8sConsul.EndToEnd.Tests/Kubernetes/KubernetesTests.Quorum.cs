@@ -22,4 +22,26 @@ public sealed partial class KubernetesTests
         async Task AssertRefusedAsync(string request) =>
             Assert.Equal("No cluster leader 500", await _cluster.RunAsync($"curl -s -m 60 -w ' %{{http_code}}' {request}"));
     }
+
+    /// <summary>The servers are frozen, because the kubelet would start killed ones again before the write.</summary>
+    private async Task AssertFiveServersTolerateTwoFailuresAsync()
+    {
+        await _cluster.PrintsAsync(
+            $"curl -sf -m 30 {_consul}/v1/operator/raft/configuration | jq '.Servers | map(select(.Voter)) | length'", "^5\n$");
+        string[] servers = await ServersFromLeaderAsync();
+        string key = $"{await PodIpAsync(servers[0])}:8500/v1/kv/majority";
+        try
+        {
+            await SignalTwoFollowersAsync("STOP");
+            Assert.Equal("true", (await _cluster.RunAsync($"curl -s -m 30 -X PUT -d three {key}")).Trim());
+            Assert.Equal("three", await _cluster.RunAsync($"curl -s -m 30 '{key}?raw&consistent'"));
+        }
+        finally
+        {
+            await SignalTwoFollowersAsync("CONT");
+        }
+
+        Task SignalTwoFollowersAsync(string signal) => Task.WhenAll(
+            servers.TakeLast(2).Select(server => _cluster.RunAsync($"kubectl exec {server} -- sh -c 'kill -{signal} $(pidof consul)'")));
+    }
 }
