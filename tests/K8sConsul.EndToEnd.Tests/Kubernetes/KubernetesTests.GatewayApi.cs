@@ -27,6 +27,7 @@ public sealed partial class KubernetesTests
         const string Pods = "kubectl get pods -l k8sconsul.io/api-gateway -o name";
         string pods = await _cluster.RunAsync(Pods);
         await WithoutGatewayFailureAsync("new route and listener", ChangeGatewayRoutesAsync);
+        await WithoutGatewayFailureAsync("TCP listener and route", AssertTcpRouteCarriesCallAsync);
         await WithoutGatewayFailureAsync("renewed certificate", RenewGatewayCertificateAsync);
         await WithoutGatewayFailureAsync("rollout of the ordinary backend", () => RollAsync("hello"));
         await WithoutGatewayFailureAsync("rollout of the mesh backend", () => RollAsync("api-v1"));
@@ -123,6 +124,19 @@ public sealed partial class KubernetesTests
         await _cluster.RunAsync($"kubectl patch gateway edge --type=json -p '{Listener}'");
         await _cluster.RunAsync($"kubectl patch httproute hello --type=json -p '{Rule}'");
         await _cluster.PrintsAsync($"curl -s -m 10 -w '%{{redirect_url}}' http://{GatewayAddress}:81/old", "http://b:81/old$");
+    }
+
+    private async Task AssertTcpRouteCarriesCallAsync()
+    {
+        const string Listener = """[{"op": "add", "path": "/spec/listeners/-", "value": {"name": "tcp", "port": 82, "protocol": "TCP"}}]""";
+        await _cluster.RunAsync($"kubectl patch gateway edge --type=json -p '{Listener}'");
+        await _cluster.ApplyAsync("""
+            apiVersion: gateway.networking.k8s.io/v1alpha2
+            kind: TCPRoute
+            metadata: {name: hello}
+            spec: {parentRefs: [{name: edge, sectionName: tcp}], rules: [{backendRefs: [{name: hello, port: 8080}]}]}
+            """);
+        await _cluster.PrintsAsync($"curl -sf -m 10 http://{GatewayAddress}:82/", "^hello\n$");
     }
 
     private async Task RenewGatewayCertificateAsync()
