@@ -89,7 +89,7 @@ public sealed partial class KubernetesTests
         await StartAsync(servers: 3);
         await _cluster.RunAsync($"curl -sf -X PUT -d before {_consul}/v1/kv/kept");
         await _cluster.ApplyAsync(BackupOnce);
-        await TimeAsync("snapshot", AssertBackupSucceedsAsync);
+        await TimeAsync("snapshots, also by a schedule", () => Task.WhenAll(AssertBackupSucceedsAsync(), AssertScheduleFiresAsync()));
         await TimeAsync("all volumes destroyed, new cluster, restored", DestroyAndRestoreAsync);
         await TimeAsync("lost quorum, recovered on request", LoseQuorumAsync);
     }
@@ -357,6 +357,20 @@ public sealed partial class KubernetesTests
 
     private Task AssertBackupSucceedsAsync() =>
         _cluster.PrintsAsync("kubectl get consulbackup/once -o jsonpath={.status.phase}", "^Succeeded$");
+
+    private async Task AssertScheduleFiresAsync()
+    {
+        await _cluster.ApplyAsync("""
+            apiVersion: k8sconsul.io/v1alpha1
+            kind: ConsulBackup
+            metadata: {name: often}
+            spec: {cluster: consul, schedule: "* * * * *", storage: {size: 1Gi}}
+            """);
+        await _cluster.PrintsAsync(
+            "kubectl get consulbackup/often -o jsonpath='{.status.phase} {.status.snapshots[*].file}'",
+            @"^Succeeded often-\d{8}T\d{6}Z\.snap");
+        await _cluster.RunAsync("kubectl delete consulbackup/often --timeout=60s");
+    }
 
     private async Task RestoreBackupAsync()
     {
