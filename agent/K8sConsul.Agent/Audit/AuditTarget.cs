@@ -2,7 +2,7 @@ using K8sConsul.Acl;
 
 namespace K8sConsul.Agent.Audit;
 
-/// <summary>Something that the body of a request names, and what the request does to it. Each text is bounded.</summary>
+/// <summary>Something that a request names, and what the request does to it. Each text is bounded.</summary>
 internal sealed record AuditTarget(string Verb, string Kind, string Name, string Id = "", string Node = "")
 {
     private const int WordLengthMax = 32;

@@ -1,8 +1,9 @@
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 
 namespace K8sConsul.Agent.Audit;
 
-/// <summary>What a request acts on, for the routes that have it in the body and not in the path.</summary>
+/// <summary>What a request acts on, for the routes that have it in the body, and for all that change keys.</summary>
 /// <remarks>
 /// Only the fields that are named here can reach the log. Their names are compared without regard to case, as the handlers do. A field
 /// that is given twice shows both values, so that the one that a handler takes cannot hide behind the other.
@@ -18,6 +19,9 @@ internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitte
     private const string Set = "set";
 
     public static readonly AuditTargets None = new([], 0);
+
+    public static AuditTargets Of(ApiRequest request) =>
+        KeyTarget.Of(request) is { } keys ? new AuditTargets([keys], 0) : Of(request.Path, request.Body.Span);
 
     public static AuditTargets Of(string path, ReadOnlySpan<byte> body)
     {
@@ -76,7 +80,7 @@ internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitte
 
     private static IEnumerable<AuditTarget> OfOperation(GoJsonValue operation) =>
     [
-        .. Objects(operation, "KV").Select(static kv => new AuditTarget(Text(kv, "Verb"), "key", Text(kv, "Key"))),
+        .. Objects(operation, "KV").Select(static kv => KeyTarget.Of(Text(kv, "Verb"), Text(kv, "Key"))),
         .. OfCatalogOperation(operation, "Node", static (verb, node, _) => new(verb, "node", Text(node, "Node"), Text(node, "ID"))),
         .. OfCatalogOperation(operation, "Service", OfService),
         .. OfCatalogOperation(operation, "Check", static (verb, check, _) => OfCheck(verb, check, Text(check, "Node"))),

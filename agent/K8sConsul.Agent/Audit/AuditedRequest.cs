@@ -19,9 +19,8 @@ internal sealed record AuditedRequest(string Method, string Endpoint, string Que
 
     /// <summary>A caller may repeat its own secret where a name belongs, as in <c>/v1/kv/tokens/SECRET</c>.</summary>
     /// <param name="secret">One that is shorter than a UUID is left alone, because it could be a part of any name.</param>
-    public AuditedRequest Without(string secret) => secret.Length < Uuid.Length ? this : this with
-    {
-        Endpoint = Endpoint.Replace(secret, Hidden, StringComparison.Ordinal),
-        Query = Query.Replace(secret, Hidden, StringComparison.Ordinal),
-    };
+    public static string Hide(string text, string secret) =>
+        secret.Length < Uuid.Length ? text : text.Replace(secret, Hidden, StringComparison.Ordinal);
+
+    public AuditedRequest Without(string secret) => this with { Endpoint = Hide(Endpoint, secret), Query = Hide(Query, secret) };
 }

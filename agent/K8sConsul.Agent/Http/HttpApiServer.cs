@@ -417,7 +417,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 Headers = RequestReader.Headers(request, path, query),
                 IsAudited = audited is not null,
             };
-            audited?.Targets = AuditTargets.Of(path, apiRequest.Body.Span);
+            audited?.Targets = AuditTargets.Of(apiRequest);
             if (IsFromProxy(path, rawQuery))
             {
                 ClaimAllowance(context, apiRequest.Token);

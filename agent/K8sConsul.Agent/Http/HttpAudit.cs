@@ -22,7 +22,8 @@ internal static class HttpAudit
         (AuditedRequest, string) Describe()
         {
             ApiQuery query = ApiQuery.Parse(target.Query) ?? ApiQuery.Empty;
-            var described = new AuditedRequest(request.Method, LoggedUrl.OfPath(path), LoggedUrl.OfQuery(query), RemoteAddress(context))
+            string loggedQuery = LoggedUrl.OfQuery(path, query);
+            var described = new AuditedRequest(request.Method, LoggedUrl.OfPath(path), loggedQuery, RemoteAddress(context))
             {
                 UserAgent = request.Headers.UserAgent.ToString(),
                 Host = request.Headers.Host.ToString(),

@@ -32,7 +32,7 @@ internal static class LoggedUrl
     /// <param name="path">Decoded.</param>
     /// <param name="rawQuery">Left out if it cannot be parsed.</param>
     public static string Of(string path, string rawQuery) =>
-        ApiQuery.Parse(rawQuery) is { Parameters.Count: > 0 } query ? $"{OfPath(path)}?{OfQuery(query)}" : OfPath(path);
+        ApiQuery.Parse(rawQuery) is { Parameters.Count: > 0 } query ? $"{OfPath(path)}?{OfQuery(path, query)}" : OfPath(path);
 
     /// <param name="path">Decoded. One that is not clean gets a redirect, but has the same secret.</param>
     public static string OfPath(string path)
@@ -46,29 +46,33 @@ internal static class LoggedUrl
             }
         }
 
-        bool hasIds = false;
-        foreach (string endpoint in _idPaths)
-        {
-            hasIds |= path.StartsWith(endpoint, StringComparison.Ordinal) || clean.StartsWith(endpoint, StringComparison.Ordinal);
-        }
-
+        bool hasIds = HasIds(path) || HasIds(clean);
         string shown = hasIds ? clean : path;
         string? before = TextBeforeToken(shown);
         string encoded = hasIds ? EncodeWithoutIds(before ?? shown) : Encode(before ?? shown);
         return before is null ? encoded : encoded + MistypedToken + Hidden;
     }
 
-    public static string OfQuery(ApiQuery query) =>
-        Cut(string.Join('&', query.Parameters.Select(static parameter => Describe(parameter.Key, parameter.Value))), LengthMax);
+    /// <param name="path">Decoded. It decides whether IDs are shortened.</param>
+    /// <param name="query">The parameters of a request for that path.</param>
+    public static string OfQuery(string path, ApiQuery query)
+    {
+        bool hasIds = query.Parameters.Count > 0 && (HasIds(path) || HasIds(GoPath.Clean(path)));
+        return Cut(string.Join('&', query.Parameters.Select(parameter => Describe(parameter.Key, parameter.Value, hasIds))), LengthMax);
+    }
 
-    private static string Describe(string name, string value)
+    public static string WithoutMistypedToken(string text) => TextBeforeToken(text) is { } before ? before + MistypedToken + Hidden : text;
+
+    private static bool HasIds(string path) => Array.Exists(_idPaths, endpoint => path.StartsWith(endpoint, StringComparison.Ordinal));
+
+    private static string Describe(string name, string value, bool hasIds)
     {
         if (TextBeforeToken(name) is { } before)
         {
-            return Cut(Uri.EscapeDataString(before), ParameterLengthMax) + MistypedToken + Hidden;
+            return EncodeParameter(before, hasIds) + MistypedToken + Hidden;
         }
 
-        string logged = Cut(Uri.EscapeDataString(name), ParameterLengthMax);
+        string logged = EncodeParameter(name, hasIds);
         if (value.Length == 0)
         {
             return logged;
@@ -79,8 +83,26 @@ internal static class LoggedUrl
             || name.EndsWith("token", StringComparison.OrdinalIgnoreCase)
             || name.Contains("secret", StringComparison.OrdinalIgnoreCase)
             || TextBeforeToken(value) is not null;
-        return $"{logged}={(isSecret ? Hidden : Cut(Uri.EscapeDataString(value), ParameterLengthMax))}";
+        return $"{logged}={(isSecret ? Hidden : EncodeParameter(value, hasIds))}";
     }
+
+    /// <summary>With <paramref name="hasIds"/>, the text ends within its first UUID, which may stand anywhere, as in a filter.</summary>
+    private static string EncodeParameter(string text, bool hasIds)
+    {
+        int searched = hasIds ? Math.Min(text.Length, ParameterLengthMax) : 0;
+        for (int start = 0; start < searched; start++)
+        {
+            if (StartsWithId(text.AsSpan(start)))
+            {
+                return Cut(Uri.EscapeDataString(text[..(start + IdLengthShown)]), ParameterLengthMax) + Hidden;
+            }
+        }
+
+        return Cut(Uri.EscapeDataString(text), ParameterLengthMax);
+    }
+
+    private static bool StartsWithId(ReadOnlySpan<char> text) =>
+        text.Length >= Uuid.Length && Guid.TryParseExact(text[..Uuid.Length], "D", out _);
 
     private static string? TextBeforeToken(string text) =>
         text.IndexOf(MistypedToken, StringComparison.OrdinalIgnoreCase) is >= 0 and int start ? text[..start] : null;
@@ -94,7 +116,7 @@ internal static class LoggedUrl
 
         string Show(string segment, int position)
         {
-            if (segment.Length >= Uuid.Length && Guid.TryParseExact(segment.AsSpan(0, Uuid.Length), "D", out _))
+            if (StartsWithId(segment))
             {
                 return Encode(segment[..IdLengthShown]) + Hidden;
             }

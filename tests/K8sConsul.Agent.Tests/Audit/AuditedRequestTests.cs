@@ -48,12 +48,14 @@ public sealed class AuditedRequestTests(AuditedAgents agents) : IClassFixture<Au
         string secret = await agents.Server.TokenAsync("""key "misplaced" { policy = "read" }""");
 
         await agents.Client.SendAsync(Root, "DELETE acl/token/" + secret);
-        await agents.Client.SendAsync(secret, "GET kv/own/" + secret);
+        await agents.Client.SendAsync(secret, "PUT kv/own/" + secret);
+        await agents.Client.SendAsync(Root, "PUT kv/mistyped&token=" + secret);
 
         foreach (AuditTrail trail in new[] { agents.OfClient, agents.OfServer })
         {
             await trail.CompletionAsync($"/v1/acl/token/{secret[..8]}<hidden>");
             await trail.CompletionAsync("/v1/kv/own/<hidden>");
+            await trail.CompletionAsync("/v1/kv/mistyped&token=<hidden>");
             Assert.DoesNotContain(secret, trail.Text);
         }
     }

@@ -49,12 +49,12 @@ internal sealed class CallAudit(AuditLog log) : ICallAudit
         }
 
         AuditEntry? entry = log.Begin(request.Method, request.Path, () => (Describe(request, sender), request.Token));
-        entry?.Targets = AuditTargets.Of(request.Path, request.Body.Span);
+        entry?.Targets = AuditTargets.Of(request);
         return entry;
     }
 
     private static AuditedRequest Describe(ApiRequest request, IPEndPoint sender) =>
-        new(request.Method, LoggedUrl.OfPath(request.Path), LoggedUrl.OfQuery(request.Query), request.Source.ClientAddress)
+        new(request.Method, LoggedUrl.OfPath(request.Path), LoggedUrl.OfQuery(request.Path, request.Query), request.Source.ClientAddress)
         {
             Via = (sender.ToString(), request.Source.Node, request.Source.Datacenter),
         };
