@@ -49,9 +49,15 @@ internal sealed class AuditFile(AuditSinkConfig config, TimeProvider time) : IAu
         try
         {
             FileStream file = _file ?? Open();
+            if (file.CanSeek && !IsDevice)
+            {
+                WholeLines.Append(file, lines);
+                return;
+            }
+
+            // Others may write to a device too, so it is never truncated.
             if (file.CanSeek)
             {
-                // Another program may have truncated the file, and the stream would go on at its own offset.
                 file.Seek(0, SeekOrigin.End);
             }
 
@@ -59,7 +65,7 @@ internal sealed class AuditFile(AuditSinkConfig config, TimeProvider time) : IAu
         }
         catch (IOException)
         {
-            // A part of a line may have been written, which the next opening ends.
+            // If a part of a line has remained, the next opening removes it.
             Close();
             throw;
         }
@@ -80,7 +86,7 @@ internal sealed class AuditFile(AuditSinkConfig config, TimeProvider time) : IAu
 
     private FileStream Open()
     {
-        Directory.CreateDirectory(Folder);
+        CreateFolder();
         bool isNew = !File.Exists(_path);
         var options = new FileStreamOptions
         {
@@ -96,16 +102,26 @@ internal sealed class AuditFile(AuditSinkConfig config, TimeProvider time) : IAu
             FileModes.Set(_path, config.Mode);
         }
 
-        if (_file is { CanSeek: true, Length: > 0 })
+        if (_file.CanSeek && !IsDevice)
         {
-            _file.Seek(-1, SeekOrigin.End);
-            if (_file.ReadByte() != '\n')
-            {
-                _file.Write("\n"u8);
-            }
+            WholeLines.Repair(_file);
         }
 
         return _file;
+    }
+
+    private void CreateFolder()
+    {
+        // The system's error for this would be "file exists", or "no such file or directory".
+        for (string? folder = Folder; folder is not null && !Directory.Exists(folder); folder = Path.GetDirectoryName(folder))
+        {
+            if (File.Exists(folder))
+            {
+                throw new IOException($"{folder} is not a directory");
+            }
+        }
+
+        Directory.CreateDirectory(Folder);
     }
 
     private void Rotate()

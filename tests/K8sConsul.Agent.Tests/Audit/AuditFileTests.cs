@@ -1,6 +1,7 @@
 using System.Text;
 using K8sConsul.Agent.Audit;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Go;
 using K8sConsul.Posix;
 using K8sConsul.Server.Tests.Support;
 
@@ -66,16 +67,45 @@ public sealed class AuditFileTests : IDisposable
         Assert.Equal(mode, FileModes.Of(Current));
     }
 
-    [Fact]
-    public void A_restart_appends_and_first_ends_a_torn_line()
+    [Theory]
+    [InlineData("{}\n", "{}\n")]
+    [InlineData("{}\n{\"created", "{}\n")]
+    [InlineData("{\"created", "")]
+    [InlineData("{}\n\0\0", "{}\n")]
+    [InlineData("other text", "other text\n")]
+    public void A_restart_appends_and_first_removes_a_partial_event(string found, string kept)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Current)!);
-        File.WriteAllText(Current, "a\ntor");
+        File.WriteAllText(Current, found);
         _file = new AuditFile(Config, _time);
 
         Write("b\n");
 
-        Assert.Equal("a\ntor\nb\n", File.ReadAllText(Current));
+        Assert.Equal(kept + "b\n", File.ReadAllText(Current));
+    }
+
+    [Fact]
+    public void A_full_disk_keeps_no_part_of_a_batch()
+    {
+        using var disk = new SmallDisk();
+        WholeLines.Append(disk, "a\n"u8);
+
+        Assert.Throws<IOException>(() => WholeLines.Append(disk, "b\ntoo long\n"u8));
+        WholeLines.Append(disk, "c\n"u8);
+
+        Assert.Equal("a\nc\n", Encoding.UTF8.GetString(disk.ToArray()));
+    }
+
+    [Theory]
+    [InlineData("audit.json")]
+    [InlineData("deeper/audit.json")]
+    public void A_file_in_the_place_of_a_directory_is_named(string below)
+    {
+        string obstacle = Path.Combine(_directory.Path, "file");
+        File.WriteAllText(obstacle, string.Empty);
+        _file = new AuditFile(new AuditSinkConfig("file", Path.Combine(obstacle, below)), _time);
+
+        Assert.Equal($"{obstacle} is not a directory", GoErrors.OfFile(Assert.Throws<IOException>(() => Write("a\n"))));
     }
 
     [Theory]
@@ -116,4 +146,20 @@ public sealed class AuditFileTests : IDisposable
             .Order(StringComparer.Ordinal)
             .Select(static path => (Path.GetFileName(path), File.ReadAllText(path))),
     ];
+
+    /// <summary>Like a real disk, it takes what fits before it fails.</summary>
+    private sealed class SmallDisk : MemoryStream
+    {
+        private const int BytesMax = 8;
+
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            int fitting = Math.Min(buffer.Length, BytesMax - (int)Position);
+            base.Write(buffer[..fitting]);
+            if (fitting < buffer.Length)
+            {
+                throw new IOException("no space left on device");
+            }
+        }
+    }
 }
