@@ -5,6 +5,7 @@ using K8sConsul.Agent.Hosting;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Outcomes;
 using K8sConsul.Timing;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Audit;
 
@@ -29,7 +30,8 @@ internal sealed class AuditLog(AuditSink[] sinks, ITokenResolver tokens, TimePro
 
     /// <summary>Also reports the settings that cannot be used.</summary>
     /// <returns>Null if the agent does not audit. Its requests then do none of this work.</returns>
-    public static AuditLog? Create(AuditConfig config, Stream standardOutput, ITokenResolver tokens, JobBoard jobs, TimeProvider time)
+    public static AuditLog? Create(
+        AuditConfig config, Stream standardOutput, ITokenResolver tokens, JobBoard jobs, TimeProvider time, ILogger logger)
     {
         if (config.Unusable.Count > 0)
         {
@@ -38,7 +40,7 @@ internal sealed class AuditLog(AuditSink[] sinks, ITokenResolver tokens, TimePro
 
         return config.Sinks.Count == 0 ? null : new AuditLog([.. config.Sinks.Select(SinkOf)], tokens, time);
 
-        AuditSink SinkOf(AuditSinkConfig sink) => new(sink, OutputOf(sink), jobs, time);
+        AuditSink SinkOf(AuditSinkConfig sink) => new(sink, OutputOf(sink), jobs, time, logger);
 
         IAuditOutput OutputOf(AuditSinkConfig sink) =>
             sink.Path == AuditSinkConfig.StandardOutput ? new AuditStream(standardOutput) : new AuditFile(sink, time);

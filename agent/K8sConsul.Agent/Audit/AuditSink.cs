@@ -4,6 +4,8 @@ using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Logging;
 using K8sConsul.Outcomes;
+using K8sConsul.Timing;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Audit;
 
@@ -11,16 +13,20 @@ namespace K8sConsul.Agent.Audit;
 /// Carries events to one output, on a thread of its own. Adding an event never waits. The events that a full queue drops, or that the
 /// output refuses, are counted, and the next write begins with an event that has their number.
 /// </summary>
-internal sealed class AuditSink
+internal sealed partial class AuditSink
 {
     /// <summary>About 7,000 events.</summary>
     public const int QueueBytesMax = 4 * 1024 * 1024;
 
     private const int BatchBytesMax = 64 * 1024;
+    private const double LogLinesPerSecond = 0.1;
+    private const string TooSlow = "the output does not keep up with the requests";
 
     private readonly AuditSinkConfig _config;
     private readonly IAuditOutput _output;
     private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly RateLimiter _logLines;
     private readonly Job _writes;
     private readonly Job _losses;
     private readonly LogQueue<byte[]> _queue;
@@ -29,11 +35,13 @@ internal sealed class AuditSink
     private long _refused;
     private long _reported;
 
-    public AuditSink(AuditSinkConfig config, IAuditOutput output, JobBoard jobs, TimeProvider time)
+    public AuditSink(AuditSinkConfig config, IAuditOutput output, JobBoard jobs, TimeProvider time, ILogger logger)
     {
         _config = config;
         _output = output;
         _time = time;
+        _logger = logger;
+        _logLines = new RateLimiter(time);
         string subject = $"sink {GoText.Quote(config.Name)}";
         _writes = jobs.Job(JobKinds.Audit, subject);
         _losses = jobs.Job(JobKinds.AuditLoss, subject);
@@ -64,7 +72,8 @@ internal sealed class AuditSink
     {
         if (_queue.Add(line, line.Length) > 0)
         {
-            _losses.Observed("the output does not keep up with the requests");
+            _losses.Observed(TooSlow);
+            Warn(TooSlow);
         }
     }
 
@@ -103,7 +112,20 @@ internal sealed class AuditSink
             _losses.Observed(writeError);
         }
 
-        work.Record(writeError ?? rotationError);
+        string? error = writeError ?? rotationError;
+        work.Record(error);
+        if (error is not null)
+        {
+            Warn(error);
+        }
+    }
+
+    private void Warn(string error)
+    {
+        if (_logLines.TryTake(LogLinesPerSecond, burst: 1))
+        {
+            LogFailed(_logger, _config.Name, error);
+        }
     }
 
     /// <returns>The error, or null.</returns>
@@ -120,4 +142,7 @@ internal sealed class AuditSink
             return $"{verb} {_config.Path}: {GoErrors.OfFile(failure)}";
         }
     }
+
+    [LoggerMessage(6600, LogLevel.Warning, "audit sink failed: sink={Sink} error={Error}")]
+    private static partial void LogFailed(ILogger logger, string sink, string error);
 }

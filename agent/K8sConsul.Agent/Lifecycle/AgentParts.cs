@@ -65,7 +65,7 @@ internal sealed class AgentParts
         var jobs = new JobRunner(cluster, agent.Source, currentConfig, agent.Tokens, agent.Time, agent.Logger);
         var events = new UserEvents(agent.Source.Node, () => _local.Registry.State.Current, jobs.Receive, agent.Logger);
         var authorizers = new AgentAuthorizers(AclSettings.Of(agent), server, cluster, agent.Source, agent.Tokens, agent.Time);
-        var audit = AuditLog.Create(config.Audit, agent.Output, authorizers, agent.Jobs, agent.Time);
+        var audit = AuditLog.Create(config.Audit, agent.Output, authorizers, agent.Jobs, agent.Time, agent.Logger);
         if (audit is not null)
         {
             metrics.Gauge("audit.lost_events", () => audit.LostEvents);

@@ -20,6 +20,7 @@ public sealed class AuditLogTests : ITokenResolver, IAuditOutput
 
     private readonly FakeTimeProvider _time = new(DateTimeOffset.FromUnixTimeSeconds(1_800_000_000));
     private readonly StringBuilder _written = new();
+    private readonly CollectingLogger<AuditSink> _logger = new();
     private readonly JobBoard _jobs;
     private readonly AuditSink _sink;
     private readonly AuditLog _log;
@@ -30,7 +31,7 @@ public sealed class AuditLogTests : ITokenResolver, IAuditOutput
     public AuditLogTests()
     {
         _jobs = new JobBoard(_time);
-        _sink = new AuditSink(new AuditSinkConfig("s", "a.json") { Exclusions = [("GET", "/v1/health/")] }, this, _jobs, _time);
+        _sink = new AuditSink(new AuditSinkConfig("s", "a.json") { Exclusions = [("GET", "/v1/health/")] }, this, _jobs, _time, _logger);
         _log = new AuditLog([_sink], this, _time);
     }
 
@@ -160,6 +161,22 @@ public sealed class AuditLogTests : ITokenResolver, IAuditOutput
     }
 
     [Fact]
+    public async Task An_output_that_fails_gives_one_line_of_the_log_in_ten_seconds()
+    {
+        _beforeWrite = static () => throw new UnauthorizedAccessException();
+        foreach ((int seconds, int lines) in new[] { (0, 1), (9, 1), (2, 2) })
+        {
+            _time.Advance(TimeSpan.FromSeconds(seconds));
+            Begin();
+            Flushed();
+            Assert.Equal(lines, _logger.Lines.Count);
+        }
+
+        Assert.EndsWith("[Warning] audit sink failed: sink=s error=write a.json: permission denied", _logger.Lines.First());
+        await StopAsync();
+    }
+
+    [Fact]
     public async Task A_rotation_that_fails_is_reported_and_loses_no_event()
     {
         _rotate = static () => throw new UnauthorizedAccessException();
@@ -172,10 +189,10 @@ public sealed class AuditLogTests : ITokenResolver, IAuditOutput
     [Fact]
     public async Task An_agent_without_a_usable_sink_has_no_log_and_reports_why()
     {
-        Assert.Null(AuditLog.Create(new AuditConfig([], []), Stream.Null, this, _jobs, _time));
+        Assert.Null(AuditLog.Create(new AuditConfig([], []), Stream.Null, this, _jobs, _time, _logger));
         Assert.Empty(FailingJobs());
 
-        Assert.Null(AuditLog.Create(new AuditConfig([], ["a mistake"]), Stream.Null, this, _jobs, _time));
+        Assert.Null(AuditLog.Create(new AuditConfig([], ["a mistake"]), Stream.Null, this, _jobs, _time, _logger));
         Assert.Equal("a mistake", Assert.Single(_jobs.Read().Jobs).Error);
         await StopAsync();
     }
