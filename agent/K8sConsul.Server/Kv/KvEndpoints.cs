@@ -183,7 +183,7 @@ public sealed class KvEndpoints(
             entry = entry with { ModifyIndex = ParseUInt(request.Query["cas"]) };
         }
 
-        string?[] warnings = recurse ? [FindEmptyTree(key)] : FindUndeleted(key, request);
+        string?[] warnings = recurse ? [FindEmptyTree(key), FindKeyOutsideFolder(key)] : FindUndeleted(key, request);
         var command = new KvCommand(verb, entry) { Stamp = stamps.For(request, verb, key) };
         ApplyOutcome outcome = await log.ApplyAsync(command).ConfigureAwait(false);
         if (command.Stamp is not null && outcome.Result.Succeeded)
@@ -202,6 +202,9 @@ public sealed class KvEndpoints(
 
     private string? FindEmptyTree(string prefix) =>
         reader.Current.KvEntries(prefix).IsEmpty ? $"No key begins with {GoText.Quote(prefix)}, so nothing was deleted." : null;
+
+    private string? FindKeyOutsideFolder(string prefix) =>
+        KvPrefix.FindKeyOutsideFolder(prefix, reader.Current.KvEntries(prefix).Select(static entry => entry.Key));
 
     /// <summary>A caller that names a folder, or a key that is only a folder, probably means the keys in it.</summary>
     private string?[] FindUndeleted(string key, ApiRequest request)

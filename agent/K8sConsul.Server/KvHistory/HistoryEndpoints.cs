@@ -32,13 +32,16 @@ internal sealed class HistoryEndpoints(StateReader reader, ICommandLog log, KvSt
 
         // Without a rule nothing is proposed, because the command would keep the cluster from going back to release 2.2.
         bool hasPurged = false;
-        if (reader.Current.KeepsKvHistory(keys.Key, keys.IsPrefix))
+        StateSnapshot before = reader.Current;
+        if (before.KeepsKvHistory(keys.Key, keys.IsPrefix))
         {
             var command = new KvPurgeCommand(keys.Key, keys.IsPrefix, stamps.Create(request));
             hasPurged = (await log.ApplyAsync(command).ConfigureAwait(false)).Result.Succeeded;
         }
 
-        string? warning = hasPurged ? null : $"{GoText.Quote(keys.Key)} has no earlier versions, so nothing was purged.";
+        string? warning = hasPurged
+            ? KvPrefix.FindKeyOutsideFolder(keys.Key, before.KvVersions(keys.Key, keys.IsPrefix).Select(static version => version.Key))
+            : $"{GoText.Quote(keys.Key)} has no earlier versions, so nothing was purged.";
         return ApiResponse.Json(request, hasPurged).WithWarnings(warning);
     }
 
@@ -107,7 +110,8 @@ internal sealed class HistoryEndpoints(StateReader reader, ICommandLog log, KvSt
         return reader.ReadAsync(
             request,
             (view, _) => (view.Whole.AppliedIndex, PastOf(view.Whole, keys, at, onlyChanged, limit)),
-            page => GeneratedJson.Respond(request, page, KvHistoryJsonContext.Default.PastPage),
+            page => GeneratedJson.Respond(request, page, KvHistoryJsonContext.Default.PastPage)
+                .WithWarnings(KvPrefix.FindKeyOutsideFolder(keys.Key, page.Keys.Select(static past => past.Key))),
             tellConsistency: false,
             cancellationToken);
     }

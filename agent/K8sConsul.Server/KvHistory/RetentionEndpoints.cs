@@ -69,8 +69,9 @@ internal sealed class RetentionEndpoints(StateReader reader, ICommandLog log, Kv
         // Another request may have removed the rule already.
         StateSnapshot state = reader.Current;
         KvRetentionRecord stored = Find(state, prefix) ?? rule;
+        string? outside = KvPrefix.FindKeyOutsideFolder(prefix, state.KvEntries(prefix).Select(static entry => entry.Key));
         return GeneratedJson.Respond(request, RetentionJson.Of(stored, state), KvHistoryJsonContext.Default.RetentionJson)
-            .WithWarnings(warning, FindExcess(state));
+            .WithWarnings(warning, FindExcess(state), outside);
     }
 
     /// <summary>DELETE: removes a rule with its versions.</summary>

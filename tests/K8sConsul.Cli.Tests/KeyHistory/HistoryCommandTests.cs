@@ -77,6 +77,26 @@ public sealed class HistoryCommandTests(SecuredAgent agent) : IClassFixture<Secu
     }
 
     [Fact]
+    public async Task A_prefix_without_a_slash_warns_of_the_keys_outside_its_folder()
+    {
+        const string Warning = "Warning: The prefix \"app\" also matches keys outside \"app/\", such as \"apple/k\".\n";
+        await RunAllAsync("kv put app 1", "kv put app/k 1");
+        Assert.DoesNotContain("outside", (await RunAsync("kv retention set app")).Error, StringComparison.Ordinal);
+        await RunAllAsync("kv put apple/k 1");
+        ulong good = await IndexAsync("apple/k");
+        await RunAllAsync("kv put app/k 2", "kv put apple/k 2");
+        string[] commands =
+        [
+            "retention set", $"rollback -recurse -dry-run -to={good}", $"rollback -recurse -to={good}", "purge -recurse", "delete -recurse",
+        ];
+
+        foreach (string command in commands)
+        {
+            Assert.Contains(Warning, (await RunAsync($"kv {command} app")).Error, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task A_rollback_refuses_versions_that_were_dropped_or_purged()
     {
         await RunAllAsync("kv retention set -versions=1 short/", "kv put short/a 1", "kv put short/b secret");
