@@ -67,7 +67,10 @@ function NoLeader({ servers }: { servers: Server[] }) {
       </p>
       <ol>
         <li>Start the missing servers with their data directories, or repair the network. They elect a leader as soon as {quorumOf(servers)} of them can reach each other.</li>
-        <li>Only if they are lost for good: stop the remaining servers and run <code>consul operator raft recover</code>. This can lose the latest writes.</li>
+        <li>
+          Only if they are lost for good: stop the remaining servers and run <code>consul operator raft recover</code>, or on Kubernetes set the
+          annotation <code>k8sconsul.io/recover-quorum</code> of the <code>ConsulCluster</code> to its UID. This can lose the latest writes.
+        </li>
       </ol>
     </Notice>
   );
