@@ -18,4 +18,8 @@ internal sealed record AuditTarget(string Verb, string Kind, string Name, string
     public string Id { get; } = TokenIdentity.Truncate(Id, IdLengthMax);
 
     public string Node { get; } = TokenIdentity.Truncate(Node, IdLengthMax);
+
+    /// <summary>For a verb of a transaction, which tells whether the name is a key or a prefix.</summary>
+    public static AuditTarget OfKey(string verb, string name) =>
+        new(verb, verb.Contains("-tree", StringComparison.Ordinal) ? "prefix" : "key", name);
 }

@@ -1,4 +1,3 @@
-using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 
 namespace K8sConsul.Agent.Audit;
@@ -19,9 +18,6 @@ internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitte
     private const string Set = "set";
 
     public static readonly AuditTargets None = new([], 0);
-
-    public static AuditTargets Of(ApiRequest request) =>
-        KeyTarget.Of(request) is { } keys ? new AuditTargets([keys], 0) : Of(request.Path, request.Body.Span);
 
     public static AuditTargets Of(string path, ReadOnlySpan<byte> body)
     {
@@ -80,7 +76,7 @@ internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitte
 
     private static IEnumerable<AuditTarget> OfOperation(GoJsonValue operation) =>
     [
-        .. Objects(operation, "KV").Select(static kv => KeyTarget.Of(Text(kv, "Verb"), Text(kv, "Key"))),
+        .. Objects(operation, "KV").Select(static kv => AuditTarget.OfKey(Text(kv, "Verb"), Text(kv, "Key"))),
         .. OfCatalogOperation(operation, "Node", static (verb, node, _) => new(verb, "node", Text(node, "Node"), Text(node, "ID"))),
         .. OfCatalogOperation(operation, "Service", OfService),
         .. OfCatalogOperation(operation, "Check", static (verb, check, _) => OfCheck(verb, check, Text(check, "Node"))),

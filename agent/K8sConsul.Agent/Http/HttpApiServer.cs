@@ -417,7 +417,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 Headers = RequestReader.Headers(request, path, query),
                 IsAudited = audited is not null,
             };
-            audited?.Targets = AuditTargets.Of(apiRequest);
+            audited?.Targets = RequestTargets.Of(apiRequest);
             if (IsFromProxy(path, rawQuery))
             {
                 ClaimAllowance(context, apiRequest.Token);

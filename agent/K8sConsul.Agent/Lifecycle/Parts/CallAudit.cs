@@ -49,7 +49,7 @@ internal sealed class CallAudit(AuditLog log) : ICallAudit
         }
 
         AuditEntry? entry = log.Begin(request.Method, request.Path, () => (Describe(request, sender), request.Token));
-        entry?.Targets = AuditTargets.Of(request);
+        entry?.Targets = RequestTargets.Of(request);
         return entry;
     }
 

@@ -1,16 +1,19 @@
-using K8sConsul.Agent.Http;
+using K8sConsul.Agent.Audit;
 using K8sConsul.Api;
 
-namespace K8sConsul.Agent.Audit;
+namespace K8sConsul.Agent.Http;
 
-/// <summary>Gives each request that changes keys the target that a transaction would have, so that one query finds them all.</summary>
-internal static class KeyTarget
+/// <summary>The audit targets of a request. A change of keys gets the one of a transaction, so that one query finds them all.</summary>
+internal static class RequestTargets
 {
     private const string KeyRoute = "/v1/kv/";
     private const string TtlRoute = KvPaths.Family + "ttl/";
 
+    public static AuditTargets Of(ApiRequest request) =>
+        OfPath(request) is { } keys ? new AuditTargets([keys], 0) : AuditTargets.Of(request.Path, request.Body.Span);
+
     /// <returns>Null if the path does not name keys that the request changes.</returns>
-    public static AuditTarget? Of(ApiRequest request)
+    private static AuditTarget? OfPath(ApiRequest request)
     {
         if (request is { Method: "PUT", Path: "/v1/snapshot" })
         {
@@ -23,12 +26,8 @@ internal static class KeyTarget
         }
 
         // The key is a part of the path, so it must lose the same secrets.
-        return Of(VerbOf(request), AuditedRequest.Hide(LoggedUrl.WithoutMistypedToken(key), request.Token));
+        return AuditTarget.OfKey(VerbOf(request), AuditedRequest.Hide(LoggedUrl.WithoutMistypedToken(key), request.Token));
     }
-
-    /// <param name="verb">That of a transaction.</param>
-    public static AuditTarget Of(string verb, string key) =>
-        new(verb, verb.Contains("-tree", StringComparison.Ordinal) ? "prefix" : "key", key);
 
     private static string? KeyOf(string path)
     {
