@@ -42,6 +42,7 @@ internal sealed class Instance : Backend
     private volatile PoolGeneration? _generation;
     private long _timedOutAt;
     private volatile bool _isUnreachable;
+    private volatile bool _isRetired;
 
     public Instance(InstanceAddress address, ClusterConfig cluster, ServiceContext service, bool isGateway = false)
         : base(address.EndPoint.ToString()!)
@@ -88,6 +89,10 @@ internal sealed class Instance : Backend
     /// <summary>Closes the connections once their requests and streams have ended.</summary>
     public void Retire()
     {
+        _isRetired = true;
+
+        // With the exchange in CurrentPool: either this finds the new pool, or the thread that has created it finds the flag.
+        Interlocked.MemoryBarrier();
         _generation?.Pool.Retire();
         Tunnels?.Retire();
         GatewayPools?.Retire();
@@ -105,9 +110,14 @@ internal sealed class Instance : Backend
                 return known.Pool;
             }
 
-            if (ReferenceEquals(Interlocked.CompareExchange(ref _generation, new PoolGeneration(CreatePool(), digest), known), known))
+            var next = new PoolGeneration(CreatePool(), digest);
+            if (ReferenceEquals(Interlocked.CompareExchange(ref _generation, next, known), known))
             {
                 known.Pool.Retire();
+                if (_isRetired)
+                {
+                    next.Pool.Retire();
+                }
             }
         }
     }
