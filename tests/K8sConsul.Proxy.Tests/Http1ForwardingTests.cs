@@ -11,6 +11,7 @@ namespace K8sConsul.Proxy.Tests;
 public sealed class Http1ForwardingTests : MeshTest, IDisposable
 {
     private const string Get = "GET / HTTP/1.1\r\nHost: db\r\n\r\n";
+    private const string Announcing = "HTTP/1.1 200 OK\r\nKeep-Alive: timeout=5\r\nContent-Length: 0\r\n\r\n";
     private const string Ok = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
     private const string NoClientCert = "{'Kind':'mesh','HTTP':{'SanitizeXForwardedClientCert':true}}";
 
@@ -372,28 +373,57 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
     [Fact]
     public async Task A_sidecar_keeps_an_idle_connection_until_shortly_before_the_timeout_that_its_application_announces()
     {
-        const string Announcing = "HTTP/1.1 200 OK\r\nKeep-Alive: timeout=5\r\nContent-Length: 0\r\n\r\n";
         (RawPeer client, RawPeer server) = await StartAsync(Get);
-        await server.ReadHeadAsync();
-        await server.SendAsync(Announcing);
-        Assert.Equal(Ok, await client.ReadHeadAsync());
+        await AnnounceAsync(client, server);
 
         Time.Advance(TimeSpan.FromSeconds(3));
         await client.SendAsync(Get);
-        Assert.Equal(Get, await server.ReadHeadAsync());
-        await server.SendAsync(Announcing);
-        await client.ReadHeadAsync();
+        await AnnounceAsync(client, server);
 
         Time.Advance(TimeSpan.FromSeconds(4.9));
         Assert.Empty(await server.ReadThroughAsync(end: null));
+    }
+
+    [Fact]
+    public async Task A_restart_of_the_application_shortens_the_use_of_idle_connections_only_until_one_has_lasted()
+    {
+        (RawPeer client, RawPeer beforeRestart) = await StartAsync(Get);
+        await AnnounceAsync(client, beforeRestart);
+        Time.Advance(TimeSpan.FromSeconds(3));
+        beforeRestart.Socket.Shutdown(SocketShutdown.Send);
+        Assert.Empty(await beforeRestart.ReadThroughAsync(end: null));
+
+        await client.SendAsync(Get);
+        await AnnounceAsync(client, await AcceptAsync());
+        Time.Advance(TimeSpan.FromSeconds(4.9));
+
+        await client.SendAsync(Get);
+        RawPeer reused = await AcceptAsync();
+        await AnnounceAsync(client, reused);
+        Time.Advance(TimeSpan.FromSeconds(3));
+        await client.SendAsync(Get);
+        Assert.Equal(Get, await reused.ReadHeadAsync());
+    }
+
+    private static async Task AnnounceAsync(RawPeer client, RawPeer server)
+    {
+        Assert.Equal(Get, await server.ReadHeadAsync());
+        await server.SendAsync(Announcing);
+        Assert.Equal(Ok, await client.ReadHeadAsync());
     }
 
     private async Task<(RawPeer Client, RawPeer Server)> StartAsync(string request)
     {
         _peers.Add(await RawPeer.ConnectAsync(Web.UpstreamPort));
         await _peers[^1].SendAsync(request);
-        _peers.Add(await RawPeer.AcceptAsync(_application));
+        await AcceptAsync();
         return (_peers[^2], _peers[^1]);
+    }
+
+    private async Task<RawPeer> AcceptAsync()
+    {
+        _peers.Add(await RawPeer.AcceptAsync(_application));
+        return _peers[^1];
     }
 
     private async Task<string> AdvanceUntilAsync(Task<string> task, TimeSpan step)

@@ -81,7 +81,7 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
         {
             for (int i = _idle.Count - 1; i >= 0; i--)
             {
-                if (_idle[i].IsDisturbed || IsExpired(_idle[i], time.GetElapsedTime(_idle[i].IdleSince)) || _isRetired)
+                if (!Keeps(_idle[i]))
                 {
                     closing.Add(_idle[i]);
                     _idle.RemoveAt(i);
@@ -96,6 +96,28 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
         }
 
         closing.ForEach(Close);
+    }
+
+    private bool Keeps(Http1ClientConnection connection)
+    {
+        if (_isRetired || connection.IsDisturbed)
+        {
+            return false;
+        }
+
+        TimeSpan idle = time.GetElapsedTime(connection.IdleSince);
+        if (!IsExpired(connection, idle))
+        {
+            return true;
+        }
+
+        // The peer has kept this one to the end, so it closed the other one for another reason, such as a restart.
+        if (idle > _peerClosesAfter)
+        {
+            _peerClosesAfter = null;
+        }
+
+        return false;
     }
 
     private bool IsExpired(Http1ClientConnection connection, TimeSpan idle) =>
