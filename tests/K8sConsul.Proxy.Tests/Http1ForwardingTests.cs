@@ -405,6 +405,25 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         Assert.Equal(Get, await reused.ReadHeadAsync());
     }
 
+    [Fact]
+    public async Task An_idle_connection_outlasts_the_usual_timeout_only_within_the_budget_of_the_process()
+    {
+        (RawPeer client, RawPeer server) = await StartAsync(Get);
+        await AnnounceAsync(client, server);
+        Time.Advance(TimeSpan.FromSeconds(3));
+        Assert.NotEqual(0, Runtime.KeepAliveBudget.Taken);
+
+        await client.SendAsync(Get);
+        await AnnounceAsync(client, server);
+        Assert.True(Runtime.KeepAliveBudget.TryTake(Runtime.KeepAliveBudget.BytesMax));
+
+        Time.Advance(TimeSpan.FromSeconds(0.5));
+        await client.SendAsync(Get);
+        await AnnounceAsync(client, server);
+        Time.Advance(TimeSpan.FromSeconds(1.6));
+        Assert.Empty(await server.ReadThroughAsync(end: null));
+    }
+
     private static async Task AnnounceAsync(RawPeer client, RawPeer server)
     {
         Assert.Equal(Get, await server.ReadHeadAsync());

@@ -49,7 +49,8 @@ public sealed class HttpStreamFailureTests : IAsyncLifetime
     public void A_response_that_ends_with_its_connection_is_incomplete_if_a_write_received_a_reset(SocketError error, bool isComplete)
     {
         using var link = new ScriptedLink(_link, new UnwritableStream([.. "HTTP/1.1 200 OK\r\n\r\n"u8], error));
-        var callee = Http1ClientConnection.Create(new PeerLink(link), new Http1Pool(TimeSpan.FromHours(1), _time), now: 0);
+        var pool = new Http1Pool(TimeSpan.FromHours(1), new ByteBudget(0), _time);
+        var callee = Http1ClientConnection.Create(new PeerLink(link), pool, now: 0);
         callee.SendHead(_request);
         callee.Flush();
 

@@ -53,6 +53,9 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
     /// <summary>For all copies of requests that are on their way to mirrors.</summary>
     public ByteBudget MirrorBudget { get; } = new(16 * 1024 * 1024);
 
+    /// <summary>For all idle HTTP/1.1 connections that stay open only because their servers have announced a long timeout.</summary>
+    public ByteBudget KeepAliveBudget { get; } = new(16 * 1024 * 1024);
+
     /// <summary>Set before the first listener opens; null if the proxy does not have the process to itself.</summary>
     public MemoryGuard? MemoryGuard { get; set; }
 

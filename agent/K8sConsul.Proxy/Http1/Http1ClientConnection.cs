@@ -1,3 +1,4 @@
+using System.Net.Security;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Messages;
 using K8sConsul.Proxy.Transport;
@@ -47,6 +48,12 @@ internal sealed class Http1ClientConnection : Http1Stream
 
     /// <summary>How long it may be idle according to the peer's last response; zero if that did not say.</summary>
     public TimeSpan AnnouncedIdleTimeout { get; private set; }
+
+    /// <summary>About how much memory it holds while it is idle. Most of that with TLS is OpenSSL's.</summary>
+    public int IdleBytes => (_link.Stream is SslStream ? 64 : 8) * 1024;
+
+    /// <summary>Whether its pool has taken <see cref="IdleBytes"/> from the budget.</summary>
+    public bool IsInBudget { get; set; }
 
     /// <summary>For an idle connection: the peer has closed it, or has sent something unasked. Any thread may ask.</summary>
     public bool IsDisturbed => Input.IsReadComplete;

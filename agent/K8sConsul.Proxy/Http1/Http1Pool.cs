@@ -9,7 +9,11 @@ namespace K8sConsul.Proxy.Http1;
 /// So the pool learns after what time the peer closes, and does not use connections of about that age.
 /// </remarks>
 /// <param name="idleTimeout">For a connection whose peer has not announced a longer one.</param>
-internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWakeable
+/// <param name="budget">
+/// Shared by all pools, for the connections that stay beyond <paramref name="idleTimeout"/>. The others need none, so that a burst in one
+/// pool cannot make a busy one connect for each request.
+/// </param>
+internal sealed class Http1Pool(TimeSpan idleTimeout, ByteBudget budget, TimeProvider time) : IWakeable
 {
     private const int IdleMax = 1024;
 
@@ -83,8 +87,7 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
             {
                 if (!Keeps(_idle[i]))
                 {
-                    closing.Add(_idle[i]);
-                    _idle.RemoveAt(i);
+                    closing.Add(RemoveAt(i));
                 }
             }
 
@@ -108,7 +111,7 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
         TimeSpan idle = time.GetElapsedTime(connection.IdleSince);
         if (!IsExpired(connection, idle))
         {
-            return true;
+            return idle < idleTimeout || TryTakeBudget(connection);
         }
 
         // The peer has kept this one to the end, so it closed the other one for another reason, such as a restart.
@@ -118,6 +121,25 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
         }
 
         return false;
+    }
+
+    private bool TryTakeBudget(Http1ClientConnection connection)
+    {
+        connection.IsInBudget = connection.IsInBudget || budget.TryTake(connection.IdleBytes);
+        return connection.IsInBudget;
+    }
+
+    private Http1ClientConnection RemoveAt(int index)
+    {
+        Http1ClientConnection connection = _idle[index];
+        _idle.RemoveAt(index);
+        if (connection.IsInBudget)
+        {
+            connection.IsInBudget = false;
+            budget.Return(connection.IdleBytes);
+        }
+
+        return connection;
     }
 
     private bool IsExpired(Http1ClientConnection connection, TimeSpan idle) =>
@@ -173,9 +195,8 @@ internal sealed class Http1Pool(TimeSpan idleTimeout, TimeProvider time) : IWake
                 return null;
             }
 
-            _idle.RemoveAt(_idle.Count - 1);
             connection.IdleTime = idle;
-            return connection;
+            return RemoveAt(_idle.Count - 1);
         }
     }
 }

@@ -12,7 +12,7 @@ namespace K8sConsul.Proxy.Serving;
 internal sealed class ConnectionPool(
     Func<VersionChoice, CancellationToken, Task<PeerLink>> connect, TimeSpan idleTimeout, ProxyRuntime runtime)
 {
-    private readonly Http1Pool _http1 = new(idleTimeout, runtime.Time);
+    private readonly Http1Pool _http1 = new(idleTimeout, runtime.KeepAliveBudget, runtime.Time);
     private readonly Lock _lock = new();
 
     /// <summary>Replaced whole, so that it can be read without the lock.</summary>

@@ -1,4 +1,4 @@
-namespace K8sConsul.Proxy.Overload;
+namespace K8sConsul.Proxy.Transport;
 
 /// <summary>A bound on the memory of work that may be left undone. Thread-safe.</summary>
 internal sealed class ByteBudget(long bytesMax)
