@@ -20,10 +20,11 @@ internal sealed class Callgrind(string directory)
 
     public void StartCount(ChildProcess program) => Send(program, "zero");
 
-    /// <returns>The instructions since <see cref="StartCount"/>.</returns>
-    public long EndCount(ChildProcess program)
+    public void EndCount(ChildProcess program) => Send(program, "dump");
+
+    /// <returns>The instructions between <see cref="StartCount"/> and <see cref="EndCount"/>.</returns>
+    public long ReadCount()
     {
-        Send(program, "dump");
         string line = File.ReadLines(_output + ".1").Last(static text => text.StartsWith(Total, StringComparison.Ordinal));
         return long.Parse(line.AsSpan(Total.Length), CultureInfo.InvariantCulture);
     }

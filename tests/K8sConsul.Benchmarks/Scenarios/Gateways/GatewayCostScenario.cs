@@ -78,8 +78,11 @@ internal sealed class GatewayCostScenario(BenchmarkOptions options) : Scenario
         callgrind.StartCount(gateway);
         long before = load.Answers;
         AwaitAnswers(load, options.IsQuick ? 3000 : 20_000);
-        long instructions = callgrind.EndCount(gateway);
-        return (double)instructions / (load.Answers - before);
+        callgrind.EndCount(gateway);
+
+        // At once, because the responses that arrive from now on are not in the count.
+        long answers = load.Answers - before;
+        return (double)callgrind.ReadCount() / answers;
     }
 
     /// <summary>The two kinds of request take turns, because the speed of a machine varies.</summary>
