@@ -29,27 +29,31 @@ public sealed class FootprintTests : GatewayTest, IDisposable
         _application.Dispose();
     }
 
+    /// <summary>
+    /// The runtime pools the state of async methods for each thread and core, so the count varies: from 1,500 to 2,500 bytes here, and
+    /// from 3,000 to 4,700 for two sidecars. The bounds leave room for that, but not for one copy of the cookie.
+    /// </summary>
     [Theory]
     [InlineData(0)]
-    [InlineData(3000)]
+    [InlineData(7000)]
     public async Task A_request_through_an_HTTPS_gateway_allocates_little_whatever_its_headers(int cookieBytes)
     {
         StartGateway();
         await using SslStream client = await HandshakeAsync("shop.test");
 
-        Assert.InRange(await AllocatedForRequestAsync(client, cookieBytes), 1, 2000);
+        Assert.InRange(await AllocatedForRequestAsync(client, cookieBytes), 1, 4000);
     }
 
     [Theory]
     [InlineData(0)]
-    [InlineData(3000)]
+    [InlineData(7000)]
     public async Task A_request_through_two_sidecars_allocates_little_whatever_its_headers(int cookieBytes)
     {
         AddSidecar("db", _application.Port);
         Apply(Http);
         await using NetworkStream client = await ConnectAsync(Web.UpstreamPort);
 
-        Assert.InRange(await AllocatedForRequestAsync(client, cookieBytes), 1, 4000);
+        Assert.InRange(await AllocatedForRequestAsync(client, cookieBytes), 1, 7000);
     }
 
     /// <summary>The bounds count allocated bytes, of which not all are resident. OpenSSL's two buffers alone would take 33 KB.</summary>
