@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace K8sConsul.Proxy.Messages;
@@ -47,10 +48,12 @@ internal sealed partial class HeaderList
     /// <summary>The length of all names and values.</summary>
     public int Bytes { get; private set; }
 
-    public ReadOnlySpan<byte> NameAt(int index) => _bytes.AsSpan(_fields[index].Start, _fields[index].NameLength);
+    // Inlining these two and ByteBuffer.Extend saves a request about 750 instructions in the native program.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ReadOnlySpan<byte> NameAt(int index) => _fields[index].NameIn(_bytes);
 
-    public ReadOnlySpan<byte> ValueAt(int index) =>
-        _bytes.AsSpan(_fields[index].Start + _fields[index].NameLength, _fields[index].ValueLength);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ReadOnlySpan<byte> ValueAt(int index) => _fields[index].ValueIn(_bytes);
 
     public HeaderKind KindAt(int index) => _fields[index].Kind;
 
@@ -191,21 +194,30 @@ internal sealed partial class HeaderList
 
     private static ulong BitOf(int nameLength) => 1UL << (nameLength & 63);
 
+    /// <summary>Most names of the same length differ in their first letter, which is cheaper to compare than the whole.</summary>
+    private static bool Is(ReadOnlySpan<byte> name, ReadOnlySpan<byte> lowerCase) =>
+        (name[0] | 0x20) == lowerCase[0] && Ascii.EqualsIgnoreCase(name, lowerCase);
+
     private static HeaderKind KindOf(ReadOnlySpan<byte> name) => name.Length switch
     {
         > 0 when name[0] == ':' => HeaderKind.Pseudo,
-        2 when Ascii.EqualsIgnoreCase(name, "te"u8) => HeaderKind.Te,
-        4 when Ascii.EqualsIgnoreCase(name, "host"u8) => HeaderKind.Host,
-        6 when Ascii.EqualsIgnoreCase(name, "cookie"u8) => HeaderKind.Cookie,
-        7 when Ascii.EqualsIgnoreCase(name, "upgrade"u8) => HeaderKind.Upgrade,
-        10 when Ascii.EqualsIgnoreCase(name, "connection"u8) => HeaderKind.Connection,
-        10 when Ascii.EqualsIgnoreCase(name, "keep-alive"u8) => HeaderKind.KeepAlive,
-        14 when Ascii.EqualsIgnoreCase(name, "content-length"u8) => HeaderKind.ContentLength,
-        16 when Ascii.EqualsIgnoreCase(name, "proxy-connection"u8) => HeaderKind.KeepAlive,
-        17 when Ascii.EqualsIgnoreCase(name, "transfer-encoding"u8) => HeaderKind.TransferEncoding,
+        2 when Is(name, "te"u8) => HeaderKind.Te,
+        4 when Is(name, "host"u8) => HeaderKind.Host,
+        6 when Is(name, "cookie"u8) => HeaderKind.Cookie,
+        7 when Is(name, "upgrade"u8) => HeaderKind.Upgrade,
+        10 when Is(name, "connection"u8) => HeaderKind.Connection,
+        10 when Is(name, "keep-alive"u8) => HeaderKind.KeepAlive,
+        14 when Is(name, "content-length"u8) => HeaderKind.ContentLength,
+        16 when Is(name, "proxy-connection"u8) => HeaderKind.KeepAlive,
+        17 when Is(name, "transfer-encoding"u8) => HeaderKind.TransferEncoding,
         _ => HeaderKind.Other,
     };
 
     /// <summary>The value follows the name in the array.</summary>
-    private readonly record struct Field(int Start, int NameLength, int ValueLength, HeaderKind Kind, bool IsSensitive);
+    private readonly record struct Field(int Start, int NameLength, int ValueLength, HeaderKind Kind, bool IsSensitive)
+    {
+        public ReadOnlySpan<byte> NameIn(byte[] bytes) => bytes.AsSpan(Start, NameLength);
+
+        public ReadOnlySpan<byte> ValueIn(byte[] bytes) => bytes.AsSpan(Start + NameLength, ValueLength);
+    }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace K8sConsul.Proxy.Transport;
@@ -17,6 +18,7 @@ internal sealed class ByteBuffer
     public ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, Length);
 
     /// <summary>Adds bytes that the caller must fill in.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Extend(int count)
     {
         if (Length + count > _bytes.Length)
