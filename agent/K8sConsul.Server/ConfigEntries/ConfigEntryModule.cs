@@ -26,7 +26,7 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
         _entries = new ConfigEntryEndpoints(server.Reader, _writer, server.Log, server.Options.Acl);
         _replica = new ConfigEntryReplicaEndpoint(server.Reader, server.Loggers.CreateLogger<ConfigEntryModule>());
         _intentionReads = new IntentionReadEndpoints(server.Reader, server.Options.Mesh.AllowsByDefault);
-        _intentionWrites = new IntentionWriteEndpoints(_writer, server.Time);
+        _intentionWrites = new IntentionWriteEndpoints(server.Reader, _writer, server.Time);
         _chains = new DiscoveryChainEndpoint(server.Reader, server.Options.Datacenter, ensureCa);
     }
 

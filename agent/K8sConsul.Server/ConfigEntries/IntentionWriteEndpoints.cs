@@ -1,11 +1,12 @@
 using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Mesh.Reviews;
+using K8sConsul.Server.Reading;
 
 namespace K8sConsul.Server.ConfigEntries;
 
 /// <summary>The writes of <c>/v1/connect/intentions</c>: by ID, and by source and destination.</summary>
-internal sealed class IntentionWriteEndpoints(ConfigEntryWriter writer, TimeProvider time)
+internal sealed class IntentionWriteEndpoints(StateReader reader, ConfigEntryWriter writer, TimeProvider time)
 {
     public async ValueTask<ApiResponse> CreateAsync(ApiRequest request, CancellationToken cancellationToken)
     {
@@ -75,8 +76,11 @@ internal sealed class IntentionWriteEndpoints(ConfigEntryWriter writer, TimeProv
         },
         cancellationToken);
 
-    private static IEnumerable<string> WarningsOf(Intention intention) => MeshResponses.TextsOf(
-        EntryReview.Of(new ServiceIntentionsEntry { Name = intention.DestinationName, Sources = [intention.ToSource()] }));
+    private IEnumerable<string> WarningsOf(Intention intention)
+    {
+        var entry = new ServiceIntentionsEntry { Name = intention.DestinationName, Sources = [intention.ToSource()] };
+        return MeshResponses.TextsOf(EntryReview.Of(entry, reader.Current.ConfigEntryView().Normalization()));
+    }
 
     private static Intention Parse(ApiRequest request)
     {

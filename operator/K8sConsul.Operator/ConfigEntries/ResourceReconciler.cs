@@ -2,6 +2,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
+using K8sConsul.Mesh;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
@@ -60,10 +61,12 @@ internal sealed class ResourceReconciler(
     /// <summary>It must follow the stores' work, because <see cref="IsAbandonedAsync"/> asks only whether an entry is stored.</summary>
     private static void MarkMismatches(Dictionary<Declaration, SyncResult> results, ConsulCluster cluster)
     {
-        foreach (Declaration stored in results.Keys.Where(one => results[one].IsSynced).ToArray())
+        Declaration[] synced = [.. results.Keys.Where(one => results[one].IsSynced)];
+        Declaration? mesh = Array.Find(synced, one => one.Kind.EntryKind == ConfigEntryKinds.Mesh);
+        foreach (Declaration stored in synced)
         {
             SyncResult result = GatewayEntryCheck.FindMismatch(stored, cluster) ?? results[stored];
-            results[stored] = result with { Warning = ResourceWarnings.Of(stored) };
+            results[stored] = result with { Warning = ResourceWarnings.Of(stored, mesh) };
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using K8sConsul.Entities;
+using K8sConsul.Mesh;
 using K8sConsul.Mesh.Reviews;
 
 namespace K8sConsul.Operator.ConfigEntries;
@@ -9,16 +10,24 @@ internal static class ResourceWarnings
 {
     private const int WarningsMax = 8;
 
-    /// <summary>An informer replaces a resource that changes, and a review may compile regular expressions.</summary>
-    private static readonly ConditionalWeakTable<MeshResource, string> _known = [];
+    /// <summary>An informer replaces a resource that changes, and the review of an entry is kept as long as the entry.</summary>
+    private static readonly ConditionalWeakTable<MeshResource, ConfigEntry> _known = [];
 
     /// <param name="declaration">Its spec is valid.</param>
+    /// <param name="mesh">The cluster's Mesh resource, with a valid spec; null if it has none.</param>
     /// <returns>Empty if there are none.</returns>
-    public static string Of(Declaration declaration) =>
-        declaration.Kind.EntryKind is { } kind && EntryReview.Kinds.Contains(kind, StringComparer.Ordinal)
-            ? _known.GetValue(declaration.Resource, _ => Find(declaration))
-            : "";
+    public static string Of(Declaration declaration, Declaration? mesh = null)
+    {
+        if (declaration.Kind.EntryKind is not { } kind || !EntryReview.Kinds.Contains(kind, StringComparer.Ordinal))
+        {
+            return "";
+        }
 
-    private static string Find(Declaration declaration) =>
-        string.Join("; ", EntryReview.Of(SpecTranslation.ToEntry(declaration)).Take(WarningsMax).Select(warning => warning.Text));
+        MeshEntry? settings = mesh is null ? null : EntryOf(mesh) as MeshEntry;
+        IReadOnlyList<RuleWarning> warnings = EntryReview.Of(EntryOf(declaration), settings?.Http?.Incoming?.RequestNormalization);
+        return string.Join("; ", warnings.Take(WarningsMax).Select(warning => warning.Text));
+    }
+
+    private static ConfigEntry EntryOf(Declaration declaration) =>
+        _known.GetValue(declaration.Resource, _ => SpecTranslation.ToEntry(declaration));
 }

@@ -67,6 +67,16 @@ public sealed class RuleWarningTests
         AssertWarning(expected, "Rules[0]", Warnings(Route("a", [open], openHost), Route("b", ["prefix /admin " + Jwt], guardedHost)));
 
     [Theory]
+    [InlineData("own.test", "gets no requests: a listener with a narrower host name takes own.test")]
+    [InlineData("shop.test", "")]
+    public void The_writer_of_a_gateway_is_told_only_what_its_listeners_take_from_a_route(string host, string expected)
+    {
+        ConfigReview review = Review(Route("a", ["prefix /"], host), Route("b", ["prefix /b/*"]));
+
+        AssertWarning(expected, "Rules[0]", [.. review.AfterChange("api-gateway", "gw")]);
+    }
+
+    [Theory]
     [InlineData("allow 'PathPrefix':'/'", "deny 'PathPrefix':'/admin'", Unguarded + "Permissions[0] of web has precedence")]
     [InlineData("allow 'Methods':['GET']", "deny 'PathPrefix':'/admin'", "takes GET /admin")]
     [InlineData("allow 'PathPrefix':'/api'", "deny 'PathPrefix':'/apix'", Unguarded)]
@@ -171,7 +181,7 @@ public sealed class RuleWarningTests
         var entries = new RecordingEntries(new ConfigEntrySet([Entry(Gateway), Entry(Provider), .. routes]));
 
         Assert.Empty(routes.SelectMany(new ConfigReview(entries).About));
-        Assert.Equal(["gw", "sso"], entries.Found);
+        Assert.Equal(["mesh", "gw", "sso"], entries.Found);
     }
 
     [Theory]

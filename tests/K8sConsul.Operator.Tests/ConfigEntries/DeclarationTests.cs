@@ -74,6 +74,17 @@ public sealed class DeclarationTests
     }
 
     [Fact]
+    public void The_Mesh_resource_decides_which_paths_a_request_can_have()
+    {
+        const string Source = "{'name': 'web', 'permissions': [{'action': 'deny', 'http': {'pathPrefix': '/a//b'}}]}";
+        Declaration api = Declare("ServiceIntentions", "consul/api", "{'destination': {'name': 'api'}, 'sources': [" + Source + "]}");
+        Declaration mesh = Declare("Mesh", "consul/mesh", "{'http': {'incoming': {'requestNormalization': {'mergeSlashes': true}}}}");
+
+        Assert.Empty(ResourceWarnings.Of(api));
+        Assert.Contains("as \"/a/b\"", ResourceWarnings.Of(api, mesh), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_gateway_with_a_mismatch_still_owns_its_entry()
     {
         ConsulCluster cluster = Cluster("main");

@@ -24,6 +24,9 @@ public static class ConfigEntriesExtensions
 
     public static MeshEntry? Mesh(this IConfigEntries entries) => entries.Find(ConfigEntryKinds.Mesh, MeshEntry.EntryName) as MeshEntry;
 
+    /// <returns>Null for the defaults.</returns>
+    public static RequestNormalization? Normalization(this IConfigEntries entries) => entries.Mesh()?.Http?.Incoming?.RequestNormalization;
+
     /// <summary>From service-defaults, else from proxy-defaults, else tcp.</summary>
     public static string ProtocolOf(this IConfigEntries entries, string service) =>
         entries.ServiceDefaults(service) is { Protocol.Length: > 0 } defaults

@@ -8,19 +8,20 @@ namespace K8sConsul.Mesh.Reviews;
 /// <summary>The warnings about the config entries of one state. An instance serves one request.</summary>
 public sealed class ConfigReview(IConfigEntries entries)
 {
-    /// <summary>By the entry of a gateway: its last review, which holds for as long as it has the same routes.</summary>
+    /// <summary>By the entry of a gateway: its last review, which holds for as long as it has the same routes and normalization.</summary>
     private static readonly ConditionalWeakTable<OpaqueEntry, Reviewed> _reviewed = [];
 
     /// <summary>The place of each of a route's <see cref="RouteEntry.Rules"/>.</summary>
     private static readonly ConditionalWeakTable<RouteEntry, RulePlace[]> _places = [];
 
+    private readonly RequestNormalization? _normalization = entries.Normalization();
     private readonly Dictionary<string, ApiGatewayEntries?> _gateways = new(StringComparer.Ordinal);
     private readonly Dictionary<ApiGatewayEntries, Reviewed> _reviews = [];
     private readonly Dictionary<string, bool> _providers = new(StringComparer.Ordinal);
 
     /// <summary>All warnings about an entry, also those for which a route has a condition of its own.</summary>
     public IEnumerable<RuleWarning> About(ConfigEntry entry) =>
-        AsRoute(entry) is { } route ? OfReferences(route).Concat(OfRules(route)) : Of(entry);
+        AsRoute(entry) is { } route ? OfReferences(route).Concat(OfRules(route)) : Of(entry, _normalization);
 
     /// <summary>The warnings about an entry that has just been written or deleted, and those that it causes in other entries.</summary>
     public IEnumerable<RuleWarning> AfterChange(string kind, string name)
@@ -28,7 +29,7 @@ public sealed class ConfigReview(IConfigEntries entries)
         ConfigEntry? entry = entries.Find(kind, name);
         IEnumerable<RuleWarning> others = kind switch
         {
-            ConfigEntryKinds.ApiGateway => RouteEntry.Of(name, entries).SelectMany(OfReferences),
+            ConfigEntryKinds.ApiGateway => RouteEntry.Of(name, entries).SelectMany(OfReferences).Concat(OfGateway(name)),
             ConfigEntryKinds.JwtProvider when entry is null =>
                 entries.OfKind(ConfigEntryKinds.HttpRoute).Select(AsRoute).OfType<RouteEntry>().SelectMany(OfProviders),
             _ when AsRoute(entry) is { } route => GatewaysOf(route).SelectMany(static it => it.ByOwner).SelectMany(static same => same),
@@ -42,7 +43,10 @@ public sealed class ConfigReview(IConfigEntries entries)
     {
         RulePlace place = PlaceOf(route.Entry);
         IEnumerable<RuleWarning> unbound = route.Parents.Count == 0 ? [new(place, "is not bound", "it has no Parents")] : [];
-        return unbound.Concat(Of(route.Entry)).Concat(GatewaysOf(route).SelectMany(gateway => gateway.ByOwner[place.Owner])).Distinct();
+        return unbound
+            .Concat(Of(route.Entry, _normalization))
+            .Concat(GatewaysOf(route).SelectMany(gateway => gateway.ByOwner[place.Owner]))
+            .DistinctBy(static warning => warning.Text, StringComparer.Ordinal);
     }
 
     /// <summary>All routes share one instance, so the gateway is decoded and validated once, and its routes are listed once.</summary>
@@ -80,9 +84,11 @@ public sealed class ConfigReview(IConfigEntries entries)
            select copy,
     ];
 
-    private static Reviewed Review(ApiGatewayEntries gateway)
+    private static Reviewed Review(ApiGatewayEntries gateway, RequestNormalization? normalization)
     {
-        if (_reviewed.TryGetValue(gateway.Entry, out Reviewed? known) && known.Routes.SequenceEqual(gateway.Routes))
+        if (_reviewed.TryGetValue(gateway.Entry, out Reviewed? known)
+            && known.Normalization == normalization
+            && known.Routes.SequenceEqual(gateway.Routes))
         {
             return known;
         }
@@ -96,11 +102,15 @@ public sealed class ConfigReview(IConfigEntries entries)
             }
         }
 
-        RuleWarning[] warnings = GatewayReview.Of(gateway.ToModel(warnings: []), places);
-        var reviewed = new Reviewed(gateway.Routes, warnings.ToLookup(static warning => warning.Place.Owner, StringComparer.Ordinal));
+        RuleWarning[] warnings = GatewayReview.Of(gateway.ToModel(warnings: []), places, normalization, PlaceOf(gateway.Entry).Owner);
+        ILookup<string, RuleWarning> byOwner = warnings.ToLookup(static warning => warning.Place.Owner, StringComparer.Ordinal);
+        var reviewed = new Reviewed(gateway.Routes, normalization, byOwner);
         _reviewed.AddOrUpdate(gateway.Entry, reviewed);
         return reviewed;
     }
+
+    private IEnumerable<RuleWarning> OfGateway(string name) =>
+        FindGateway(name) is { } gateway ? ReviewOnce(gateway).ByOwner.SelectMany(static same => same) : [];
 
     private IEnumerable<RuleWarning> OfReferences(RouteEntry route)
     {
@@ -137,12 +147,13 @@ public sealed class ConfigReview(IConfigEntries entries)
     {
         if (!_reviews.TryGetValue(gateway, out Reviewed? reviewed))
         {
-            reviewed = Review(gateway);
+            reviewed = Review(gateway, _normalization);
             _reviews.Add(gateway, reviewed);
         }
 
         return reviewed;
     }
 
-    private sealed record Reviewed(IReadOnlyList<RouteEntry> Routes, ILookup<string, RuleWarning> ByOwner);
+    private sealed record Reviewed(
+        IReadOnlyList<RouteEntry> Routes, RequestNormalization? Normalization, ILookup<string, RuleWarning> ByOwner);
 }

@@ -3,11 +3,11 @@ using K8sConsul.Mesh.ApiEntries;
 
 namespace K8sConsul.Mesh.Reviews;
 
-/// <summary>The warnings that follow from one config entry alone.</summary>
+/// <summary>The warnings that follow from one config entry, and from how the mesh normalizes paths.</summary>
 public static class EntryReview
 {
     /// <summary>Entries are immutable, and a review may compile regular expressions.</summary>
-    private static readonly ConditionalWeakTable<ConfigEntry, RuleWarning[]> _known = [];
+    private static readonly ConditionalWeakTable<ConfigEntry, Reviewed> _known = [];
 
     /// <summary>The kinds that can have warnings.</summary>
     public static IReadOnlyList<string> Kinds { get; } =
@@ -16,18 +16,28 @@ public static class EntryReview
         ConfigEntryKinds.ServiceDefaults,
     ];
 
-    public static IReadOnlyList<RuleWarning> Of(ConfigEntry entry) => _known.GetValue(entry, static unknown => [.. Find(unknown)]);
+    /// <param name="normalization">From the mesh entry; null for the defaults.</param>
+    public static IReadOnlyList<RuleWarning> Of(ConfigEntry entry, RequestNormalization? normalization = null)
+    {
+        if (!_known.TryGetValue(entry, out Reviewed? known) || known.Normalization != normalization)
+        {
+            known = new Reviewed(normalization, [.. Find(entry, new RuleReview(normalization))]);
+            _known.AddOrUpdate(entry, known);
+        }
+
+        return known.Warnings;
+    }
 
     internal static string OwnerOf(string kind, string name) => $"{kind}/{name}";
 
     internal static RulePlace PlaceOf(ConfigEntry entry, string rule = "") => new(OwnerOf(entry.Kind, entry.Name), rule);
 
-    private static IEnumerable<RuleWarning> Find(ConfigEntry entry) => entry switch
+    private static IEnumerable<RuleWarning> Find(ConfigEntry entry, RuleReview review) => entry switch
     {
-        ServiceIntentionsEntry intentions => OfIntentions(intentions),
-        ServiceRouterEntry router => OfOrder(router, "Routes", router.Routes.Select(static route => route.Match?.Http)),
+        ServiceIntentionsEntry intentions => OfIntentions(intentions, review),
+        ServiceRouterEntry router => OfOrder(router, "Routes", router.Routes.Select(static route => route.Match?.Http), review),
         ServiceDefaultsEntry { RateLimits.InstanceLevel.Routes: var routes } =>
-            OfOrder(entry, "RateLimits.InstanceLevel.Routes", routes.Select(static route => route.ToMatch())),
+            OfOrder(entry, "RateLimits.InstanceLevel.Routes", routes.Select(static route => route.ToMatch()), review),
         OpaqueEntry { Kind: ConfigEntryKinds.HttpRoute } route =>
             from rule in route.ReadLeniently<HttpRouteSpec>().Rules.Index()
             where rule.Item.Filters.Jwt is { Providers.Count: 0 }
@@ -37,19 +47,20 @@ public static class EntryReview
 
     private static RuleWarning EmptyJwt(RulePlace place) => new(place, "has a JWT block that requires no token", "it has no Providers");
 
-    private static RuleWarning[] OfOrder(ConfigEntry entry, string field, IEnumerable<HttpMatch?> matches)
+    private static RuleWarning[] OfOrder(ConfigEntry entry, string field, IEnumerable<HttpMatch?> matches, RuleReview review)
     {
-        var review = new RuleReview();
         review.Add([.. matches.Select(RuleOf)]);
         return review.Warnings;
 
         SampledRule RuleOf(HttpMatch? match, int index) =>
-            new(PlaceOf(entry, $"{field}[{index}]"), match ?? new HttpMatch(), RuleGuards.None, review.Budget);
+            new(PlaceOf(entry, $"{field}[{index}]"), match ?? new HttpMatch(), RuleGuards.None, review.Budget)
+            {
+                MatchesReadings = entry is ServiceDefaultsEntry,
+            };
     }
 
-    private static List<RuleWarning> OfIntentions(ServiceIntentionsEntry entry)
+    private static List<RuleWarning> OfIntentions(ServiceIntentionsEntry entry, RuleReview review)
     {
-        var review = new RuleReview();
         List<RuleWarning> warnings = entry.Jwt is { Providers.Count: 0 } ? [EmptyJwt(PlaceOf(entry))] : [];
         foreach (IntentionSource source in entry.Sources.Where(static source => source.Permissions.Count > 0))
         {
@@ -59,7 +70,8 @@ public static class EntryReview
             {
                 RulePlace place = PlaceOf(entry, $"Permissions[{index}] of {caller}");
                 var guards = new RuleGuards { Denies = permission.Action != Intention.Allow, Jwt = permission.Jwt?.ToFilter() };
-                rules.Add(new SampledRule(place, permission.Http ?? new HttpMatch(), guards, review.Budget));
+                HttpMatch match = permission.Http ?? new HttpMatch();
+                rules.Add(new SampledRule(place, match, guards, review.Budget) { MatchesReadings = guards.Denies });
                 if (permission is { Action: Intention.Allow, Jwt.Providers.Count: 0 })
                 {
                     warnings.Add(EmptyJwt(place));
@@ -72,4 +84,6 @@ public static class EntryReview
         warnings.AddRange(review.Warnings);
         return warnings;
     }
+
+    private sealed record Reviewed(RequestNormalization? Normalization, RuleWarning[] Warnings);
 }

@@ -3,19 +3,30 @@ namespace K8sConsul.Mesh.Reviews;
 /// <summary>Reviews the HTTP rules of an API gateway in the order in which it tries them, on machines and on Kubernetes.</summary>
 public sealed class GatewayReview
 {
-    private readonly RuleReview _review = new();
+    private readonly RuleReview _review;
+    private readonly RequestNormalization? _normalization;
+    private readonly string _owner;
     private readonly IReadOnlyDictionary<HttpMatch, RulePlace> _places;
     private readonly Dictionary<HttpMatch, SampledRule> _rules = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Hosts with the same routes may share their list.</summary>
     private readonly Dictionary<IReadOnlyList<GatewayRule>, RuleOrder> _orders = new(ReferenceEqualityComparer.Instance);
 
-    private GatewayReview(IReadOnlyDictionary<HttpMatch, RulePlace> places) => _places = places;
+    private GatewayReview(IReadOnlyDictionary<HttpMatch, RulePlace> places, RequestNormalization? normalization, string owner)
+    {
+        _review = new RuleReview(normalization);
+        _places = places;
+        _normalization = normalization;
+        _owner = owner;
+    }
 
     /// <param name="places">By the very instance of each rule's match.</param>
-    public static RuleWarning[] Of(GatewayModel model, IReadOnlyDictionary<HttpMatch, RulePlace> places)
+    /// <param name="normalization">From the mesh entry; null for the defaults.</param>
+    /// <param name="owner">The <see cref="RuleWarning.Cause"/> of the warnings that the gateway's listeners cause.</param>
+    public static RuleWarning[] Of(
+        GatewayModel model, IReadOnlyDictionary<HttpMatch, RulePlace> places, RequestNormalization? normalization = null, string owner = "")
     {
-        var gateway = new GatewayReview(places);
+        var gateway = new GatewayReview(places, normalization, owner);
         IEnumerable<GatewayListener> http = model.Listeners.Where(static listener => listener.Protocol == GatewayListener.Http);
         foreach (IGrouping<int, GatewayListener> port in http.GroupBy(static listener => listener.Port))
         {
@@ -29,8 +40,8 @@ public sealed class GatewayReview
         return gateway._review.Warnings;
     }
 
-    private static string Normalize(string path) =>
-        RequestTarget.Normalize(path, options: null) is { Action: not TargetAction.Reject } normalized ? normalized.Value : path;
+    private string Normalize(string path) =>
+        RequestTarget.Normalize(path, _normalization) is { Action: not TargetAction.Reject } normalized ? normalized.Value : path;
 
     /// <param name="onPort">All listeners of its port, by host name.</param>
     private void Add(GatewayListener listener, ILookup<string, GatewayListener> onPort)
@@ -41,7 +52,8 @@ public sealed class GatewayReview
             string[] names = [.. GatewayHostnames.Covering(host.Hostname)];
             if (names.SelectMany(name => onPort[name]).FirstOrDefault() is { } chosen && chosen.Hostname != listener.Hostname)
             {
-                _review.AddUnreachable([.. host.Rules.Select(RuleOf)], $"a listener with a narrower host name takes {host.Hostname}");
+                string reason = $"a listener with a narrower host name takes {host.Hostname}";
+                _review.AddUnreachable([.. host.Rules.Select(RuleOf)], reason, _owner);
                 continue;
             }
 

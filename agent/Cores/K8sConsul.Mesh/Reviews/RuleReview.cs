@@ -1,7 +1,8 @@
 namespace K8sConsul.Mesh.Reviews;
 
 /// <summary>Collects the warnings about the rules of one config entry or one gateway. A rule can be in several orders.</summary>
-internal sealed class RuleReview
+/// <param name="normalization">From the mesh entry; null for the defaults.</param>
+internal sealed class RuleReview(RequestNormalization? normalization)
 {
     private const string Unguarded = "does not guard all its requests";
 
@@ -21,10 +22,7 @@ internal sealed class RuleReview
         var order = new RuleOrder(rules, Budget);
         foreach ((int position, SampledRule rule) in rules.Index())
         {
-            if (PathMistakes.Find(rule.Match) is { } mistake)
-            {
-                _warnings.Add(new RuleWarning(rule.Place, "does not match what it seems to", mistake));
-            }
+            CheckPath(rule);
 
             int refusals = Budget.Refusals;
             (SampledRule Taker, string Request)? replacement = order.FindReplacement(position);
@@ -61,11 +59,12 @@ internal sealed class RuleReview
     }
 
     /// <summary>Adds rules in a place that no request reaches.</summary>
-    public void AddUnreachable(SampledRule[] rules, string reason)
+    /// <param name="cause">As in <see cref="RuleWarning.Cause"/>.</param>
+    public void AddUnreachable(SampledRule[] rules, string reason, string cause)
     {
         foreach (SampledRule rule in rules)
         {
-            _idle.TryAdd(rule, new RuleWarning(rule.Place, IdleProblem(rule), reason));
+            _idle.TryAdd(rule, new RuleWarning(rule.Place, IdleProblem(rule), reason) { Cause = cause });
         }
     }
 
@@ -78,6 +77,16 @@ internal sealed class RuleReview
         bool isOwn = taker.Place.Owner == rule.Place.Owner;
         string reason = $"{(isOwn ? name : $"{name} of {taker.Place.Owner}")} has precedence, and takes {request}";
         return new RuleWarning(rule.Place, problem, reason) { Cause = isOwn ? string.Empty : taker.Place.Owner };
+    }
+
+    private void CheckPath(SampledRule rule)
+    {
+        int refusals = Budget.Refusals;
+        string? mistake = PathMistakes.Find(rule.Match) ?? PathSpelling.FindMistake(rule, normalization);
+        if (IsChecked(rule, refusals) && mistake is not null)
+        {
+            _warnings.Add(new RuleWarning(rule.Place, "does not match what it seems to", mistake));
+        }
     }
 
     private void CheckGuard(SampledRule rule, RuleOrder order, int count)

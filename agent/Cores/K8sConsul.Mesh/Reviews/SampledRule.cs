@@ -16,6 +16,9 @@ internal sealed class SampledRule(RulePlace place, HttpMatch match, RuleGuards g
     /// <summary>As at an API gateway: the prefix <c>/a</c> does not match <c>/ab</c>. It then has no final slash.</summary>
     public bool MatchesWholeSegments { get; init; }
 
+    /// <summary>As a deny and a service's rate limit: it also takes a request by one of its <see cref="PathReadings"/>.</summary>
+    public bool MatchesReadings { get; init; }
+
     /// <summary>The text with which all its paths begin, apart from case.</summary>
     public string Beginning => field ??= RequestTarget.EscapeText(match.PathExact.Or(match.PathPrefix).Or(BeginningOf(match.PathRegex)));
 
