@@ -33,7 +33,6 @@ internal sealed class JwtVerifier
         JwtProvider provider, Func<string, string, byte[]> readFile, TimeProvider time, ILogger logger, JwtVerifier? earlier = null)
     {
         Provider = provider;
-        Locations = new TokenLocations(provider.Spec.Locations);
         _time = time;
         if ((provider.Spec.CacheConfig?.Size ?? DefaultCacheSize) is > 0 and int size)
         {
@@ -41,6 +40,7 @@ internal sealed class JwtVerifier
             _recent = new RecentTokens(size);
         }
 
+        Locations = new TokenLocations(provider.Spec.Locations, _recent);
         var reader = new KeySetReader(provider.Spec.JsonWebKeySet!, readFile, time);
         _keys = new(() => FetchAsync(reader), reader.Schedule(), time, failure =>
         {

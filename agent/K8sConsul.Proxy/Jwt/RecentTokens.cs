@@ -1,3 +1,4 @@
+using System.Text;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Jwt;
 
@@ -28,6 +29,15 @@ internal sealed class RecentTokens(int capacity)
         }
     }
 
+    /// <summary>Finds the text of a token, which spares a request its own copy. It does not say that the token is still valid.</summary>
+    public string? FindText(ReadOnlySpan<byte> token)
+    {
+        lock (_lock)
+        {
+            return _entries.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(token, out string? text, out _) ? text : null;
+        }
+    }
+
     public void Add(string token, SigningKeys keys, Entry entry)
     {
         lock (_lock)
@@ -50,13 +60,24 @@ internal sealed class RecentTokens(int capacity)
     internal sealed record Entry(GoJsonValue Claims, DateTimeOffset AcceptedAt, long Expiry);
 
     /// <summary>Hashes only the end of a token, which is a part of its signature, and compares the whole.</summary>
-    private sealed class SignatureComparer : IEqualityComparer<string>
+    private sealed class SignatureComparer : IEqualityComparer<string>, IAlternateEqualityComparer<ReadOnlySpan<byte>, string>
     {
         private const int HashedLength = 32;
 
         public bool Equals(string? x, string? y) => string.Equals(x, y, StringComparison.Ordinal);
 
+        public bool Equals(ReadOnlySpan<byte> alternate, string other) => Ascii.Equals(alternate, other);
+
         public int GetHashCode(string obj) =>
             string.GetHashCode(obj.AsSpan(Math.Max(0, obj.Length - HashedLength)), StringComparison.Ordinal);
+
+        public int GetHashCode(ReadOnlySpan<byte> alternate)
+        {
+            Span<char> end = stackalloc char[HashedLength];
+            int length = Encoding.Latin1.GetChars(alternate[Math.Max(0, alternate.Length - HashedLength)..], end);
+            return string.GetHashCode(end[..length], StringComparison.Ordinal);
+        }
+
+        public string Create(ReadOnlySpan<byte> alternate) => Encoding.Latin1.GetString(alternate);
     }
 }

@@ -13,9 +13,11 @@ internal sealed class TokenLocations
     private readonly JwtHeaderLocation[] _headers;
     private readonly string[] _parameters;
     private readonly string[] _cookies;
+    private readonly RecentTokens? _recent;
 
-    public TokenLocations(IReadOnlyList<JwtLocation> configured)
+    public TokenLocations(IReadOnlyList<JwtLocation> configured, RecentTokens? recent = null)
     {
+        _recent = recent;
         IReadOnlyList<JwtLocation> locations = configured.Count > 0 ? configured : JwtProviderSpec.DefaultLocations;
         _headers = [.. locations.Select(static location => location.Header).OfType<JwtHeaderLocation>()];
         _parameters = [.. locations.Select(static location => location.QueryParam?.Name).OfType<string>()];
@@ -75,11 +77,11 @@ internal sealed class TokenLocations
         string.IsNullOrEmpty(token) || tokens.Length > TokensMax || Array.IndexOf(tokens, token) >= 0 ? tokens : [.. tokens, token];
 
     /// <summary>A token is long, so the usual header is not decoded for this.</summary>
-    private static bool HasToken(HeaderList headers, JwtHeaderLocation location) =>
+    private bool HasToken(HeaderList headers, JwtHeaderLocation location) =>
         HasPrefix(headers.First(location.Name), location.ValuePrefix) || TokenOf(headers, location) is not null;
 
     /// <summary>Repeated lines are read as one value with commas, which is no valid token.</summary>
-    private static string? TokenOf(HeaderList headers, JwtHeaderLocation location)
+    private string? TokenOf(HeaderList headers, JwtHeaderLocation location)
     {
         int first = headers.IndexOf(location.Name);
         if (first < 0)
@@ -90,7 +92,8 @@ internal sealed class TokenLocations
         ReadOnlySpan<byte> bytes = headers.Joined(location.Name, first);
         if (HasPrefix(bytes, location.ValuePrefix))
         {
-            return Decode(bytes[location.ValuePrefix.Length..]).Trim(' ');
+            ReadOnlySpan<byte> token = bytes[location.ValuePrefix.Length..].Trim((byte)' ');
+            return _recent?.FindText(token) ?? Decode(token).Trim(' ');
         }
 
         // The prefix may have a tab in place of a space, or characters outside ASCII.

@@ -259,6 +259,21 @@ public sealed class VerifierTests : IDisposable
     }
 
     [Fact]
+    public void A_recent_token_is_not_copied_and_a_similar_one_is_not_taken_for_it()
+    {
+        var recent = new RecentTokens(capacity: 10);
+        var locations = new TokenLocations([], recent);
+        string token = "a" + new string('x', 100);
+        recent.Add(token, keys: null!, new RecentTokens.Entry(Claims: null!, DateTimeOffset.UnixEpoch, Expiry: 0));
+
+        Assert.Same(token, Assert.Single(locations.Find(Bearer(token))));
+        foreach (string other in (string[])["b" + token[1..], token[1..], token + "x", "x"])
+        {
+            Assert.Equal(other, Assert.Single(locations.Find(Bearer(other))));
+        }
+    }
+
+    [Fact]
     public async Task Neither_forged_tokens_nor_other_changes_of_the_configuration_multiply_the_reads_of_keys()
     {
         _file = _issuer.KeySet;
