@@ -1,3 +1,5 @@
+using K8sConsul.Contracts.GoJson;
+
 namespace K8sConsul.Agent.Audit;
 
 /// <summary>Keeps partial lines out of a file of events, because a reader such as jq stops at the first one.</summary>
@@ -5,6 +7,9 @@ internal static class WholeLines
 {
     /// <summary>More than the longest event.</summary>
     private const int LineBytesMax = 1024 * 1024;
+
+    /// <summary>How each line of <see cref="AuditJson"/> begins.</summary>
+    private static ReadOnlySpan<byte> EventStart => "{\"created_at\":"u8;
 
     /// <summary>Appends all lines or none. A full disk takes a part of them before it fails.</summary>
     public static void Append(Stream file, ReadOnlySpan<byte> lines)
@@ -41,15 +46,35 @@ internal static class WholeLines
         file.Position = length - tail.Length;
         file.ReadExactly(tail);
         ReadOnlySpan<byte> partial = tail.AsSpan(Array.LastIndexOf(tail, (byte)'\n') + 1);
-
-        // After a power failure, a file system can show zeros in the place of the data.
-        if (partial is [(byte)'{' or 0, ..] && partial.Length < LineBytesMax)
+        if (partial.Length < LineBytesMax && IsPartialEvent(partial))
         {
             file.SetLength(length - partial.Length);
         }
         else
         {
             file.Write("\n"u8);
+        }
+    }
+
+    private static bool IsPartialEvent(ReadOnlySpan<byte> line)
+    {
+        // After a power failure, a file system can show zeros in the place of the data.
+        int zero = line.IndexOf((byte)0);
+        ReadOnlySpan<byte> written = zero < 0 ? line : line[..zero];
+        bool beginsAsEvent = written.StartsWith(EventStart) || EventStart.StartsWith(written);
+        return beginsAsEvent && (zero >= 0 || !IsJson(line));
+    }
+
+    private static bool IsJson(ReadOnlySpan<byte> line)
+    {
+        try
+        {
+            _ = GoJsonParser.ParseRequest(line);
+            return true;
+        }
+        catch (GoJsonException)
+        {
+            return false;
         }
     }
 }

@@ -72,6 +72,11 @@ public sealed class AuditFileTests : IDisposable
     [InlineData("{}\n{\"created", "{}\n")]
     [InlineData("{\"created", "")]
     [InlineData("{}\n\0\0", "{}\n")]
+    [InlineData("{}\n{\"created_at\":\"now\",\"payload\":{}", "{}\n")]
+    [InlineData("{}\n{\"cre\0\0", "{}\n")]
+    [InlineData("{\"created_at\":\"now\"}", "{\"created_at\":\"now\"}\n")]
+    [InlineData("{\"server\":true}", "{\"server\":true}\n")]
+    [InlineData("{other text", "{other text\n")]
     [InlineData("other text", "other text\n")]
     public void A_restart_appends_and_first_removes_a_partial_event(string found, string kept)
     {
@@ -82,6 +87,21 @@ public sealed class AuditFileTests : IDisposable
         Write("b\n");
 
         Assert.Equal(kept + "b\n", File.ReadAllText(Current));
+    }
+
+    [Fact]
+    public void Each_beginning_of_a_real_event_is_removed_and_the_whole_event_is_kept()
+    {
+        byte[] line = AuditJson.Gap(_time.GetUtcNow(), lostEvents: 1);
+        for (int length = 1; length <= line.Length; length++)
+        {
+            using var file = new MemoryStream();
+            file.Write(line.AsSpan(0, length));
+
+            WholeLines.Repair(file);
+
+            Assert.Equal(length >= line.Length - 1 ? line.Length : 0, file.Length);
+        }
     }
 
     [Fact]
