@@ -5,7 +5,8 @@ namespace K8sConsul.Agent.Audit;
 /// <summary>What a request acts on, for the routes that have it in the body, and for all that change keys.</summary>
 /// <remarks>
 /// Only the fields that are named here can reach the log. Their names are compared without regard to case, as the handlers do. A field
-/// that is given twice shows both values, so that the one that a handler takes cannot hide behind the other.
+/// that is given twice shows both values, so that the one that a handler takes cannot hide behind the other. Each key
+/// is a target of its own, so that a query finds it.
 /// </remarks>
 /// <param name="Omitted">The number of further targets.</param>
 internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitted)
@@ -56,7 +57,7 @@ internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitte
 
     private static Func<GoJsonValue, IEnumerable<AuditTarget>>? ReaderOf(string path) => path switch
     {
-        "/v1/txn" => static body => body.Items.SelectMany(OfOperation),
+        "/v1/txn" => OfTransaction,
         "/v1/catalog/register" => OfRegistration,
         "/v1/catalog/deregister" => OfDeregistration,
         "/v1/agent/service/register" => static body => [new(Register, "service", Text(body, "Name"), Text(body, "ID"))],
@@ -74,13 +75,33 @@ internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitte
         _ => null,
     };
 
-    private static IEnumerable<AuditTarget> OfOperation(GoJsonValue operation) =>
+    /// <summary>Each operation has its first target before any has a second, so that repeated fields cannot push a key out.</summary>
+    private static IEnumerable<AuditTarget> OfTransaction(GoJsonValue body)
+    {
+        AuditTarget[][] operations = [.. body.Items.Select(OfOperation)];
+        return operations.SelectMany(static targets => targets.Take(1)).Concat(operations.SelectMany(static targets => targets.Skip(1)));
+    }
+
+    private static AuditTarget[] OfOperation(GoJsonValue operation) =>
     [
-        .. Objects(operation, "KV").Select(static kv => AuditTarget.OfKey(Text(kv, "Verb"), Text(kv, "Key"))),
+        .. Objects(operation, "KV").Reverse().SelectMany(OfKeys),
         .. OfCatalogOperation(operation, "Node", static (verb, node, _) => new(verb, "node", Text(node, "Node"), Text(node, "ID"))),
         .. OfCatalogOperation(operation, "Service", OfService),
         .. OfCatalogOperation(operation, "Check", static (verb, check, _) => OfCheck(verb, check, Text(check, "Node"))),
     ];
+
+    /// <summary>The handler takes the last key. It reads null as the empty key, which is a prefix of all keys.</summary>
+    private static IEnumerable<AuditTarget> OfKeys(GoJsonValue operation)
+    {
+        // The bounded verb is shared, so that the work does not grow with the product of verbs and keys.
+        var shared = AuditTarget.OfKey(Text(operation, "Verb"), string.Empty);
+        return Fields(operation, "Key")
+            .Select(static key => key.Kind == GoJsonKind.String ? key.Text : string.Empty)
+            .Reverse()
+            .Distinct(StringComparer.Ordinal)
+            .DefaultIfEmpty(string.Empty)
+            .Select(key => new AuditTarget(shared.Verb, shared.Kind, key));
+    }
 
     /// <summary>Such an operation has its record in a field of the same name as its own.</summary>
     /// <param name="describe">Takes the verb, the record, and the node that the operation names.</param>

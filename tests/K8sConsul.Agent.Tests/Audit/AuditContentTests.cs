@@ -11,7 +11,9 @@ public sealed class AuditContentTests
 
     [Theory]
     [InlineData("txn", """[{"KV":{"Verb":"set","Key":"a","Value":"s3cret"}},{"kv":{"verb":"get","KEY":"b"}}]""", "set key a|get key b")]
-    [InlineData("txn", """[{"KV":{"Verb":"get","verb":"delete","Key":"decoy","key":"a"}}]""", "delete, get key a, decoy")]
+    [InlineData("txn", """[{"KV":{"Verb":"get","verb":"delete","Key":"decoy","key":"a"}}]""", "delete, get key a|delete, get key decoy")]
+    [InlineData("txn", """[{"KV":{"Verb":"delete-tree","Key":"decoy","key":null}}]""", "delete-tree prefix|delete-tree prefix decoy")]
+    [InlineData("txn", """[{"KV":{"Key":"x"},"kv":{"Key":"y","key":"a"}},{"KV":{"Key":"b"}}]""", "key a|key b|key y|key x")]
     [InlineData("txn", """[{"\u212AV":{"Verb":"set","\u212Aey":"a"}}] trailing""", "set key a")]
     [InlineData("txn", """[{"Node":{"Verb":"set","Node":{"Node":"n","Meta":{"a":"s3cret"}}}}]""", "set node n")]
     [InlineData("txn", """[{"Service":{"Verb":"cas","Node":"n","Service":{"ID":"w1","Service":"web"}}}]""", "cas service web w1 n")]
