@@ -86,7 +86,7 @@ internal sealed class Instance : Backend
     public Task<(Link, Greeting)> ConnectTcpAsync(CancellationToken cancellationToken) =>
         Tunnels?.ConnectAsync(cancellationToken) ?? DialAsync(Offer.Opaque, cancellationToken);
 
-    /// <summary>Closes the connections once their requests and streams have ended.</summary>
+    /// <summary>Closes the connections once their requests and streams have ended. A retry may still use the instance afterwards.</summary>
     public void Retire()
     {
         _isRetired = true;
@@ -98,7 +98,7 @@ internal sealed class Instance : Backend
         GatewayPools?.Retire();
     }
 
-    /// <summary>A connection that was made with other CAs or another certificate gets no further request.</summary>
+    /// <summary>At a terminating gateway, a connection that was made before the TLS files changed gets no further request.</summary>
     private ConnectionPool CurrentPool()
     {
         while (true)

@@ -84,7 +84,8 @@ public sealed partial record KvPurgeCommand(string Key, bool IsPrefix, KvStamp? 
 
 /// <summary>
 /// Tells the state what time it is. Keys whose deadline has passed are deleted, versions without a time get this one, and versions that are
-/// too old are dropped. It succeeds unless it has used all of its steps, in which case more may be due.
+/// too old or exceed <see cref="HistoryBytesMax"/> are dropped. It succeeds unless it has used all of its steps, in which case more may be
+/// due.
 /// </summary>
 /// <remarks>The command names no key. So a key that was renewed after the leader had looked is not deleted.</remarks>
 /// <param name="StepsMax">How many keys and versions it handles at most.</param>
@@ -92,7 +93,7 @@ public sealed partial record KvPurgeCommand(string Key, bool IsPrefix, KvStamp? 
 [Since(FormatVersion.Release23)]
 public sealed partial record KvSweepCommand(DateTimeOffset Time, int StepsMax) : ChangeCommand
 {
-    /// <summary>Does nothing but put the format version of history and expiry to use.</summary>
+    /// <summary>Changes no key or version. It marks the format version after a first use whose own command has failed in the log.</summary>
     public static KvSweepCommand Empty { get; } = new(DateTimeOffset.MinValue, StepsMax: 0);
 
     /// <summary>The limit for the versions of all rules together. It is in the command, because servers may differ in memory.</summary>
