@@ -71,9 +71,7 @@ public sealed class RouteDispatcher(
             }
 
             request.IsFromRemoteDatacenter = !IsOwn(request.Source.Datacenter);
-            using JobWork write = IsWrite(route, operation)
-                ? Commits.BeginRequest(isTimed: !route.StreamsBody && !request.MayTakeLong, cancellationToken)
-                : default;
+            using JobWork write = IsWrite(route, operation) ? Commits.BeginRequest(IsTimed(request, route), cancellationToken) : default;
             ApiResponse response;
             try
             {
@@ -157,6 +155,9 @@ public sealed class RouteDispatcher(
     /// <summary>Reports, which are internal, do not go through the log, so they say nothing about it.</summary>
     private static bool IsWrite(ApiRoute route, ApiOperation operation) =>
         operation.Method != "GET" && operation.Scope != ApiScope.Read && !route.IsInternal;
+
+    /// <summary>A write that arrives without a leader waits for an election, so its duration says nothing about the commit.</summary>
+    private bool IsTimed(ApiRequest request, ApiRoute route) => !route.StreamsBody && !request.MayTakeLong && !raft.View.Leader.IsNone;
 
     private bool IsOwn(string datacenter) => string.Equals(datacenter, options.Datacenter, StringComparison.Ordinal);
 
