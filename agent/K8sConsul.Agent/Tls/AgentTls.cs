@@ -136,19 +136,12 @@ public sealed class AgentTls : IRpcTls
     /// only encrypted otherwise.
     /// </summary>
     /// <param name="datacenter">The server's, which is part of the name in its certificate.</param>
-    public SslClientAuthenticationOptions RpcClient(string datacenter)
+    public SslClientAuthenticationOptions RpcClient(string datacenter) => RpcClientOf(_now, datacenter);
+
+    public SslClientAuthenticationOptions? VerifyingRpcClient(string datacenter)
     {
         Loaded now = _now;
-        SslClientAuthenticationOptions options = now.Rpc.ForClient(_issued);
-        options.TargetHost = $"server.{datacenter}.{now.Config.Domain}";
-        bool verify = now.Config.VerifyServerHostname || now.Config.InternalRpc.VerifyOutgoing;
-        SslPolicyErrors ignored = now.Config.VerifyServerHostname ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateNameMismatch;
-
-        // ca_file may contain the root of the mesh, whose services and client agents are no servers.
-        options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) => certificate is X509Certificate2 shown
-            && (!verify || (now.Rpc.Judge(chain, errors) & ~ignored) == SslPolicyErrors.None)
-            && !CaCertificates.IdentitiesOf(shown).Any(static id => id.Kind is SpiffeKind.Service or SpiffeKind.Agent);
-        return options;
+        return now.Config.InternalRpc.VerifyOutgoing ? RpcClientOf(now, datacenter) : null;
     }
 
     /// <summary>
@@ -170,6 +163,20 @@ public sealed class AgentTls : IRpcTls
             options.CertificateChainPolicy = TrustedAuthorities.SystemRoots.Policy();
         }
 
+        return options;
+    }
+
+    private SslClientAuthenticationOptions RpcClientOf(Loaded now, string datacenter)
+    {
+        SslClientAuthenticationOptions options = now.Rpc.ForClient(_issued);
+        options.TargetHost = $"server.{datacenter}.{now.Config.Domain}";
+        bool verify = now.Config.VerifyServerHostname || now.Config.InternalRpc.VerifyOutgoing;
+        SslPolicyErrors ignored = now.Config.VerifyServerHostname ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateNameMismatch;
+
+        // ca_file may contain the root of the mesh, whose services and client agents are no servers.
+        options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) => certificate is X509Certificate2 shown
+            && (!verify || (now.Rpc.Judge(chain, errors) & ~ignored) == SslPolicyErrors.None)
+            && !CaCertificates.IdentitiesOf(shown).Any(static id => id.Kind is SpiffeKind.Service or SpiffeKind.Agent);
         return options;
     }
 

@@ -56,6 +56,8 @@ internal sealed partial class CertificateSigner(
 
     public SslClientAuthenticationOptions RpcClient(string datacenter) => tls.RpcClient(datacenter);
 
+    public SslClientAuthenticationOptions? VerifyingRpcClient(string datacenter) => tls.VerifyingRpcClient(datacenter);
+
     public SslServerAuthenticationOptions RpcServer()
     {
         SslServerAuthenticationOptions options = tls.RpcServer();

@@ -22,4 +22,8 @@ public interface IRpcTls
     /// <summary>For one connection that we make.</summary>
     /// <param name="datacenter">The server's, which is part of the name in its certificate.</param>
     SslClientAuthenticationOptions RpcClient(string datacenter);
+
+    /// <summary>Reads <see cref="VerifiesRpcServers"/> and <see cref="RpcClient"/> at once, so that no reload comes between them.</summary>
+    /// <returns>Null if servers are not verified.</returns>
+    SslClientAuthenticationOptions? VerifyingRpcClient(string datacenter);
 }

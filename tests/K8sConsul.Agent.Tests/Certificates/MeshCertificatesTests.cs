@@ -98,6 +98,8 @@ public sealed class MeshCertificatesTests(RpcAdvisoryTests.TlsServer server) : I
 
         public SslServerAuthenticationOptions RpcServer() => tls.RpcServer();
 
+        public SslClientAuthenticationOptions? VerifyingRpcClient(string datacenter) => VerifiesRpcServers ? RpcClient(datacenter) : null;
+
         public SslClientAuthenticationOptions RpcClient(string datacenter)
         {
             SslClientAuthenticationOptions options = tls.RpcClient(datacenter);

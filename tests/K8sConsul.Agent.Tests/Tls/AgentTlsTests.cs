@@ -128,6 +128,11 @@ public sealed class AgentTlsTests : IDisposable
         var verifying = new AgentTls(config with { InternalRpc = config.InternalRpc with { CaFile = stranger.PathOf("ca.pem"), VerifyOutgoing = true } });
         await ShakeHandsAsync(trusting.RpcServer(), trusting.RpcClient("dc1"));
         await Assert.ThrowsAsync<AuthenticationException>(() => ShakeHandsAsync(trusting.RpcServer(), verifying.RpcClient("dc1")));
+
+        Assert.Null(trusting.VerifyingRpcClient("dc1"));
+        SslClientAuthenticationOptions? options = verifying.VerifyingRpcClient("dc1");
+        Assert.NotNull(options);
+        await Assert.ThrowsAsync<AuthenticationException>(() => ShakeHandsAsync(trusting.RpcServer(), options));
     }
 
     /// <summary>Vault gives its users the authority that issued their certificate, and not the root above it.</summary>

@@ -114,6 +114,8 @@ public sealed class TlsOrPlainTests : IDisposable
             RemoteCertificateValidationCallback = (_, shown, _, _) => !VerifiesRpcClients || shown?.GetCertHashString() == Certificate!.GetCertHashString(),
         };
 
+        public SslClientAuthenticationOptions? VerifyingRpcClient(string datacenter) => VerifiesRpcServers ? RpcClient(datacenter) : null;
+
         public SslClientAuthenticationOptions RpcClient(string datacenter) => new()
         {
             TargetHost = $"server.{datacenter}.consul",
