@@ -43,9 +43,7 @@ internal sealed partial class ConnectionAdmission(RpcHostOptions options, TimePr
             return next(context);
         }
 
-        context.Response.ContentType = "application/grpc";
-        context.Response.Headers.GrpcStatus = StatusCode.Unavailable.ToString("D");
-        context.Response.Headers.GrpcMessage = Uri.EscapeDataString(refusal.Cause);
+        TrailersOnlyResponse.Write(context.Response, StatusCode.Unavailable, refusal.Cause);
         return Task.CompletedTask;
     }
 

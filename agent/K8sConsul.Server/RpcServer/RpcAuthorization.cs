@@ -49,9 +49,7 @@ internal sealed partial class RpcAuthorization(RpcHostOptions options, ILogger<R
         }
 
         LogRefused(method, context.Connection.RemoteIpAddress, reason);
-        context.Response.ContentType = "application/grpc";
-        context.Response.Headers.GrpcStatus = StatusCode.PermissionDenied.ToString("D");
-        context.Response.Headers.GrpcMessage = Uri.EscapeDataString(reason);
+        TrailersOnlyResponse.Write(context.Response, StatusCode.PermissionDenied, reason);
         return Task.CompletedTask;
     }
 
