@@ -38,12 +38,6 @@ public sealed class DueTime
     /// <summary>How long a loop with a timer of its own may sleep before it reads <see cref="HasPassed"/> again.</summary>
     public TimeSpan NextCheck => TimerDelay.RoundUp(TimeSpan.FromTicks(Math.Min(Left.Ticks, CheckInterval.Ticks)));
 
-    public static DueTime At(DateTimeOffset due, TimeProvider time)
-    {
-        DateTimeOffset now = time.GetUtcNow();
-        return new DueTime(time.GetTimestamp(), now, due - now, time);
-    }
-
     public static DueTime After(TimeSpan delay, TimeProvider time) => new(time.GetTimestamp(), time.GetUtcNow(), delay, time);
 
     /// <summary>For a lifetime that counts from a request, but is known only from its response.</summary>

@@ -15,8 +15,7 @@ public sealed class DueTimeTests
     [InlineData(-600, 60, true)]
     public void It_is_due_when_either_clock_says_so(int wallClockMinutes, int runningMinutes, bool isDue)
     {
-        DueTime[] forms =
-            [DueTime.At(_time.GetUtcNow() + _hour, _time), DueTime.After(_hour, _time), DueTime.After(default, _time).Plus(_hour)];
+        DueTime[] forms = [DueTime.After(_hour, _time), DueTime.After(default, _time).Plus(_hour)];
 
         _time.Suspend(TimeSpan.FromMinutes(wallClockMinutes));
         _time.Advance(TimeSpan.FromMinutes(runningMinutes));
