@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Proxies;
+using K8sConsul.Agent.Tests.Caching;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Server.Tests.Support;
@@ -25,7 +26,7 @@ public sealed class ProxyWatchMemoryTests : IDisposable
     {
         _memory = new MemoryBudget(new FakeHeap(16 * 1024 * 1024), _time);
         RuntimeConfig config = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { DevMode = true }).Config!;
-        _read = new ProxyHealthEndpoint(() => config, new SilentCluster(), _memory, new ManualTime()).Routes().Single().Find("GET")!;
+        _read = new ProxyHealthEndpoint(() => config, new ScriptedCluster(), _memory, new ManualTime()).Routes().Single().Find("GET")!;
     }
 
     public void Dispose() => _stop.Dispose();
@@ -60,11 +61,5 @@ public sealed class ProxyWatchMemoryTests : IDisposable
             Source = new ApiSource("n1", "dc1", "127.0.0.1"),
         };
         return _read.RunAsync(request, _stop.Token).AsTask();
-    }
-
-    private sealed class SilentCluster : IClusterApi
-    {
-        public ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken) =>
-            new(new TaskCompletionSource<ApiResponse>().Task.WaitAsync(cancellationToken));
     }
 }
