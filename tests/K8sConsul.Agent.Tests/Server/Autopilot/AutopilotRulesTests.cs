@@ -7,7 +7,7 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Tests.Autopilot;
 
-/// <summary>spec/cluster.md, section 5, with 1.8's clean-up: from what the leader sees to what it does, without clock or network.</summary>
+/// <summary>What autopilot decides from the leader's view of the servers, including their clean-up, without clock or network.</summary>
 public sealed class AutopilotRulesTests
 {
     private const string KeepsThree =

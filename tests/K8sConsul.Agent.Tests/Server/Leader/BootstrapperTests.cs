@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Leader;
 
-/// <summary>spec/cluster.md, section 3: bootstrap_expect, with servers that ask each other over real connections.</summary>
+/// <summary>Forming a cluster with <c>bootstrap_expect</c>, with servers that ask each other over real connections.</summary>
 public sealed class BootstrapperTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Leader;
 
-/// <summary>spec/cluster.md, section 6: what begins with leadership, goes on with it and ends with it.</summary>
+/// <summary>The work that a server starts when it is elected, does while it leads, and stops when it steps down.</summary>
 public sealed class LeaderLoopTests
 {
     private static readonly Member _self = Members.Client("s1", "10.0.0.1");

@@ -9,7 +9,7 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Tests.Reading;
 
-/// <summary>spec/cluster.md, section 11.</summary>
+/// <summary>When a blocking query returns, what its response says about freshness, and which parameters are refused.</summary>
 public sealed class StateReaderTests
 {
     private readonly ManualTime _time = new();

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Sessions;
 
-/// <summary>spec/cluster.md, sections 8 and 14.</summary>
+/// <summary>When the leader destroys sessions with a TTL, also after a renewal, an election or a restore.</summary>
 public sealed class SessionTimersTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();

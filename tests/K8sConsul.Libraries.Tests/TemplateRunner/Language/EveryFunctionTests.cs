@@ -8,7 +8,7 @@ namespace K8sConsul.TemplateRunner.Tests.Language;
 /// <summary>Goal: every function that consul-template has is there and works through the whole engine, row by row of a table.</summary>
 public sealed class EveryFunctionTests : IDisposable
 {
-    /// <summary>The functions of spec/template.md, sections 4 and 5.</summary>
+    /// <summary>The names of the functions that a template must be able to call.</summary>
     private const string Documented = """
         datacenters file key keyExists keyOrDefault ls safeLs node nodes secret secrets pkiCert service services connect tree safeTree caRoots
         caLeaf partitions peerings exportedServices importedServices nomadServices nomadService nomadVar nomadVarList nomadVarListSafe

@@ -4,7 +4,7 @@ using K8sConsul.TemplateRunner.Language;
 
 namespace K8sConsul.TemplateRunner.Tests.Language;
 
-/// <summary>spec/template.md, section 4: what each function gives, what it waits for, and how it fails.</summary>
+/// <summary>What each template function returns, what it waits for, and how it fails.</summary>
 public sealed class GoTemplateEngineTests
 {
     [Theory]
