@@ -72,10 +72,11 @@ public sealed class ChaosTests(ITestOutputHelper output)
         Assert.Contains("broken: each copy of a prefix equals ?recurse", text, StringComparison.Ordinal);
     }
 
+    /// <summary>The leader stays, because each new one lets no key expire for ten seconds.</summary>
     [Fact]
     public async Task A_bug_that_is_planted_in_the_expiry_of_keys_is_found()
     {
-        (bool isKept, string text) = await RunAsync(new ChaosOptions { Only = ["pause"], Minutes = 0.5, LosesRenewals = true });
+        (bool isKept, string text) = await RunAsync(new ChaosOptions { Only = ["pause-client"], Minutes = 0.5, LosesRenewals = true });
 
         Assert.False(isKept, text);
         Assert.Contains("broken: no key expires early", text, StringComparison.Ordinal);
