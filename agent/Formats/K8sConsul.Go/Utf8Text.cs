@@ -29,17 +29,14 @@ public static class Utf8Text
     /// <summary>By UTF-8 bytes, which is by code points; .NET's ordinal order puts surrogates before U+E000.</summary>
     public static int Compare(string left, string right)
     {
-        int shared = Math.Min(left.Length, right.Length);
-        for (int i = 0; i < shared; i++)
+        int shared = left.AsSpan().CommonPrefixLength(right);
+        if (shared == left.Length || shared == right.Length)
         {
-            char a = left[i];
-            char b = right[i];
-            if (a != b)
-            {
-                return char.IsSurrogate(a) == char.IsSurrogate(b) ? a.CompareTo(b) : char.IsSurrogate(a) ? 1 : -1;
-            }
+            return left.Length.CompareTo(right.Length);
         }
 
-        return left.Length.CompareTo(right.Length);
+        char a = left[shared];
+        char b = right[shared];
+        return char.IsSurrogate(a) == char.IsSurrogate(b) ? a.CompareTo(b) : char.IsSurrogate(a) ? 1 : -1;
     }
 }

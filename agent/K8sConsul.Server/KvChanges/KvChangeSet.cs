@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Go;
 using K8sConsul.Server.Kv;
 using K8sConsul.State;
 using K8sConsul.State.Radix;
@@ -75,7 +76,7 @@ internal sealed class KvChangeSet
     {
         foreach (string name in state.KvNamesChanged(Query.Prefix, since.Index))
         {
-            if (since.Position is { } position && KvOrder.Compare(name, position) > 0)
+            if (since.Position is { } position && Utf8Text.Compare(name, position) > 0)
             {
                 // The pages bring this key and all later ones.
                 return;

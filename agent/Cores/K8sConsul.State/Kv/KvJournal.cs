@@ -1,3 +1,5 @@
+using K8sConsul.Go;
+
 namespace K8sConsul.State;
 
 /// <summary>
@@ -33,7 +35,7 @@ internal sealed class KvJournal(ulong floor, KvJournalChunk[] chunks)
         }
 
         string[] sorted = names is null ? [] : [.. names];
-        Array.Sort(sorted, KvOrder.Compare);
+        Array.Sort(sorted, Utf8Text.Compare);
         return sorted;
     }
 }

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 
 namespace K8sConsul.Contracts.Watches;
 
@@ -25,7 +26,7 @@ internal sealed class KeyCopy(string prefix, KeySender send, TimeProvider time)
     private const int FailuresMax = 1;
 
     /// <summary>What the pages of an unfinished read have brought. Null is a deletion.</summary>
-    private readonly SortedDictionary<string, KvPair?> _pending = new(KeyOrder.Comparer);
+    private readonly SortedDictionary<string, KvPair?> _pending = new(Comparer<string>.Create(Utf8Text.Compare));
     private long _pendingBytes;
     private bool _replacesAll;
     private bool _isReset;
@@ -178,7 +179,7 @@ internal sealed class KeyCopy(string prefix, KeySender send, TimeProvider time)
         int next = 0;
         foreach ((string key, KvPair? entry) in _pending)
         {
-            while (next < former.Count && KeyOrder.Compare(former[next].Key, key) < 0)
+            while (next < former.Count && Utf8Text.Compare(former[next].Key, key) < 0)
             {
                 keys.Add(former[next]);
                 next++;

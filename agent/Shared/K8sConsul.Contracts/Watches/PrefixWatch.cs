@@ -3,6 +3,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 
 namespace K8sConsul.Contracts.Watches;
 
@@ -85,7 +86,7 @@ internal sealed class PrefixWatch(WatchQuery query, KeyCopy copy, PatientClient 
         int next = 0;
         foreach (KvPair entry in present)
         {
-            while (next < former.Count && KeyOrder.Compare(former[next].Key, entry.Key) < 0)
+            while (next < former.Count && Utf8Text.Compare(former[next].Key, entry.Key) < 0)
             {
                 deleted.Add(former[next].Key);
                 next++;
