@@ -4,6 +4,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.KvChanges;
 
@@ -35,7 +36,7 @@ internal sealed class KvFeed(StateStore store, StateReader reader, TimeProvider 
             {
                 using var watch = new KvWatch(store, query.Prefix);
                 KvFeedResult result = Read(query, rights, indexMin);
-                TimeSpan left = wait - time.GetElapsedTime(started);
+                TimeSpan left = TimerDelay.RoundUp(wait - time.GetElapsedTime(started));
                 if (!result.Changes.IsEmpty || left <= TimeSpan.Zero)
                 {
                     return result;
