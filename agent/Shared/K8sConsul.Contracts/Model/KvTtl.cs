@@ -16,6 +16,6 @@ public sealed class KvTtlEntry
     /// <summary>That of the last write, as a Go duration.</summary>
     public string TTL { get; set; } = string.Empty;
 
-    /// <summary>By the leader's clock.</summary>
+    /// <summary>By the servers' clocks.</summary>
     public DateTimeOffset Deadline { get; set; }
 }
