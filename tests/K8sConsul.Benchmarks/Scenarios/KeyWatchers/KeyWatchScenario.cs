@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using K8sConsul.Benchmarks.Contestants;
 
 namespace K8sConsul.Benchmarks.Scenarios.KeyWatchers;
@@ -37,6 +38,12 @@ internal sealed class KeyWatchScenario(BenchmarkOptions options, int keys, bool 
 
         using Cluster cluster = Cluster.Start(contestant, directory, servers: 1);
         AgentProcess server = cluster.Servers[0];
+        if (asksForChanges)
+        {
+            // A cursor from before the cluster has its ID gets the whole prefix again.
+            server.WaitFor("has a cluster ID", () => HasClusterId(server));
+        }
+
         foreach (int[] batch in Enumerable.Range(0, stored).Chunk(OperationsMax))
         {
             server.Put("/v1/txn", $"[{string.Join(',', batch.Select(SetOperation))}]");
@@ -45,6 +52,10 @@ internal sealed class KeyWatchScenario(BenchmarkOptions options, int keys, bool 
         using var watchers = new WatchedConsul(server, Prefix, asksForChanges);
         WatchMeter.Measure(watchers, _row, options, sink);
     }
+
+    private static bool HasClusterId(AgentProcess server) =>
+        server.TryGet("/v1/agent/self") is { } self
+        && (string?)JsonNode.Parse(self)!["Member"]!["Tags"]!["cluster"] is not (null or "none");
 
     private static string SetOperation(int number) => string.Create(
         CultureInfo.InvariantCulture,
