@@ -9,7 +9,8 @@ internal sealed record BenchmarkOptions
         Usage: dotnet run --project tests/K8sConsul.Benchmarks -c Release -- [options]
 
           --ours PATH      our program; default: what `dotnet publish agent/K8sConsul.Cli -c Release` made
-          --real PATH      HashiCorp's program, or an earlier release of ours; default: $K8SCONSUL_TESTBED/bin/consul-real
+          --real PATH      HashiCorp's program; default: $K8SCONSUL_TESTBED/bin/consul-real
+          --earlier PATH   an earlier release of ours, measured beside both; default: none
           --etcd PATH      etcd, for the rows etcd-..., which need --only; default: $K8SCONSUL_TESTBED/bin/etcd
           --rounds N       rounds, the median of which counts; default 3
           --only ROW,ROW   only rows whose names begin so, such as kv-write,dns. The rows mesh-..., distance-... and
@@ -23,6 +24,8 @@ internal sealed record BenchmarkOptions
     public string? OursPath { get; private set; }
 
     public string? RealPath { get; private set; }
+
+    public string? EarlierPath { get; private set; }
 
     public string? EtcdPath { get; private set; } =
         Environment.GetEnvironmentVariable("K8SCONSUL_TESTBED") is { Length: > 0 } testbed ? Path.Combine(testbed, "bin/etcd") : null;
@@ -104,6 +107,9 @@ internal sealed record BenchmarkOptions
                 return true;
             case "--real":
                 RealPath = value;
+                return true;
+            case "--earlier":
+                EarlierPath = value;
                 return true;
             case "--etcd":
                 EtcdPath = value;

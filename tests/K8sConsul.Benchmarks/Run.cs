@@ -6,7 +6,7 @@ using K8sConsul.Benchmarks.Scenarios;
 namespace K8sConsul.Benchmarks;
 
 /// <summary>
-/// Rounds, and in each every scenario by both programs in turn. Whatever else the machine does then meets both alike; the one
+/// Rounds, and in each every scenario by all programs in turn. Whatever else the machine does then meets them alike; the one
 /// that goes first changes with the round.
 /// </summary>
 internal sealed class Run(BenchmarkOptions options, List<Contestant> contestants, Results results)
@@ -17,8 +17,8 @@ internal sealed class Run(BenchmarkOptions options, List<Contestant> contestants
         {
             foreach (Scenario scenario in scenarios.Where(IsWanted))
             {
-                IEnumerable<Contestant> order = round % 2 == 1 ? contestants : contestants.AsEnumerable().Reverse();
-                foreach (Contestant contestant in order)
+                int first = (round - 1) % contestants.Count;
+                foreach (Contestant contestant in contestants.Skip(first).Concat(contestants.Take(first)))
                 {
                     Console.Error.WriteLine($"round {round}/{options.Rounds}: {scenario.Name}, {contestant.Name}");
                     One(scenario, contestant);

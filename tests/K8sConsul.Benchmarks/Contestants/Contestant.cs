@@ -2,11 +2,15 @@ using System.Diagnostics;
 
 namespace K8sConsul.Benchmarks.Contestants;
 
-/// <summary>One of the two programs.</summary>
+/// <summary>One of the programs that are compared.</summary>
 internal sealed record Contestant(string Name, string Program)
 {
     public const string OursName = "ours";
     public const string RealName = "real";
+    public const string EarlierName = "earlier";
+
+    /// <summary>Whether this is the column "real", in which a scenario may measure etcd, haproxy or Traefik instead.</summary>
+    public bool IsPeer => Name == RealName;
 
     /// <summary>False for HashiCorp's Consul, which does not speak our RPC. True also for an earlier release of ours.</summary>
     public bool IsK8sConsul { get; } = VersionOf(Program).Contains("K8sConsul", StringComparison.Ordinal);
@@ -17,11 +21,17 @@ internal sealed record Contestant(string Name, string Program)
         string ours = options.OursPath ?? Path.Combine(RepositoryRoot(), "artifacts/publish/K8sConsul.Cli/release/consul");
         string? testbed = Environment.GetEnvironmentVariable("K8SCONSUL_TESTBED");
         string? real = options.RealPath ?? (string.IsNullOrEmpty(testbed) ? null : Path.Combine(testbed, "bin/consul-real"));
-        return
+        List<Contestant> contestants =
         [
             new Contestant(OursName, Require(ours, "publish it first (dotnet publish agent/K8sConsul.Cli -c Release), or say where it is with --ours")),
             new Contestant(RealName, Require(real, "say where HashiCorp's Consul 1.8.7 is with --real, or with K8SCONSUL_TESTBED")),
         ];
+        if (options.EarlierPath is { } earlier)
+        {
+            contestants.Add(new Contestant(EarlierName, Require(earlier, "correct --earlier")));
+        }
+
+        return contestants;
     }
 
     private static string VersionOf(string program)

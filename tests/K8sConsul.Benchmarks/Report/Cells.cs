@@ -16,17 +16,27 @@ internal static class Cells
 
     public static List<string[]> Of(Results results)
     {
-        List<string[]> table = [["row", "unit", "ours", "real", "ratio", "ours p50/p99 ms", "real p50/p99 ms"]];
+        List<string[]> table = [["row", "unit", "ours", "real", "ratio", "earlier", "ratio", "ours p50/p99 ms", "real p50/p99 ms"]];
         foreach (ResultRow row in results.Rows)
         {
             table.Add(
             [
-                row.Row.Name, row.Row.Unit, Number(ResultRow.Median(row.Ours, f => f.Value)), Number(ResultRow.Median(row.Real, f => f.Value)),
-                double.IsNaN(row.Ratio) ? "-" : row.Ratio.ToString("0.00", CultureInfo.InvariantCulture), Latency(row.Ours), Latency(row.Real),
+                row.Row.Name, row.Row.Unit, Value(row.Ours),
+                Value(row.Real), Ratio(row, row.Real),
+                Value(row.Earlier), Ratio(row, row.Earlier),
+                Latency(row.Ours), Latency(row.Real),
             ]);
         }
 
         return table;
+    }
+
+    private static string Value(List<Figure> figures) => Number(ResultRow.Median(figures, f => f.Value));
+
+    private static string Ratio(ResultRow row, List<Figure> others)
+    {
+        double ratio = row.RatioTo(others);
+        return double.IsNaN(ratio) ? "-" : ratio.ToString("0.00", CultureInfo.InvariantCulture);
     }
 
     private static string Latency(List<Figure> figures)

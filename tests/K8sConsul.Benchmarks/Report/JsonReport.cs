@@ -20,9 +20,10 @@ internal static class JsonReport
                 json.WriteString("name", row.Row.Name);
                 json.WriteString("unit", row.Row.Unit);
                 json.WriteBoolean("moreIsBetter", row.Row.MoreIsBetter);
-                WriteNumber(json, "ratio", row.Ratio);
+                WriteNumber(json, "ratio", row.RatioTo(row.Real));
                 Write(json, "ours", row.Ours);
                 Write(json, "real", row.Real);
+                Write(json, "earlier", row.Earlier);
                 json.WriteEndObject();
             }
 

@@ -12,18 +12,22 @@ internal sealed class ResultRow(Row row)
 
     public List<Figure> Real { get; } = [];
 
+    public List<Figure> Earlier { get; } = [];
+
     /// <summary>How many times better ours is, whichever way is better; NaN when one is missing.</summary>
-    public double Ratio
+    public double RatioTo(List<Figure> others)
     {
-        get
-        {
-            double ours = Median(Ours, f => f.Value);
-            double real = Median(Real, f => f.Value);
-            return Row.MoreIsBetter ? ours / real : real / ours;
-        }
+        double ours = Median(Ours, f => f.Value);
+        double other = Median(others, f => f.Value);
+        return Row.MoreIsBetter ? ours / other : other / ours;
     }
 
-    public List<Figure> FiguresOf(string contestant) => contestant == Contestant.OursName ? Ours : Real;
+    public List<Figure> FiguresOf(string contestant) => contestant switch
+    {
+        Contestant.OursName => Ours,
+        Contestant.EarlierName => Earlier,
+        _ => Real,
+    };
 
     /// <summary>Of those that have it; NaN when none has.</summary>
     public static double Median(List<Figure> figures, Func<Figure, double> pick)

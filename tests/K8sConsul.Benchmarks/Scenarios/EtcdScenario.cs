@@ -18,7 +18,7 @@ internal sealed class EtcdScenario(BenchmarkOptions options) : Scenario
     public override bool IsOnDemand => true;
 
     public override void Measure(Contestant contestant, string directory, Sink sink) =>
-        sink.Add(_write, contestant.Name == Contestant.OursName ? MeasureOurs(contestant, directory) : MeasureEtcd(directory));
+        sink.Add(_write, contestant.IsPeer ? MeasureEtcd(directory) : MeasureOurs(contestant, directory));
 
     private LoadResult MeasureOurs(Contestant contestant, string directory)
     {

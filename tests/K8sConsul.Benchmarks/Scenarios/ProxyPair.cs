@@ -16,7 +16,7 @@ internal sealed class ProxyPair : IDisposable
     public ProxyPair(
         Contestant contestant, AgentProcess agent, string directory, int layer, ProxyPorts ports, Action? writeIntentions = null)
     {
-        if (layer == 7 && contestant.Name == Contestant.RealName)
+        if (layer == 7 && contestant.IsPeer)
         {
             string calleeTls = Tls(agent, directory, "db");
             string callerTls = Tls(agent, directory, "web");
@@ -65,7 +65,7 @@ internal sealed class ProxyPair : IDisposable
 
     private static ChildProcess StartSidecar(Contestant contestant, AgentProcess agent, string service)
     {
-        string[] metrics = contestant.Name == Contestant.OursName ? [$"-metrics-addr=127.0.0.1:{Ports.Take()}"] : [];
+        string[] metrics = contestant.IsK8sConsul ? [$"-metrics-addr=127.0.0.1:{Ports.Take()}"] : [];
         return new ChildProcess(
             contestant.Program,
             ["connect", "proxy", "-sidecar-for=" + service, "-http-addr=" + agent.HttpAddress, "-log-level=err", .. metrics]);

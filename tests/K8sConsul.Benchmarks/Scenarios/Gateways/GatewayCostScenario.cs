@@ -34,7 +34,7 @@ internal sealed class GatewayCostScenario(BenchmarkOptions options) : Scenario
             sink.Add(_instructions, With(contestant, counted, (gateway, port) => CountInstructions(gateway, port, callgrind)));
         }
 
-        if (sink.Wants(_token) && contestant.Name == Contestant.OursName)
+        if (sink.Wants(_token) && !contestant.IsPeer)
         {
             var issuer = TokenIssuer.Create();
             GatewaySetup guarded = setup with { Provider = issuer.Provider };
@@ -55,8 +55,7 @@ internal sealed class GatewayCostScenario(BenchmarkOptions options) : Scenario
     {
         GatewaySetup setup = withoutPort with { Port = Ports.Take() };
         using var kubernetes = new ConfigMapServer(setup);
-        using ChildProcess gateway =
-            contestant.Name == Contestant.OursName ? setup.StartOurs(contestant.Program, kubernetes.KubeConfig) : setup.StartHaproxy();
+        using ChildProcess gateway = contestant.IsPeer ? setup.StartHaproxy() : setup.StartOurs(contestant.Program, kubernetes.KubeConfig);
         GatewayScenario.AwaitRoute(setup.Port, OpenPath);
         return measure(gateway, setup.Port);
     }

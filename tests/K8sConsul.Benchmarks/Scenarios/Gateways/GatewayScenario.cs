@@ -29,9 +29,9 @@ internal sealed class GatewayScenario(BenchmarkOptions options, string peer, int
         var setup = new GatewaySetup(directory, Ports.Take(), Ports.Take(), prefixes, certificate, key);
         using ChildProcess application = Fixtures.StartApplication(directory, setup.ApplicationPort);
         using var kubernetes = new ConfigMapServer(setup);
-        using ChildProcess gateway = (contestant.Name, peer) switch
+        using ChildProcess gateway = (contestant.IsPeer, peer) switch
         {
-            (Contestant.OursName, _) => setup.StartOurs(contestant.Program, kubernetes.KubeConfig),
+            (false, _) => setup.StartOurs(contestant.Program, kubernetes.KubeConfig),
             (_, "traefik") => setup.StartTraefik(),
             _ => setup.StartHaproxy(),
         };

@@ -27,7 +27,13 @@ internal sealed class KeyWatchScenario(BenchmarkOptions options, int keys, bool 
     public override void Measure(Contestant contestant, string directory, Sink sink)
     {
         int stored = Math.Min(keys, options.Keys);
-        if (asksForChanges && contestant.Name != Contestant.OursName)
+        if (asksForChanges && contestant.Name == Contestant.EarlierName)
+        {
+            // Release 2.2 has no route for changes.
+            return;
+        }
+
+        if (asksForChanges && contestant.IsPeer)
         {
             using var etcd = new EtcdCluster(options.EtcdPath, directory, members: 1);
             using var watched = new WatchedEtcd(etcd, Prefix);
