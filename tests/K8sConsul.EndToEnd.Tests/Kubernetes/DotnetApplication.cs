@@ -1,3 +1,4 @@
+using System.Globalization;
 using K8sConsul.Extensions;
 using K8sConsul.Extensions.Leadership;
 using Microsoft.AspNetCore.Builder;
@@ -11,13 +12,15 @@ namespace K8sConsul.EndToEnd.Tests.Kubernetes;
 /// <param name="address">Of the cluster's Service.</param>
 internal sealed class DotnetApplication(KubernetesCluster cluster, string address, string token) : IAsyncDisposable
 {
+    private const string LockKey = "locks/shop";
+
     private readonly List<WebApplication> _instances = [];
     private readonly CountedTask _task = new();
 
     public async Task StartAsync()
     {
-        _instances.Add(Build());
-        _instances.Add(Build());
+        _instances.Add(Build(identity: "0"));
+        _instances.Add(Build(identity: "1"));
         await Task.WhenAll(_instances.Select(static instance => instance.StartAsync()));
     }
 
@@ -37,10 +40,11 @@ internal sealed class DotnetApplication(KubernetesCluster cluster, string addres
         await AssertOneLeadsAsync();
     }
 
-    /// <summary>The task of the first instance has ended when that has stopped, so the task that runs then is the second's.</summary>
-    public async Task AssertLastInstanceLeadsAsync()
+    /// <summary>Stops the leader. Its task has ended when it has stopped, so the task that runs then is the other instance's.</summary>
+    public async Task AssertOtherInstanceTakesOverAsync()
     {
-        await _instances[0].StopAsync();
+        string leader = await cluster.RunAsync($"kubectl exec consul-server-0 -- consul kv get {LockKey}");
+        await _instances[int.Parse(leader, CultureInfo.InvariantCulture)].StopAsync();
         await AssertOneLeadsAsync();
     }
 
@@ -69,7 +73,8 @@ internal sealed class DotnetApplication(KubernetesCluster cluster, string addres
         return pods;
     }
 
-    private WebApplication Build()
+    /// <param name="identity">The instance's index, which is the value of the lock while it leads.</param>
+    private WebApplication Build(string identity)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
@@ -80,7 +85,7 @@ internal sealed class DotnetApplication(KubernetesCluster cluster, string addres
         });
         builder.Services.AddRoutingCore().Configure<ConsulOptions>(Connect);
         builder.Services.AddConsulServiceDiscovery().ConfigureHttpClientDefaults(static http => http.AddServiceDiscovery());
-        builder.Services.AddSingleton(_task).AddConsulLeaderElection<CountedTask>("locks/shop");
+        builder.Services.AddSingleton(_task).AddConsulLeaderElection<CountedTask>(LockKey, options => options.Identity = identity);
         return builder.Build();
     }
 

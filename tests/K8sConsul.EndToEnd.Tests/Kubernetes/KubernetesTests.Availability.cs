@@ -27,7 +27,7 @@ public sealed partial class KubernetesTests
         await WithoutFailureAsync(
             "agent rollout", "kubectl rollout restart daemonset/consul-client && kubectl rollout status daemonset/consul-client");
         await TimeAsync(".NET packages after the rollouts", () => application.AssertFollowsClusterAsync("after"));
-        await application.AssertLastInstanceLeadsAsync();
+        await application.AssertOtherInstanceTakesOverAsync();
         string node = await NodeOfWebAsync();
         await WithoutFailureAsync(
             "drain", $"kubectl drain {node} --ignore-daemonsets --delete-emptydir-data && kubectl rollout status deployment/web");
