@@ -68,15 +68,18 @@ internal sealed class MemoryGuard(IProcessMemory memory, IDiagnostics diagnostic
         return watched;
     }
 
-    public bool Holds(IWakeable reader) => (_isHolding || memory.TotalAllocatedBytes >= Volatile.Read(ref _nextLookAt)) && TryHold(reader);
+    public bool Holds(IWakeable reader) => MayHold() && TryHold(reader);
+
+    private bool MayHold() => _isHolding || memory.TotalAllocatedBytes >= Volatile.Read(ref _nextLookAt);
 
     private bool TryHold(IWakeable reader)
     {
         bool begins;
         lock (_lock)
         {
+            // A check can have ended while this reader waited for the lock. What it has closed may not be freed yet.
             begins = !_isHolding;
-            if (!HoldIfShort())
+            if (!MayHold() || !HoldIfShort())
             {
                 return false;
             }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using K8sConsul.Proxy.Overload;
 using K8sConsul.Proxy.Tests.ApiGateway;
 using K8sConsul.Proxy.Tests.Support;
+using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Tests.Overload;
 
@@ -58,6 +59,28 @@ public sealed class MemoryGuardTests : GatewayTest, IDisposable
     }
 
     [Fact]
+    public void A_reader_that_arrives_while_a_check_ends_does_not_begin_another_one()
+    {
+        var guard = new MemoryGuard(_memory, Runtime);
+        _memory.Fill();
+        Assert.True(guard.Holds(new Reader()));
+        bool isHeld = true;
+        var late = new Thread(() => isHeld = guard.Holds(new Reader()));
+
+        // The end of the check reads the total under the guard's lock, for which the late reader then waits.
+        _memory.OnNextTotal = () =>
+        {
+            late.Start();
+            SpinWait.SpinUntil(() => late.ThreadState.HasFlag(ThreadState.WaitSleepJoin) || !late.IsAlive);
+        };
+        _memory.Check(live: 0, garbage: Limit);
+        late.Join();
+
+        Assert.False(isHeld);
+        Assert.Equal(1, _memory.Requests);
+    }
+
+    [Fact]
     public async Task Garbage_closes_nothing()
     {
         await StartAsync();
@@ -98,6 +121,13 @@ public sealed class MemoryGuardTests : GatewayTest, IDisposable
         Serve(Listener("", Models.Host("db", Models.Rule("raw")), Models.Host("other", Models.Rule("a"))));
     }
 
+    private sealed class Reader : IWakeable
+    {
+        public void Wake()
+        {
+        }
+    }
+
     private sealed class FakeMemory : IProcessMemory
     {
         private volatile Action? _check;
@@ -108,7 +138,18 @@ public sealed class MemoryGuardTests : GatewayTest, IDisposable
 
         public long LimitBytes => Limit;
 
-        public long TotalAllocatedBytes => Interlocked.Read(ref _total);
+        public Action? OnNextTotal { get; set; }
+
+        public long TotalAllocatedBytes
+        {
+            get
+            {
+                Action? action = OnNextTotal;
+                OnNextTotal = null;
+                action?.Invoke();
+                return Interlocked.Read(ref _total);
+            }
+        }
 
         public int Requests => _requests;
 
