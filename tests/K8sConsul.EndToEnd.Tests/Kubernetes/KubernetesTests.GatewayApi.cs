@@ -173,14 +173,20 @@ public sealed partial class KubernetesTests
     /// <summary>Also waits for 100 responses after the change.</summary>
     private async Task WithoutGatewayFailureAsync(string what, Func<Task> change)
     {
-        const string Count = "kubectl logs requests | wc -l";
         await TimeAsync(what, change);
-        int before = int.Parse(await _cluster.RunAsync(Count), CultureInfo.InvariantCulture);
-        await _cluster.PrintsAsync($"[ $({Count}) -ge {before + 100} ] && echo enough", "enough");
+        await WaitForMoreLinesAsync("kubectl logs requests", lines: 100);
 
         string[] responses = (await _cluster.RunAsync("kubectl logs --timestamps requests")).TrimEnd().Split('\n');
         string[] failed = [.. responses.Where(response => !response.EndsWith("Z hello") && !response.EndsWith("Z v1"))];
         Assert.True(failed is [], $"{what}: {failed.Length} of {responses.Length} requests failed:\n{string.Join('\n', failed)}");
         Tell($"{responses.Length} requests so far, none failed");
+    }
+
+    /// <summary>A log without failures says nothing if its loop of requests has ended.</summary>
+    private async Task WaitForMoreLinesAsync(string logCommand, int lines)
+    {
+        string count = logCommand + " | wc -l";
+        int before = int.Parse(await _cluster.RunAsync(count), CultureInfo.InvariantCulture);
+        await _cluster.PrintsAsync($"[ $({count}) -ge {before + lines} ] && echo enough", "enough");
     }
 }

@@ -55,6 +55,7 @@ public sealed partial class KubernetesTests
     {
         await WithoutGatewayFailureAsync("sidecars of " + image, () => RollAsync("api-v1"));
         await _cluster.PrintsAsync(SidecarImagesOf("-l version=v1"), $"^({image} ?){{2}}$");
+        await WaitForMoreLinesAsync("kubectl logs caller -c requests", lines: 20);
         Assert.Equal("v1\n", await _cluster.RunAsync("kubectl logs caller -c requests | sort -u"));
         Tell($"{(await _cluster.RunAsync("kubectl logs caller -c requests | wc -l")).Trim()} calls in the mesh so far, none failed");
     }
