@@ -22,7 +22,8 @@ export CI=${CI:-true} K8SCONSUL_TESTBED=$TESTBED K8SCONSUL_IMAGE=k8s-consul
 # shellcheck disable=SC2034 # The checks use it.
 programs=(K8sConsul.Cli/release/consul K8sConsul.Operator/release/consul-operator K8sConsul.Registrator/release/consul-registrator)
 
-# run_tests FILTER: one project at a time, because tests above the first tier depend on real time.
+# run_tests FILTER [COUNT]: one project at a time, because tests above the first tier depend on real time.
+# COUNT is the number of end-to-end scenarios that run at once.
 run_tests() {
   local project
   for project in tests/*.Tests; do
@@ -31,7 +32,8 @@ run_tests() {
       # Tests with a browser or with a kube-apiserver of their own need the processors. The project's other tests mostly wait.
       run_project "$project" "($1)&FullyQualifiedName~K8sConsul.Chart." -- "xUnit.MaxParallelThreads=$(nproc)"
       run_project "$project" "($1)&FullyQualifiedName~K8sConsul.Ui." -- "xUnit.MaxParallelThreads=$(nproc)"
-      run_project "$project" "($1)&FullyQualifiedName!~K8sConsul.Chart.&FullyQualifiedName!~K8sConsul.Ui."
+      run_project "$project" "($1)&FullyQualifiedName!~K8sConsul.Chart.&FullyQualifiedName!~K8sConsul.Ui." \
+        ${2:+-- "xUnit.MaxParallelThreads=$2"}
     else
       run_project "$project" "$1"
     fi
