@@ -111,6 +111,11 @@ public sealed partial class KubernetesTests
         string agent = await PodFieldAsync("node1", "client", "status.podIP");
         await MakeLeaderAsync(server);
 
+        // In its first 30 seconds, a server gives the restart grace even to an agent that has crashed.
+        const string Ages = ".items[].status.containerStatuses[0].state.running.startedAt | now - fromdate";
+        await _cluster.PrintsAsync(
+            $"kubectl get pods -l app.kubernetes.io/component=server -o json | jq '[{Ages}] | min > 30'", "^true$");
+
         try
         {
             await TimeAsync("the node's pods leave DNS", async () =>
