@@ -114,7 +114,7 @@ public sealed partial class KubernetesTests
         // In its first 30 seconds, a server gives the restart grace even to an agent that has crashed.
         const string Ages = ".items[].status.containerStatuses[0].state.running.startedAt | now - fromdate";
         await _cluster.PrintsAsync(
-            $"kubectl get pods -l app.kubernetes.io/component=server -o json | jq '[{Ages}] | min > 30'", "^true$");
+            $"kubectl get pods -l app.kubernetes.io/component=server -o json | TZ=UTC jq '[{Ages}] | min > 30'", "^true$");
 
         try
         {
