@@ -1,4 +1,3 @@
-using System.Globalization;
 using K8sConsul.EndToEnd.Tests.Image;
 
 namespace K8sConsul.EndToEnd.Tests.Kubernetes;
@@ -62,8 +61,7 @@ public sealed partial class KubernetesTests
         await DeployOrdinaryWorkloadsAsync();
 
         await _cluster.RunAsync($"{InShop} delete pod -l app=api --timeout=90s");
-        int count = int.Parse(await _cluster.RunAsync($"{Responses} | wc -l"), CultureInfo.InvariantCulture);
-        await _cluster.PrintsAsync($"[ $({Responses} | wc -l) -ge {count + 20} ] && echo enough", "enough");
+        await WaitForMoreLinesAsync(Responses, lines: 20);
 
         Assert.Equal("api\n", await _cluster.RunAsync($"{Responses} | sort -u"));
     }
