@@ -105,7 +105,7 @@ internal static class MetricHelp
         "raft.state.*" => "How often this server has taken this role.",
         "raft.transition.heartbeat_timeout" => "How often this server has stopped hearing from a leader.",
         "raft.transition.leader_lease_timeout" => "How often this server has stepped down for lack of a quorum.",
-        "raft.verify_leader" => "Confirmations of the leadership for consistent reads.",
+        "raft.verify_leader" => "Confirmations of the leadership, as for consistent reads.",
         "rpc.accept_conn" => "Connections accepted on the RPC port.",
         "rpc.consistentRead" => "Milliseconds that a consistent read waits for the quorum.",
         "rpc.cross-dc" => "Requests forwarded to another datacenter.",

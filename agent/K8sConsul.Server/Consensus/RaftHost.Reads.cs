@@ -5,6 +5,9 @@ namespace K8sConsul.Server.Consensus;
 /// <summary>Linearisable reads: ask for the read index, wait until it is applied here, then read the own state.</summary>
 public sealed partial class RaftHost
 {
+    /// <summary>A barrier waits for the first entry of the term, which a leader may be unable to commit or apply.</summary>
+    private static readonly TimeSpan ConfirmationMax = TimeSpan.FromSeconds(4);
+
     private readonly Dictionary<ulong, TaskCompletionSource<ulong>> _reads = [];
     private readonly PriorityQueue<TaskCompletionSource, ulong> _waitsForIndex = new();
     private ulong _nextRead;
@@ -49,6 +52,14 @@ public sealed partial class RaftHost
         await WaitAppliedAsync(index, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Returns when this server is known to lead, and its state holds every write that was acknowledged before the call. <see cref="View"/>
+    /// does not prove that: a leader that was paused may have been replaced, and a new one may not have applied its log yet.
+    /// </summary>
+    /// <exception cref="ConsensusException">Another server leads or may lead, or this one cannot write its log.</exception>
+    public ValueTask ConfirmLeadershipAsync(CancellationToken cancellationToken) =>
+        HoldsLease(out _) ? ValueTask.CompletedTask : ConfirmWithoutLeaseAsync(cancellationToken);
+
     /// <summary>Returns when readers here see the entry at <paramref name="index"/>.</summary>
     public async ValueTask WaitAppliedAsync(ulong index, CancellationToken cancellationToken)
     {
@@ -85,6 +96,32 @@ public sealed partial class RaftHost
         else if (TakeRead(read.Context) is { } waiting)
         {
             waiting.TrySetResult(read.Index.Value);
+        }
+    }
+
+    private async ValueTask ConfirmWithoutLeaseAsync(CancellationToken cancellationToken)
+    {
+        ConsensusView before = _view;
+        if (!before.IsLeader)
+        {
+            throw ConsensusException.Of(ConsensusFailure.NotLeader);
+        }
+
+        try
+        {
+            using var deadline = new CancellationTokenSource(ConfirmationMax, _time);
+            using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+            await ReadBarrierAsync(ReadMode.Lease, wait.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw ConsensusException.Of(IsOutOfSpace && _view.IsLeader ? ConsensusFailure.OutOfSpace : ConsensusFailure.NoLeader);
+        }
+
+        // A follower passes the barrier too, with the help of the new leader.
+        if (_view.Term != before.Term)
+        {
+            throw ConsensusException.Of(ConsensusFailure.NotLeader);
         }
     }
 

@@ -299,6 +299,9 @@ public sealed class ConsistencyGate(
                         return await ReadAsync(request, operation, cancellationToken).ConfigureAwait(false);
                     }
 
+                    // A handler may respond from the local state alone, as when it renews a session or finds no such token.
+                    await raft.ConfirmLeadershipAsync(cancellationToken).ConfigureAwait(false);
+
                     long started = time.GetTimestamp();
                     ApiResponse response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
                     if (route is not null && response.ForwardDatacenter is null)

@@ -3,7 +3,6 @@ using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
-using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Tests.Consensus;
 
@@ -53,15 +52,12 @@ public sealed class RaftClusterTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
         TestPeer leader = await cluster.LeaderAsync();
-        await leader.Host.ApplyAsync(new RegisterCommand { Node = new NodeRecord { Node = "n", Address = "10.0.0.9" } });
-        var session = new SessionRecord { Id = "11111111-0000-4000-8000-000000000000", Node = "n", LockDelay = TimeSpan.FromSeconds(1) };
-        await leader.Host.ApplyAsync(new SessionCommand(Destroy: false, session));
-        await leader.Host.ApplyAsync(new KvCommand(KvVerb.Lock, new KvRecord { Key = "held", Session = session.Id }));
+        SessionCommand end = await TestPeer.LockAsync(leader.Host);
         using var mayGoOn = new ManualResetEventSlim();
         leader.Host.OnLockDelay = _ => mayGoOn.Wait(TimeSpan.FromMinutes(1));
         try
         {
-            Task<ApplyOutcome> ended = leader.Host.ApplyAsync(new SessionCommand(Destroy: true, session)).AsTask();
+            Task<ApplyOutcome> ended = leader.Host.ApplyAsync(end).AsTask();
             TestPeer follower = cluster.Peers.First(peer => peer != leader);
             await cluster.Network.RunUntilAsync(
                 () => follower.Store.Current.KvGet("held").Entry is { Session.Length: 0 }, "a follower shows that the lock is free");

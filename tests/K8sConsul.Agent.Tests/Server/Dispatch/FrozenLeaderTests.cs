@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Dispatch;
 
-/// <summary>A port that accepts connections and never reads stands for the frozen leader.</summary>
+/// <summary>A port that accepts connections and never reads, or a blocked Raft loop, stands for the frozen leader.</summary>
 public sealed class FrozenLeaderTests : IAsyncLifetime
 {
     private List<TestServer> _servers = [];
@@ -47,6 +47,27 @@ public sealed class FrozenLeaderTests : IAsyncLifetime
         Assert.Equal(404, (await next.CallAsync("GET", "/v1/kv/a")).Status);
         await stop.CancelAsync();
         await watching;
+    }
+
+    /// <summary>Like the renewal of a session, the route needs the leader, and responds without a write.</summary>
+    [Fact]
+    public async Task A_leader_that_was_replaced_while_it_was_frozen_lets_its_successor_respond()
+    {
+        _servers.ForEach(static server => server.OnEcho = _ => ApiResponse.Text(200, server.Address));
+        TestServer frozen = await TestServer.LeaderAsync(_servers);
+        using var thaw = new ManualResetEventSlim();
+        Task<bool> freeze = frozen.Raft.CallAsync(_ => thaw.Wait(Eventually.Timeout));
+        await TestServer.LeaderAsync([.. _servers.Where(server => server != frozen)]);
+        bool believedToLead = frozen.Raft.View.IsLeader;
+
+        Task<(int Status, string Text)> call = frozen.CallAsync("GET", "/v1/leader");
+        thaw.Set();
+
+        Assert.True(await freeze);
+        Assert.True(believedToLead);
+        (int status, string respondent) = await call;
+        Assert.Equal(200, status);
+        Assert.NotEqual(frozen.Address, respondent);
     }
 
     [Fact]

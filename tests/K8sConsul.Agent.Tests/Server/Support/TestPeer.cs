@@ -67,6 +67,17 @@ internal sealed class TestPeer : IAsyncDisposable
     public static KvCommand Put(string key, string value = "v") =>
         new(KvVerb.Set, new KvRecord { Key = key, Value = System.Text.Encoding.UTF8.GetBytes(value) });
 
+    /// <summary>Locks the key <c>held</c>.</summary>
+    /// <returns>The command that ends the session. It makes each applier call <c>OnLockDelay</c>, where a test can stop it.</returns>
+    public static async Task<SessionCommand> LockAsync(RaftHost leader)
+    {
+        var session = new SessionRecord { Id = "11111111-0000-4000-8000-000000000000", Node = "n", LockDelay = TimeSpan.FromSeconds(1) };
+        await leader.ApplyAsync(new RegisterCommand { Node = new NodeRecord { Node = "n", Address = "10.0.0.9" } });
+        await leader.ApplyAsync(new SessionCommand(Destroy: false, session));
+        await leader.ApplyAsync(new KvCommand(KvVerb.Lock, new KvRecord { Key = "held", Session = session.Id }));
+        return new SessionCommand(Destroy: true, session);
+    }
+
     public string? Value(string key) =>
         Store.Current.KvGet(key).Entry is { } entry ? System.Text.Encoding.UTF8.GetString(entry.Value) : null;
 
