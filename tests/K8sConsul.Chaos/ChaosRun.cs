@@ -55,7 +55,7 @@ internal static class ChaosRun
             agent.Dispose();
         }
 
-        verification.CheckHistories();
+        verification.CheckHistories(options.Minutes);
         var results = new RunResults(options, schedule, faults, leaders, recorder, verification, ended);
         string text = TextReport.Format(results);
         await File.WriteAllTextAsync(Path.Combine(report, "report.md"), text, CancellationToken.None);

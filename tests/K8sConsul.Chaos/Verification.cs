@@ -9,6 +9,9 @@ namespace K8sConsul.Chaos;
 /// <summary>What was promised, and whether it was kept: a line for each, and the text of what was not.</summary>
 internal sealed class Verification(AgentCluster cluster, Recorder recorder, Workload load)
 {
+    /// <summary>In a shorter run, a few long faults can cover every moment at which a renewal is due.</summary>
+    private const double RenewalMinutesMin = 1;
+
     public List<(string Promise, string Result)> Results { get; } = [];
 
     public List<string> Violations { get; } = [];
@@ -35,9 +38,20 @@ internal sealed class Verification(AgentCluster cluster, Recorder recorder, Work
         Judge("no agent exited unasked", crashed.Length == 0 ? null : crashed + " exited: see the log's end");
     }
 
-    public void CheckHistories()
+    /// <param name="minutes">How long the faults went on.</param>
+    public void CheckHistories(double minutes)
     {
-        Judge("the load has used sessions, changes of keys, and the views of any client agents", FindUnusedFeature());
+        const string Renewed = "the load has renewed what has a TTL";
+        Judge("the load has used changes of keys, and the views of any client agents", FindUnusedFeature());
+        if (minutes >= RenewalMinutesMin)
+        {
+            Judge(Renewed, FindMissingRenewal());
+        }
+        else
+        {
+            Results.Add((Renewed, "not checked, because the run is too short"));
+        }
+
         CheckKeys();
         CheckSessions();
         CheckExpiringKeys();
@@ -51,17 +65,23 @@ internal sealed class Verification(AgentCluster cluster, Recorder recorder, Work
     /// <summary>The checks of a feature pass trivially if every request for it has failed, or has taken another path.</summary>
     private string? FindUnusedFeature()
     {
-        if (!load.Owners.Any(owner => owner.Sessions.Exists(session => session.Renewals.Count > 1)))
-        {
-            return "no session with a TTL was renewed";
-        }
-
         if (load.Copies.Watchers.All(watcher => watcher.ChangeResponses == 0))
         {
             return "no copy of a prefix was kept by changes";
         }
 
         return cluster.Clients.Length > 0 && !load.Watchers.Any(watcher => watcher.HasUsedView) ? "no response came from a view" : null;
+    }
+
+    private string? FindMissingRenewal()
+    {
+        if (!load.Owners.Any(owner => owner.Sessions.Exists(session => session.Renewals.Count > 1)))
+        {
+            return "no session was renewed";
+        }
+
+        bool hasRenewedKey = load.KeyOwners.Any(owner => owner.Keys.Exists(key => key.Renewals > 0));
+        return load.KeyOwners.Count > 0 && !hasRenewedKey ? "no key was renewed" : null;
     }
 
     private void CheckCopies()
@@ -90,7 +110,6 @@ internal sealed class Verification(AgentCluster cluster, Recorder recorder, Work
         }
 
         ExpiringKey[] keys = [.. load.KeyOwners.SelectMany(owner => owner.Keys)];
-        Judge("the load has renewed keys with a TTL", Array.Exists(keys, key => key.Renewals > 0) ? null : "no such key was renewed");
         JudgeEach($"no key expires early ({keys.Length:N0} keys)", keys, key => key.CheckNotEarly());
         if (load.FinalVersions.Count == Subject.All.Count)
         {
