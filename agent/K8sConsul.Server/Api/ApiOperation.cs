@@ -26,6 +26,12 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
     /// </summary>
     public Func<ApiRequest, bool> WorksInQuarantine { get; init; } = static _ => false;
 
+    /// <summary>
+    /// False for an operation that only diagnoses the cluster or moves the leadership. A leader that cannot apply its log cannot confirm
+    /// its leadership, and operators need these operations to find and replace it. The token is checked against that leader's own state.
+    /// </summary>
+    public bool NeedsConfirmedLeader { get; init; } = true;
+
     /// <summary>Checks the permission and runs the handler. <see cref="ApiRequest.Authorizer"/> must already be set.</summary>
     /// <exception cref="ApiRefusedException">403: the token does not grant the permission.</exception>
     public ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)

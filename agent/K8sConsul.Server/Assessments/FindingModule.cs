@@ -26,7 +26,9 @@ internal sealed class FindingModule(ServerContext server, ClusterParts cluster) 
             {
                 BodyBytesMax = ControllerReports.BodyBytesMax,
             },
-            new("/v1/operator/findings", bind.Get(ApiScope.Leader, operates, static m => m._endpoints.FindingsAsync)),
+            new(
+                "/v1/operator/findings",
+                bind.Get(ApiScope.Leader, operates, static m => m._endpoints.FindingsAsync) with { NeedsConfirmedLeader = false }),
             new("/v1/internal/ui/traffic", bind.Get(ApiScope.Leader, readsServices, static m => m._endpoints.TrafficAsync)),
         ];
     }

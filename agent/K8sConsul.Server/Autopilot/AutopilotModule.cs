@@ -51,9 +51,11 @@ internal sealed class AutopilotModule : IServerModule<AutopilotModule>
             {
                 HasMetaOnFailure = false,
             },
-            new("/v1/operator/autopilot/health", bind.Get(ApiScope.Leader, read, static m => m._autopilot.HealthAsync)),
-            new("/v1/operator/autopilot/state", bind.Get(ApiScope.Leader, read, static m => m._autopilot.StateAsync)),
+            Report("/v1/operator/autopilot/health", bind.Get(ApiScope.Leader, read, static m => m._autopilot.HealthAsync)),
+            Report("/v1/operator/autopilot/state", bind.Get(ApiScope.Leader, read, static m => m._autopilot.StateAsync)),
         ];
+
+        static ApiRoute Report(string path, ApiOperation operation) => new(path, operation with { NeedsConfirmedLeader = false });
     }
 
     public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [Loop.RunAsync];

@@ -299,8 +299,11 @@ public sealed class ConsistencyGate(
                         return await ReadAsync(request, operation, cancellationToken).ConfigureAwait(false);
                     }
 
-                    // A handler may respond from the local state alone, as when it renews a session or finds no such token.
-                    await raft.ConfirmLeadershipAsync(cancellationToken).ConfigureAwait(false);
+                    if (operation.NeedsConfirmedLeader)
+                    {
+                        // A handler may respond from the local state alone, as when it renews a session or finds no such token.
+                        await raft.ConfirmLeadershipAsync(cancellationToken).ConfigureAwait(false);
+                    }
 
                     long started = time.GetTimestamp();
                     ApiResponse response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);

@@ -9,7 +9,7 @@ using K8sConsul.Server.Membership;
 namespace K8sConsul.Server.RaftPeers;
 
 /// <summary><c>/v1/operator/raft/…</c></summary>
-public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory, IConsistencyGate gate)
+public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory, ConsistencyGate gate)
 {
     /// <summary>Autopilot's last view of the servers. Only the leader has one; elsewhere each <c>LastIndex</c> is 0.</summary>
     public Func<ClusterHealth> Health { get; init; } = static () => ClusterHealth.Unknown;
@@ -17,10 +17,19 @@ public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory,
     /// <summary>
     /// With <c>?stale</c>, returns the Raft configuration in this server's log. That is the only one available while there is no leader.
     /// </summary>
-    internal ValueTask<ApiResponse> ConfigurationAsync(ApiRequest request, CancellationToken cancellationToken) =>
-        ReadOptions.Parse(request).Consistency == Consistency.Stale
-            ? DescribeAsync(request, cancellationToken)
-            : gate.AtLeaderAsync(request, DescribeAsync, cancellationToken);
+    internal ValueTask<ApiResponse> ConfigurationAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        if (ReadOptions.Parse(request).Consistency == Consistency.Stale)
+        {
+            return DescribeAsync(request, cancellationToken);
+        }
+
+        var describe = new ApiOperation(request.Method, ApiScope.Leader, Permission.AnyToken, DescribeAsync)
+        {
+            NeedsConfirmedLeader = false,
+        };
+        return gate.AtLeaderAsync(request, describe, cancellationToken, route: null);
+    }
 
     private ValueTask<ApiResponse> DescribeAsync(ApiRequest request, CancellationToken cancellationToken)
     {

@@ -25,9 +25,12 @@ internal sealed class RaftPeerModule(ClusterParts cluster, AutopilotModule autop
                 bind.Get(ApiScope.Server, read, static m => m._peers.ConfigurationAsync) with
                 {
                     WorksInQuarantine = static request => request.Query.Has("stale"),
+                    NeedsConfirmedLeader = false,
                 }),
             Repair("/v1/operator/raft/peer", bind.Delete(ApiScope.Leader, write, static m => m._peers.RemovePeerAsync)),
-            Repair("/v1/operator/raft/transfer-leader", bind.Post(ApiScope.Leader, write, static m => m._peers.TransferAsync)),
+            Repair(
+                "/v1/operator/raft/transfer-leader",
+                bind.Post(ApiScope.Leader, write, static m => m._peers.TransferAsync) with { NeedsConfirmedLeader = false }),
             new(ForceLeaveEndpoint.Path, bind.Put(ApiScope.Leader, write, static m => m._forceLeave.RemoveAsync)) { IsInternal = true },
         ];
 
