@@ -305,6 +305,12 @@ public sealed class ConsistencyGate(
                         await raft.ConfirmLeadershipAsync(cancellationToken).ConfigureAwait(false);
                     }
 
+                    if (IsBarredByQuarantine(request, operation))
+                    {
+                        // The quarantine began while the request waited.
+                        throw ConsensusException.Of(ConsensusFailure.Behind);
+                    }
+
                     long started = time.GetTimestamp();
                     ApiResponse response = await RunAsync(request, operation, cancellationToken).ConfigureAwait(false);
                     if (route is not null && response.ForwardDatacenter is null)
@@ -327,6 +333,10 @@ public sealed class ConsistencyGate(
                 when (failure.Failure is ConsensusFailure.NoLeader or ConsensusFailure.NotLeader or ConsensusFailure.Behind)
             {
                 // Nothing was written. Another server is the leader, or will be, so retry.
+                if (request.Forwarded)
+                {
+                    throw NotHandled(failure.Message);
+                }
             }
             catch (RpcException failure) when (CanRetry(request, failure))
             {
@@ -339,12 +349,15 @@ public sealed class ConsistencyGate(
 
             if (request.Forwarded)
             {
-                throw new RpcException(new Status(StatusCode.FailedPrecondition, NotLeaderDetail));
+                throw NotHandled(NotLeaderDetail);
             }
 
             await hold.WaitAsync(changed, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Tells the server that forwarded a request to find the leader again. Users see the reason if it cannot retry.</summary>
+    private static RpcException NotHandled(string reason) => new(new Status(StatusCode.FailedPrecondition, reason));
 
     /// <summary>
     /// Whether the request may be sent to another leader: the first one never handled it, or the connection broke and the request is a

@@ -1,3 +1,6 @@
+using Grpc.Core;
+using K8sConsul.Api;
+using K8sConsul.Clustering.Replicas;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
 
@@ -32,6 +35,41 @@ public sealed class StuckLeaderTests : IAsyncDisposable
 
         ServerAgent successor = await _servers.LeaderAsync(except: stuck);
         Assert.Equal((200, "true"), await successor.CallAsync("PUT", "/v1/kv/key", "v"));
+    }
+
+    [Fact]
+    public async Task A_forwarded_request_is_refused_with_the_reason()
+    {
+        ServerAgent stuck = await ElectStuckServerAsync();
+
+        RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => ForwardAsync(stuck));
+
+        Assert.Equal((StatusCode.FailedPrecondition, "No cluster leader"), (refusal.StatusCode, refusal.Status.Detail));
+    }
+
+    [Fact]
+    public async Task A_quarantine_that_begins_while_a_request_waits_keeps_the_handler_from_running()
+    {
+        ServerAgent stuck = await ElectStuckServerAsync();
+        Task waiting = ForwardAsync(stuck);
+
+        stuck.Server.Raft.Quarantine.Set(new QuarantineMark(1, "kvs"));
+        _mayApply.Set();
+
+        Assert.Equal(StatusCode.FailedPrecondition, (await Assert.ThrowsAsync<RpcException>(() => waiting)).StatusCode);
+    }
+
+    private static Task<ApiResponse> ForwardAsync(ServerAgent leader)
+    {
+        var request = new ApiRequest
+        {
+            Method = "PUT",
+            Path = "/v1/kv/key",
+            Query = ApiQuery.Parse(string.Empty)!,
+            Source = new ApiSource("follower", "dc1", "127.0.0.1"),
+            Forwarded = true,
+        };
+        return leader.Server.Gate.AtLeaderAsync(request, static (_, _) => new(ApiResponse.Empty()), Token).AsTask();
     }
 
     private async Task<ServerAgent> ElectStuckServerAsync()
