@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Logging;
@@ -10,6 +11,8 @@ namespace K8sConsul.Server.RpcServer;
 /// </summary>
 internal sealed partial class RpcFailures(CancellationToken stopping, ILogger<RpcFailures> logger) : Interceptor
 {
+    private static Status Cancelled => new(StatusCode.Cancelled, "context canceled");
+
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
     {
@@ -45,9 +48,15 @@ internal sealed partial class RpcFailures(CancellationToken stopping, ILogger<Rp
         ServerCallContext context,
         DuplexStreamingServerMethod<TRequest, TResponse> continuation)
     {
+        var requests = new RequestStream<TRequest>(requestStream);
         try
         {
-            await continuation(requestStream, responseStream, context).ConfigureAwait(false);
+            await continuation(requests, responseStream, context).ConfigureAwait(false);
+        }
+        catch (IOException failure) when (failure == requests.Failure && !stopping.IsCancellationRequested)
+        {
+            // The caller has reset the stream. Kestrel may fail the read before it cancels the call's token.
+            throw new RpcException(Cancelled);
         }
         catch (Exception failure) when (failure is not RpcException)
         {
@@ -65,7 +74,7 @@ internal sealed partial class RpcFailures(CancellationToken stopping, ILogger<Rp
         if (context.CancellationToken.IsCancellationRequested)
         {
             // The caller has cancelled. The handler's failure is only a consequence of that, so it is not logged.
-            return new Status(StatusCode.Cancelled, "context canceled");
+            return Cancelled;
         }
 
         LogHandlerFailed(context.Method, failure);
@@ -74,4 +83,25 @@ internal sealed partial class RpcFailures(CancellationToken stopping, ILogger<Rp
 
     [LoggerMessage(1131, LogLevel.Error, "rpc handler failed: method={Method}")]
     private partial void LogHandlerFailed(string method, Exception error);
+
+    /// <summary>Remembers that the stream broke, because a handler that writes files can fail with the same type of exception.</summary>
+    private sealed class RequestStream<T>(IAsyncStreamReader<T> requests) : IAsyncStreamReader<T>
+    {
+        public T Current => requests.Current;
+
+        public IOException? Failure { get; private set; }
+
+        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        {
+            try
+            {
+                return await requests.MoveNext(cancellationToken).ConfigureAwait(false);
+            }
+            catch (IOException failure) when (failure is not InvalidProtocolBufferException)
+            {
+                Failure = failure;
+                throw;
+            }
+        }
+    }
 }
