@@ -215,6 +215,11 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             // The client has disconnected, a deadline has passed or the agent is stopping, so no response is sent.
             mustAbort = true;
         }
+        catch (ConnectionResetException)
+        {
+            // The client has disconnected in the middle of its body. Kestrel may not have marked the request as aborted yet.
+            mustAbort = true;
+        }
         catch (ReaderStalledException)
         {
             LogStalled(SafePath(context), RequestReader.ClientAddress(context));
@@ -442,11 +447,15 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         {
             return route.BodyUnreadable("invalid byte in chunk length").WithHeader("Connection", "close");
         }
-        catch (IOException failure) when (failure is not ConnectionResetException && !aborted.IsCancellationRequested
-            && (body is null ? IsChunkOverflow(route, failure) : !isBodyRead))
+        catch (IOException failure) when (!isBodyRead && failure.InnerException is OverflowException)
         {
-            // Kestrel throws an IOException when the length of a chunk overflows. That of a handler is no fault of the request.
+            // This is how Kestrel reports that the length of a chunk overflows.
             return route.BodyUnreadable("http chunk length too large").WithHeader("Connection", "close");
+        }
+        catch (IOException failure) when (body is not null && !isBodyRead)
+        {
+            // For a reset HTTP/2 stream, Kestrel throws the same type as a handler does for a full disk.
+            throw new ConnectionResetException(failure.Message, failure);
         }
         catch (ApiRefusedException unadmitted) when (!isBodyRead)
         {
@@ -455,10 +464,6 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return unadmitted.Status == StatusCodes.Status408RequestTimeout ? refusal.WithHeader("Connection", "close") : refusal;
         }
     }
-
-    /// <summary>A handler that reads the body itself may also write files, so only the exception tells which of the two failed.</summary>
-    private static bool IsChunkOverflow(ApiRoute route, IOException failure) =>
-        route.StreamsBody && failure.InnerException is OverflowException;
 
     /// <summary>Handles the requests that Go's server responds to before any handler runs, but that Kestrel passes on to us.</summary>
     private static ApiResponse? RefuseUnsupported(IHttpRequestFeature request, string rawPath)

@@ -33,6 +33,8 @@ internal sealed class OurAgent : IAsyncDisposable
 
     public ILogger Logger => _log.CreateLogger(LogNames.Agent);
 
+    public LogSubscription SubscribeToErrors() => _log.Subscribe(LogLevel.Error, json: false);
+
     public string DescribeMetrics() => _agent.DescribeMetrics();
 
     /// <summary>Starts it and waits until it leads its one-server cluster.</summary>
