@@ -110,6 +110,8 @@ internal static class ErrorHints
             $"This port serves HTTPS. Begin the address in {GiveAddress} with https://, and give the CA with -ca-file or CONSUL_CACERT.",
         401 when Has(body, "ACL support disabled") =>
             "ACLs are disabled on this agent. To use them, set acl.enabled = true on all agents and restart them.",
+        404 when body.StartsWith("No service registered with ID", StringComparison.Ordinal) =>
+            "Give the ID of the instance, and run the command at the agent of its node. \"consul health SERVICE\" lists both.",
         >= 429 when Has(body, "Not enough memory") && Has(body, "; try again") =>
             $"The agent is short of memory for the moment. Try again. {RunStatus} if this continues.",
         >= 429 when Has(body, "Not enough memory") =>

@@ -78,10 +78,18 @@ public sealed class HintTests
     [InlineData("Error! No key exists at: No cluster leader")]
     [InlineData("Error! No key exists at: Unexpected response code: ")]
     [InlineData("Error joining: Unexpected response code: 500 (Failed to join a: dial tcp a:8301: connect: connection refused)")]
-    [InlineData("Error: Unexpected response code: 404 (No service registered with ID \"ACL not found\")")]
+    [InlineData("Error: Unexpected response code: 404 (Unknown check ID \"ACL not found\")")]
     public void Similar_words_in_another_error_get_no_hint(string message)
     {
         Assert.Null(ErrorHints.For(message, canReadStale: true));
+    }
+
+    [Fact]
+    public async Task Maintenance_of_an_unknown_instance_says_how_to_find_its_ID_and_agent()
+    {
+        await using HttpPeer agent = Refusing(404, "No service registered with ID \"shop\"");
+        RunResult result = await RawRun.OfAsync(agent.Address, "maint -enable -service=shop");
+        Assert.Contains("Hint: Give the ID of the instance", result.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -42,7 +42,8 @@ internal static class ServiceCheck
                 Severity.Degraded,
                 $"{Phrases.Count(absent.Length, "service has", "services have")} no instance at all: {Phrases.List(absent)}.",
                 "No instance was registered, ACLs denied the registration, or all instances were deregistered.",
-                "Start an instance. If one runs, run \"consul status\" on its node."));
+                "Start an instance. If one runs, run \"consul status\" on its node. "
+                + "For a pod, read the Events in \"kubectl describe pod\"."));
         }
 
         if (seen.Services.Value.Flapping is { Count: > 0 } flapping)
