@@ -15,25 +15,23 @@ internal sealed class RenderedFile : IDisposable
     {
         _path = path;
         _watcher = new FileSystemWatcher(Path.GetDirectoryName(path)!) { NotifyFilter = NotifyFilters.FileName };
-        _watcher.Renamed += (_, change) =>
-        {
-            if (change.FullPath == path)
-            {
-                _replaced.Release();
-            }
-        };
+
+        // On Linux, .NET reports a rename as a deletion and a creation if the kernel's two events are more than 2 ms apart.
+        _watcher.Renamed += OnChange;
+        _watcher.Created += OnChange;
         _watcher.EnableRaisingEvents = true;
     }
 
     public void WaitFor(string text)
     {
         long started = Stopwatch.GetTimestamp();
-        while (!(File.Exists(_path) && File.ReadAllText(_path).Contains(text, StringComparison.Ordinal)))
+        while (!Holds(text))
         {
             TimeSpan left = WaitTimeout - Stopwatch.GetElapsedTime(started);
             if (left <= TimeSpan.Zero || !_replaced.Wait(left))
             {
-                throw new BenchmarkException($"{_path} did not come to hold '{text}'");
+                string what = Holds(text) ? $"holds '{text}', but no event told of that" : $"did not come to hold '{text}'";
+                throw new BenchmarkException($"{_path} {what}");
             }
         }
     }
@@ -42,5 +40,15 @@ internal sealed class RenderedFile : IDisposable
     {
         _watcher.Dispose();
         _replaced.Dispose();
+    }
+
+    private bool Holds(string text) => File.Exists(_path) && File.ReadAllText(_path).Contains(text, StringComparison.Ordinal);
+
+    private void OnChange(object sender, FileSystemEventArgs change)
+    {
+        if (change.FullPath == _path)
+        {
+            _replaced.Release();
+        }
     }
 }
