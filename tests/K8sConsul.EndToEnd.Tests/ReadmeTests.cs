@@ -23,7 +23,7 @@ public sealed class ReadmeTests
     /// <summary>ChaosTests parses and runs it.</summary>
     private const string Chaos = "dotnet run --project tests/K8sConsul.Chaos -c Release -- --servers 3 --minutes 3 --seed 1 --report chaos";
 
-    private const string Benchmark = "dotnet run --project tests/K8sConsul.Benchmarks -c Release -- --real /path/to/consul --rounds 2 --markdown figures.md";
+    private const string Benchmark = "dotnet run --project tests/K8sConsul.Benchmarks -c Release -- --real /path/to/consul --rounds 5 --markdown figures.md";
 
     /// <summary>A build from nothing is part of it.</summary>
     private static readonly TimeSpan _longestBuild = TimeSpan.FromMinutes(10);
