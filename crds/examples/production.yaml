@@ -45,7 +45,7 @@ spec:
       size: 20Gi
       retention: Retain
     priorityClassName: consul-servers
-    # 1Gi holds 510 MiB of data, and restores a snapshot of up to 270 MiB in place: see docs/operate/sizing.md.
+    # 1Gi holds 490 MiB of data, and restores a snapshot of up to 270 MiB in place: see docs/operate/sizing.md.
     # There is no CPU limit, because a throttled leader may lose its leadership during a garbage collection.
     resources:
       requests: {cpu: "1", memory: 1Gi}
