@@ -78,7 +78,8 @@ public abstract partial class SizeTests
         const int ValueBytes = 256 * KiB;
         (LimitedProgram server, SimulatedFleet fleet) = await StartFleetAsync();
 
-        // docs/operate/sizing.md promises 240 MiB, less 48 KiB for each agent. The catalog and the tokens take 50 MiB, and views none.
+        // docs/operate/sizing.md promises 240 MiB, less 48 KiB for each agent.
+        // The catalog and the tokens take at most 50 MiB of that, and views take nothing.
         int valuesMin = (((240 - 50) * KiB * KiB) - (fleet.Agents.Count * 48 * KiB)) / ValueBytes;
         byte[] value = RandomNumberGenerator.GetBytes(ValueBytes);
         int stored = 0;
