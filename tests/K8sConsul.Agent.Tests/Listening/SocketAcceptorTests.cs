@@ -57,6 +57,15 @@ public sealed class SocketAcceptorTests
         Assert.Empty(_logger.Lines);
     }
 
-    private SocketAcceptor Acceptor(Func<Socket> accept) =>
-        new(new IPEndPoint(IPAddress.Loopback, 8500), _ => ValueTask.FromResult(accept()), _time, _logger);
+    [Fact]
+    public async Task An_error_of_a_closed_socket_causes_neither_a_pause_nor_a_line()
+    {
+        SocketAcceptor acceptor = Acceptor(() => throw new SocketException((int)SocketError.InvalidArgument), isClosed: true);
+
+        Assert.Null(await acceptor.AcceptAsync(TestContext.Current.CancellationToken).InTimeAsync());
+        Assert.Empty(_logger.Lines);
+    }
+
+    private SocketAcceptor Acceptor(Func<Socket> accept, bool isClosed = false) =>
+        new(new IPEndPoint(IPAddress.Loopback, 8500), _ => ValueTask.FromResult(accept()), () => isClosed, _time, _logger);
 }

@@ -9,8 +9,9 @@ namespace K8sConsul.Listening;
 /// <summary>Accepts the connections of a listening socket, and reports when it cannot. Every listener of every program uses it.</summary>
 /// <param name="address">For the log.</param>
 /// <param name="accept">The accept call of the socket.</param>
+/// <param name="isClosed">Whether this process has closed the socket.</param>
 public sealed partial class SocketAcceptor(
-    EndPoint? address, Func<CancellationToken, ValueTask<Socket>> accept, TimeProvider time, ILogger logger)
+    EndPoint? address, Func<CancellationToken, ValueTask<Socket>> accept, Func<bool> isClosed, TimeProvider time, ILogger logger)
 {
     private const double LinesPerSecond = 0.1;
 
@@ -20,7 +21,7 @@ public sealed partial class SocketAcceptor(
     private readonly RateLimiter _lines = new(time);
 
     public SocketAcceptor(Socket listener, TimeProvider time, ILogger logger)
-        : this(listener.LocalEndPoint, listener.AcceptAsync, time, logger)
+        : this(listener.LocalEndPoint, listener.AcceptAsync, () => listener.SafeHandle.IsClosed, time, logger)
     {
     }
 
@@ -36,6 +37,11 @@ public sealed partial class SocketAcceptor(
             catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException
                 or SocketException { SocketErrorCode: SocketError.OperationAborted })
             {
+                break;
+            }
+            catch (SocketException) when (isClosed())
+            {
+                // .NET shuts a socket down if it is closed during a system call, and the accept then fails with EINVAL.
                 break;
             }
             catch (SocketException gone) when (gone.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
