@@ -67,6 +67,11 @@ internal sealed partial class Attempt
                 return callee.Fault is not null;
             }
 
+            if (exchange.IsInterrupted)
+            {
+                return false;
+            }
+
             if (head.IsInterim)
             {
                 exchange.RespondInterim(head);
@@ -77,7 +82,7 @@ internal sealed partial class Attempt
             _heldResponse = head;
         }
 
-        if (_outcome is not null || MustHold(_heldResponse))
+        if (_outcome is not null || MustHold(_heldResponse) || exchange.IsInterrupted)
         {
             return false;
         }
@@ -167,6 +172,11 @@ internal sealed partial class Attempt
         for (int turn = 0; turn < PartsPerTurn; turn++)
         {
             BodyState state = callee.Peek(out ReadOnlySpan<byte> data);
+            if (exchange.IsInterrupted)
+            {
+                return turn > 0;
+            }
+
             if (state == BodyState.Ended)
             {
                 exchange.EndResponse(callee.Trailers);

@@ -236,6 +236,11 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
             }
 
             BodyState state = body.Peek(out ReadOnlySpan<byte> data);
+            if (exchange.IsInterrupted)
+            {
+                return turn > 0;
+            }
+
             _waitsForBody = state == BodyState.Waiting;
             if (state is BodyState.Ended or BodyState.Broken)
             {

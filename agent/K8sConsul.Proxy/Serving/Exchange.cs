@@ -90,6 +90,12 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     /// <summary>Whether the request has passed <see cref="Normalize"/>.</summary>
     public bool IsNormalized { get; private set; }
 
+    /// <summary>
+    /// Whether <see cref="Interrupt"/> was called. A loop asks between reading a part of a message and forwarding it, so that nothing
+    /// passes that has arrived after that call.
+    /// </summary>
+    public bool IsInterrupted => _interruption is not null;
+
     /// <inheritdoc cref="RequestRules.Normalize"/>
     public LocalReply? Normalize(RequestNormalization? options)
     {
