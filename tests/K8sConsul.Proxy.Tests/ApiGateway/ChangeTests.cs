@@ -94,6 +94,24 @@ public sealed class ChangeTests : GatewayTest
     }
 
     [Fact]
+    public void A_gateway_with_fixed_backends_waits_for_the_agent_until_the_start_delay_is_over()
+    {
+        Backends.AddRange(Fixed("a", 1), InMesh("db"));
+        var input = new GatewayInput(Model(Listener("", Host("", Rule("a"), Rule("db")))), Certificates, AwaitsSecret: false);
+        var composer = new SnapshotComposer(new BackendSource("web").EmptyFeed, Time);
+        composer.Compose(input, agent: null);
+
+        Time.Advance(SnapshotComposer.StartDelayMax - TimeSpan.FromSeconds(1));
+        composer.Compose(input, agent: null);
+        Assert.Equal("waiting for the agent", composer.NotReady);
+        Assert.Equal(TimeSpan.FromSeconds(1), composer.NextDue);
+
+        Time.Advance(TimeSpan.FromSeconds(1));
+        composer.Compose(input, agent: null);
+        Assert.Null(composer.NotReady);
+    }
+
+    [Fact]
     public void A_change_of_endpoints_is_not_compiled()
     {
         Backends.Add(Fixed("a", 1));

@@ -169,8 +169,12 @@ public sealed class PodTests : GatewayTest
         {
             await UntilAsync("/ready", "waiting for the agent");
             Assert.Equal("200 a GET /", await GetAsync());
-            Time.Advance(SnapshotComposer.StartDelayMax);
-            await UntilAsync("/ready", "200");
+            await UntilAsync(async () =>
+            {
+                // The gateway reports that it waits before it arms its timer, so a single step could come too early.
+                Time.Advance(SnapshotComposer.StartDelayMax);
+                return (await CallAsync(_admin, "GET /ready")).StartsWith("200");
+            });
 
             _isAgentDown = false;
             await UntilAsync("/status", $"127.0.0.1:{_legacyPort}");
