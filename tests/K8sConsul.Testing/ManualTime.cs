@@ -26,6 +26,18 @@ public sealed class ManualTime(DateTimeOffset? start = null)
         }
     }
 
+    /// <summary>How often a timer has been armed so far. It tells a new timer from one that is about to be disposed.</summary>
+    public long TimesArmed
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _order;
+            }
+        }
+    }
+
     /// <summary>Time until the next armed timer is due, or null.</summary>
     public TimeSpan? NextDue
     {

@@ -94,9 +94,9 @@ public sealed class StateReaderTests
         Task<ApiResponse> reading = ReadAsync("a", "index=1000&wait=32s");
         for (int i = 1; i <= 32; i++)
         {
-            int runs = _runs;
+            long armed = _time.TimesArmed;
             Put("a");
-            await Eventually.TrueAsync(() => _runs > runs && _time.Armed == 1, "the query runs again");
+            await Eventually.TrueAsync(() => _time.TimesArmed > armed && _time.Armed == 1, "the query waits again");
             _time.Advance(TimeSpan.FromSeconds(1));
         }
 
