@@ -382,9 +382,14 @@ public sealed class ProxyHostTests : MeshTest
             await ReadyAsync();
             await using Stream open = await ConnectAsync(Web.UpstreamPort);
             Assert.Equal("200 db GET /", await SendRawAsync(open));
+
+            // Connections drain in the order of their arrival, so when this one closes, the first is draining too.
+            await using Stream witness = await ConnectAsync(Web.UpstreamPort);
+            Assert.Equal("200 db GET /", await SendRawAsync(witness));
             await RunAsync(options, async () =>
             {
                 await UntilAsync(() => Log.Lines.Any(line => line.Contains("has taken over the listeners")));
+                await Eventually.TrueAsync("the replaced proxy drains", async () => await SendRawAsync(witness) == "closed");
                 Assert.Equal("200 db GET /", await CallAsync());
                 Time.Advance(TimeSpan.FromSeconds(5));
 
@@ -422,7 +427,6 @@ public sealed class ProxyHostTests : MeshTest
             await ReadyAsync();
             await File.WriteAllTextAsync(file, "second\n");
             Time.Suspend(TimeSpan.FromHours(20));
-            Time.Advance(TimeSpan.FromMinutes(2));
             await UntilAsync(() => _lastToken == "token-2");
 
             _deletedToken = "token-2";
