@@ -17,6 +17,7 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
 
     private readonly TcpListener _application = RawPeer.Listen();
     private readonly List<RawPeer> _peers = [];
+    private int _announcements;
 
     public Http1ForwardingTests()
     {
@@ -424,11 +425,12 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         Assert.Empty(await server.ReadThroughAsync(end: null));
     }
 
-    private static async Task AnnounceAsync(RawPeer client, RawPeer server)
+    private async Task AnnounceAsync(RawPeer client, RawPeer server)
     {
         Assert.Equal(Get, await server.ReadHeadAsync());
         await server.SendAsync(Announcing);
         Assert.Equal(Ok, await client.ReadHeadAsync());
+        await WaitUntilPooledAsync(++_announcements);
     }
 
     private async Task<(RawPeer Client, RawPeer Server)> StartAsync(string request)

@@ -79,6 +79,7 @@ public sealed class PortTests : MeshTest, IDisposable
         await server.ReadHeadAsync();
         await server.SendAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
         await client.ReadHeadAsync();
+        await WaitUntilPooledAsync(requests: 1);
 
         Time.Advance(Application.IdleTimeout);
 

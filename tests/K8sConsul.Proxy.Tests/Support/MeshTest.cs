@@ -183,6 +183,16 @@ public abstract class MeshTest : IAsyncDisposable
         return await task;
     }
 
+    /// <summary>
+    /// A caller can have its response before the callee's proxy has put the connection back into its pool. That proxy counts the request
+    /// afterwards.
+    /// </summary>
+    internal Task WaitUntilPooledAsync(int requests)
+    {
+        string sample = $"requests_total{{direction='inbound',source='web',destination='db',code='200',grpc_status=''}} {requests}\n";
+        return Eventually.TrueAsync("the callee's proxy counts the request", async () => (await MetricsAsync()).Contains(sample));
+    }
+
     internal async Task<string> MetricsAsync()
     {
         using var text = new MemoryStream();

@@ -81,6 +81,7 @@ public sealed class TlsOriginationTests : GatewayTest
         for (int i = 0; i < 5; i++)
         {
             await AssertCallAsync("200 sni=db.example client=");
+            await WaitUntilPooledAsync(requests: i + 1);
             Time.Advance(TimeSpan.FromSeconds(pause));
         }
 
