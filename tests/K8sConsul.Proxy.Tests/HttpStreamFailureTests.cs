@@ -59,8 +59,6 @@ public sealed class HttpStreamFailureTests : IAsyncLifetime
         callee.Close(Http2Error.Cancel);
     }
 
-    private sealed class ScriptedLink(Link carrier, Stream stream) : Link(carrier, stream);
-
     private sealed class UnwritableStream(byte[] input, SocketError error) : MemoryStream(input)
     {
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>

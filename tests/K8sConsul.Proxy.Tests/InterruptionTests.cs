@@ -43,8 +43,6 @@ public sealed class InterruptionTests
         Assert.Same(moment == "never" ? null : LocalReply.Denied, outcome.Reply);
     }
 
-    private sealed class ScriptedLink(Link carrier, Stream stream) : Link(carrier, stream);
-
     private sealed class RespondingStream() : MemoryStream(Encoding.ASCII.GetBytes(Response))
     {
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => default;

@@ -97,18 +97,16 @@ public sealed class ChangeTests : GatewayTest
     public void A_gateway_with_fixed_backends_waits_for_the_agent_until_the_start_delay_is_over()
     {
         Backends.AddRange(Fixed("a", 1), InMesh("db"));
-        var input = new GatewayInput(Model(Listener("", Host("", Rule("a"), Rule("db")))), Certificates, AwaitsSecret: false);
-        var composer = new SnapshotComposer(new BackendSource("web").EmptyFeed, Time);
-        composer.Compose(input, agent: null);
+        Serve(Rule("a"), Rule("db"));
 
         Time.Advance(SnapshotComposer.StartDelayMax - TimeSpan.FromSeconds(1));
-        composer.Compose(input, agent: null);
-        Assert.Equal("waiting for the agent", composer.NotReady);
-        Assert.Equal(TimeSpan.FromSeconds(1), composer.NextDue);
+        Serve(Rule("a"), Rule("db"));
+        Assert.Equal("waiting for the agent", Composer.NotReady);
+        Assert.Equal(TimeSpan.FromSeconds(1), Composer.NextDue);
 
         Time.Advance(TimeSpan.FromSeconds(1));
-        composer.Compose(input, agent: null);
-        Assert.Null(composer.NotReady);
+        Serve(Rule("a"), Rule("db"));
+        Assert.Null(Composer.NotReady);
     }
 
     [Fact]

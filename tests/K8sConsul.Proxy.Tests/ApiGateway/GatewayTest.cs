@@ -35,7 +35,7 @@ public abstract class GatewayTest(int outsiderBound = 1024) : MeshTest(outsiderB
 
     internal List<GatewayAuthority> Authorities { get; } = [];
 
-    private SnapshotComposer Composer => field ??= new(new ProxyFeed { Service = Registration }, Time);
+    internal SnapshotComposer Composer => field ??= new(new ProxyFeed { Service = Registration }, Time);
 
     private static FeedService Registration => new() { Kind = ServiceKinds.ApiGateway, Service = "web", Address = "127.0.0.1" };
 
