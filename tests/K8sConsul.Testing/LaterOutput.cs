@@ -23,8 +23,8 @@ public static class LaterOutput
         // The gossip tag of the release, in JSON and in the detailed list of members, also with one tag on each line.
         (Pattern(@"\s*""release"": ?""[\d.]+"",|(?<=,)release=[\d.]+,|^release=[\d.]+\n"), ""),
 
-        // The gossip tag of a server's cluster, in the same forms.
-        (Pattern(@"\s*""cluster"": ?""[\w.]+"",|(?<=,)cluster=[\w.]+,|^cluster=[\w.]+\n"), ""),
+        // The gossip tags of a server's cluster, in the same forms.
+        (Pattern(@"\s*""(ft_)?cluster"": ?""[\w.]+"",|(?<=,)(ft_)?cluster=[\w.]+,|^(ft_)?cluster=[\w.]+\n"), ""),
 
         // The version is one character wider in the table of members.
         (Pattern("Build   Protocol"), "Build  Protocol"),

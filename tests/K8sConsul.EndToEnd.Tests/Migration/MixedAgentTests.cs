@@ -53,14 +53,17 @@ public sealed class MixedAgentTests : IAsyncDisposable
     [Fact]
     public async Task A_server_that_replaces_one_of_theirs_refuses_its_data_and_stays_out_of_their_Raft()
     {
-        AgentProcess leader = _site.Start(
-            HashiCorp, "leader", "-server", "-bootstrap", "-hcl=autopilot { server_stabilization_time = \"1h\" }");
-        AgentProcess replaced = _site.Start(HashiCorp, "replaced", "-server", "-retry-join=" + leader.LanAddress);
+        // The leader keeps probing a suspect. The new server refutes the suspicion, and so becomes known before it tries to join.
+        const string Patient = "-hcl=autopilot { server_stabilization_time = \"1h\" } gossip_lan { suspicion_mult = 600 }";
+        AgentProcess leader = _site.Start(HashiCorp, "leader", "-server", "-bootstrap", Patient);
+        await WaitForLeaderAsync(leader);
+        AgentProcess replaced = _site.Start(HashiCorp, "replaced", "-server");
+        await Eventually.TrueAsync("their server runs", async () => (await Cluster.MembersAsync(replaced)).Count > 0, () => replaced.Log);
+        await PutAsync(replaced, "agent/join/" + leader.LanAddress);
         await WaitForLeaderAsync(replaced);
 
-        // Paused, the leader still probes the old member when the new one is there.
-        await leader.SendSignalAsync("STOP");
         await replaced.KillAsync();
+        await LogsAsync(leader, "Suspect replaced has failed");
         List<(string, DateTime)> Files() => [.. Directory.GetFileSystemEntries(replaced.DataDirectory, "*", SearchOption.AllDirectories)
             .Select(path => (path, File.GetLastWriteTimeUtc(path)))];
         List<(string, DateTime)> before = Files();
@@ -72,12 +75,25 @@ public sealed class MixedAgentTests : IAsyncDisposable
 
         Directory.Delete(replaced.DataDirectory, recursive: true);
         replaced.Start();
-        await Eventually.TrueAsync("our server runs", async () => (await Cluster.MembersAsync(replaced)).Count > 0, () => replaced.Log);
-        await leader.SendSignalAsync("CONT");
-        await FailsAsync(replaced, "agent/join/" + leader.LanAddress, Theirs);
-        string id = await File.ReadAllTextAsync(Path.Combine(replaced.DataDirectory, "node-id"));
         await LogsAsync(leader, "skipping reconcile of node");
+        await FailsAsync(replaced, "agent/join/" + leader.LanAddress, Theirs);
+        Assert.Equal("k8sconsul", (string?)(await GetAsync(replaced, "agent/self"))["Member"]!["Tags"]!["ft_product"]);
+        string id = await File.ReadAllTextAsync(Path.Combine(replaced.DataDirectory, "node-id"));
         Assert.DoesNotContain("server-id=" + id, leader.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Their_client_learns_the_reason_although_it_joined_before_our_cluster_formed()
+    {
+        AgentProcess first = _site.Start(AgentProcess.Program, "first", "-server", "-bootstrap-expect=2");
+        AgentProcess theirClient = _site.Start(HashiCorp, "their-client", "-retry-join=" + first.LanAddress);
+        await Eventually.TrueAsync(
+            "their client has joined", async () => (await Cluster.MembersAsync(theirClient)).Count == 2, () => theirClient.Log);
+        await FailsAsync(theirClient, "kv/a", "No known Consul servers");
+
+        _site.Start(AgentProcess.Program, "second", "-server", "-bootstrap-expect=2", "-retry-join=" + first.LanAddress);
+
+        await FailsAsync(theirClient, "kv/a", Ours);
     }
 
     [Theory]

@@ -9,6 +9,12 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// <summary>Announces a server's cluster ID in its gossip pools. Create it before the pools start.</summary>
 internal sealed partial class ClusterTag
 {
+    /// <summary>
+    /// To HashiCorp's agents a member is no server if an <c>ft_</c> tag is not a number. A new server at the address of one of theirs
+    /// responds to their UDP probes before any join is screened, and without this tag their leader would add it to its Raft.
+    /// </summary>
+    private const string AwaitsClusterTag = "ft_cluster";
+
     private readonly LogHistory _history;
     private readonly IReadOnlyList<GossipPool> _pools;
     private readonly ILogger _logger;
@@ -18,9 +24,15 @@ internal sealed partial class ClusterTag
         _history = history;
         _pools = gossip.All;
         _logger = logger;
+        ClusterId? id = history.Id;
         foreach (GossipPool pool in _pools)
         {
-            pool.SetInitialTag(ConsulTags.ClusterTag, history.Id?.ToString() ?? ConsulTags.NoCluster);
+            pool.SetInitialTag(ConsulTags.ClusterTag, id?.ToString() ?? ConsulTags.NoCluster);
+        }
+
+        if (id is null)
+        {
+            gossip.Lan.SetInitialTag(AwaitsClusterTag, ConsulTags.NoCluster);
         }
     }
 
@@ -39,7 +51,8 @@ internal sealed partial class ClusterTag
 
         try
         {
-            await pool.UpdateTagsAsync(tags => tags.SetItem(ConsulTags.ClusterTag, id), cancellationToken).ConfigureAwait(false);
+            await pool.UpdateTagsAsync(tags => tags.SetItem(ConsulTags.ClusterTag, id).Remove(AwaitsClusterTag), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (GossipException failure)
         {
