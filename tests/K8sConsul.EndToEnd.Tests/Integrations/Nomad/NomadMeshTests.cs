@@ -74,8 +74,10 @@ public sealed class NomadMeshTests
 
     private static async Task ExpectLabelsAndNoWarningAsync(NomadHost host)
     {
-        string metrics = await host.RunAsync("nomad alloc exec -i=false -job -group web -task web shop curl -s 127.0.0.1:9102/metrics");
-        Assert.Contains("nomad_job=\"shop\"", metrics, StringComparison.Ordinal);
+        // `nomad alloc exec` can lose a command's output (hashicorp/nomad#27146), so the response goes to a file.
+        const string Scrape = "curl -fsS -o /alloc/data/metrics 127.0.0.1:9102/metrics";
+        await host.RunAsync($"nomad alloc exec -i=false -job -group web -task web shop {Scrape}");
+        Assert.Contains(host.ReadAllocations("data/metrics"), static line => line.Contains("nomad_job=\"shop\"", StringComparison.Ordinal));
         Assert.DoesNotContain(ProxyLogs(host), static line => line.Contains("no effect", StringComparison.Ordinal));
     }
 
