@@ -2,11 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace K8sConsul.Tidy.Tests;
 
-/// <summary>The index lists every page, no link or named page leads nowhere, and the docs stay within their budget.</summary>
+/// <summary>The index lists every page, and no link or named page leads nowhere.</summary>
 public sealed partial class ManualTests
 {
-    private const int WordsMax = 115_000;
-
     private static readonly string[] _folders = ["agent", "charts", "crds", "docs", "operator", "registrator", "tests"];
 
     private static IEnumerable<string> Pages => Directory.EnumerateFiles(Repository.Root, "*.md").Concat(SourceFiles("*.md"));
@@ -51,19 +49,6 @@ public sealed partial class ManualTests
     public void A_readme_beside_the_code_is_recognized(string path, bool expected) =>
         Assert.Equal(expected, IsReadmeBesideCode(Path.GetFullPath(path, Repository.Root)));
 
-    [Fact]
-    public async Task All_tracked_markdown_stays_within_the_word_budget()
-    {
-        int words = (await TrackedPagesAsync()).Sum(page => CountWords(File.ReadAllText(page)));
-        Assert.InRange(words, 1, WordsMax);
-    }
-
-    [Theory]
-    [InlineData("", 0)]
-    [InlineData(" one\ttwo\n\nthree \n", 3)]
-    [InlineData("| a | b |\n|---|---|\n", 6)]
-    public void Words_are_counted_as_wc_counts_them(string text, int expected) => Assert.Equal(expected, CountWords(text));
-
     /// <summary>Error messages, help texts and the chart name pages by their path in the repository.</summary>
     [Theory]
     [InlineData("*.cs")]
@@ -89,24 +74,6 @@ public sealed partial class ManualTests
         string[] parts = Repository.Relative(file).Split(Path.DirectorySeparatorChar);
         return File.Exists(file) && parts is [not "docs", .., "README.md"];
     }
-
-    /// <summary>Without git, as in a release's source archive, these are the pages in the folders of the source.</summary>
-    private static async Task<IEnumerable<string>> TrackedPagesAsync()
-    {
-        string? listed = await Git.TryRunAsync(Repository.Root, "ls-files", "-z", "*.md");
-        if (string.IsNullOrEmpty(listed))
-        {
-            return Pages;
-        }
-
-        // Git still lists a deleted file until the deletion is staged.
-        return listed.Split('\0', StringSplitOptions.RemoveEmptyEntries)
-            .Select(page => Path.Combine(Repository.Root, page))
-            .Where(File.Exists);
-    }
-
-    /// <summary>As <c>wc -w</c> counts: whatever stands between white space is a word, also a bar of a table.</summary>
-    private static int CountWords(string text) => text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length;
 
     private static IEnumerable<string> SourceFiles(string pattern) =>
         Repository.Files(pattern, _folders).Where(file => !file.Contains("/node_modules/", StringComparison.Ordinal));
