@@ -40,7 +40,7 @@ internal static class ChaosRun
 
         recorder.BeginLoad();
 
-        // A server could not go back to the previous release after the first key with a TTL.
+        // The earlier program may be of release 2.2, to which no server can go back after the first key with a TTL.
         bool usesExpiry = !schedule.Possible.Any(fault => fault.Needs.HasFlag(Facilities.PreviousRelease));
         await using var load = new Workload(options, cluster, recorder, usesExpiry);
         var verification = new Verification(cluster, recorder, load);

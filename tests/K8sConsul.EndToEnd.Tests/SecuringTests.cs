@@ -26,6 +26,11 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
 
     [Fact]
     [FullTier(Part.Upgrades)]
+    public Task An_open_cluster_of_the_release_before_key_history_is_upgraded_and_secured() =>
+        UpgradeAndSecureAsync(Release.BeforeKeyHistory);
+
+    [Fact]
+    [FullTier(Part.Upgrades)]
     public Task An_open_cluster_of_the_release_before_cluster_IDs_is_upgraded_and_secured() =>
         UpgradeAndSecureAsync(Release.BeforeClusterIds);
 

@@ -6,6 +6,12 @@ public sealed record Release(string Commit)
     /// <summary>The latest release. It is the only one that tests of tier Ci may use.</summary>
     public static Release Previous { get; } = FromVariable("PREVIOUS_RELEASE");
 
+    /// <summary>
+    /// Release 2.2.0. It has no history, expiry or changes of keys, no audit log, no quarantine and no format version 10, and it cuts host
+    /// names at the first dot. Only <c>.ci/full</c> builds it.
+    /// </summary>
+    public static Release BeforeKeyHistory { get; } = FromVariable("RELEASE_BEFORE_KEY_HISTORY");
+
     /// <summary>Release 2.1.0. It has no cluster IDs, no guards in gateways and no format version 9. Only <c>.ci/full</c> builds it.</summary>
     public static Release BeforeClusterIds { get; } = FromVariable("RELEASE_BEFORE_CLUSTER_IDS");
 

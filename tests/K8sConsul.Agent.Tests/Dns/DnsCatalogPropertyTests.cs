@@ -44,9 +44,17 @@ public sealed class DnsCatalogPropertyTests
     [CiTier]
     [InlineData(4)]
     [InlineData(5)]
-    public async Task A_server_of_the_previous_release_gives_the_same_answers(int seed)
+    public Task A_server_of_the_previous_release_gives_the_same_answers(int seed) => RunAsync(seed, Release.Previous);
+
+    [Theory]
+    [FullTier(Part.Upgrades)]
+    [InlineData(4)]
+    [InlineData(5)]
+    public Task A_server_of_the_release_before_key_history_gives_the_same_answers(int seed) => RunAsync(seed, Release.BeforeKeyHistory);
+
+    private static async Task RunAsync(int seed, Release release)
     {
-        await using Testing.Cluster cluster = await Testing.Cluster.StartWithAsync(Release.Previous.Program, servers: 1, clients: 0);
+        await using Testing.Cluster cluster = await Testing.Cluster.StartWithAsync(release.Program, servers: 1, clients: 0);
         await cluster.Servers[0].WaitUntilRegisteredAsync();
         await RunAsync(seed, cluster.Servers[0].Http);
     }

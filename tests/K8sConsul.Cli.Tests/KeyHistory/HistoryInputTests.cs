@@ -60,11 +60,11 @@ public sealed class HistoryInputTests
     }
 
     [Fact]
-    [CiTier]
-    public async Task The_previous_release_keeps_its_key_and_exports_it_without_a_warning()
+    [FullTier(Part.Upgrades)]
+    public async Task The_release_before_key_history_keeps_its_key_and_exports_it_without_a_warning()
     {
         using var shell = new Shell(AgentProcess.Program);
-        await using var agent = new AgentProcess("old", shell.Directory, "-dev") { Executable = Release.Previous.Program };
+        await using var agent = new AgentProcess("old", shell.Directory, "-dev") { Executable = Release.BeforeKeyHistory.Program };
         await agent.StartWithLeaderAsync();
         await agent.PutKeyAsync("app/a", "kept");
         string address = $"127.0.0.1:{agent.HttpPort}";

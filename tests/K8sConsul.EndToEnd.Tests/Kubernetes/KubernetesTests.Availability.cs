@@ -8,7 +8,13 @@ public sealed partial class KubernetesTests
     private const string WebAddresses = "dig +short +tries=1 +time=1 web.service.consul";
 
     public static TheoryData<string> EarlierReleases =>
-        [Release.Previous.Commit, Release.BeforeClusterIds.Commit, Release.BeforeGateways.Commit, Release.BeforeMesh.Commit];
+    [
+        Release.Previous.Commit,
+        Release.BeforeKeyHistory.Commit,
+        Release.BeforeClusterIds.Commit,
+        Release.BeforeGateways.Commit,
+        Release.BeforeMesh.Commit,
+    ];
 
     [Fact]
     [FullTier(Part.Kubernetes)]

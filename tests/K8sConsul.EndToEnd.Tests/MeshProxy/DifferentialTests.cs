@@ -18,6 +18,14 @@ public sealed class DifferentialTests
     public Task No_request_fails_to_a_proxy_of_the_previous_release() => RunAsync("load", AgentProcess.Program, Release.Previous.Program);
 
     [Fact]
+    public Task No_request_fails_from_a_proxy_of_the_release_before_key_history() =>
+        RunAsync("load", Release.BeforeKeyHistory.Program, AgentProcess.Program);
+
+    [Fact]
+    public Task No_request_fails_to_a_proxy_of_the_release_before_key_history() =>
+        RunAsync("load", AgentProcess.Program, Release.BeforeKeyHistory.Program);
+
+    [Fact]
     public Task No_request_fails_from_a_proxy_of_the_release_before_cluster_IDs() =>
         RunAsync("load", Release.BeforeClusterIds.Program, AgentProcess.Program);
 

@@ -32,12 +32,24 @@ public sealed class NodeNameTests : IAsyncDisposable
     [Theory]
     [InlineData]
     [InlineData("-server", "-bootstrap")]
+    public async Task An_upgrade_from_the_previous_release_and_its_rollback_keep_the_whole_name(params string[] arguments)
+    {
+        AgentProcess agent = Create(arguments);
+        Assert.Equal(Host, await NameAsync(agent, Release.Previous.Program));
+        Assert.Equal(Host, await NameAsync(agent, AgentProcess.Program));
+        Assert.Equal(Host, await NameAsync(agent, Release.Previous.Program));
+    }
+
+    [Theory]
+    [FullTier(Part.Upgrades)]
+    [InlineData]
+    [InlineData("-server", "-bootstrap")]
     public async Task An_upgrade_and_its_rollback_rename_no_node(params string[] arguments)
     {
         AgentProcess agent = Create(arguments);
-        Assert.Equal("web1", await NameAsync(agent, Release.Previous.Program));
+        Assert.Equal("web1", await NameAsync(agent, Release.BeforeKeyHistory.Program));
         Assert.Equal("web1", await NameAsync(agent, AgentProcess.Program));
-        Assert.Equal("web1", await NameAsync(agent, Release.Previous.Program));
+        Assert.Equal("web1", await NameAsync(agent, Release.BeforeKeyHistory.Program));
         Assert.Equal("web1", await NameAsync(agent, AgentProcess.Program));
         Assert.Equal("web2", await NameAsync(agent, AgentProcess.Program, "web2.example.org"));
     }
@@ -69,7 +81,7 @@ public sealed class NodeNameTests : IAsyncDisposable
     {
         AgentProcess agent = Create();
         Assert.Equal(Host, await NameAsync(agent, RealConsulProgram.Locate()));
-        Assert.Equal("web1", await NameAsync(agent, Release.Previous.Program));
+        Assert.Equal("web1", await NameAsync(agent, Release.BeforeKeyHistory.Program));
         Assert.Equal("web1", await NameAsync(agent, AgentProcess.Program));
     }
 

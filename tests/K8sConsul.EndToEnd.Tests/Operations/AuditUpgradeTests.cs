@@ -2,8 +2,8 @@ using System.Text.Json.Nodes;
 
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
-/// <summary>The previous release ignores the section <c>audit</c>, so an upgrade is the first time that its mistakes matter.</summary>
-[CiTier]
+/// <summary>Release 2.2 ignores the section <c>audit</c>, so an upgrade is the first time that its mistakes matter.</summary>
+[FullTier(Part.Upgrades)]
 public sealed class AuditUpgradeTests : IDisposable
 {
     private const string Token = "11111111-1111-1111-1111-111111111111";
@@ -22,8 +22,8 @@ public sealed class AuditUpgradeTests : IDisposable
     {
         await using var server = new AgentProcess("s1", _folder, "-server", "-bootstrap", Acls, Audit);
         await using var client = new AgentProcess("c1", _folder, "-retry-join=" + server.LanAddress, Acls);
-        server.Executable = Release.Previous.Program;
-        client.Executable = Release.Previous.Program;
+        server.Executable = Release.BeforeKeyHistory.Program;
+        client.Executable = Release.BeforeKeyHistory.Program;
         await server.StartWithLeaderAsync();
         await client.StartWithLeaderAsync();
         await server.KillAsync();

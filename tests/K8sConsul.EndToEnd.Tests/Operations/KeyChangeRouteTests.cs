@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
-/// <summary>Requests for changes on their way through client agents and datacenters, also those of the previous release.</summary>
+/// <summary>Requests for changes on their way through client agents and datacenters, also those of release 2.2.</summary>
 public sealed class KeyChangeRouteTests
 {
     private const string Changes = "/v1/kv-changes/app/?";
@@ -50,11 +50,12 @@ public sealed class KeyChangeRouteTests
     }
 
     [Theory]
+    [FullTier(Part.Upgrades)]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_agent_of_the_previous_release_on_the_way_gives_404(bool isServerOld)
+    public async Task An_agent_of_the_release_before_key_history_on_the_way_gives_404(bool isServerOld)
     {
-        await using Cluster cluster = await Cluster.StartWithAsync(Release.Previous.Program, servers: 1, clients: 1);
+        await using Cluster cluster = await Cluster.StartWithAsync(Release.BeforeKeyHistory.Program, servers: 1, clients: 1);
         AgentProcess client = cluster.Clients[0];
         await client.PutKeyAsync("app/a", "1");
         AgentProcess upgraded = isServerOld ? client : cluster.Servers[0];

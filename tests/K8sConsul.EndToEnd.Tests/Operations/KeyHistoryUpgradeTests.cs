@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
-/// <summary>History and expiry on real processes: beside the previous release, and through an election and a restore.</summary>
+/// <summary>History and expiry on real processes: beside release 2.2, and through an election and a restore.</summary>
 public sealed class KeyHistoryUpgradeTests
 {
     private const string ExpiringWrite = """[{"KV":{"Verb":"set","Key":"app/k","Value":"bmV3","TTL":"1h"}}]""";
@@ -15,9 +15,10 @@ public sealed class KeyHistoryUpgradeTests
         [("GET", "kv-history/app/k", string.Empty), ("DELETE", "kv-history/app/k", string.Empty), ("DELETE", "kv-retention/app/", "")];
 
     [Fact]
+    [FullTier(Part.Upgrades)]
     public async Task Older_agents_refuse_and_a_cluster_can_go_back_until_the_first_use()
     {
-        await using Cluster cluster = await Cluster.StartWithAsync(Release.Previous.Program, servers: 3, clients: 1);
+        await using Cluster cluster = await Cluster.StartWithAsync(Release.BeforeKeyHistory.Program, servers: 3, clients: 1);
         await cluster.WaitForVotersAsync();
         AgentProcess client = cluster.Clients[0];
         AgentProcess last = cluster.Servers[2];
@@ -38,7 +39,7 @@ public sealed class KeyHistoryUpgradeTests
         }
 
         await client.PutKeyAsync("app/upgraded", "yes");
-        await RestartAsync(cluster, last, Release.Previous.Program);
+        await RestartAsync(cluster, last, Release.BeforeKeyHistory.Program);
         await UntilValueAsync(last, "app/upgraded", "yes");
         await UntilValueAsync(last, "app/k", "old");
 
@@ -52,7 +53,7 @@ public sealed class KeyHistoryUpgradeTests
         Assert.Equal((client.Name, "1h0m0s"), ((string?)version["Author"]!["Node"], (string?)version["TTL"]));
 
         await last.KillAsync();
-        last.Executable = Release.Previous.Program;
+        last.Executable = Release.BeforeKeyHistory.Program;
         last.Start();
         Assert.NotEqual(0, await last.EndAsync());
         Assert.Contains("has format version 10", last.Log, StringComparison.Ordinal);

@@ -6,7 +6,7 @@ using K8sConsul.EndToEnd.Tests.Templates;
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
 /// <summary>
-/// A template and both watches of a prefix follow their keys through a rolling upgrade from the previous release, and through a rollback.
+/// A template and both watches of a prefix follow their keys through a rolling upgrade from release 2.2, and through a rollback.
 /// After each step one key is written and one is deleted, and all three must show the same keys.
 /// </summary>
 public sealed class MixedKeyChangesTests : IDisposable
@@ -17,9 +17,10 @@ public sealed class MixedKeyChangesTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [FullTier(Part.Upgrades)]
     public async Task Watchers_of_a_prefix_follow_an_upgrade_and_a_rollback()
     {
-        await using Cluster cluster = await Cluster.StartWithAsync(Release.Previous.Program, servers: 3, clients: 1);
+        await using Cluster cluster = await Cluster.StartWithAsync(Release.BeforeKeyHistory.Program, servers: 3, clients: 1);
         await cluster.WaitForVotersAsync();
         AgentProcess client = cluster.Clients[0];
         await client.PutKeyAsync("app/constant", "same");
@@ -41,9 +42,9 @@ public sealed class MixedKeyChangesTests : IDisposable
         await Eventually.TrueAsync("the changes are served", async () => await StatusOfChangesAsync(client) == HttpStatusCode.OK);
         await FollowAsync(client, "rollback", async assertFollowed =>
         {
-            await RestartAsync(cluster, await cluster.LeaderAsync(), Release.Previous.Program);
+            await RestartAsync(cluster, await cluster.LeaderAsync(), Release.BeforeKeyHistory.Program);
             await assertFollowed();
-            await RestartAsync(cluster, client, Release.Previous.Program);
+            await RestartAsync(cluster, client, Release.BeforeKeyHistory.Program);
             await assertFollowed();
         });
     }

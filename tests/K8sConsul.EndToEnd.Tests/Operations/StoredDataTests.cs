@@ -20,10 +20,16 @@ public sealed class StoredDataTests
         Mesh,
         Format8,
         Format9,
+        Format10,
     }
 
     [Fact]
-    public Task The_data_directory_and_snapshot_of_the_previous_release_open() => AssertDataOpensAsync(Release.Previous, Records.Format9);
+    public Task The_data_directory_and_snapshot_of_the_previous_release_open() => AssertDataOpensAsync(Release.Previous, Records.Format10);
+
+    [Fact]
+    [FullTier(Part.Upgrades)]
+    public Task The_data_directory_and_snapshot_of_the_release_before_key_history_open() =>
+        AssertDataOpensAsync(Release.BeforeKeyHistory, Records.Format9);
 
     [Fact]
     [FullTier(Part.Upgrades)]
@@ -60,6 +66,7 @@ public sealed class StoredDataTests
         byte[] snapshot = await server.Http.GetByteArrayAsync("/v1/snapshot");
         Assert.Equal(records >= Records.Format8, await IsMarkedWithFormatAsync(snapshot, 8));
         Assert.Equal(records >= Records.Format9, await IsMarkedWithFormatAsync(snapshot, 9));
+        Assert.Equal(records >= Records.Format10, await IsMarkedWithFormatAsync(snapshot, 10));
         string? clusterId = records >= Records.Format9 ? await StoredClusterIdAsync(server) : null;
 
         await server.KillAsync();
@@ -127,6 +134,14 @@ public sealed class StoredDataTests
                   "RequestsPerSecond": 500, "Routes": [{"PathPrefix": "/report", "RequestsPerSecond": 1}]} } }
                 """);
             paths.Add($"config/service-defaults/{name}-limited");
+        }
+
+        if (records >= Records.Format10)
+        {
+            await server.PutAsync($"kv-retention/kept-{name}/", string.Empty);
+            await server.PutKeyAsync($"kept-{name}/k", "first");
+            await server.PutAsync($"kv-ttl/kept-{name}/k?ttl=1h", "second");
+            paths.AddRange([$"kv/kept-{name}/k", $"kv-history/kept-{name}/k", $"kv-ttl/kept-{name}/k"]);
         }
 
         foreach (string path in paths)

@@ -95,10 +95,10 @@ public sealed class RetentionSyncTests : IDisposable
     }
 
     [Fact]
-    [CiTier]
-    public async Task With_the_previous_release_only_a_resource_with_history_asks_for_an_upgrade()
+    [FullTier(Part.Controllers)]
+    public async Task With_the_release_before_key_history_only_a_resource_with_history_asks_for_an_upgrade()
     {
-        await using AgentProcess server = await StartAsync(Release.Previous.Program);
+        await using AgentProcess server = await StartAsync(Release.BeforeKeyHistory.Program);
 
         Assert.Equal(["UpgradeRequired", null], await SyncAsync(Keys("with", new KeyHistorySpec()), Keys("without", history: null)));
     }
