@@ -17,6 +17,9 @@ public sealed class AgentSync(LocalState state, ISyncTokens tokens, Stagger stag
     /// <summary>Why ACLs denied a request, until a full sync has shown that they no longer do.</summary>
     public string? Denial { get; private set; }
 
+    /// <summary>What the servers refuse, and why. It is out of date in the catalog, and everything else is synced as usual.</summary>
+    public string? Refusal { get; private set; }
+
     /// <inheritdoc cref="SyncMachine.IsFailing"/>
     public bool IsFailing => _machine.IsFailing;
 
@@ -48,13 +51,26 @@ public sealed class AgentSync(LocalState state, ISyncTokens tokens, Stagger stag
             Denial = error;
         }
 
+        state.Refusals.Prune(state.Current);
+        Refusal = state.Refusals.Describe();
+        bool hasNewRefusal = state.Refusals.TakeHasNew();
         if (step != SyncStep.Full)
         {
             _machine.PartialSyncEnded(outcome, now);
+            if (hasNewRefusal)
+            {
+                _machine.RetryRefused(isNew: true, now);
+            }
+
             return;
         }
 
         _machine.FullSyncEnded(outcome, now);
+        if (outcome != SyncOutcome.Failed && !state.Refusals.IsEmpty)
+        {
+            _machine.RetryRefused(hasNewRefusal, now);
+        }
+
         if (outcome == SyncOutcome.Done)
         {
             Denial = null;

@@ -35,8 +35,11 @@ public enum CatalogOutcome
     /// <summary><c>Unknown service</c>: nothing to deregister, which is as good as done.</summary>
     Unknown,
 
-    /// <summary>Anything else: no leader, no servers, a broken connection.</summary>
+    /// <summary>Any other request would fail too: no leader, no servers, a broken connection, a rate limit.</summary>
     Failed,
+
+    /// <summary>The servers work, but do not accept this request: it is invalid, or too large for a limit or for their memory.</summary>
+    Refused,
 }
 
 /// <summary>The outcome of a request and the server's text, which is empty when done.</summary>

@@ -116,7 +116,7 @@ public static class KnownHealth
         };
     }
 
-    private static int SeverityOf(string status) => status switch
+    internal static int SeverityOf(string status) => status switch
     {
         CheckStatus.Passing => 0,
         CheckStatus.Warning => 1,

@@ -3,6 +3,8 @@ namespace K8sConsul.Clustering.Sync;
 /// <summary>What anti-entropy does to the state: it corrects marks, and sets them when a request was answered.</summary>
 public sealed partial class LocalState
 {
+    internal SyncRefusals Refusals { get; } = new();
+
     /// <summary>Compares with the catalog and corrects the marks.</summary>
     internal void Reconcile(RemoteNode remote) => Correct(local => SyncComparison.Reconcile(
         local,
@@ -15,6 +17,11 @@ public sealed partial class LocalState
 
     /// <summary>Applies <see cref="SyncComparison.RetryDenied"/>.</summary>
     internal void RetryDenied(Func<RegistrationOwner, bool> maySucceed) => Correct(local => SyncComparison.RetryDenied(local, maySucceed));
+
+    /// <summary>Marks the checks of a service that were denied or refused as out of sync.</summary>
+    internal void RetryChecksOf(string serviceId) => Correct(local => local.ChecksOf(serviceId)
+        .Where(static check => check.WasDenied)
+        .Aggregate(local, static (next, check) => next.WithCheck(check with { InSync = false })));
 
     private void Correct(Func<LocalSnapshot, LocalSnapshot> correction)
     {

@@ -65,7 +65,7 @@ public sealed record LocalService
     /// <summary>The catalog is believed to hold the same.</summary>
     public bool InSync { get; init; }
 
-    /// <summary>ACLs denied the last write. It counts as in sync until the next full sync, or until it gets another token.</summary>
+    /// <summary>The last write was denied or refused. It counts as in sync until the next full sync, a change, or another token.</summary>
     public bool WasDenied { get; init; }
 
     /// <summary>Moves with each change, so that a finished sync marks only what it has sent.</summary>
@@ -116,7 +116,7 @@ public sealed record LocalCheck
 
     public bool InSync { get; init; }
 
-    /// <summary>ACLs denied the last write. It counts as in sync until the next full sync, or until it gets another token.</summary>
+    /// <summary>The last write was denied or refused. It counts as in sync until the next full sync, a change, or another token.</summary>
     public bool WasDenied { get; init; }
 
     /// <summary>The output has changed without the status and waits for its turn to be synced.</summary>

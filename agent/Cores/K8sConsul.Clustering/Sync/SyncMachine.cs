@@ -46,6 +46,9 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
     private TimeSpan _fullDue = start;
     private TimeSpan _backoff = FirstBackoff;
 
+    // Apart from _backoff, so that a lasting refusal does not slow the recovery from a failure.
+    private TimeSpan _refusalBackoff = FirstBackoff;
+
     // Unlike _joinDue, this outlives a full sync that is already running, which may have read the catalog too early.
     private TimeSpan _resyncDue = TimeSpan.MaxValue;
 
@@ -135,6 +138,14 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
         }
     }
 
+    /// <summary>Brings the next full sync forward, which sends again what was refused. It backs off, because a refusal may last.</summary>
+    /// <param name="isNew">Something was refused for the first time.</param>
+    public void RetryRefused(bool isNew, TimeSpan now)
+    {
+        _refusalBackoff = isNew ? FirstBackoff : Min(_refusalBackoff * BackoffGrowth, FullInterval);
+        _fullDue = Min(_fullDue, now + WithJitter(_refusalBackoff, FullInterval));
+    }
+
     public void Pause() => _paused++;
 
     /// <summary>True when this was the last pause; changes made meanwhile are then wanted.</summary>
@@ -160,9 +171,11 @@ internal sealed class SyncMachine(Stagger stagger, TimeSpan start)
     {
         // A denial may be permanent, and must then cost no more than the periodic sync.
         TimeSpan longest = outcome == SyncOutcome.Denied ? FullInterval : RetryInterval;
-        TimeSpan delay = Min(_backoff, longest);
-        return delay + stagger(Min(delay + (JitterPerMember * (Members - 1)), longest * Factor));
+        return WithJitter(Min(_backoff, longest), longest);
     }
+
+    private TimeSpan WithJitter(TimeSpan delay, TimeSpan longest) =>
+        delay + stagger(Min(delay + (JitterPerMember * (Members - 1)), longest * Factor));
 
     private void ResetBackoff() => (_backoff, IsFailing) = (FirstBackoff, false);
 

@@ -1,10 +1,16 @@
 using System.Collections.Immutable;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Clustering.Sync;
 
 /// <summary>One full or partial sync: carries out a plan and marks what the catalog has confirmed.</summary>
 public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens tokens, ISyncLog log)
 {
+    /// <summary>The notes and output of a refused check are left out if they have more characters than this.</summary>
+    private const int CheckTextLengthMax = 16 * 1024;
+
+    private const string OmittedOutput = "The notes and the output of this check are left out, because the servers have refused them.";
+
     private readonly List<string> _errors = [];
     private string? _denial;
     private string? _readError;
@@ -36,6 +42,19 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
             return await SyncWithoutComparisonAsync(stop).ConfigureAwait(false);
         }
 
+        if (read.Answer.Outcome == CatalogOutcome.Refused)
+        {
+            // The node's records are too large for one response. Changes need no comparison.
+            if (state.Refusals.ReadError is null)
+            {
+                log.SyncFailed(SyncStep.Full, read.Answer.Error);
+            }
+
+            state.Refusals.ReadError = read.Answer.Error;
+            state.RetryDenied(static _ => true);
+            return await SendAsync(SyncStep.Full, stop).ConfigureAwait(false);
+        }
+
         if (read.Answer.Outcome != CatalogOutcome.Done || read.Node is null)
         {
             log.SyncFailed(SyncStep.Full, read.Answer.Error);
@@ -43,8 +62,14 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
             return SyncOutcome.Failed;
         }
 
+        state.Refusals.ReadError = null;
         Inherit(read.Node, token);
         state.Reconcile(read.Node);
+        if (state.Current.NodeInfoInSync)
+        {
+            state.Refusals.Remove(SyncWrite.Node, state.Node!.Id);
+        }
+
         return await SendAsync(SyncStep.Full, stop).ConfigureAwait(false);
     }
 
@@ -106,7 +131,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
             foreach (SyncOperation operation in SyncPlan.Of(plan, id => ServiceToken(plan, id), id => CheckToken(plan, id)))
             {
                 stop.ThrowIfCancellationRequested();
-                await ExecuteAsync(operation, stop).ConfigureAwait(false);
+                await ExecuteAsync(operation, step, stop).ConfigureAwait(false);
             }
         }
 
@@ -133,7 +158,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
             {
                 NoteDenial($"the read of the check {check.Id}", read.Answer);
             }
-            else if (read.Node is null)
+            else if (read.Node is null && read.Answer.Outcome != CatalogOutcome.Refused)
             {
                 _errors.Add(read.Answer.Error);
                 return;
@@ -157,8 +182,10 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
 
     private void NoteDenial(string what, CatalogAnswer answer) => _denial ??= $"ACLs deny {what}: {answer.Error}";
 
-    private Task ExecuteAsync(SyncOperation operation, CancellationToken stop) => operation switch
+    private Task ExecuteAsync(SyncOperation operation, SyncStep step, CancellationToken stop) => operation switch
     {
+        SyncOperation.RemoveService service when WaitsForFullSync(step, SyncWrite.ServiceRemoval, service.Id) => Task.CompletedTask,
+        SyncOperation.RemoveCheck check when WaitsForFullSync(step, SyncWrite.CheckRemoval, check.Id) => Task.CompletedTask,
         SyncOperation.NodeInfo => SyncNodeInfoAsync(stop),
         SyncOperation.Service service => SyncServiceAsync(service, stop),
         SyncOperation.RemoveService service => RemoveServiceAsync(service.Id, stop),
@@ -167,28 +194,46 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
         _ => throw new System.Diagnostics.UnreachableException(operation.ToString()),
     };
 
+    private bool WaitsForFullSync(SyncStep step, SyncWrite removal, string id) =>
+        step != SyncStep.Full && state.Refusals.Contains(removal, id);
+
     private async Task SyncNodeInfoAsync(CancellationToken stop)
     {
         NodeInfo node = state.Node!;
-        CatalogAnswer answer = await catalog.RegisterAsync(
-            new CatalogRegistration { Node = node, SkipNodeUpdate = false, Token = AgentToken }, stop).ConfigureAwait(false);
-        switch (answer.Outcome)
+        CatalogAnswer answer = await RegisterNodeAsync(node, stop).ConfigureAwait(false);
+        if (answer.Outcome == CatalogOutcome.Refused && !await TryKeepDescriptionAsync(node, stop).ConfigureAwait(false))
         {
-            case CatalogOutcome.Done:
-                state.MarkNodeInfoInSync(node);
-                log.Written(SyncWrite.Node, node.Id);
-                break;
-            case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
-                NoteDenial("the node", answer);
-                state.MarkNodeInfoInSync(node);
-                log.Denied(SyncWrite.Node, node.Id);
-                break;
-            default:
-                log.Failed(SyncWrite.Node, node.Id, answer.Error);
-                _errors.Add(answer.Error);
-                break;
+            // The name or the ID is refused. It may belong to another agent, whose node must not get the services of this one.
+            answer = answer with { Outcome = CatalogOutcome.Failed };
+        }
+
+        Report(SyncWrite.Node, node.Id, answer);
+        if (answer.Outcome is CatalogOutcome.Done or CatalogOutcome.Refused || answer.IsDenied)
+        {
+            state.MarkNodeInfoInSync(node);
         }
     }
+
+    /// <summary>Writes the node with the description that the catalog has of it, if any.</summary>
+    private async Task<bool> TryKeepDescriptionAsync(NodeInfo node, CancellationToken stop)
+    {
+        RemoteRead read = await catalog.ReadAsync(AgentToken, stop).ConfigureAwait(false);
+        if (read.Node is null)
+        {
+            return false;
+        }
+
+        NodeInfo kept = read.Node.Info is { } known
+            ? known with { Id = node.Id, Name = node.Name, Address = node.Address }
+            : WithoutDescription(node);
+        CatalogAnswer answer = await RegisterNodeAsync(kept, stop).ConfigureAwait(false);
+        return answer.Outcome == CatalogOutcome.Done;
+    }
+
+    private static NodeInfo WithoutDescription(NodeInfo node) => new() { Id = node.Id, Name = node.Name, Address = node.Address };
+
+    private ValueTask<CatalogAnswer> RegisterNodeAsync(NodeInfo node, CancellationToken stop) =>
+        catalog.RegisterAsync(new CatalogRegistration { Node = node, SkipNodeUpdate = false, Token = AgentToken }, stop);
 
     private async Task SyncServiceAsync(SyncOperation.Service operation, CancellationToken stop)
     {
@@ -199,43 +244,44 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
             return;
         }
 
-        string token = ServiceToken(now, service.Id);
+        // Its checks may have been refused only because the service was, and it must not appear without them.
+        bool wasRefused = state.Refusals.Contains(SyncWrite.Service, service.Id);
+        if (wasRefused)
+        {
+            state.RetryChecksOf(service.Id);
+            now = state.Current;
+        }
+
+        string token = Token(service.Token, service.Source);
         ImmutableArray<LocalCheck> checks =
         [
             .. now.ChecksOf(service.Id)
                 .Where(check => !check.InSync && string.Equals(CheckToken(now, check.Id), token, StringComparison.Ordinal)),
         ];
-        NodeInfo node = state.Node!;
-        CatalogAnswer answer = await catalog.RegisterAsync(
-            new CatalogRegistration
-            {
-                Node = node,
-                SkipNodeUpdate = now.NodeInfoInSync,
-                Service = service.Record,
-                Checks = [.. checks.Select(static c => c.Record)],
-                Token = token,
-            },
-            stop).ConfigureAwait(false);
-        switch (answer.Outcome)
+        ImmutableArray<LocalCheck> sent = checks;
+        CatalogAnswer answer = await RegisterAsync(service.Record, sent.Select(static c => c.Record), token, stop).ConfigureAwait(false);
+        bool isSplit = answer.Outcome == CatalogOutcome.Refused;
+        while (answer.Outcome == CatalogOutcome.Refused && !sent.IsEmpty)
         {
-            case CatalogOutcome.Done:
-                // A registration writes the node's row as well.
-                state.MarkNodeInfoInSync(node);
-                state.MarkInSync(service, checks);
-                log.Written(SyncWrite.Service, service.Id);
-                break;
-            case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
-                NoteDenial($"the service {service.Id}", answer);
-                state.MarkInSync(service, checks, wasDenied: true);
-                log.Denied(SyncWrite.Service, service.Id);
-                break;
-            default:
-                state.MarkInDoubt(service.Id, checks.Select(static check => check.Id));
-                log.Failed(SyncWrite.Service, service.Id, answer.Error);
-                _errors.Add(answer.Error);
-                break;
+            sent = sent.Length > 1 ? [WorstFirst(checks).First()] : [];
+            answer = await RegisterAsync(service.Record, sent.Select(static c => c.Record), token, stop).ConfigureAwait(false);
+        }
+
+        Report(SyncWrite.Service, service.Id, answer);
+        Mark(service, sent, answer);
+        if ((isSplit || wasRefused) && answer.Outcome is CatalogOutcome.Done or CatalogOutcome.Refused)
+        {
+            foreach (LocalCheck check in WorstFirst(now.ChecksOf(service.Id)))
+            {
+                stop.ThrowIfCancellationRequested();
+                await SyncCheckAsync(check.Id, stop).ConfigureAwait(false);
+            }
         }
     }
+
+    /// <summary>In this order, an instance does not appear healthier than it is while its checks arrive one by one.</summary>
+    private static IEnumerable<LocalCheck> WorstFirst(IEnumerable<LocalCheck> checks) =>
+        checks.OrderByDescending(static check => KnownHealth.SeverityOf(check.Status));
 
     private async Task SyncCheckAsync(string id, CancellationToken stop)
     {
@@ -245,35 +291,102 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
             return;
         }
 
-        NodeInfo node = state.Node!;
+        string token = CheckToken(now, id);
         LocalService? service = now.Services.GetValueOrDefault(check.ServiceId);
-        CatalogAnswer answer = await catalog.RegisterAsync(
-            new CatalogRegistration
-            {
-                Node = node,
-                SkipNodeUpdate = now.NodeInfoInSync,
 
-                // Its tags in the catalog may be newer than those known here.
-                Service = service is { InSync: true, CatalogOwnsTags: true } ? null : service?.Record,
-                Checks = [check.Record],
-                Token = CheckToken(now, id),
-            },
-            stop).ConfigureAwait(false);
+        // Its tags in the catalog may be newer than those known here.
+        ServiceRecord? riding = service is { InSync: true, CatalogOwnsTags: true } ? null : service?.Record;
+
+        // The catalog gives a check the tags of its service. It may have an earlier form of a refused service, which needs its health.
+        CheckRecord alone = check.Record with { ServiceTags = [] };
+        bool isAlone = state.Refusals.Contains(SyncWrite.Service, check.ServiceId);
+        CatalogAnswer answer = isAlone
+            ? await RegisterAsync(service: null, [alone], token, stop).ConfigureAwait(false)
+            : await RegisterAsync(riding, [check.Record], token, stop).ConfigureAwait(false);
+        if (answer.Outcome == CatalogOutcome.Refused && !isAlone && service is not null)
+        {
+            answer = await RegisterAsync(service: null, [alone], token, stop).ConfigureAwait(false);
+        }
+
+        if (answer.Outcome == CatalogOutcome.Refused && alone.Notes.Length + alone.Output.Length > CheckTextLengthMax)
+        {
+            // The status matters more than the texts. The check still counts as refused, whatever becomes of this write.
+            CheckRecord brief = alone with { Notes = string.Empty, Output = OmittedOutput };
+            _ = await RegisterAsync(service: null, [brief], token, stop).ConfigureAwait(false);
+        }
+
+        Report(SyncWrite.Check, id, answer);
+        Mark(service: null, [check], answer);
+    }
+
+    private async Task<CatalogAnswer> RegisterAsync(
+        ServiceRecord? service, IEnumerable<CheckRecord> checks, string token, CancellationToken stop)
+    {
+        NodeInfo node = state.Node!;
+        bool isNodeRefused = state.Refusals.Contains(SyncWrite.Node, node.Id);
+        var registration = new CatalogRegistration
+        {
+            Node = isNodeRefused ? WithoutDescription(node) : node,
+            SkipNodeUpdate = isNodeRefused || state.Current.NodeInfoInSync,
+            Service = service,
+            Checks = [.. checks],
+            Token = token,
+        };
+        CatalogAnswer answer = await catalog.RegisterAsync(registration, stop).ConfigureAwait(false);
+        if (answer.Outcome == CatalogOutcome.Done && !isNodeRefused)
+        {
+            // A registration writes the node's row as well.
+            state.MarkNodeInfoInSync(node);
+        }
+
+        // The catalog lacks the service of a check.
+        return answer.Outcome == CatalogOutcome.Unknown ? answer with { Outcome = CatalogOutcome.Refused } : answer;
+    }
+
+    /// <summary>What is denied or refused is not sent again until it changes, or until the next full sync.</summary>
+    private void Mark(LocalService? service, ImmutableArray<LocalCheck> checks, CatalogAnswer answer)
+    {
+        if (answer.Outcome != CatalogOutcome.Failed)
+        {
+            state.MarkInSync(service, checks, wasDenied: answer.Outcome != CatalogOutcome.Done);
+        }
+
+        // A refusal cannot always be told from a failure that ended just afterwards.
+        if (answer.Outcome is CatalogOutcome.Failed or CatalogOutcome.Refused)
+        {
+            state.MarkInDoubt(service?.Id, checks.Select(static check => check.Id));
+            return;
+        }
+
+        foreach (LocalCheck check in checks)
+        {
+            state.Refusals.Remove(SyncWrite.Check, check.Id);
+        }
+    }
+
+    /// <summary>Logs the outcome of a write, and notes it for the outcome of the sync. A refusal that lasts is logged once.</summary>
+    private void Report(SyncWrite write, string id, CatalogAnswer answer)
+    {
         switch (answer.Outcome)
         {
             case CatalogOutcome.Done:
-                state.MarkNodeInfoInSync(node);
-                state.MarkInSync(service: null, [check]);
-                log.Written(SyncWrite.Check, id);
+                state.Refusals.Remove(write, id);
+                log.Written(write, id);
                 break;
             case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
-                NoteDenial($"the check {id}", answer);
-                state.MarkInSync(service: null, [check], wasDenied: true);
-                log.Denied(SyncWrite.Check, id);
+                state.Refusals.Remove(write, id);
+                NoteDenial(write.Describe(id), answer);
+                log.Denied(write, id);
+                break;
+            case CatalogOutcome.Refused:
+                if (state.Refusals.Add(write, id, answer.Error))
+                {
+                    log.Failed(write, SyncRefusals.Shorten(id), SyncRefusals.Shorten(answer.Error));
+                }
+
                 break;
             default:
-                state.MarkInDoubt(serviceId: null, [id]);
-                log.Failed(SyncWrite.Check, id, answer.Error);
+                log.Failed(write, id, answer.Error);
                 _errors.Add(answer.Error);
                 break;
         }
@@ -290,7 +403,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
             new CatalogDeregistration(state.Node!.Name, ServiceId: id, CheckId: "", AgentToken),
             state.Current.DeletedServiceOwners.GetValueOrDefault(id),
             stop).ConfigureAwait(false);
-        if (IsRemovalOver(answer, SyncWrite.ServiceRemoval, "service", id))
+        if (IsRemovalOver(answer, SyncWrite.ServiceRemoval, id))
         {
             state.ForgetDeletedService(id);
         }
@@ -311,7 +424,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
             new CatalogDeregistration(state.Node!.Name, ServiceId: "", CheckId: id, AgentToken),
             state.Current.DeletedCheckOwners.GetValueOrDefault(id),
             stop).ConfigureAwait(false);
-        if (IsRemovalOver(answer, SyncWrite.CheckRemoval, "check", id))
+        if (IsRemovalOver(answer, SyncWrite.CheckRemoval, id))
         {
             state.ForgetDeletedCheck(id);
         }
@@ -322,22 +435,10 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
     }
 
     /// <summary>Reports the outcome. A denied removal is over until the next full sync finds its entry in the catalog.</summary>
-    private bool IsRemovalOver(CatalogAnswer answer, SyncWrite write, string noun, string id)
+    private bool IsRemovalOver(CatalogAnswer answer, SyncWrite write, string id)
     {
-        switch (answer.Outcome)
-        {
-            case CatalogOutcome.Done or CatalogOutcome.Unknown:
-                log.Written(write, id);
-                return true;
-            case CatalogOutcome.PermissionDenied or CatalogOutcome.AclNotFound:
-                NoteDenial($"the removal of the {noun} {id}", answer);
-                log.Denied(write, id);
-                return true;
-            default:
-                log.Failed(write, id, answer.Error);
-                _errors.Add(answer.Error);
-                return false;
-        }
+        Report(write, id, answer.Outcome == CatalogOutcome.Unknown ? CatalogAnswer.Done : answer);
+        return answer.Outcome is not (CatalogOutcome.Failed or CatalogOutcome.Refused);
     }
 
     /// <summary>

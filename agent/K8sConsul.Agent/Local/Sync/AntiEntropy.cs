@@ -185,16 +185,16 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
         }
 
         string error = run.Error ?? "the sync broke off; the log says why";
-        string? denial;
+        string? lasting;
         bool hasSynced;
         lock (_lock)
         {
             _sync.Ended(step, outcome, error, Now);
-            denial = _sync.Denial;
+            lasting = _sync.Refusal ?? _sync.Denial;
             hasSynced = _sync.HasSynced;
         }
 
-        Job.Record(outcome == SyncOutcome.Failed ? error : denial);
+        Job.Record(outcome == SyncOutcome.Failed ? error : lasting);
         if (hasSynced)
         {
             _firstFullSync.TrySetResult();
