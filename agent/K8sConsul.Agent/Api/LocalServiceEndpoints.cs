@@ -17,7 +17,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy 
     {
         yield return Route("/v1/agent/services", "GET", Permission.Filtered(AclResource.Service), Services);
         yield return Route("/v1/agent/checks", "GET", Permission.Filtered(AclResource.Service, AclResource.Node), Checks);
-        yield return Route("/v1/agent/health/service/id/", "GET", Permission.CheckedByHandler(AclAccess.Read, AclResource.Service), HealthById);
+        yield return Route("/v1/agent/health/service/id/", "GET", Permission.CheckedByHandler(AclAccess.Read, AclResource.Service), HealthById, HasService);
         yield return Route("/v1/agent/health/service/name/", "GET", Permission.To(AclAccess.Read, AclResource.Service, static r => r.Argument), HealthByName);
         foreach (ApiRoute route in new LocalWriteEndpoints(registry, sync, nodeName).Routes())
         {
@@ -25,8 +25,14 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy 
         }
     }
 
-    internal static ApiRoute Route(string path, string method, Permission permission, Func<ApiRequest, ApiResponse> handler) =>
-        new(path, new ApiOperation(method, ApiScope.Agent, permission, (request, _) => ValueTask.FromResult(handler(request))));
+    internal static ApiRoute Route(
+        string path, string method, Permission permission, Func<ApiRequest, ApiResponse> handler, Func<string, bool>? hasName = null) =>
+        new(path, new ApiOperation(method, ApiScope.Agent, permission, (request, _) => ValueTask.FromResult(handler(request))))
+        {
+            HasName = hasName,
+        };
+
+    private bool HasService(string id) => registry.State.Current.Services.ContainsKey(id);
 
     private ApiResponse Services(ApiRequest request)
     {

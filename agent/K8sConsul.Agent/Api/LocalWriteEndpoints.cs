@@ -22,23 +22,23 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         var writesService = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service);
         var writesCheck = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service, AclResource.Node);
         yield return Route("/v1/agent/service/register", writesService, RegisterService);
-        yield return Route("/v1/agent/service/deregister/", writesService, DeregisterService);
-        yield return Route("/v1/agent/service/maintenance/", writesService, ServiceMaintenance);
+        yield return Route("/v1/agent/service/deregister/", writesService, DeregisterService, HasService);
+        yield return Route("/v1/agent/service/maintenance/", writesService, ServiceMaintenance, HasService);
         yield return Route("/v1/agent/maintenance", Permission.To(AclAccess.Write, AclResource.Node, _ => nodeName), NodeMaintenance);
         yield return Route("/v1/agent/check/register", writesCheck, RegisterCheck);
-        yield return Route("/v1/agent/check/deregister/", writesCheck, DeregisterCheck);
+        yield return Route("/v1/agent/check/deregister/", writesCheck, DeregisterCheck, HasCheck);
         yield return ReportRoute("/v1/agent/check/pass/", writesCheck, r => Update(r, CheckStatus.Passing));
         yield return ReportRoute("/v1/agent/check/warn/", writesCheck, r => Update(r, CheckStatus.Warning));
         yield return ReportRoute("/v1/agent/check/fail/", writesCheck, r => Update(r, CheckStatus.Critical));
         yield return ReportRoute("/v1/agent/check/update/", writesCheck, UpdateFromBody);
     }
 
-    private ApiRoute Route(string path, Permission permission, Func<ApiRequest, ApiResponse> handler) =>
-        SyncedRoute(path, permission, (request, cancellationToken) => registry.ChangeAsync(() => handler(request), cancellationToken));
+    private ApiRoute Route(string path, Permission permission, Func<ApiRequest, ApiResponse> handler, Func<string, bool>? hasName = null) =>
+        SyncedRoute(path, permission, hasName, (request, cancellationToken) => registry.ChangeAsync(() => handler(request), cancellationToken));
 
     /// <summary>The report of a TTL check takes effect without waiting behind the changes.</summary>
     private ApiRoute ReportRoute(string path, Permission permission, Func<ApiRequest, ApiResponse> handler) =>
-        SyncedRoute(path, permission, async (request, _) =>
+        SyncedRoute(path, permission, HasCheck, async (request, _) =>
         {
             ApiResponse response = handler(request);
             if (response.Status == 200)
@@ -50,7 +50,8 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         });
 
     /// <summary>A change is sent to the servers before the response, so that a read of the catalog that follows finds it.</summary>
-    private ApiRoute SyncedRoute(string path, Permission permission, Func<ApiRequest, CancellationToken, Task<ApiResponse>> handler) =>
+    private ApiRoute SyncedRoute(
+        string path, Permission permission, Func<string, bool>? hasName, Func<ApiRequest, CancellationToken, Task<ApiResponse>> handler) =>
         new(path, new ApiOperation("PUT", ApiScope.Agent, permission, async (request, cancellationToken) =>
         {
             ApiResponse response = await handler(request, cancellationToken).ConfigureAwait(false);
@@ -60,7 +61,14 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
             }
 
             return response;
-        }));
+        }))
+        {
+            HasName = hasName,
+        };
+
+    private bool HasService(string id) => registry.State.Current.Services.ContainsKey(id);
+
+    private bool HasCheck(string id) => registry.State.Current.Checks.ContainsKey(id);
 
     private ApiResponse RegisterService(ApiRequest request)
     {
@@ -222,7 +230,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
             Refusal? refusal = Enable(request)
                 ? registry.EnableServiceMaintenance(id, request.Query["reason"], request.Token)
                 : registry.DisableServiceMaintenance(id, request.Token);
-            return refusal is null ? ApiResponse.Empty().WithWarnings(warning) : ApiResponse.Text(404, refusal.Text);
+            return refusal is null ? ApiResponse.Empty().WithWarnings(warning) : Answer(refusal);
         }
     }
 
@@ -279,7 +287,11 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         }
     }
 
-    private static ApiResponse Answer(Refusal? refusal) => refusal is null
-        ? ApiResponse.Empty()
-        : ApiResponse.Text(refusal.Kind == RefusalKind.BadRequest ? 400 : 500, refusal.Text);
+    private static ApiResponse Answer(Refusal? refusal) => refusal?.Kind switch
+    {
+        null => ApiResponse.Empty(),
+        RefusalKind.BadRequest => ApiResponse.Text(400, refusal.Text),
+        RefusalKind.NotFound => ApiResponse.Text(404, refusal.Text),
+        _ => ApiResponse.Text(500, refusal.Text),
+    };
 }

@@ -96,7 +96,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         options.Limits.MaxRequestBodySize = null;
         options.Limits.MinRequestBodyDataRate = null;
         options.Limits.MinResponseDataRate = null;
-        options.Limits.MaxRequestLineSize = 1024 * 1024;
+        options.Limits.MaxRequestLineSize = ExactPaths.RequestLineBytesMax;
         options.Limits.MaxRequestHeadersTotalSize = Options.HeaderBytesMax;
         options.Limits.MaxRequestBufferSize = Math.Max(2 * 1024 * 1024, 2L * Options.HeaderBytesMax);
         // Match Go: it limits the size of headers but not their number, accepts any bytes in them, and accepts a full URL (as sent to a
@@ -285,7 +285,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return;
         }
 
-        string? path = PercentCoding.Decode(rawPath, plusIsSpace: false);
+        bool wantsExactPath = ExactPaths.TakeFlag(request.Method, rawPath, ref rawQuery);
+        string? path = ExactPaths.Decode(rawPath, wantsExactPath);
         if (path is null)
         {
             // Go's server treats this as a malformed request line, and closes the connection.
@@ -294,13 +295,16 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return;
         }
 
-        if (!options.AllowUnprintable && GoPath.HasUnprintable(path))
+        // Clients of Consul do not know the flag, so the ID of one of the agent's own services or checks needs none.
+        ApiRoute? route = _router.Find(path, out string argument);
+        bool isExact = argument.Length > 0 && (wantsExactPath || route?.HasName?.Invoke(argument) == true);
+        if (!isExact && !options.AllowUnprintable && GoPath.HasUnprintable(path))
         {
             await _responses.WriteAsync(context, ApiResponse.EmptyWithStatus(400), options, wrapped: false).ConfigureAwait(false);
             return;
         }
 
-        string clean = GoPath.Clean(path);
+        string clean = isExact ? path : GoPath.Clean(path);
         if (_router.IsFolder(clean))
         {
             clean += "/";
@@ -312,7 +316,6 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             return;
         }
 
-        ApiRoute? route = _router.Find(path, out string argument);
         if (route is null)
         {
             using ApiResponse? page = options.Page is null

@@ -72,7 +72,10 @@ internal sealed class ServiceConfigEndpoints(
     private ApiRoute Route(string path, AclAccess access, Read read)
     {
         var permission = Permission.CheckedByHandler(access, AclResource.Service);
-        return new ApiRoute(path, new ApiOperation("GET", ApiScope.Agent, permission, (request, stop) => PollAsync(request, read, stop)));
+        return new ApiRoute(path, new ApiOperation("GET", ApiScope.Agent, permission, (request, stop) => PollAsync(request, read, stop)))
+        {
+            HasName = id => registry.State.Current.Services.ContainsKey(id),
+        };
     }
 
     private async ValueTask<ApiResponse> PollAsync(ApiRequest request, Read read, CancellationToken cancellationToken)

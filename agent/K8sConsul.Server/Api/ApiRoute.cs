@@ -63,6 +63,12 @@ public sealed class ApiRoute(string path, params ApiOperation[] operations)
     /// </summary>
     public string? AddedInRelease { get; init; }
 
+    /// <summary>
+    /// For a route of the agent's own services or checks: whether it has one with this ID. The HTTP port then takes the path as it is, also
+    /// if it has <c>//</c> or an unprintable character.
+    /// </summary>
+    public Func<string, bool>? HasName { get; init; }
+
     /// <summary>Whether the route ignores <c>?dc</c>.</summary>
     public bool IgnoresDatacenter { get; init; }
 

@@ -151,11 +151,11 @@ public sealed class ConsulClient : IDisposable
 
     private TransportRequest ToTransport<T>(ConsulRequest<T> request)
     {
-        string shown = TargetOf(request.Path, request.Query);
+        string shown = TargetOf(request.Method, request.Path, request.Query);
         return new TransportRequest
         {
             Method = request.Method,
-            Target = request.UnshownFlag.Length == 0 ? shown : TargetOf(request.Path, request.Query.WithDefault(request.UnshownFlag, string.Empty)),
+            Target = request.UnshownFlag.Length == 0 ? shown : TargetOf(request.Method, request.Path, request.Query.WithDefault(request.UnshownFlag, string.Empty)),
             ShownTarget = shown,
             Headers = Headers(request.Token ?? _token),
             Body = request.Body ?? (request.Method is "PUT" or "POST" ? ReadOnlyMemory<byte>.Empty : null),
@@ -164,7 +164,7 @@ public sealed class ConsulClient : IDisposable
 
     private TransportRequest ToTransport(ConsulStreamRequest request)
     {
-        string target = TargetOf(request.Path, request.Query);
+        string target = TargetOf(request.Method, request.Path, request.Query);
         return new TransportRequest
         {
             Method = request.Method,
@@ -175,11 +175,12 @@ public sealed class ConsulClient : IDisposable
         };
     }
 
-    private string TargetOf(string path, QueryString query)
+    private string TargetOf(string method, string path, QueryString query)
     {
         var target = new StringBuilder(_address.PathPrefix, path.Length + 32);
-        target.Append(GoUrlEscape.Path(path));
-        WithDefaults(query).AppendTo(target);
+        bool isExact = ExactPath.IsNeeded(method, path);
+        target.Append(isExact ? ExactPath.Escape(path) : GoUrlEscape.Path(path));
+        WithDefaults(isExact ? query.WithDefault(ExactPath.Flag, string.Empty) : query).AppendTo(target);
         return target.ToString();
     }
 
