@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Hosting;
+using K8sConsul.Api;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Logging;
@@ -24,8 +25,8 @@ namespace K8sConsul.Agent.Local.Storage;
 /// </remarks>
 public sealed partial class RegistrationStore
 {
-    /// <summary>A larger file was not written by an agent.</summary>
-    private const long FileBytesMax = 1024 * 1024;
+    /// <summary>The file of a check has its name and notes twice. A larger file has nothing that a server would store.</summary>
+    private const long FileBytesMax = 2 * ApiRoute.DefaultBodyBytesMax;
 
     private const string TemporarySuffix = ".tmp";
 
