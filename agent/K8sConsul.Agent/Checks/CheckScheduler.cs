@@ -98,8 +98,7 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
 
     public void Start(string checkId, CheckDefinitionRecord definition, string token)
     {
-        int most = _options.OutputMaxSize;
-        ScheduledCheck check = new(checkId, definition, token, definition.OutputMaxSize > 0 ? (int)Math.Min(definition.OutputMaxSize, most) : most);
+        ScheduledCheck check = new(checkId, definition, token, OutputMaxOf(definition, _options.OutputMaxSize));
         lock (_lock)
         {
             if (_stopped)
@@ -255,6 +254,10 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
             }
         }
     }
+
+    /// <summary>A check may ask to keep fewer bytes of its output than the agent allows, but not more.</summary>
+    internal static int OutputMaxOf(CheckDefinitionRecord definition, int agentBytesMax) =>
+        definition.OutputMaxSize > 0 ? (int)Math.Min(definition.OutputMaxSize, agentBytesMax) : agentBytesMax;
 
     /// <summary>Consul's cut of a report: the beginning is kept, in bytes, and how much there was is said.</summary>
     internal static string Cut(string output, int max)

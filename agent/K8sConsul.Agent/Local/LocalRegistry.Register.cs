@@ -33,6 +33,17 @@ public sealed partial class LocalRegistry
             registrations.Add((service, [.. checks.Select(check => ToCheck(check, service, source, _state.Current))]));
         }
 
+        if (source == RegistrationSource.Api && !restored)
+        {
+            foreach ((LocalService service, List<LocalCheck> checks) in registrations)
+            {
+                if (RefuseUnstorable(service, checks) is { } unstorable)
+                {
+                    return unstorable;
+                }
+            }
+        }
+
         if (!restored)
         {
             SaveServices(registrations, source);
@@ -97,6 +108,11 @@ public sealed partial class LocalRegistry
         LocalCheck check = ToCheck(Effective(definition), service, source, _state.Current);
         if (source == RegistrationSource.Api && !restored)
         {
+            if (RefuseUnstorable(check.Record) is { } unstorable)
+            {
+                return unstorable;
+            }
+
             _store?.SaveCheck(check);
         }
 

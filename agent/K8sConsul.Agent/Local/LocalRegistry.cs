@@ -109,6 +109,11 @@ public sealed partial class LocalRegistry
     /// </remarks>
     public Refusal? UpdateTtl(string checkId, string status, string output)
     {
+        if (RefuseUnstorableOutput(checkId, output) is { } unstorable)
+        {
+            return unstorable;
+        }
+
         // Without the lock: reports come often, and from many at once.
         if (_runner.ReportTtl(checkId, status, output) is not { } kept)
         {
@@ -141,17 +146,18 @@ public sealed partial class LocalRegistry
             }
 
             string notes = reason.Length > 0 ? reason : MaintenanceMode.DefaultServiceReason;
-            PutMaintenance(new LocalCheck
+            CheckRecord record = Maintenance(id, MaintenanceMode.ServiceCheckName, notes) with
             {
-                Record = Maintenance(id, MaintenanceMode.ServiceCheckName, notes) with
-                {
-                    ServiceId = service.Id,
-                    ServiceName = service.Record.Service,
-                    ServiceTags = service.Record.Tags,
-                },
-                Token = token,
-                Source = RegistrationSource.Api,
-            });
+                ServiceId = service.Id,
+                ServiceName = service.Record.Service,
+                ServiceTags = service.Record.Tags,
+            };
+            if (RefuseUnstorable(record) is { } unstorable)
+            {
+                return unstorable;
+            }
+
+            PutMaintenance(new LocalCheck { Record = record, Token = token, Source = RegistrationSource.Api });
             LogServiceMaintenanceEntered(_logger, serviceId);
             return null;
         }

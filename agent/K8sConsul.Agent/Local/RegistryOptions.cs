@@ -12,6 +12,9 @@ public sealed record RegistryOptions
     /// <summary>Shorter <c>deregister_critical_service_after</c> values are raised to this. Default 1 min.</summary>
     public TimeSpan DeregisterIntervalMin { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary><c>check_output_max_size</c>: how much of a report is kept. Default 4096.</summary>
+    public int CheckOutputBytesMax { get; init; } = 4096;
+
     /// <summary>How often critical services are looked for. Default 30 s.</summary>
     public TimeSpan ReapInterval { get; init; } = TimeSpan.FromSeconds(30);
 

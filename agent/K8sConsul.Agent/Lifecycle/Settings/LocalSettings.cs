@@ -18,6 +18,7 @@ internal static class LocalSettings
         EnableScriptChecks = config.Checks.EnableRemoteScripts,
         EnableLocalScriptChecks = config.Checks.EnableLocalScripts,
         DeregisterIntervalMin = config.Timing.CheckDeregisterIntervalMin,
+        CheckOutputBytesMax = config.Checks.OutputBytesMax,
         SidecarPorts = new PortRange(config.Ports.SidecarMin, config.Ports.SidecarMax),
         ExposePorts = new PortRange(config.Ports.ExposeMin, config.Ports.ExposeMax),
     };
