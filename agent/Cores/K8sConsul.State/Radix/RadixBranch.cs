@@ -20,6 +20,8 @@ internal sealed class RadixBranch<T>(byte[] prefix, long edit) : RadixNode<T>(pr
 
     public long Edit { get; } = edit;
 
+    public override long Bytes => 144 + PrefixBytes + (9 * Children.Length);
+
     /// <summary>For a range of chosen leaves, in which nobody looks for a key.</summary>
     public static RadixBranch<T> Of(RadixNode<T>[] children) => new([], edit: 0) { Children = children };
 

@@ -10,4 +10,6 @@ internal sealed class RadixLeaf<T>(byte[] prefix, T value) : RadixNode<T>(prefix
     where T : class
 {
     public T Value { get; } = value;
+
+    public override long Bytes => 72 + PrefixBytes;
 }

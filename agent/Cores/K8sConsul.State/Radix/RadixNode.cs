@@ -15,5 +15,10 @@ internal abstract class RadixNode<T>(byte[] prefix)
     /// <summary>The bytes of the key between the branch above and this node.</summary>
     public byte[] Prefix { get; } = prefix;
 
+    /// <summary>An upper estimate of the node's own memory, with its place in its parent and in a list of replaced nodes.</summary>
+    public abstract long Bytes { get; }
+
+    protected long PrefixBytes => Prefix.Length <= 1 ? 0 : 32 + Prefix.Length;
+
     public static byte[] PrefixOf(ReadOnlySpan<byte> bytes) => bytes.Length == 1 ? s_single[bytes[0]] : bytes.ToArray();
 }

@@ -5,6 +5,8 @@ internal interface IRadixEdit
 {
     object Tree();
 
+    long MeasureKeptBytes();
+
     void Notify();
 }
 
@@ -19,9 +21,20 @@ internal interface IRadixEdit
 public sealed class RadixTransaction<T> : IRadixEdit
     where T : class
 {
+    /// <summary>
+    /// The list of replaced nodes keeps them alive, even those that this transaction created. Beyond this number it is given up, and
+    /// <see cref="Notify"/> finds the nodes by comparing the two trees.
+    /// </summary>
+    private const int ReplacedMax = 1024;
+
     private static long _edits;
 
     private readonly List<RadixNode<T>> _replaced = [];
+    private bool _hasReplacedTooMany;
+
+    /// <summary>The root before the changes that <see cref="Notify"/> has not reported yet.</summary>
+    private RadixBranch<T> _formerRoot;
+    private long _createdBytes;
     private long _edit = Interlocked.Increment(ref _edits);
     private RadixBranch<T> _root;
     private int _count;
@@ -29,10 +42,14 @@ public sealed class RadixTransaction<T> : IRadixEdit
     internal RadixTransaction(RadixTree<T> tree)
     {
         _root = tree.Root;
+        _formerRoot = tree.Root;
         _count = tree.Count;
     }
 
-    public bool HasChanges => _replaced.Count > 0;
+    public bool HasChanges => _replaced.Count > 0 || _hasReplacedTooMany;
+
+    /// <summary>The memory of a value that only this tree refers to. Without it, values count for nothing.</summary>
+    internal Func<T, long>? BytesOfValue { get; set; }
 
     public int Count => _count;
 
@@ -53,13 +70,14 @@ public sealed class RadixTransaction<T> : IRadixEdit
     /// <returns>The value that was there before, or null.</returns>
     public T? Set(ReadOnlySpan<byte> key, T value)
     {
+        _createdBytes += BytesOfValue?.Invoke(value) ?? 0;
         RadixBranch<T> node = _root = Writable(_root);
         while (!key.IsEmpty)
         {
             int at = node.FindChild(key[0]);
             if (at < 0)
             {
-                node.AddChild(new RadixLeaf<T>(RadixNode<T>.PrefixOf(key), value));
+                node.AddChild(NewLeaf(RadixNode<T>.PrefixOf(key), value));
                 _count++;
                 return null;
             }
@@ -77,9 +95,9 @@ public sealed class RadixTransaction<T> : IRadixEdit
             if (child is not RadixBranch<T> branch)
             {
                 var leaf = (RadixLeaf<T>)child;
-                node.Children[at] = key.IsEmpty ? new RadixLeaf<T>(leaf.Prefix, value) : GrowBelow(leaf, key, value);
+                node.Children[at] = key.IsEmpty ? NewLeaf(leaf.Prefix, value) : GrowBelow(leaf, key, value);
                 _count += key.IsEmpty ? 0 : 1;
-                _replaced.Add(leaf);
+                Replace(leaf);
                 return key.IsEmpty ? leaf.Value : null;
             }
 
@@ -89,14 +107,14 @@ public sealed class RadixTransaction<T> : IRadixEdit
         }
 
         RadixLeaf<T>? old = node.Leaf;
-        node.Leaf = new RadixLeaf<T>([], value);
+        node.Leaf = NewLeaf([], value);
         if (old is null)
         {
             _count++;
             return null;
         }
 
-        _replaced.Add(old);
+        Replace(old);
         return old.Value;
     }
 
@@ -117,7 +135,7 @@ public sealed class RadixTransaction<T> : IRadixEdit
             RadixNode<T> child = node.Children[at];
             if (child is not RadixBranch<T> branch)
             {
-                _replaced.Add(child);
+                Replace(child);
                 node.RemoveChild(at);
                 Tighten(node, place);
                 return removed;
@@ -130,31 +148,27 @@ public sealed class RadixTransaction<T> : IRadixEdit
             node = branch;
         }
 
-        _replaced.Add(node.Leaf!);
+        Replace(node.Leaf!);
         node.Leaf = null;
         Tighten(node, place);
         return removed;
     }
 
-    /// <summary>Removes all keys under <paramref name="prefix"/> and returns their values in key order.</summary>
-    public List<T> RemovePrefix(ReadOnlySpan<byte> prefix)
+    /// <summary>Removes all keys under <paramref name="prefix"/>.</summary>
+    /// <returns>Their values, as the subtree that was cut off. Later changes cannot reach it.</returns>
+    public RadixRange<T> RemovePrefix(ReadOnlySpan<byte> prefix)
     {
-        var removed = new List<T>();
-        if (Peek.FindPrefix(prefix, out _) is not { } top)
+        RadixNode<T>? top = Peek.FindPrefix(prefix, out _);
+        var removed = new RadixRange<T>(top);
+        if (removed.IsEmpty)
         {
-            return removed;
+            return default;
         }
 
-        Collect(top, removed);
-        if (removed.Count == 0)
-        {
-            return removed;
-        }
-
-        _count -= removed.Count;
+        _count -= ReplaceSubtree(top!);
         if (prefix.IsEmpty)
         {
-            _root = new RadixBranch<T>([], _edit);
+            _root = Created(new RadixBranch<T>([], _edit));
             return removed;
         }
 
@@ -179,11 +193,66 @@ public sealed class RadixTransaction<T> : IRadixEdit
     /// <summary>Fires the watches of all that was replaced. Call it after the new tree is published.</summary>
     public void Notify()
     {
+        if (_hasReplacedTooMany)
+        {
+            foreach (RadixNode<T> node in RadixExclusion.NodesOnlyIn(_formerRoot, _root))
+            {
+                node.WatchSlot.Fire();
+            }
+        }
+
         foreach (RadixNode<T> node in _replaced)
         {
             node.WatchSlot.Fire();
         }
 
+        _replaced.Clear();
+        _hasReplacedTooMany = false;
+        _formerRoot = _root;
+    }
+
+    /// <summary>The memory of all nodes and values that were created since the last call, including those that are garbage by now.</summary>
+    internal long TakeCreatedBytes()
+    {
+        long bytes = _createdBytes;
+        _createdBytes = 0;
+        return bytes;
+    }
+
+    /// <summary>The memory that the changes keep alive beside the former tree. It visits every node that they have created.</summary>
+    long IRadixEdit.MeasureKeptBytes() =>
+        ((long)_replaced.Capacity * IntPtr.Size) + _replaced.Sum(BytesOf) + RadixExclusion.NodesOnlyIn(_root, _formerRoot).Sum(BytesOf);
+
+    private long BytesOf(RadixNode<T> node) => node.Bytes + (node is RadixLeaf<T> leaf ? BytesOfValue?.Invoke(leaf.Value) ?? 0 : 0);
+
+    private RadixLeaf<T> NewLeaf(byte[] prefix, T value) => Created(new RadixLeaf<T>(prefix, value));
+
+    private RadixLeaf<T> Created(RadixLeaf<T> leaf)
+    {
+        _createdBytes += leaf.Bytes;
+        return leaf;
+    }
+
+    private RadixBranch<T> Created(RadixBranch<T> branch)
+    {
+        _createdBytes += branch.Bytes;
+        return branch;
+    }
+
+    private void Replace(RadixNode<T> node)
+    {
+        if (_hasReplacedTooMany)
+        {
+            return;
+        }
+
+        if (_replaced.Count < ReplacedMax)
+        {
+            _replaced.Add(node);
+            return;
+        }
+
+        _hasReplacedTooMany = true;
         _replaced.Clear();
     }
 
@@ -194,22 +263,22 @@ public sealed class RadixTransaction<T> : IRadixEdit
         fork.AddChild(Moved(child, RadixNode<T>.PrefixOf(child.Prefix.AsSpan(common))));
         if (rest.Length == common)
         {
-            fork.Leaf = new RadixLeaf<T>([], value);
+            fork.Leaf = NewLeaf([], value);
         }
         else
         {
-            fork.AddChild(new RadixLeaf<T>(RadixNode<T>.PrefixOf(rest[common..]), value));
+            fork.AddChild(NewLeaf(RadixNode<T>.PrefixOf(rest[common..]), value));
         }
 
-        return fork;
+        return Created(fork);
     }
 
     /// <summary>A branch in the place of a leaf, below which a key comes into being.</summary>
     private RadixBranch<T> GrowBelow(RadixLeaf<T> leaf, ReadOnlySpan<byte> rest, T value)
     {
-        var branch = new RadixBranch<T>(leaf.Prefix, _edit) { Leaf = new RadixLeaf<T>([], leaf.Value) };
-        branch.AddChild(new RadixLeaf<T>(RadixNode<T>.PrefixOf(rest), value));
-        return branch;
+        var branch = new RadixBranch<T>(leaf.Prefix, _edit) { Leaf = NewLeaf([], leaf.Value) };
+        branch.AddChild(NewLeaf(RadixNode<T>.PrefixOf(rest), value));
+        return Created(branch);
     }
 
     /// <summary>
@@ -234,22 +303,24 @@ public sealed class RadixTransaction<T> : IRadixEdit
         }
     }
 
-    private void Collect(RadixNode<T> top, List<T> removed)
+    /// <returns>The number of its values.</returns>
+    private int ReplaceSubtree(RadixNode<T> top)
     {
+        int count = 0;
         var path = new Stack<RadixNode<T>>();
         path.Push(top);
         while (path.TryPop(out RadixNode<T>? node))
         {
             if (node is not RadixBranch<T> branch)
             {
-                _replaced.Add(node);
-                removed.Add(((RadixLeaf<T>)node).Value);
+                Replace(node);
+                count++;
                 continue;
             }
 
             if (branch.Edit != _edit)
             {
-                _replaced.Add(branch);
+                Replace(branch);
             }
 
             for (int i = branch.Children.Length - 1; i >= 0; i--)
@@ -262,15 +333,17 @@ public sealed class RadixTransaction<T> : IRadixEdit
                 path.Push(leaf);
             }
         }
+
+        return count;
     }
 
     /// <summary>A node with another prefix in the place of <paramref name="node"/>.</summary>
     private RadixNode<T> Moved(RadixNode<T> node, byte[] prefix)
     {
-        _replaced.Add(node);
+        Replace(node);
         return node is RadixBranch<T> branch
-            ? branch.CopyFor(_edit, prefix)
-            : new RadixLeaf<T>(prefix, ((RadixLeaf<T>)node).Value);
+            ? Created(branch.CopyFor(_edit, prefix))
+            : NewLeaf(prefix, ((RadixLeaf<T>)node).Value);
     }
 
     private RadixBranch<T> Writable(RadixBranch<T> branch)
@@ -280,8 +353,8 @@ public sealed class RadixTransaction<T> : IRadixEdit
             return branch;
         }
 
-        _replaced.Add(branch);
-        return branch.CopyFor(_edit);
+        Replace(branch);
+        return Created(branch.CopyFor(_edit));
     }
 
     /// <summary>Where a branch stands below another.</summary>

@@ -30,7 +30,7 @@ public sealed class RadixDepthTests
                     RadixTransaction<string> second = deep.Edit();
                     second.Set([.. key, 1], "y");
                     Assert.Equal("x", second.Remove(key));
-                    Assert.Equal(depth / 2, second.RemovePrefix(key.AsSpan(0, (depth / 2) + 1)).Count);
+                    Assert.Equal(depth / 2, second.RemovePrefix(key.AsSpan(0, (depth / 2) + 1)).Count());
                     Assert.Equal(depth / 2, second.Tree().Count);
                 }
                 catch (Exception e)
