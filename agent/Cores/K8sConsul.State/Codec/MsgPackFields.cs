@@ -6,7 +6,7 @@ namespace K8sConsul.State.Codec;
 /// <summary>Field-level helpers of the record codecs: a field is its name and its value.</summary>
 internal static class MsgPackFields
 {
-    /// <summary>Bound for lists and maps inside one record; far above what any limit of the API lets through.</summary>
+    /// <summary>The narrow bound for lists and maps inside one record. Without it, the length of the input bounds them.</summary>
     public const int ElementsMax = 65_536;
 
     public static void Field(this MsgPackWriter writer, ReadOnlySpan<byte> name, string value)
@@ -101,11 +101,11 @@ internal static class MsgPackFields
         return StringMap.Of(entries);
     }
 
-    public static int ReadBoundedList(this ref MsgPackReader reader) => Bounded(reader.ReadListHeader());
+    public static int ReadBoundedList(this ref MsgPackReader reader) => Bounded(reader.ReadListHeader(), reader.HasNarrowBounds);
 
-    public static int ReadBoundedMap(this ref MsgPackReader reader) => Bounded(reader.ReadMapHeader());
+    public static int ReadBoundedMap(this ref MsgPackReader reader) => Bounded(reader.ReadMapHeader(), reader.HasNarrowBounds);
 
-    private static int Bounded(int count) => count <= ElementsMax
+    private static int Bounded(int count, bool isNarrow) => count <= ElementsMax || !isNarrow
         ? count
         : throw new MsgPackFormatException($"{count} elements exceed the limit of {ElementsMax}");
 }

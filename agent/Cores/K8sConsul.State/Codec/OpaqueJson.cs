@@ -12,8 +12,8 @@ namespace K8sConsul.State.Codec;
 /// </summary>
 internal static class OpaqueJson
 {
-    /// <summary>Deepest nesting; what Go and System.Text.Json allow is far more than anybody configures.</summary>
-    private const int DepthMax = MsgPackReader.DepthMax;
+    /// <summary>The most objects and lists within each other. With narrow bounds, the innermost of so many must be empty.</summary>
+    private const int DepthMax = 63;
 
     private static readonly JsonWriterOptions _plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = DepthMax };
 
@@ -47,12 +47,12 @@ internal static class OpaqueJson
 
         try
         {
-            using JsonDocument document = JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = DepthMax - 1 });
+            using JsonDocument document = JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = DepthMax });
             Write(writer, document.RootElement);
         }
         catch (JsonException e)
         {
-            throw new MsgPackFormatException($"opaque settings are not JSON: {e.Message}");
+            throw new MsgPackFormatException($"opaque settings are not JSON of at most {DepthMax - 1} levels: {e.Message}");
         }
     }
 
@@ -81,7 +81,8 @@ internal static class OpaqueJson
                 writer.WriteText(value.GetString()!);
                 break;
             case JsonValueKind.Number:
-                writer.WriteDouble(value.GetDouble());
+                writer.WriteDouble(
+                    value.TryGetDouble(out double number) ? number : throw new MsgPackFormatException("a number exceeds 64 bits"));
                 break;
             case JsonValueKind.True:
             case JsonValueKind.False:
@@ -95,9 +96,9 @@ internal static class OpaqueJson
 
     private static void Read(ref MsgPackReader reader, Utf8JsonWriter json, int depth)
     {
-        if (depth >= DepthMax)
+        if (depth > DepthMax && (reader.HasNarrowBounds || reader.PeekKind() is MsgPackKind.Map or MsgPackKind.List))
         {
-            throw new MsgPackFormatException($"opaque settings nest deeper than {DepthMax}");
+            throw new MsgPackFormatException($"opaque settings nest deeper than the limit of {DepthMax - 1} levels");
         }
 
         switch (reader.PeekKind())

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using K8sConsul.MessagePack;
+using K8sConsul.State.Snapshots;
 
 namespace K8sConsul.State.Migration;
 
@@ -68,7 +69,7 @@ public sealed class Fields
 
     private static object? Read(ref MsgPackReader reader, int depth)
     {
-        switch (depth < MsgPackReader.DepthMax ? reader.PeekKind() : throw new MsgPackFormatException("values nest too deeply"))
+        switch (depth < SnapshotReader.RecordDepthMax ? reader.PeekKind() : throw new MsgPackFormatException("values nest too deeply"))
         {
             case MsgPackKind.Map:
                 var map = new Fields();

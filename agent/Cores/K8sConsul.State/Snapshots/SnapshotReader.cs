@@ -1,5 +1,6 @@
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Limits;
 using K8sConsul.State.Transactions;
 
 namespace K8sConsul.State.Snapshots;
@@ -10,6 +11,9 @@ namespace K8sConsul.State.Snapshots;
 /// </summary>
 public sealed class SnapshotReader
 {
+    /// <summary>The bound for code that walks whole records by recursion. It is above the deepest record that any release writes.</summary>
+    public const int RecordDepthMax = 2 * MsgPackReader.DepthMax;
+
     /// <summary>Largest single record. Entries stay far below unless an operator raises <c>limits.kv_max_value_size</c>.</summary>
     internal const int RecordBytesMax = 64 * 1024 * 1024;
 
@@ -30,6 +34,8 @@ public sealed class SnapshotReader
 
     /// <summary>Only checks the stream. Records are dropped after each piece, so the result of <see cref="Finish"/> lacks them.</summary>
     public bool DiscardsRecords { get; init; }
+
+    public ReadBounds Bounds { get; init; }
 
     /// <exception cref="MsgPackFormatException">The stream is not a snapshot, or it needs a newer release.</exception>
     public void Feed(ReadOnlySpan<byte> piece)
@@ -97,7 +103,7 @@ public sealed class SnapshotReader
                 throw new MsgPackFormatException("a record of the snapshot is no MessagePack value");
             }
 
-            var reader = new MsgPackReader(rest.Slice(typeBytes, (int)length));
+            var reader = new MsgPackReader(rest.Slice(typeBytes, (int)length)) { HasNarrowBounds = Bounds == ReadBounds.Release23 };
             if (_headerRead)
             {
                 ReadRecord(rest[0], ref reader);

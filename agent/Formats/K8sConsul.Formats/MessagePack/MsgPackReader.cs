@@ -30,6 +30,9 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
     private readonly ReadOnlySpan<byte> _input = input;
     private int _position;
 
+    /// <summary>Asks the codecs that use this reader for the bounds of their older readers. The reader itself ignores it.</summary>
+    public bool HasNarrowBounds { get; init; }
+
     public readonly int Position => _position;
 
     public readonly ReadOnlySpan<byte> Remaining => _input[_position..];

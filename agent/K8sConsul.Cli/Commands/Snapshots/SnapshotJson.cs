@@ -18,8 +18,7 @@ internal static class SnapshotJson
     /// <summary>Go's binary time: version 1, seconds since the year 1, nanoseconds, zone offset.</summary>
     private const int TimeBytes = 1 + 8 + 4 + 2;
 
-    /// <summary>Bounds the recursion; real records nest far less.</summary>
-    private const int DepthMax = 48;
+    private const int DepthMax = State.Snapshots.SnapshotReader.RecordDepthMax;
 
     public static void WriteMeta(GoJsonWriter json, SnapshotMeta meta)
     {
