@@ -22,7 +22,8 @@ public sealed record CommandResult
     /// <summary>Why the command was refused, in Consul's words; null when it was not.</summary>
     public string? Refused { get; init; }
 
-    public IReadOnlyList<TxnResult> Results { get; init; } = [];
+    /// <summary>May be far larger than the memory that it takes. Do not copy it.</summary>
+    public IEnumerable<TxnResult> Results { get; init; } = [];
 
     public IReadOnlyList<TxnError> Errors { get; init; } = [];
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Acl;
+using K8sConsul.State.Limits;
 using K8sConsul.State.Transactions;
 
 namespace K8sConsul.State.Commands;
@@ -115,7 +116,7 @@ public abstract record StateCommand : IVersioned
     public byte[] EncodeWithoutVersion() => Encode(new ArrayBufferWriter<byte>(SizeHint));
 
     /// <exception cref="MsgPackFormatException">The entry is damaged, or needs a newer release.</exception>
-    public static StateCommand Decode(ReadOnlySpan<byte> entry)
+    public static StateCommand Decode(ReadOnlySpan<byte> entry, ReadBounds bounds = ReadBounds.Current)
     {
         if (entry is [VersionPrefix, ..])
         {
@@ -129,7 +130,7 @@ public abstract record StateCommand : IVersioned
             throw new MsgPackFormatException("an empty log entry holds no command");
         }
 
-        var reader = new MsgPackReader(entry[1..]);
+        var reader = new MsgPackReader(entry[1..]) { HasNarrowBounds = bounds == ReadBounds.Release23 };
         StateCommand command = (CommandType)entry[0] switch
         {
             CommandType.Register => RegisterCommand.Read(ref reader),
@@ -184,10 +185,16 @@ public abstract record StateCommand : IVersioned
 public abstract record ChangeCommand : StateCommand
 {
     /// <summary>
-    /// Whether the command may be refused when it has changed something already. It then begins where there is a way back; all
-    /// others share a transaction, and with it the copies of the nodes that lead to what they change.
+    /// Whether every server can decode the command whatever it holds, and its work and memory follow its own size, whatever the state
+    /// holds. The leader proposes such a command without a <see cref="Rehearsal"/>.
     /// </summary>
-    internal virtual bool CanRollBack => false;
+    public virtual bool IsBoundedBySize => false;
+
+    /// <summary>
+    /// Whether the command needs the tables as they were before it: because it may be refused when it has changed something already, or
+    /// because it changes instances. All others share a transaction, and with it the copies of the nodes that lead to what they change.
+    /// </summary>
+    internal virtual bool HasOwnTransaction => false;
 
     internal abstract CommandResult ApplyTo(StateTransaction transaction);
 }

@@ -34,6 +34,9 @@ public sealed partial class StateStore
 
     public KvJournalWriter KvJournal { get; } = new();
 
+    /// <summary>What the last command would have cost release 2.3. See <see cref="Limits.ApplyCost.Release23Bytes"/>.</summary>
+    public long LastRelease23Bytes { get; private set; }
+
     /// <summary>The index of the latest version whose changes have fired all their watches.</summary>
     internal ulong NotifiedIndex => Volatile.Read(ref _notifiedIndex);
 
@@ -42,12 +45,13 @@ public sealed partial class StateStore
     public CommandResult Apply(ulong index, StateCommand command)
     {
         Advance(index);
+        LastRelease23Bytes = 0;
         if (command is not ChangeCommand change)
         {
             return ApplyRestore(index, (RestoreCommand)command);
         }
 
-        if (change.CanRollBack)
+        if (change.HasOwnTransaction)
         {
             Close();
         }
@@ -55,7 +59,9 @@ public sealed partial class StateStore
         StateTransaction transaction = _open ?? new StateTransaction(_tables) { NotesInstances = Observer is not null };
         transaction.ChangedKvNames = KvJournal.Pending;
         transaction.Begin(index + _indexLead);
+        long bytesBefore = transaction.Meter.Release23Bytes;
         CommandResult result = change.ApplyTo(transaction);
+        LastRelease23Bytes = transaction.Meter.Release23Bytes - bytesBefore;
         if (result.Refused is not null || result.Errors.Count > 0)
         {
             KvJournal.Discard();

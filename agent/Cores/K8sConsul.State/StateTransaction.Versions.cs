@@ -8,6 +8,10 @@ internal sealed partial class StateTransaction
     /// <summary>Until this is true, older servers may apply the same log, so nothing may be derived that they would lack.</summary>
     private bool KnowsMesh => HasIndex(IndexNames.MeshRecords);
 
+    /// <summary>Whether a snapshot would show that K8sConsul wrote it. See <see cref="Migration.SnapshotImport.IsMark"/>.</summary>
+    public bool HasVersionMark =>
+        KnowsMesh || HasIndex(IndexNames.Version2Fields) || Has(Schema.Indexes, new(IndexNames.FormatVersionFamily));
+
     /// <summary>Records in the table of indexes that the command's format version is in use. Snapshots keep these rows.</summary>
     public void MarkVersionOf(ChangeCommand command)
     {

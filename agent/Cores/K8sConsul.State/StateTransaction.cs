@@ -16,7 +16,9 @@ internal sealed partial class StateTransaction(Tables tables) : TableEdits(table
     {
         _index = index;
         Stamp = null;
-        _instancesBefore = null;
+        _instances = null;
+        _notedNode = null;
+        _treeRows = 0;
     }
 
     /// <summary>

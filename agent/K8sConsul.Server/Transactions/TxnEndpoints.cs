@@ -145,10 +145,7 @@ public sealed class TxnEndpoints(
         }
 
         json.BeginArray();
-        IReadOnlyList<TxnResult> rows = authorizer.IsUnlimited
-            ? result.Results
-            : [.. result.Results.Where(row => TxnPermissions.MayRead(authorizer, row))];
-        json.Items(rows, WriteResult);
+        json.Items(result.Results.Where(row => authorizer.IsUnlimited || TxnPermissions.MayRead(authorizer, row)), WriteResult);
         json.EndArray();
     }
 

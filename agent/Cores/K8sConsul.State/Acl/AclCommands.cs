@@ -53,7 +53,7 @@ public sealed partial record AclBootstrapCommand(TokenRecord Token, ulong ResetI
 {
     public override CommandType Type => CommandType.AclBootstrap;
 
-    internal override bool CanRollBack => true;
+    internal override bool HasOwnTransaction => true;
 
     internal static AclBootstrapCommand Read(ref MsgPackReader reader)
     {

@@ -58,12 +58,12 @@ internal sealed partial class StateTransaction
     /// <summary>What a method vouched for ends with it.</summary>
     private void EndWith(AuthMethodRecord method)
     {
-        foreach (BindingRuleRecord rule in List(Schema.BindingRules).Where(rule => IsMethod(rule.AuthMethod)))
+        foreach (BindingRuleRecord rule in Scan(Schema.BindingRules).Where(rule => IsMethod(rule.AuthMethod)))
         {
             AclDelete(Schema.BindingRules, rule.Id);
         }
 
-        foreach (TokenRecord token in List(Schema.Tokens).Where(token => IsMethod(token.AuthMethod)))
+        foreach (TokenRecord token in Scan(Schema.Tokens).Where(token => IsMethod(token.AuthMethod)))
         {
             AclDelete(Schema.Tokens, token.AccessorId);
         }

@@ -25,13 +25,13 @@ internal sealed partial class StateTransaction
             Set(Schema.Ca.Configuration, config with { CreateIndex = OrNow(config.CreateIndex), ModifyIndex = OrNow(config.ModifyIndex) });
         }
 
-        List(Schema.Ca.Roots).ForEach(root => Remove(Schema.Ca.Roots, new(root.Id)));
+        RemovePrefix(Schema.Ca.Roots, default);
         foreach (CaRootRecord root in records.Roots)
         {
             Set(Schema.Ca.Roots, root with { CreateIndex = OrNow(root.CreateIndex), ModifyIndex = _index });
         }
 
-        List(Schema.AgentCas).ForEach(key => Remove(Schema.AgentCas, new(key.Id)));
+        RemovePrefix(Schema.AgentCas, default);
         foreach (AgentCaRecord key in records.Keys)
         {
             Set(Schema.AgentCas, key with { CreateIndex = OrNow(key.CreateIndex), ModifyIndex = _index });

@@ -21,7 +21,7 @@ public sealed partial record RegisterCommand : ChangeCommand
 
     public override CommandType Type => CommandType.Register;
 
-    internal override bool CanRollBack => true;
+    internal override bool HasOwnTransaction => true;
 
     internal static RegisterCommand Read(ref MsgPackReader reader) => RegisterRequest.Read(ref reader).ToCommand();
 
@@ -36,6 +36,8 @@ public sealed partial record RegisterCommand : ChangeCommand
 public sealed partial record DeregisterCommand(string Node, string ServiceId, string CheckId) : ChangeCommand
 {
     public override CommandType Type => CommandType.Deregister;
+
+    internal override bool HasOwnTransaction => true;
 
     internal static DeregisterCommand Read(ref MsgPackReader reader)
     {

@@ -30,6 +30,23 @@ internal sealed class RegistrationForm() : SnapshotForm(CommandType.Register)
         }
     }
 
+    public override bool TryWrite(ArrayBufferWriter<byte> buffer, TableEdits tables, object record)
+    {
+        RegisterCommand? registration = record switch
+        {
+            NodeRecord node => new RegisterCommand { Node = node },
+            ServiceRecord service => new RegisterCommand { Node = NodeOf(service.Node), Service = service },
+            CheckRecord check => new RegisterCommand { Node = NodeOf(check.Node), Checks = [check] },
+            _ => null,
+        };
+        registration?.WriteBody(Begin(buffer));
+        return registration is not null;
+
+        NodeRecord NodeOf(string name) => tables.Get(Schema.Nodes, new(name)) ?? throw new StateInvariantException("a record has no node");
+    }
+
+    public override void Decode(ref MsgPackReader reader) => RegisterCommand.Read(ref reader);
+
     public override void Read(ref MsgPackReader reader, TableEdits tables, ulong lastIndex)
     {
         RegisterCommand register = RegisterCommand.Read(ref reader);
@@ -46,7 +63,7 @@ internal sealed class RegistrationForm() : SnapshotForm(CommandType.Register)
 
         foreach (CheckRecord check in register.Checks)
         {
-            tables.Set(Schema.Checks, check);
+            tables.Set(Schema.Checks, tables.ServiceParts.Share(check));
         }
     }
 }

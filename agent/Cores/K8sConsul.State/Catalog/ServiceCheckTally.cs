@@ -38,11 +38,22 @@ internal static class ServiceCheckTally
             return;
         }
 
+        // The removal of a node comes here for each of its instances, so the tally changes once for each status, not for each check.
         foreach (string serviceId in (ReadOnlySpan<string>)(instance.Id.Length == 0 ? [string.Empty] : [string.Empty, instance.Id]))
         {
+            Dictionary<string, (CheckRecord Check, int Count)>? byStatus = null;
             foreach (CheckRecord check in edits.Prefix(Schema.ChecksByService, TableKey.Under(instance.Node, serviceId)))
             {
-                Count(edits, instance, check, change);
+                if (Belongs(check, instance) && check.ServiceId.Length == serviceId.Length)
+                {
+                    byStatus ??= new(StringComparer.Ordinal);
+                    byStatus[check.Status] = (check, byStatus.GetValueOrDefault(check.Status).Count + 1);
+                }
+            }
+
+            foreach ((CheckRecord check, int count) in byStatus?.Values ?? Enumerable.Empty<(CheckRecord, int)>())
+            {
+                Count(edits, instance, check, change * count);
             }
         }
     }
@@ -69,20 +80,21 @@ internal static class ServiceCheckTally
 
     private static void Count(TableEdits edits, ServiceRecord instance, CheckRecord check, int change)
     {
-        // A prefix also finds the names that go on with a NUL character. Their lengths tell them apart.
-        bool isOfNode = check.ServiceId.Length == 0;
-        bool belongs = check.Node.Length == instance.Node.Length && (isOfNode || check.ServiceId.Length == instance.Id.Length);
-        if (!belongs || !CheckStatus.IsKnown(check.Status))
+        if (!Belongs(check, instance) || !CheckStatus.IsKnown(check.Status))
         {
             return;
         }
 
         edits.Count(Schema.Derived.ServiceChecks, (instance.Service, check.Status), change);
-        if (!isOfNode && DestinationOf(instance) is { } destination)
+        if (check.ServiceId.Length > 0 && DestinationOf(instance) is { } destination)
         {
             edits.Count(Schema.Derived.ServiceChecks, (destination, check.Status), change);
         }
     }
+
+    /// <summary>A prefix also finds the names that go on with a NUL character. Their lengths tell them apart.</summary>
+    private static bool Belongs(CheckRecord check, ServiceRecord instance) =>
+        check.Node.Length == instance.Node.Length && (check.ServiceId.Length == 0 || check.ServiceId.Length == instance.Id.Length);
 
     private static string? DestinationOf(ServiceRecord instance) =>
         instance.Kind == "connect-proxy" ? instance.Proxy?.DestinationServiceName : null;

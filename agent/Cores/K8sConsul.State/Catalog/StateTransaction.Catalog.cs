@@ -117,44 +117,17 @@ internal sealed partial class StateTransaction
 
     public string? EnsureCheck(CheckRecord check)
     {
-        if (Node(check.Node) is null)
+        if (PrepareCheck(check, out CheckChange change) is { } refused)
         {
-            return "Missing node registration";
+            return refused;
         }
 
-        CheckRecord? existing = Check(check.Node, check.CheckId);
-        CheckRecord stored = check.Status.Length == 0 ? check with { Status = CheckStatus.Critical } : check;
-        if (stored.ServiceId.Length > 0)
+        foreach (SessionRecord session in SessionsEndedBy(change.After))
         {
-            if (Service(stored.Node, stored.ServiceId) is not { } service)
-            {
-                return "Missing service registration";
-            }
-
-            stored = stored with { ServiceName = service.Service, ServiceTags = service.Tags };
+            SessionDestroy(session.Id);
         }
 
-        bool changed = existing is null || !existing.IsSame(stored);
-        if (string.Equals(stored.Status, CheckStatus.Critical, StringComparison.Ordinal))
-        {
-            DestroySessionsOfCheck(stored.Node, stored.CheckId);
-        }
-
-        if (!changed)
-        {
-            return null;
-        }
-
-        stored = stored with { CreateIndex = existing?.CreateIndex ?? _index, ModifyIndex = _index };
-        if (existing is not null)
-        {
-            TouchServicesOfCheck(existing);
-        }
-
-        NoteCheck(existing, stored);
-        Set(Schema.Checks, stored);
-        Touch(Schema.Checks);
-        TouchServicesOfCheck(stored);
+        StoreCheck(change);
         return null;
     }
 
@@ -166,12 +139,12 @@ internal sealed partial class StateTransaction
             return;
         }
 
-        foreach (ServiceRecord service in List(Schema.Services, TableKey.Under(name)))
+        foreach (ServiceRecord service in Scan(Schema.Services, TableKey.Under(name)))
         {
             DeleteService(name, service.Id);
         }
 
-        foreach (CheckRecord check in List(Schema.Checks, TableKey.Under(name)))
+        foreach (CheckRecord check in Scan(Schema.Checks, TableKey.Under(name)))
         {
             DeleteCheck(name, check.CheckId);
         }
@@ -183,7 +156,7 @@ internal sealed partial class StateTransaction
 
         Remove(Schema.Nodes, new(name));
         Touch(Schema.Nodes);
-        foreach (SessionRecord session in List(Schema.SessionsByNode, TableKey.Under(name)))
+        foreach (SessionRecord session in Scan(Schema.SessionsByNode, TableKey.Under(name)))
         {
             SessionDestroy(session.Id);
         }
@@ -198,7 +171,7 @@ internal sealed partial class StateTransaction
         }
 
         NoteInstance(node, id);
-        foreach (CheckRecord check in List(Schema.ChecksByService, TableKey.Under(node, id)))
+        foreach (CheckRecord check in Scan(Schema.ChecksByService, TableKey.Under(node, id)))
         {
             DeleteCheck(node, check.CheckId);
         }
@@ -221,7 +194,10 @@ internal sealed partial class StateTransaction
         Remove(Schema.Checks, new(node, id));
         TouchServicesOfCheck(check);
         Touch(Schema.Checks);
-        DestroySessionsOfCheck(node, id);
+        foreach (SessionRecord session in SessionsOfCheck(node, id))
+        {
+            SessionDestroy(session.Id);
+        }
     }
 
     /// <summary>The name of the service that an instance makes reachable in the mesh.</summary>
@@ -245,13 +221,54 @@ internal sealed partial class StateTransaction
         return $"Node name {claimant.Node} is reserved by node {holder.Id} with name {holder.Node} ({holder.Address})";
     }
 
-    private void DestroySessionsOfCheck(string node, string checkId)
+    /// <returns>Why the check cannot be stored, or null.</returns>
+    private string? PrepareCheck(CheckRecord check, out CheckChange change)
     {
-        foreach (SessionRecord session in List(Schema.SessionsByCheck, TableKey.Under(node, checkId)))
+        change = default;
+        if (Node(check.Node) is null)
         {
-            SessionDestroy(session.Id);
+            return "Missing node registration";
         }
+
+        CheckRecord stored = check.Status.Length == 0 ? check with { Status = CheckStatus.Critical } : check;
+        if (stored.ServiceId.Length > 0)
+        {
+            if (Service(stored.Node, stored.ServiceId) is not { } service)
+            {
+                return "Missing service registration";
+            }
+
+            stored = stored with { ServiceName = service.Service, ServiceTags = service.Tags };
+        }
+
+        change = new CheckChange(Check(check.Node, check.CheckId), stored);
+        return null;
     }
+
+    private void StoreCheck(CheckChange change)
+    {
+        (CheckRecord? existing, CheckRecord stored) = change;
+        if (existing is not null && existing.IsSame(stored))
+        {
+            return;
+        }
+
+        stored = stored with { CreateIndex = existing?.CreateIndex ?? _index, ModifyIndex = _index };
+        if (existing is not null)
+        {
+            TouchServicesOfCheck(existing);
+        }
+
+        NoteCheck(existing, stored);
+        Set(Schema.Checks, stored);
+        Touch(Schema.Checks);
+        TouchServicesOfCheck(stored);
+    }
+
+    private IEnumerable<SessionRecord> SessionsEndedBy(CheckRecord check) =>
+        check.Status == CheckStatus.Critical ? SessionsOfCheck(check.Node, check.CheckId) : [];
+
+    private IEnumerable<SessionRecord> SessionsOfCheck(string node, string id) => Scan(Schema.SessionsByCheck, TableKey.Under(node, id));
 
     /// <summary>A check of an instance concerns its service; one of the node concerns every service there.</summary>
     private void TouchServicesOfCheck(CheckRecord check)
@@ -268,7 +285,7 @@ internal sealed partial class StateTransaction
 
     private void TouchServicesOf(string node)
     {
-        foreach (ServiceRecord service in List(Schema.Services, TableKey.Under(node)))
+        foreach (ServiceRecord service in Scan(Schema.Services, TableKey.Under(node)))
         {
             Touch(IndexNames.ServiceFamily + service.Service);
         }
@@ -295,4 +312,7 @@ internal sealed partial class StateTransaction
         Remove(Schema.Indexes, new(indexName));
         Touch(IndexNames.ServiceLastExtinction);
     }
+
+    /// <param name="Before">Null for a new check.</param>
+    private readonly record struct CheckChange(CheckRecord? Before, CheckRecord After);
 }

@@ -3,14 +3,23 @@ using K8sConsul.State.Records;
 namespace K8sConsul.State.Transactions;
 
 /// <summary>
-/// Collects what an <see cref="IInstanceObserver"/> is told. Each write calls a method of this file before it changes a record. A write
-/// that cannot matter, such as a new output of a check, costs only a few comparisons.
+/// Collects what an <see cref="IInstanceObserver"/> is told. Each write calls a method of this file when it changes a record. A write that
+/// cannot matter, such as a new output of a check, costs only a few comparisons.
 /// </summary>
+/// <remarks>
+/// Only names are collected, because each instance has all checks of its node. The records are read one instance at a time afterwards,
+/// the former ones from the original tables. So a command that changes instances must begin its own transaction.
+/// </remarks>
 internal sealed partial class StateTransaction
 {
-    // The instances that the entry under way has touched, as they were before it; null for one that did not exist. The keys are folded
-    // like those of the tables.
-    private OrderedDictionary<(string Node, string Id), HealthRecord?>? _instancesBefore;
+    /// <summary>An entry of a dictionary that grows by doubling, and the header of a folded ID.</summary>
+    private const int NotedInstanceBytes = 128;
+
+    // The instances that the entry under way has touched, in order. The names are folded like those of the tables.
+    private OrderedDictionary<(string Node, string Id), bool>? _instances;
+
+    // The node of the instance that was noted last, so that the next one shares its folded name and the count of its checks.
+    private (string Name, string Folded, int Checks)? _notedNode;
 
     /// <summary>Whether <see cref="ReportInstances"/> will be called.</summary>
     public bool NotesInstances { get; init; }
@@ -18,14 +27,16 @@ internal sealed partial class StateTransaction
     /// <summary>Reports the instances that the entry under way has touched. Call it only if the entry was accepted.</summary>
     public void ReportInstances(IInstanceObserver? observer)
     {
-        if (observer is null || _instancesBefore is null)
+        if (observer is null || _instances is null)
         {
             return;
         }
 
-        foreach (((string node, string id), HealthRecord? before) in _instancesBefore)
+        var original = new TableEdits(Original);
+        foreach ((string node, string id) in _instances.Keys)
         {
-            HealthRecord? after = HealthOf(node, id);
+            HealthRecord? before = HealthOf(original, node, id);
+            HealthRecord? after = HealthOf(this, node, id);
             if (before is not null || after is not null)
             {
                 observer.OnChanged(_index, new InstanceChange(before, after, IsNodeRemoved: after is null && Node(node) is null));
@@ -88,7 +99,7 @@ internal sealed partial class StateTransaction
     {
         foreach (ServiceRecord service in Prefix(Schema.Services, TableKey.Under(node)))
         {
-            NoteInstance(service.Node, service.Id);
+            NoteInstance(node, service.Id);
         }
     }
 
@@ -99,23 +110,32 @@ internal sealed partial class StateTransaction
             return;
         }
 
-        (string, string) key = (node.ToLowerInvariant(), id.ToLowerInvariant());
-        _instancesBefore ??= new();
-        if (!_instancesBefore.ContainsKey(key))
+        if (_notedNode is not { } noted || noted.Name != node)
         {
-            _instancesBefore.Add(key, HealthOf(node, id));
+            noted = (node, node.ToLowerInvariant(), Prefix(Schema.ChecksByService, TableKey.Under(node, string.Empty)).Count());
+            _notedNode = noted;
+            Meter.Hold((long)sizeof(char) * node.Length);
+        }
+
+        _instances ??= new();
+        if (_instances.TryAdd((noted.Folded, id.ToLowerInvariant()), value: true))
+        {
+            Meter.Hold(NotedInstanceBytes + ((long)sizeof(char) * id.Length));
+
+            // That release keeps a list of the node's checks for each instance.
+            Meter.HoldInRelease23(2L * IntPtr.Size * noted.Checks);
         }
     }
 
-    private HealthRecord? HealthOf(string node, string id)
+    private static HealthRecord? HealthOf(TableEdits tables, string node, string id)
     {
-        if (Service(node, id) is not { } service || Node(node) is not { } host)
+        if (tables.Get(Schema.Services, new(node, id)) is not { } service || tables.Get(Schema.Nodes, new(node)) is not { } host)
         {
             return null;
         }
 
-        List<CheckRecord> checks = List(Schema.ChecksByService, TableKey.Under(node, string.Empty));
-        checks.AddRange(Prefix(Schema.ChecksByService, TableKey.Under(node, id)));
+        List<CheckRecord> checks = [.. tables.Prefix(Schema.ChecksByService, TableKey.Under(node, string.Empty))];
+        checks.AddRange(tables.Prefix(Schema.ChecksByService, TableKey.Under(node, id)));
         return new HealthRecord(host, service, checks);
     }
 }

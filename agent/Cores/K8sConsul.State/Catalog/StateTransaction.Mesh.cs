@@ -15,7 +15,7 @@ internal sealed partial class StateTransaction
     partial void OnMeshActivated()
     {
         // Instances from a snapshot of HashiCorp's Consul keep their addresses.
-        List<ServiceRecord> instances = List(Schema.ServicesByConnect);
+        IEnumerable<ServiceRecord> instances = Scan(Schema.ServicesByConnect);
         HashSet<ulong> used = UsedOffsets();
         foreach (ServiceRecord instance in instances)
         {
@@ -30,7 +30,7 @@ internal sealed partial class StateTransaction
             _ = EnsureService(instance);
         }
 
-        foreach (ConfigEntry entry in List(Schema.ConfigEntries))
+        foreach (ConfigEntry entry in Scan(Schema.ConfigEntries))
         {
             OnConfigEntryChanged(before: null, entry);
         }
@@ -155,5 +155,5 @@ internal sealed partial class StateTransaction
 
     private ulong LastOffset() => Get(Schema.Indexes, new(VirtualIpRecord.CounterRow))?.Value ?? 0;
 
-    private HashSet<ulong> UsedOffsets() => [.. List(Schema.Indexes, new(VirtualIpRecord.RowFamily)).Select(static row => row.Value)];
+    private HashSet<ulong> UsedOffsets() => [.. Scan(Schema.Indexes, new(VirtualIpRecord.RowFamily)).Select(static row => row.Value)];
 }

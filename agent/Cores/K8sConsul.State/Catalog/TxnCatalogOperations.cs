@@ -19,7 +19,7 @@ public abstract record TxnCatalogOperation(string Verb) : TxnOperation(Verb)
     /// <summary>What compare-and-set verbs expect; 0 expects absence, but not when something is deleted.</summary>
     private protected abstract ulong ExpectedIndex { get; }
 
-    internal override string? Run(StateTransaction transaction, List<TxnResult> results)
+    internal override string? Run(StateTransaction transaction, TxnRows results)
     {
         switch (Verb)
         {

@@ -19,31 +19,61 @@ internal sealed class ConfigEntryForm(CommandType type) : SnapshotForm(type)
         bool knowsMesh = tables.Get(Schema.Indexes, new(IndexNames.MeshRecords)) is not null;
         foreach (ConfigEntry entry in tables.All(Schema.ConfigEntries).Where(entry => TypeOf(entry, knowsMesh) == Type))
         {
-            switch (Type)
-            {
-                case CommandType.ExportedServices:
-                    PeeringCodec.Write(Begin(buffer), (ExportedServicesEntry)entry);
-                    break;
-                case CommandType.LegacyIntention:
-                    // Reading normalizes the entry. A server that has read it must write the same bytes, or its hash would differ.
-                    foreach (Intention intention in ((ServiceIntentionsEntry)entry.Normalize()).ToIntentions())
-                    {
-                        MeshPack.Write(Begin(buffer), intention);
-                    }
-
-                    break;
-                default:
-                    MeshPack.WriteEntry(Begin(buffer), entry);
-                    break;
-            }
-
+            WriteEntry(buffer, entry);
             yield return buffer.WrittenCount;
         }
     }
 
+    public override bool TryWrite(ArrayBufferWriter<byte> buffer, TableEdits tables, object record)
+    {
+        if (record is not ConfigEntry entry || TypeOf(entry, tables.Get(Schema.Indexes, new(IndexNames.MeshRecords)) is not null) != Type)
+        {
+            return false;
+        }
+
+        WriteEntry(buffer, entry);
+        return true;
+    }
+
+    public override void Decode(ref MsgPackReader reader)
+    {
+        if (Type == CommandType.LegacyIntention)
+        {
+            MeshPack.Read<Intention>(ref reader);
+        }
+        else
+        {
+            ReadEntry(ref reader);
+        }
+    }
+
     /// <remarks>Legacy intentions are read by <see cref="LegacyIntentions"/>, since several of them make one entry.</remarks>
-    public override void Read(ref MsgPackReader reader, TableEdits tables, ulong lastIndex) => tables.Set(
-        Schema.ConfigEntries, Type == CommandType.ExportedServices ? PeeringCodec.ReadExports(ref reader) : MeshPack.ReadEntry(ref reader));
+    public override void Read(ref MsgPackReader reader, TableEdits tables, ulong lastIndex) =>
+        tables.Set(Schema.ConfigEntries, ReadEntry(ref reader));
+
+    private ConfigEntry ReadEntry(ref MsgPackReader reader) =>
+        Type == CommandType.ExportedServices ? PeeringCodec.ReadExports(ref reader) : MeshPack.ReadEntry(ref reader);
+
+    private void WriteEntry(ArrayBufferWriter<byte> buffer, ConfigEntry entry)
+    {
+        switch (Type)
+        {
+            case CommandType.ExportedServices:
+                PeeringCodec.Write(Begin(buffer), (ExportedServicesEntry)entry);
+                break;
+            case CommandType.LegacyIntention:
+                // Reading normalizes the entry. A server that has read it must write the same bytes, or its hash would differ.
+                foreach (Intention intention in ((ServiceIntentionsEntry)entry.Normalize()).ToIntentions())
+                {
+                    MeshPack.Write(Begin(buffer), intention);
+                }
+
+                break;
+            default:
+                MeshPack.WriteEntry(Begin(buffer), entry);
+                break;
+        }
+    }
 
     private static CommandType TypeOf(ConfigEntry entry, bool knowsMesh) => entry switch
     {

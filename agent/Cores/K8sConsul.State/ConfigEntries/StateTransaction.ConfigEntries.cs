@@ -37,7 +37,7 @@ internal sealed partial class StateTransaction
         }
 
         // There, service-defaults without a protocol mean tcp. Here they would inherit the global protocol.
-        List<ConfigEntry> entries = List(Schema.ConfigEntries);
+        IEnumerable<ConfigEntry> entries = Scan(Schema.ConfigEntries);
         bool inheritsTcp = entries.OfType<ProxyDefaultsEntry>().All(static global => global.Protocol is "" or ServiceProtocols.Tcp);
         foreach (ConfigEntry entry in entries)
         {

@@ -28,6 +28,8 @@ public static class KvVerb
     public static bool IsKnown(string verb) => All.Contains(verb);
 
     public static bool IsWrite(string verb) => verb is Set or Cas or Lock or Unlock or Delete or DeleteTree or DeleteCas;
+
+    public static bool IsAboutTree(string verb) => verb is GetTree or DeleteTree;
 }
 
 /// <summary>One key/value write. For the compare-and-set verbs the expected index is <see cref="KvRecord.ModifyIndex"/>.</summary>
@@ -42,6 +44,8 @@ public sealed partial record KvCommand([property: Values(typeof(KvVerb))] string
     public KvStamp? Stamp { get; init; }
 
     public override CommandType Type => CommandType.Kv;
+
+    public override bool IsBoundedBySize => !KvVerb.IsAboutTree(Verb);
 
     protected override int SizeHint => (Stamp is null && Expiry is null ? 128 : 512) + Entry.Key.Length + Entry.Value.Length;
 

@@ -6,7 +6,7 @@ internal sealed class KvJournalChunk
     private const int Capacity = 512;
 
     /// <summary>A change's place in the array, and the header of its name.</summary>
-    private const int ChangeBytes = 40;
+    public const int ChangeBytes = 40;
 
     private readonly (ulong Index, string Name)[] _changes = new (ulong, string)[Capacity];
     private volatile int _count;

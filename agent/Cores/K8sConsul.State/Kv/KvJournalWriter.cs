@@ -13,6 +13,12 @@ public sealed class KvJournalWriter
     /// <summary>The deletion of a large tree must not leave a long list behind.</summary>
     private const int PendingCapacityMax = 1024;
 
+    /// <summary>So many names exceed <see cref="DefaultBytesMax"/>, however short they are. A command's further names are not collected.</summary>
+    private const int PendingMax = (int)(DefaultBytesMax / KvJournalChunk.ChangeBytes) + 1;
+
+    /// <summary>A name's place in the pending list, which grows by doubling, and in a chunk.</summary>
+    private const int PendingNameBytes = 32;
+
     private readonly List<KvJournalChunk> _chunks = [];
     private long _bytes;
     private ulong _floor;
@@ -32,12 +38,25 @@ public sealed class KvJournalWriter
     internal List<string> Pending { get; } = [];
 
     /// <summary>The derivation of the table of keys, so that no kind of write can leave the journal out.</summary>
-    internal static void OnKeyChanged(TableEdits edits, KvRecord? before, KvRecord? after) =>
-        edits.ChangedKvNames?.Add((after ?? before)!.Key);
+    internal static void OnKeyChanged(TableEdits edits, KvRecord? before, KvRecord? after)
+    {
+        if (edits.ChangedKvNames is { Count: < PendingMax } names)
+        {
+            names.Add((after ?? before)!.Key);
+            edits.Meter.Hold(PendingNameBytes);
+        }
+    }
 
     /// <summary>The command under way has taken effect at this index.</summary>
     internal void Accept(ulong index)
     {
+        if (Pending.Count == PendingMax)
+        {
+            Restart(index);
+            Discard();
+            return;
+        }
+
         foreach (string name in Pending)
         {
             if (_chunks.Count == 0 || _chunks[^1].IsFull || _chunks[^1].Bytes > BytesMax / ChunksMin)
@@ -66,7 +85,7 @@ public sealed class KvJournalWriter
         }
     }
 
-    /// <summary>The whole state was replaced at this index, so nothing is known about the changes up to it.</summary>
+    /// <summary>The whole state, or too much of it, was replaced at this index, so nothing is known about the changes up to it.</summary>
     internal void Restart(ulong index)
     {
         _chunks.Clear();

@@ -1,13 +1,47 @@
 using K8sConsul.Go;
+using K8sConsul.State.Limits;
+using K8sConsul.State.Radix;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.State.Transactions;
 
 internal sealed partial class StateTransaction
 {
+    /// <summary>Release 2.3 copies the rows of a tree to a list of their own, and then to the results, which grow by doubling.</summary>
+    private const int TreeRowBytesInRelease23 = 96;
+
+    /// <summary>Counting a row takes this fraction of a step.</summary>
+    private const int TreeRowsPerStep = 16;
+
+    /// <summary>Counting ends here, and the entry counts as one that release 2.3 cannot apply.</summary>
+    private const int CountedTreeRowsMax = 16_000_000;
+
+    /// <summary>The rows of all trees that the entry under way has read.</summary>
+    private int _treeRows;
+
     public KvRecord? KvGet(string key) => Get(Schema.Kv, TableKey.Exact(key));
 
-    public List<KvRecord> KvList(string prefix) => List(Schema.Kv, TableKey.Exact(prefix));
+    /// <summary>The entries under a prefix as they are now, without copying them.</summary>
+    public RadixRange<KvRecord> KvTree(string prefix)
+    {
+        RadixRange<KvRecord> tree = Freeze(Schema.Kv, TableKey.Exact(prefix));
+        foreach (KvRecord _ in tree)
+        {
+            if (_treeRows == CountedTreeRowsMax)
+            {
+                Meter.HoldInRelease23(ApplyMeter.UnboundedBytes);
+                break;
+            }
+
+            Meter.HoldInRelease23(TreeRowBytesInRelease23);
+            if (++_treeRows % TreeRowsPerStep == 0)
+            {
+                Meter.Step();
+            }
+        }
+
+        return tree;
+    }
 
     /// <summary>A plain write: whoever holds the key keeps it, and the lock count is what the request says.</summary>
     /// <param name="expiry">Null makes the key permanent. Call <see cref="RefuseExpiry"/> first.</param>
@@ -120,7 +154,7 @@ internal sealed partial class StateTransaction
     {
         if (TracksKeys)
         {
-            foreach (KvRecord deleted in KvList(prefix))
+            foreach (KvRecord deleted in Scan(Schema.Kv, TableKey.Exact(prefix)))
             {
                 TrackDeletion(deleted, KvCauses.Request);
             }
@@ -144,7 +178,7 @@ internal sealed partial class StateTransaction
     /// <summary>Forgets tombstones up to and including an index. No index moves: the deletions were reported long ago.</summary>
     public void ReapTombstones(ulong upTo)
     {
-        foreach (TombstoneRecord tombstone in List(Schema.Tombstones))
+        foreach (TombstoneRecord tombstone in Scan(Schema.Tombstones))
         {
             if (tombstone.Index <= upTo)
             {

@@ -25,9 +25,11 @@ public sealed partial record TxnKvOperation(string Verb, KvRecord Entry) : TxnOp
 
     internal override string Kind => OrEmpty ? "kv-or-empty" : "kv";
 
+    internal override bool IsBoundedBySize => !KvVerb.IsAboutTree(Verb);
+
     internal override void WriteObject(MsgPackWriter writer) => KvCodec.Write(writer, Entry);
 
-    internal override string? Run(StateTransaction transaction, List<TxnResult> results)
+    internal override string? Run(StateTransaction transaction, TxnRows results)
     {
         if (transaction.RefuseExpiry(Entry.Key, Expiry) is { } refused)
         {
@@ -89,7 +91,7 @@ public sealed partial record TxnKvOperation(string Verb, KvRecord Entry) : TxnOp
         return null;
     }
 
-    private string? Read(StateTransaction transaction, string key, List<TxnResult> results)
+    private string? Read(StateTransaction transaction, string key, TxnRows results)
     {
         KvRecord? existing = transaction.KvGet(Entry.Key);
         switch (Verb)
@@ -103,11 +105,7 @@ public sealed partial record TxnKvOperation(string Verb, KvRecord Entry) : TxnOp
                 results.Add(new TxnResult(Kv: existing ?? new KvRecord { Key = Entry.Key }));
                 return null;
             case KvVerb.GetTree:
-                foreach (KvRecord entry in transaction.KvList(Entry.Key))
-                {
-                    results.Add(new TxnResult(Kv: entry));
-                }
-
+                results.Add(transaction.KvTree(Entry.Key));
                 return null;
             case KvVerb.CheckNotExists:
                 return existing is null ? null : $"key {key} exists";

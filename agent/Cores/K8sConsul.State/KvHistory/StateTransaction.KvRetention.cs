@@ -60,7 +60,7 @@ internal sealed partial class StateTransaction
     /// <param name="former">The rule that has covered the prefix until now. It may have the same prefix.</param>
     private void TakeOverVersions(KvRetentionRecord rule, KvRetentionRecord former)
     {
-        List<KvVersionRecord> versions = VersionsBelow(rule.Prefix, former);
+        IEnumerable<KvVersionRecord> versions = VersionsBelow(rule.Prefix, former);
         if (!rule.KeepsHistory)
         {
             RemoveVersions(versions);
@@ -80,13 +80,13 @@ internal sealed partial class StateTransaction
         EnforceMaxBytes(rule);
     }
 
-    private List<KvVersionRecord> VersionsBelow(string prefix, KvRetentionRecord rule)
+    private IEnumerable<KvVersionRecord> VersionsBelow(string prefix, KvRetentionRecord rule)
     {
         TableKey below = KvHistoryTables.VersionsOf(prefix, isPrefix: true);
-        return [.. Prefix(Schema.KvHistory.Versions, below).Where(version => version.Rule == rule.Prefix)];
+        return Scan(Schema.KvHistory.Versions, below).Where(version => version.Rule == rule.Prefix);
     }
 
-    private void RemoveVersions(List<KvVersionRecord> versions)
+    private void RemoveVersions(IEnumerable<KvVersionRecord> versions)
     {
         foreach (KvVersionRecord version in versions)
         {

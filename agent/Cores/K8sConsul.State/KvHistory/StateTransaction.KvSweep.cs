@@ -33,7 +33,7 @@ internal sealed partial class StateTransaction
             steps++;
         }
 
-        foreach (KvRetentionRecord rule in List(Schema.KvHistory.Rules))
+        foreach (KvRetentionRecord rule in Scan(Schema.KvHistory.Rules))
         {
             while (steps < stepsMax && OutdatedVersion(rule, now) is { } outdated)
             {
@@ -61,7 +61,7 @@ internal sealed partial class StateTransaction
     /// <returns>The number of steps that it has used.</returns>
     private int TrimHistory(long bytesMax, int stepsMax)
     {
-        List<KvRetentionRecord> rules = List(Schema.KvHistory.Rules);
+        List<KvRetentionRecord> rules = [.. Scan(Schema.KvHistory.Rules)];
         var sizes = new SortedSet<(int Bytes, int Position)>(rules.Select((rule, position) => (HistoryBytes(rule), position)));
         long total = sizes.Sum(static size => (long)size.Bytes);
         int steps = 0;

@@ -37,7 +37,7 @@ internal sealed partial class StateTransaction
         }
 
         // A marker can be larger than the version that it replaces.
-        foreach (KvRetentionRecord rule in List(Schema.KvHistory.Rules))
+        foreach (KvRetentionRecord rule in Scan(Schema.KvHistory.Rules))
         {
             EnforceMaxBytes(rule);
         }
@@ -148,8 +148,8 @@ internal sealed partial class StateTransaction
     private KvVersionRecord? OldestVersion(KvRetentionRecord rule) =>
         First(Schema.KvHistory.VersionsByAge, KvHistoryTables.Of(rule.Prefix));
 
-    private List<KvVersionRecord> LatestVersions(string key, bool isPrefix) =>
-        [.. Prefix(Schema.KvHistory.Versions, KvHistoryTables.VersionsOf(key, isPrefix)).Where(static version => version.IsLatest)];
+    private IEnumerable<KvVersionRecord> LatestVersions(string key, bool isPrefix) =>
+        Scan(Schema.KvHistory.Versions, KvHistoryTables.VersionsOf(key, isPrefix)).Where(static version => version.IsLatest);
 
     private static KvVersionRecord BaselineOf(KvRecord entry, KvExpiry? expiry, KvRetentionRecord rule) => new()
     {

@@ -50,7 +50,7 @@ internal sealed partial class StateTransaction
 
     private void DeletePreparedQueriesOf(string session)
     {
-        foreach (PreparedQueryRecord query in List(Schema.PreparedQueriesBySession, TableKey.Under(session)))
+        foreach (PreparedQueryRecord query in Scan(Schema.PreparedQueriesBySession, TableKey.Under(session)))
         {
             PreparedQueryDelete(query.Id);
         }

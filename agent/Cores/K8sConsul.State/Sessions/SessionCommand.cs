@@ -12,7 +12,7 @@ public sealed partial record SessionCommand(bool Destroy, SessionRecord Session)
 {
     public override CommandType Type => CommandType.Session;
 
-    internal override bool CanRollBack => true;
+    internal override bool HasOwnTransaction => true;
 
     internal static SessionCommand Read(ref MsgPackReader reader)
     {

@@ -18,6 +18,12 @@ internal abstract class SnapshotForm(CommandType type)
     /// <returns>After each, how much stands in the buffer.</returns>
     public abstract IEnumerable<int> Write(ArrayBufferWriter<byte> buffer, Tables tables);
 
+    /// <summary>Writes one stored record as <see cref="Write"/> would, unless it belongs to another form.</summary>
+    public abstract bool TryWrite(ArrayBufferWriter<byte> buffer, TableEdits tables, object record);
+
+    /// <summary>Reads one record of a snapshot without storing it.</summary>
+    public abstract void Decode(ref MsgPackReader reader);
+
     /// <param name="lastIndex">Of the whole snapshot.</param>
     public abstract void Read(ref MsgPackReader reader, TableEdits tables, ulong lastIndex);
 
@@ -44,14 +50,27 @@ internal sealed class RecordForm<T>(Table<T> table, CommandType type, RecordWrit
     {
         foreach (T record in tables.All(table))
         {
-            MsgPackWriter writer = Begin(buffer);
-            if (inList)
-            {
-                writer.WriteListHeader(1);
-            }
-
-            write(writer, record);
+            WriteRecord(buffer, record);
             yield return buffer.WrittenCount;
+        }
+    }
+
+    public override bool TryWrite(ArrayBufferWriter<byte> buffer, TableEdits tables, object record)
+    {
+        if (record is not T own)
+        {
+            return false;
+        }
+
+        WriteRecord(buffer, own);
+        return true;
+    }
+
+    public override void Decode(ref MsgPackReader reader)
+    {
+        for (int left = inList ? reader.ReadBoundedList() : 1; left > 0; left--)
+        {
+            read(ref reader);
         }
     }
 
@@ -66,4 +85,15 @@ internal sealed class RecordForm<T>(Table<T> table, CommandType type, RecordWrit
     public T Read(ref MsgPackReader reader) => read(ref reader);
 
     public void Write(MsgPackWriter writer, T record) => write(writer, record);
+
+    private void WriteRecord(ArrayBufferWriter<byte> buffer, T record)
+    {
+        MsgPackWriter writer = Begin(buffer);
+        if (inList)
+        {
+            writer.WriteListHeader(1);
+        }
+
+        write(writer, record);
+    }
 }

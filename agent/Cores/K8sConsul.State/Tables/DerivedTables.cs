@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Mesh;
+using K8sConsul.State.Limits;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.State;
@@ -16,10 +17,20 @@ internal sealed class DerivedTables
         Schema.ConfigEntries.HasExactWatches = true;
         Schema.IntentionsBySource.HasExactWatches = true;
         MeshAddresses.HasExactWatches = true;
-        Schema.Services.Derivations = [.. Schema.Services.Derivations, ServiceCheckTally.OnServiceChanged];
-        Schema.Checks.Derivations = [.. Schema.Checks.Derivations, ServiceCheckTally.OnCheckChanged];
-        Schema.Kv.Derivations = [.. Schema.Kv.Derivations, KvJournalWriter.OnKeyChanged];
+
+        // The name of an index is composed for its row.
+        Schema.Indexes.BytesOfValue = static row => 64 + (2L * row.Name.Length);
+        Schema.Nodes.Derivations = [.. Schema.Nodes.Derivations, MemoryReserve.OnNodeChanged];
+        Schema.Services.Derivations = [.. Schema.Services.Derivations, ServiceCheckTally.OnServiceChanged, MemoryReserve.OnServiceChanged];
+        Schema.Checks.Derivations = [.. Schema.Checks.Derivations, ServiceCheckTally.OnCheckChanged, MemoryReserve.OnCheckChanged];
+        Schema.Kv.Derivations = [.. Schema.Kv.Derivations, KvJournalWriter.OnKeyChanged, MemoryReserve.OnKeyChanged];
     }
+
+    /// <summary>The part of the <see cref="MemoryReserve"/> for the release of locks.</summary>
+    public Lookup<Sum> LockReserve { get; } = Schema.DeclareSum();
+
+    /// <summary>The part of the <see cref="MemoryReserve"/> for what a snapshot repeats.</summary>
+    public Lookup<Sum> CopyReserve { get; } = Schema.DeclareSum();
 
     public Lookup<NodeRecord> NodesByAddress { get; } =
         Schema.Declare(Schema.Nodes, static node => TableKey.OfAny(Canonical(node.Address), node.Node));

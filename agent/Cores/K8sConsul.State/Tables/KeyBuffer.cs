@@ -14,6 +14,9 @@ internal ref struct KeyBuffer
 
     private const int BytesPerCharMax = 3;
 
+    /// <summary>The pool keeps its arrays for good, so a longer key gets an array of its own, and no more room than it needs.</summary>
+    private const int PooledBytesMax = 64 * 1024;
+
     private Span<byte> _bytes;
     private byte[]? _rented;
 
@@ -26,22 +29,26 @@ internal ref struct KeyBuffer
     /// <summary>A part that compares without case. Invariant folding, so that every replica of every culture makes the same key.</summary>
     public void AppendFolded(ReadOnlySpan<char> part)
     {
-        Reserve(part.Length * BytesPerCharMax);
+        Reserve(BytesMaxOf(part));
         if (Ascii.ToLower(part, _bytes[Length..], out int written) == OperationStatus.Done)
         {
             Length += written;
             return;
         }
 
-        char[] folded = ArrayPool<char>.Shared.Rent(part.Length);
+        bool isPooled = part.Length <= PooledBytesMax;
+        char[] folded = isPooled ? ArrayPool<char>.Shared.Rent(part.Length) : new char[part.Length];
         int length = part.ToLowerInvariant(folded);
         AppendExact(folded.AsSpan(0, length));
-        ArrayPool<char>.Shared.Return(folded);
+        if (isPooled)
+        {
+            ArrayPool<char>.Shared.Return(folded);
+        }
     }
 
     public void AppendExact(ReadOnlySpan<char> part)
     {
-        Reserve(part.Length * BytesPerCharMax);
+        Reserve(BytesMaxOf(part));
         Length += Encoding.UTF8.GetBytes(part, _bytes[Length..]);
     }
 
@@ -99,6 +106,9 @@ internal ref struct KeyBuffer
         }
     }
 
+    private static int BytesMaxOf(ReadOnlySpan<char> part) =>
+        part.Length <= PooledBytesMax ? part.Length * BytesPerCharMax : Encoding.UTF8.GetByteCount(part);
+
     private void Reserve(int more)
     {
         if (_bytes.Length - Length >= more)
@@ -106,10 +116,13 @@ internal ref struct KeyBuffer
             return;
         }
 
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(_bytes.Length * 2, Length + more));
+        bool isPooled = Length + more <= PooledBytesMax;
+        byte[] larger = isPooled
+            ? ArrayPool<byte>.Shared.Rent(Math.Max(_bytes.Length * 2, Length + more))
+            : new byte[Length + more + StackBytes];
         Bytes.CopyTo(larger);
         Dispose();
-        _rented = larger;
+        _rented = isPooled ? larger : null;
         _bytes = larger;
     }
 }

@@ -15,7 +15,12 @@ namespace K8sConsul.State;
 /// </summary>
 internal static class Schema
 {
+    /// <summary>The object of a record, or of a tally's value. Its texts and lists are shared with the command that stored it.</summary>
+    private const int RecordBytes = 160;
+    private const int CountedBytes = 56;
+
     private static readonly List<Func<object>> _trees = [];
+    private static readonly List<Func<Tables, long>> _recordCounts = [];
     private static readonly List<SnapshotForm> _forms = [];
     private static readonly List<Func<Tables, FormatVersion>> _requiredVersions = [];
 
@@ -153,6 +158,8 @@ internal static class Schema
     /// <summary>The highest version that a record in any table requires.</summary>
     public static FormatVersion RequiredVersion(Tables tables) => _requiredVersions.Max(required => required(tables));
 
+    public static long CountRecords(Tables tables) => _recordCounts.Sum(count => count(tables));
+
     internal static Table<T> Declare<T>(
         string name, Func<T, TableKey> keyOf, CommandType type, RecordWriter<T> write, RecordReader<T> read, bool inList = false)
         where T : class, IVersioned
@@ -166,7 +173,8 @@ internal static class Schema
         where T : class, IVersioned
     {
         _forms.AddRange(forms);
-        var table = new Table<T>(name, AddTree<T>(), keyOf);
+        var table = new Table<T>(name, AddTree<T>(), keyOf) { BytesOfValue = static _ => RecordBytes };
+        _recordCounts.Add(tables => tables.Tree(table).Count);
         _requiredVersions.Add(tables => FormatVersions.RequiredBy(tables.All(table)));
         return table;
     }
@@ -178,7 +186,11 @@ internal static class Schema
         where T : class => Add(table, new Lookup<T>(AddTree<T>(), static _ => default) { KeysOf = keysOf });
 
     /// <summary>A tally that its caller keeps in step.</summary>
-    internal static Tally<TValue> DeclareTally<TValue>(Func<TValue, TableKey> keyOf) => new(AddTree<Counted<TValue>>(), keyOf);
+    internal static Tally<TValue> DeclareTally<TValue>(Func<TValue, TableKey> keyOf) =>
+        new(AddTree<Counted<TValue>>(), keyOf) { BytesOfValue = static _ => CountedBytes };
+
+    /// <summary>A number that its caller keeps in step.</summary>
+    internal static Lookup<Sum> DeclareSum() => new(AddTree<Sum>(), static _ => TableKey.Single) { BytesOfValue = static _ => CountedBytes };
 
     /// <summary>A tally of the values that each record of a table has.</summary>
     internal static Tally<TValue> DeclareTally<T, TValue>(Table<T> table, Func<T, TValue[]> valuesOf, Func<TValue, TableKey> keyOf)

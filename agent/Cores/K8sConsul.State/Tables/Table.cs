@@ -17,6 +17,9 @@ internal class Lookup<T>(int slot, Func<T, TableKey> keyOf)
     /// <seealso cref="Watching.KeyWatches"/>
     public bool HasExactWatches { get; set; }
 
+    /// <summary>The memory of a value, without the texts that it shares with its command. Null if a table owns the values.</summary>
+    public Func<T, long>? BytesOfValue { get; set; }
+
     public TableKey KeyOf(T record) => keyOf(record);
 }
 
@@ -47,6 +50,9 @@ internal sealed class Tally<T>(int slot, Func<T, TableKey> keyOf) : Lookup<Count
 {
     public TableKey KeyOfValue(T value) => keyOf(value);
 }
+
+/// <summary>The only value of a lookup that holds a derived number. The lookup is empty while the number is zero.</summary>
+internal sealed record Sum(long Value);
 
 /// <summary>A value, and how often it occurs: at least once.</summary>
 public sealed record Counted<T>(T Value, int Count);

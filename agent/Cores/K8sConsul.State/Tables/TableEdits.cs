@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using K8sConsul.State.Limits;
 using K8sConsul.State.Radix;
 using K8sConsul.State.Watching;
 
@@ -10,6 +11,15 @@ namespace K8sConsul.State;
 /// </summary>
 internal class TableEdits(Tables tables)
 {
+    /// <summary>A scan copies up to this many references, which is cheaper than freezing the tree.</summary>
+    private const int CopiedRecordsMax = 64;
+
+    /// <summary>An entry of a hash set, while the set grows.</summary>
+    private const int ChangedKeyBytes = 48;
+
+    /// <summary>Release 2.3 lists the records of a removed prefix three times, in lists that grow by doubling.</summary>
+    private const int RemovedRecordBytesInRelease23 = 48;
+
     private readonly IRadixEdit?[] _edits = new IRadixEdit?[Schema.TreeCount];
 
     // The keys of KeyWatches that have changed; null while there was none.
@@ -17,6 +27,17 @@ internal class TableEdits(Tables tables)
 
     /// <summary>Collects the names for the <see cref="KvJournal"/>; null where the edits are not those of the log.</summary>
     public List<string>? ChangedKvNames { get; set; }
+
+    public ApplyMeter Meter { get; } = new();
+
+    /// <summary>Sees each record that is stored. Null except in a <see cref="Rehearsal"/>.</summary>
+    public RecordCheck? RecordCheck { get; set; }
+
+    /// <summary>Only for the edits that load a snapshot.</summary>
+    public Snapshots.ServicePartPool ServiceParts => field ??= new();
+
+    /// <summary>The tables without these edits.</summary>
+    protected Tables Original => tables;
 
     public T? Get<T>(Lookup<T> lookup, in TableKey key)
         where T : class
@@ -26,17 +47,31 @@ internal class TableEdits(Tables tables)
         return Begun(lookup) is { } edit ? edit.Get(bytes.Bytes) : tables.Tree(lookup).Get(bytes.Bytes);
     }
 
-    /// <summary>The records under a prefix, or all, copied, because the caller usually changes the table while it goes through them.</summary>
-    public List<T> List<T>(Lookup<T> lookup, in TableKey prefix = default)
+    /// <summary>The records under a prefix, or all, as they are now. The caller may change the table while it goes through them.</summary>
+    public IEnumerable<T> Scan<T>(Lookup<T> lookup, in TableKey prefix = default)
         where T : class
     {
-        var list = new List<T>();
+        List<T> few = [];
         foreach (T record in Prefix(lookup, prefix))
         {
-            list.Add(record);
+            if (few.Count == CopiedRecordsMax)
+            {
+                return Freeze(lookup, prefix);
+            }
+
+            few.Add(record);
         }
 
-        return list;
+        return few;
+    }
+
+    /// <summary>The records under a prefix, as a range that later changes leave alone. Those changes copy their paths once more.</summary>
+    public RadixRange<T> Freeze<T>(Lookup<T> lookup, in TableKey prefix)
+        where T : class
+    {
+        using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
+        bytes.Append(prefix);
+        return (Begun(lookup)?.Tree() ?? tables.Tree(lookup)).Prefix(bytes.Bytes);
     }
 
     /// <summary>The records under a prefix. The range is invalid after the next change of this lookup.</summary>
@@ -87,6 +122,18 @@ internal class TableEdits(Tables tables)
         }
 
         Derive(table, former, record);
+        RecordCheck?.OnStored(table, former, record);
+    }
+
+    public void Add(Lookup<Sum> sum, long change)
+    {
+        if (change == 0)
+        {
+            return;
+        }
+
+        long value = (Get(sum, TableKey.Single)?.Value ?? 0) + change;
+        Change(sum, TableKey.Single, new Sum(value), isThere: value != 0);
     }
 
     /// <summary>Changes how often a value occurs. Exact watches wake only when the value comes or goes.</summary>
@@ -107,6 +154,7 @@ internal class TableEdits(Tables tables)
             edit.Set(bytes.Bytes, former is null ? new Counted<T>(value, count) : former with { Count = count });
         }
 
+        Meter.ChangeTree(bytes.Length, edit.TakeCreatedBytes());
         if (tally.HasExactWatches && (former is null || count == 0))
         {
             NoteGroup(tally, key);
@@ -138,14 +186,22 @@ internal class TableEdits(Tables tables)
 
         using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
         bytes.Append(prefix);
-        foreach (T record in Begin(table).RemovePrefix(bytes.Bytes))
+        RadixTransaction<T> edit = Begin(table);
+        RadixRange<T> removed = edit.RemovePrefix(bytes.Bytes);
+        Meter.ChangeTree(bytes.Length, edit.TakeCreatedBytes());
+        foreach (T record in removed)
         {
+            Meter.HoldInRelease23(RemovedRecordBytesInRelease23);
+            Meter.Step();
             NoteGroup(table, table.KeyOf(record));
             Forget(table, record);
         }
 
         return true;
     }
+
+    /// <summary>The memory that the changed trees keep alive beside the original ones.</summary>
+    public long MeasureKeptBytes() => _edits.Sum(static edit => edit?.MeasureKeptBytes() ?? 0);
 
     public Tables Commit() => tables.With(_edits, tables.KeyVersion + (_changedKeys is null ? 0 : 1));
 
@@ -174,6 +230,7 @@ internal class TableEdits(Tables tables)
         if (edit is null)
         {
             _edits[lookup.Slot] = edit = tables.Tree(lookup).Edit();
+            edit.BytesOfValue = lookup.BytesOfValue;
         }
 
         return edit;
@@ -184,7 +241,9 @@ internal class TableEdits(Tables tables)
     {
         using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
         bytes.Append(key);
-        T? former = Begin(lookup).Set(bytes.Bytes, record);
+        RadixTransaction<T> edit = Begin(lookup);
+        T? former = edit.Set(bytes.Bytes, record);
+        Meter.ChangeTree(bytes.Length, edit.TakeCreatedBytes());
         if (former is null && lookup.HasExactWatches)
         {
             NoteKey(lookup.Slot, bytes.Bytes);
@@ -203,6 +262,7 @@ internal class TableEdits(Tables tables)
         T? removed = Begun(lookup) is null && tables.Tree(lookup).Get(bytes.Bytes) is null ? null : Begin(lookup).Remove(bytes.Bytes);
         if (removed is not null)
         {
+            Meter.ChangeTree(bytes.Length, Begin(lookup).TakeCreatedBytes());
             NoteGroup(lookup, key);
         }
 
@@ -221,7 +281,14 @@ internal class TableEdits(Tables tables)
         }
     }
 
-    private void NoteKey(int slot, ReadOnlySpan<byte> key) => (_changedKeys ??= []).Add(KeyWatches.HashOf(slot, key));
+    private void NoteKey(int slot, ReadOnlySpan<byte> key)
+    {
+        _changedKeys ??= [];
+        if (_changedKeys.Add(KeyWatches.HashOf(slot, key)))
+        {
+            Meter.Hold(ChangedKeyBytes);
+        }
+    }
 
     private void Derive<T>(Table<T> table, T? before, T? after)
         where T : class

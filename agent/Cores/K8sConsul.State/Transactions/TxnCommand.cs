@@ -12,12 +12,15 @@ public abstract record TxnOperation(string Verb) : IVersioned
     /// <summary>What it is about, as the log says it.</summary>
     internal abstract string Kind { get; }
 
+    /// <inheritdoc cref="ChangeCommand.IsBoundedBySize"/>
+    internal virtual bool IsBoundedBySize => false;
+
     public abstract FormatVersion RequiredVersion();
 
     internal abstract void WriteObject(MsgPackWriter writer);
 
     /// <returns>Why the operation was refused, in Consul's words, or null.</returns>
-    internal abstract string? Run(StateTransaction transaction, List<TxnResult> results);
+    internal abstract string? Run(StateTransaction transaction, TxnRows results);
 }
 
 /// <summary>Operations that are applied together or not at all.</summary>
@@ -29,7 +32,9 @@ public sealed partial record TxnCommand(IReadOnlyList<TxnOperation> Operations) 
 
     public override CommandType Type => CommandType.Txn;
 
-    internal override bool CanRollBack => true;
+    public override bool IsBoundedBySize => Operations.All(static operation => operation.IsBoundedBySize);
+
+    internal override bool HasOwnTransaction => true;
 
     /// <summary>The body is the list of operations, or a map with that list and the stamp.</summary>
     internal static TxnCommand Read(ref MsgPackReader reader)
@@ -90,13 +95,14 @@ public sealed partial record TxnCommand(IReadOnlyList<TxnOperation> Operations) 
     /// </summary>
     internal static CommandResult Run(StateTransaction transaction, IReadOnlyList<TxnOperation> operations)
     {
-        var results = new List<TxnResult>();
+        var results = new TxnRows();
         var errors = new List<TxnError>();
         for (int i = 0; i < operations.Count; i++)
         {
             if (operations[i].Run(transaction, results) is { } refused)
             {
                 errors.Add(new TxnError(i, refused));
+                transaction.Meter.Hold((long)sizeof(char) * refused.Length);
             }
         }
 

@@ -153,7 +153,7 @@ public sealed class TxnTests
         Assert.Equal(
             ["k=value", "t/1=one", "t/2=two", "k=", "held=", "x=", "y=", "k=", "held="],
             result.Results.Select(row => $"{row.Kv!.Key}={Encoding.UTF8.GetString(row.Kv.Value)}"));
-        Assert.Equal(held, result.Results[4].Kv!.ModifyIndex);
+        Assert.Equal(held, result.Results.ElementAt(4).Kv!.ModifyIndex);
         Assert.Equal((Session, "z"), (_store.Kv("k")!.Session, Encoding.UTF8.GetString(_store.Kv("k")!.Value)));
         Assert.Empty(_store.Kv("held")!.Session);
         Assert.Null(_store.Kv("t/1"));
@@ -163,7 +163,7 @@ public sealed class TxnTests
     public void An_unchanged_set_reports_the_indexes_it_had()
     {
         CommandResult result = Txn(new TxnKvOperation(KvVerb.Set, TestStore.Entry("k", "value", flags: 4)));
-        Assert.Equal(_key, result.Results[0].Kv!.ModifyIndex);
+        Assert.Equal(_key, result.Results.ElementAt(0).Kv!.ModifyIndex);
     }
 
     [Fact]
@@ -177,12 +177,12 @@ public sealed class TxnTests
     [Fact]
     public void Node_operations_get_set_and_delete()
     {
-        Assert.Equal("n", Txn(Node(CatalogVerb.Get, "whatever", id: Id1)).Results[0].Node!.Node);
-        Assert.Equal(Id1, Txn(Node(CatalogVerb.Get, "N")).Results[0].Node!.Id);
-        NodeRecord set = Txn(Node(CatalogVerb.Set, "n", id: Id1)).Results[0].Node!;
+        Assert.Equal("n", Txn(Node(CatalogVerb.Get, "whatever", id: Id1)).Results.ElementAt(0).Node!.Node);
+        Assert.Equal(Id1, Txn(Node(CatalogVerb.Get, "N")).Results.ElementAt(0).Node!.Id);
+        NodeRecord set = Txn(Node(CatalogVerb.Set, "n", id: Id1)).Results.ElementAt(0).Node!;
         Assert.Equal(("1.1.1.1", _node, _store.Index), (set.Address, set.CreateIndex, set.ModifyIndex));
         Assert.Equal(_store.Index, _store.Now.ServiceHealth("s").Index);
-        NodeRecord cas = Txn(Node(CatalogVerb.Cas, "fresh", id: Id2)).Results[0].Node!;
+        NodeRecord cas = Txn(Node(CatalogVerb.Cas, "fresh", id: Id2)).Results.ElementAt(0).Node!;
         Assert.Equal(_store.Index, cas.CreateIndex);
 
         // The ID of another node does not matter to a delete: the name decides.
@@ -197,7 +197,7 @@ public sealed class TxnTests
     [Fact]
     public void Cas_of_a_node_goes_by_name_and_may_rename()
     {
-        NodeRecord renamed = Txn(Node(CatalogVerb.Cas, "renamed", id: Id1)).Results[0].Node!;
+        NodeRecord renamed = Txn(Node(CatalogVerb.Cas, "renamed", id: Id1)).Results.ElementAt(0).Node!;
         Assert.Equal(("renamed", _node), (renamed.Node, renamed.CreateIndex));
         Assert.Null(_store.Now.Node("n"));
     }
@@ -205,8 +205,8 @@ public sealed class TxnTests
     [Fact]
     public void Service_operations_get_set_and_delete()
     {
-        Assert.Equal(_service, Txn(Service(CatalogVerb.Get, "n", "s")).Results[0].Service!.ModifyIndex);
-        ServiceRecord cas = Txn(Service(CatalogVerb.Cas, "n", "s", index: _service)).Results[0].Service!;
+        Assert.Equal(_service, Txn(Service(CatalogVerb.Get, "n", "s")).Results.ElementAt(0).Service!.ModifyIndex);
+        ServiceRecord cas = Txn(Service(CatalogVerb.Cas, "n", "s", index: _service)).Results.ElementAt(0).Service!;
         Assert.Equal((_service, _store.Index, "svc"), (cas.CreateIndex, cas.ModifyIndex, cas.Service));
         Assert.Single(Txn(Service(CatalogVerb.Set, "n", "s2")).Results);
         Assert.Empty(Txn(Service(CatalogVerb.DeleteCas, "n", "s", index: cas.ModifyIndex)).Results);
@@ -217,8 +217,8 @@ public sealed class TxnTests
     [Fact]
     public void Check_operations_get_set_and_delete()
     {
-        Assert.Equal(_check, Txn(Check(CatalogVerb.Get, "n", "c")).Results[0].Check!.ModifyIndex);
-        CheckRecord cas = Txn(Check(CatalogVerb.Cas, "n", "c", index: _check, service: "s")).Results[0].Check!;
+        Assert.Equal(_check, Txn(Check(CatalogVerb.Get, "n", "c")).Results.ElementAt(0).Check!.ModifyIndex);
+        CheckRecord cas = Txn(Check(CatalogVerb.Cas, "n", "c", index: _check, service: "s")).Results.ElementAt(0).Check!;
         Assert.Equal((_check, "s", CheckStatus.Critical), (cas.CreateIndex, cas.ServiceName, cas.Status));
         Assert.Single(Txn(Check(CatalogVerb.Set, "n", "c2")).Results);
         Assert.Empty(Txn(Check(CatalogVerb.DeleteCas, "n", "c", index: cas.ModifyIndex)).Results);
@@ -230,7 +230,7 @@ public sealed class TxnTests
     public void Read_only_operations_run_without_the_log()
     {
         CommandResult found = _store.Store.Read([Kv(KvVerb.Get, "k"), Node(CatalogVerb.Get, "n"), Kv(KvVerb.CheckNotExists, "nope")]);
-        Assert.Equal(("k", "n"), (found.Results[0].Kv!.Key, found.Results[1].Node!.Node));
+        Assert.Equal(("k", "n"), (found.Results.ElementAt(0).Kv!.Key, found.Results.ElementAt(1).Node!.Node));
         CommandResult refused = _store.Store.Read([Kv(KvVerb.Get, "nope")]);
         Assert.Equal([new TxnError(0, "key \"nope\" doesn't exist")], refused.Errors);
     }

@@ -1,0 +1,185 @@
+using System.Buffers;
+using K8sConsul.Go;
+using K8sConsul.MessagePack;
+using K8sConsul.State.Records;
+using K8sConsul.State.Snapshots;
+using K8sConsul.State.Transactions;
+
+namespace K8sConsul.State.Limits;
+
+/// <summary>
+/// Checks each record that a <see cref="Rehearsal"/> stores, by writing it as a snapshot would and reading it back. A stored record can
+/// differ from the one in the command, because it takes parts from other records.
+/// </summary>
+internal sealed class RecordCheck(StateTransaction transaction)
+{
+    /// <summary>
+    /// The deepest nesting of a record that release 2.3 can convert. Before a restore, it converts every snapshot that may be from
+    /// HashiCorp's Consul, which includes ours until they have a mark of a format version.
+    /// </summary>
+    private const int ConvertedDepthMax = 64;
+
+    /// <summary>A check with the default size of its output is below this size, so its results never count as growth.</summary>
+    private const int LargeRecordBytes = 16 * 1024;
+
+    /// <summary>A text takes twice its encoded size.</summary>
+    private const int BytesPerEncodedByte = 2;
+
+    private const int QuotedNameLengthMax = 100;
+
+    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private string? _unreadable;
+    private int _depth;
+
+    /// <inheritdoc cref="RehearsalResult.AmbiguousName"/>
+    public string? AmbiguousName { get; private set; }
+
+    /// <summary>By how much the records that are large have grown.</summary>
+    public long EnlargementBytes { get; private set; }
+
+    /// <inheritdoc cref="RehearsalResult.Unreadable"/>
+    public string? FindUnreadable()
+    {
+        if (_unreadable is null && _depth > ConvertedDepthMax && !transaction.HasVersionMark)
+        {
+            return $"a record would nest {_depth} levels in a snapshot, and the limit is {ConvertedDepthMax}";
+        }
+
+        return _unreadable;
+    }
+
+    public void OnStored<T>(Table<T> table, T? former, T record)
+        where T : class
+    {
+        // These have a few texts and numbers, and no name that is followed by another in a key. One command can store millions of them.
+        if (record is KvRecord or TombstoneRecord or KvVersionRecord or KvDeadlineRecord or IndexRecord)
+        {
+            return;
+        }
+
+        AmbiguousName ??= FindAmbiguousName(table, former, record);
+        try
+        {
+            CheckSnapshotForm(former, record);
+        }
+        catch (MsgPackFormatException failure)
+        {
+            _unreadable ??= failure.Message;
+        }
+    }
+
+    /// <summary>A NUL separates the names in a key. Records that already have such a name can still be changed.</summary>
+    private static string? FindAmbiguousName<T>(Table<T> table, T? former, T record)
+        where T : class
+    {
+        HashSet<string>? names = NamesWithNul(table, record);
+        if (names is not null && former is not null)
+        {
+            names.ExceptWith(NamesWithNul(table, former) ?? []);
+        }
+
+        if (names?.FirstOrDefault() is not { } name)
+        {
+            return null;
+        }
+
+        return $"the name {GoText.Quote(name[..Math.Min(name.Length, QuotedNameLengthMax)])} must not contain a NUL character";
+    }
+
+    /// <returns>Null if there are none.</returns>
+    private static HashSet<string>? NamesWithNul<T>(Table<T> table, T record)
+        where T : class
+    {
+        HashSet<string>? names = null;
+        Add(table.KeyOf(record));
+        foreach (Lookup<T> lookup in table.Lookups)
+        {
+            foreach (TableKey key in lookup.KeysOf?.Invoke(record) ?? [lookup.KeyOf(record)])
+            {
+                Add(key);
+            }
+        }
+
+        return names;
+
+        void Add(TableKey key)
+        {
+            foreach (string? name in (ReadOnlySpan<string?>)[key.First, key.Second, key.Third])
+            {
+                if (name is not null && name.Contains('\0', StringComparison.Ordinal))
+                {
+                    names ??= new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+                    names.Add(name);
+                }
+            }
+        }
+    }
+
+    private void CheckSnapshotForm(object? former, object record)
+    {
+        SnapshotForm form = Write(record);
+        int bytes = _buffer.WrittenCount;
+        var reader = new MsgPackReader(_buffer.WrittenSpan) { HasNarrowBounds = true };
+        while (!reader.AtEnd)
+        {
+            // The type byte, which MessagePack would take for a value of its own.
+            reader = new MsgPackReader(reader.Remaining[1..]) { HasNarrowBounds = true };
+            MsgPackReader copy = reader;
+            _depth = Math.Max(_depth, DepthOf(ref copy));
+            if (copy.Position > SnapshotReader.RecordBytesMax)
+            {
+                throw new MsgPackFormatException($"a record of a snapshot would exceed {SnapshotReader.RecordBytesMax} bytes");
+            }
+
+            form.Decode(ref reader);
+        }
+
+        if (former is not null && bytes > LargeRecordBytes)
+        {
+            Write(former);
+            EnlargementBytes += BytesPerEncodedByte * (long)Math.Max(bytes - _buffer.WrittenCount, 0);
+        }
+    }
+
+    /// <summary>Replaces the content of the buffer by the record's snapshot form.</summary>
+    private SnapshotForm Write(object record)
+    {
+        _buffer.ResetWrittenCount();
+        foreach (SnapshotForm form in Schema.SnapshotForms)
+        {
+            if (form.TryWrite(_buffer, transaction, record))
+            {
+                transaction.Meter.Step(_buffer.WrittenCount / ApplyMeter.BytesPerStep);
+                return form;
+            }
+        }
+
+        throw new StateInvariantException($"no snapshot form writes a {record.GetType().Name}");
+    }
+
+    /// <summary>Counts the levels of a value, including the innermost one. The encoders' own limits bound the recursion.</summary>
+    private static int DepthOf(ref MsgPackReader reader)
+    {
+        int children;
+        switch (reader.PeekKind())
+        {
+            case MsgPackKind.Map:
+                children = 2 * reader.ReadMapHeader();
+                break;
+            case MsgPackKind.List:
+                children = reader.ReadListHeader();
+                break;
+            default:
+                reader.Skip();
+                return 1;
+        }
+
+        int deepest = 0;
+        for (int i = 0; i < children; i++)
+        {
+            deepest = Math.Max(deepest, DepthOf(ref reader));
+        }
+
+        return 1 + deepest;
+    }
+}

@@ -1,0 +1,12 @@
+using K8sConsul.State.Limits;
+
+namespace K8sConsul.State;
+
+public sealed partial class StateSnapshot
+{
+    /// <inheritdoc cref="MemoryReserve" path="/summary"/>
+    public long ReservedBytes => MemoryReserve.BytesOf(_tables);
+
+    /// <summary>The number of keys that sessions hold.</summary>
+    public int LockCount => _tables.Tree(Schema.KvBySession).Count;
+}
