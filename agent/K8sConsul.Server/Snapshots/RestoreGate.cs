@@ -3,6 +3,7 @@ using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Limits;
 using K8sConsul.State.Snapshots;
 
 namespace K8sConsul.Server.Snapshots;
@@ -45,6 +46,32 @@ internal static class RestoreGate
         catch (MsgPackFormatException failure)
         {
             throw ApiRefusedException.Failed($"failed to restore snapshot: {failure.Message}");
+        }
+    }
+
+    /// <summary>
+    /// Release 2.3 has the same format version as this one, but narrower bounds. It would refuse a snapshot that exceeds them while the
+    /// newer servers restore it.
+    /// </summary>
+    /// <param name="server">A server that may run that release.</param>
+    /// <exception cref="ApiRefusedException">400: it could not read a record.</exception>
+    public static void RequireRelease23Reads(Stream state, string server, CancellationToken cancellationToken)
+    {
+        var reader = new SnapshotReader { DiscardsRecords = true, Bounds = ReadBounds.Release23 };
+        byte[] buffer = new byte[RestoreCommand.PieceBytes];
+        state.Position = 0;
+        try
+        {
+            while (state.Read(buffer) is > 0 and var read)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                reader.Feed(buffer.AsSpan(0, read));
+            }
+        }
+        catch (MsgPackFormatException failure)
+        {
+            throw ApiRefusedException.BadRequest(
+                $"failed to restore snapshot: server {server} may run release 2.3 or an earlier one, which cannot read it: {failure.Message}");
         }
     }
 }

@@ -28,6 +28,9 @@ internal sealed class SnapshotEndpoints(
     private readonly SemaphoreSlim _restoreLock = new(1, 1);
     private readonly LongWork _disk = new();
 
+    /// <inheritdoc cref="Membership.ServerReleases.FindRelease23"/>
+    public Func<string?> FindRelease23 { get; init; } = static () => null;
+
     public void Dispose() => _restoreLock.Dispose();
 
     /// <summary>
@@ -134,6 +137,10 @@ internal sealed class SnapshotEndpoints(
             {
                 return await ReplaceStateIfItFitsAsync(state, archive, cancellationToken).ConfigureAwait(false);
             }
+            catch (MsgPackFormatException failure)
+            {
+                return ApiResponse.Text(500, $"failed to restore snapshot: {failure.Message}");
+            }
             finally
             {
                 _restoreLock.Release();
@@ -186,6 +193,12 @@ internal sealed class SnapshotEndpoints(
             .. await LongWork.RunAsync(() => import.Convert(state, scratch: archive, cancellationToken), cancellationToken).ConfigureAwait(false),
         ];
         await RestoreGate.RequireReadersAsync(log, state, cancellationToken).ConfigureAwait(false);
+        if (FindRelease23() is { } server)
+        {
+            await LongWork.RunAsync(() => RestoreGate.RequireRelease23Reads(state, server, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+        }
+
         state.Position = 0;
         long started = time.GetTimestamp();
         metrics.Restore.Increment();

@@ -15,7 +15,10 @@ internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster)
         cluster.Gate,
         server.Options.Memory,
         server.Time,
-        server.Metrics.Raft);
+        server.Metrics.Raft)
+    {
+        FindRelease23 = cluster.FindRelease23,
+    };
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<SnapshotModule> bind)
     {

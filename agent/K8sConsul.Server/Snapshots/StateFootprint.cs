@@ -1,5 +1,6 @@
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Snapshots;
 
 namespace K8sConsul.Server.Snapshots;
 
@@ -29,6 +30,7 @@ internal static class StateFootprint
     private const int RecordBytesMax = 64 * 1024 * 1024;
 
     /// <summary>Reads <paramref name="state"/> from its start. It stops at damage, which the restore itself reports.</summary>
+    /// <exception cref="MsgPackFormatException">A record nests too deeply.</exception>
     public static long Estimate(Stream state, CancellationToken cancellationToken)
     {
         state.Position = 0;
@@ -47,7 +49,7 @@ internal static class StateFootprint
                 bool isKeyHistory = typeBytes > 0 && (CommandType)rest[0] is CommandType.KvVersion or CommandType.KvDeadline;
                 bool isKey = isKeyHistory || (typeBytes > 0 && (CommandType)rest[0] is CommandType.Kv or CommandType.Tombstone);
                 var reader = new MsgPackReader(rest.Slice(typeBytes, (int)length));
-                total += (isKey ? KeyBytes : RecordBytes + length) + BytesOfValue(ref reader, isKey);
+                total += (isKey ? KeyBytes : RecordBytes + length) + BytesOfValue(ref reader, isKey, depth: 0);
                 total += isKeyHistory ? KeyHistoryBytes : 0;
                 total += typeBytes > 0 && (CommandType)rest[0] == CommandType.Index ? TallyBytes : 0;
                 rest = rest[(typeBytes + (int)length)..];
@@ -66,22 +68,27 @@ internal static class StateFootprint
     }
 
     /// <summary>Texts take two bytes for each character. The name of a key is also held as bytes, and its value only as bytes.</summary>
-    private static long BytesOfValue(ref MsgPackReader reader, bool isKey)
+    private static long BytesOfValue(ref MsgPackReader reader, bool isKey, int depth)
     {
+        if (depth >= SnapshotReader.RecordDepthMax)
+        {
+            throw new MsgPackFormatException($"values nest deeper than {SnapshotReader.RecordDepthMax}");
+        }
+
         long bytes = 0;
         switch (reader.PeekKind())
         {
             case MsgPackKind.Map:
                 for (int left = reader.ReadMapHeader(); left > 0; left--)
                 {
-                    bytes += BytesOfMember(ref reader, isKey);
+                    bytes += BytesOfMember(ref reader, isKey, depth + 1);
                 }
 
                 return bytes;
             case MsgPackKind.List:
                 for (int left = reader.ReadListHeader(); left > 0; left--)
                 {
-                    bytes += IntPtr.Size + BytesOfValue(ref reader, isKey);
+                    bytes += IntPtr.Size + BytesOfValue(ref reader, isKey, depth + 1);
                 }
 
                 return bytes;
@@ -94,12 +101,12 @@ internal static class StateFootprint
         }
     }
 
-    private static long BytesOfMember(ref MsgPackReader reader, bool isKey)
+    private static long BytesOfMember(ref MsgPackReader reader, bool isKey, int depth)
     {
         if (reader.PeekKind() != MsgPackKind.Text)
         {
             reader.Skip();
-            return BytesOfValue(ref reader, isKey);
+            return BytesOfValue(ref reader, isKey, depth);
         }
 
         ReadOnlySpan<byte> name = reader.ReadTextBytes();
@@ -110,22 +117,22 @@ internal static class StateFootprint
 
         if (name.SequenceEqual("Meta"u8) && reader.PeekKind() == MsgPackKind.Map)
         {
-            return BytesOfMetadata(ref reader);
+            return BytesOfMetadata(ref reader, depth + 1);
         }
 
         bool isDestination = name.SequenceEqual("DestinationServiceName"u8);
-        long bytes = BytesOfValue(ref reader, isKey);
+        long bytes = BytesOfValue(ref reader, isKey, depth);
         return isDestination && bytes > 0 ? bytes + SidecarBytes : bytes;
     }
 
     /// <summary>Unlike the names of fields, those of metadata are kept.</summary>
-    private static long BytesOfMetadata(ref MsgPackReader reader)
+    private static long BytesOfMetadata(ref MsgPackReader reader, int depth)
     {
         long bytes = 0;
         for (int left = reader.ReadMapHeader(); left > 0; left--)
         {
-            bytes += IntPtr.Size + BytesOfValue(ref reader, isKey: false);
-            bytes += IntPtr.Size + BytesOfValue(ref reader, isKey: false);
+            bytes += IntPtr.Size + BytesOfValue(ref reader, isKey: false, depth);
+            bytes += IntPtr.Size + BytesOfValue(ref reader, isKey: false, depth);
         }
 
         return bytes;
