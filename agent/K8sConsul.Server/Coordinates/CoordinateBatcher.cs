@@ -19,6 +19,9 @@ public sealed class CoordinateBatcher(ICommandLog log, StateStore store, DataGau
     private const int BatchSize = 128;
     private const int BatchesMax = 5;
 
+    /// <summary>A full batch with names of this length still fits into a log entry.</summary>
+    private const int BatchedNameLengthMax = 16 * 1024;
+
     private readonly Lock _gate = new();
     private Dictionary<(string Node, string Segment), CoordinateRecord> _latest = [];
 
@@ -46,12 +49,17 @@ public sealed class CoordinateBatcher(ICommandLog log, StateStore store, DataGau
         while (true)
         {
             await Task.Delay(period, time, cancellationToken).ConfigureAwait(false);
-            foreach (CoordinateRecord[] batch in Take().Chunk(BatchSize))
+            foreach (CoordinateRecord[] batch in InBatches(Take()))
             {
                 await log.ApplyAsync(new CoordinateCommand(batch)).ConfigureAwait(false);
             }
         }
     }
+
+    /// <summary>A coordinate with very long names goes alone, so that it cannot make a batch too large for the log.</summary>
+    private static IEnumerable<CoordinateRecord[]> InBatches(IEnumerable<CoordinateRecord> coordinates) => coordinates
+        .GroupBy(static coordinate => coordinate.Node.Length + coordinate.Segment.Length <= BatchedNameLengthMax)
+        .SelectMany(static group => group.Chunk(group.Key ? BatchSize : 1));
 
     /// <summary>The batches are the leader's own writes, which the log never refuses. But callers choose any number of segments.</summary>
     private bool TryAdmit(CoordinateRecord coordinate) =>

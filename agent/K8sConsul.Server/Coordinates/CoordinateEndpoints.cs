@@ -4,6 +4,8 @@ using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Reading;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Limits;
 using K8sConsul.State.Radix;
 using K8sConsul.State.Records;
 
@@ -98,6 +100,11 @@ public sealed class CoordinateEndpoints(StateReader reader, ICoordinateSink sink
         }
 
         request.Authorizer.Demand(AclAccess.Write, AclResource.Node, coordinate.Node);
+        if (!WriteLimits.TryEncode(new CoordinateCommand([coordinate]), out _, out string? problem))
+        {
+            throw ApiRefusedException.BadRequest($"the coordinate cannot be stored: {problem}");
+        }
+
         sink.Update(coordinate);
         return ValueTask.FromResult(ApiResponse.Empty());
     }
