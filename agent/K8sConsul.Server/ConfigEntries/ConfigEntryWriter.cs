@@ -1,7 +1,6 @@
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
-using K8sConsul.MessagePack;
 using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -61,7 +60,7 @@ internal sealed class ConfigEntryWriter(StateStore store, ICommandLog log)
                     return true;
                 }
 
-                if ((await log.ApplyAsync(RequireDecodable(CommandFor(state, changes))).ConfigureAwait(false)).Result.Succeeded)
+                if ((await log.ApplyAsync(CommandFor(state, changes)).ConfigureAwait(false)).Result.Succeeded)
                 {
                     return true;
                 }
@@ -107,17 +106,4 @@ internal sealed class ConfigEntryWriter(StateStore store, ICommandLog log)
 
     private static ConfigEntry? Stored(StateSnapshot state, ConfigEntryChange change) =>
         state.ConfigEntry(change.Entry.Kind, change.Entry.Name).Entry;
-
-    /// <summary>Entries hold free-form values, and a command beyond the decoder's bounds would stop every server.</summary>
-    private static StateCommand RequireDecodable(StateCommand command)
-    {
-        try
-        {
-            return StateCommand.Decode(command.Encode());
-        }
-        catch (MsgPackFormatException failure)
-        {
-            throw ApiRefusedException.BadRequest($"the config entry cannot be stored: {failure.Message}");
-        }
-    }
 }

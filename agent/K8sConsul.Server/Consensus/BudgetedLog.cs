@@ -18,8 +18,11 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
     /// <summary>A text takes twice its encoded size, and a name is in the keys of indexes too.</summary>
     private const int BytesPerTextByte = 3;
 
-    /// <summary>Set in the leader's loop and all that it starts. It is read only when a command does not fit.</summary>
+    /// <summary>Set in the leader's loop and all that it starts.</summary>
     private static readonly AsyncLocal<bool> _isLeaderWork = new();
+
+    /// <summary>Whether the caller runs within <see cref="RunLeaderWorkAsync"/>.</summary>
+    public static bool IsLeaderWork => _isLeaderWork.Value;
 
     /// <summary>
     /// Runs the leader's own work, whose commands are never refused. It shares its code with requests, as the replication of ACLs and
@@ -36,8 +39,17 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
     public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
     {
         // The entry of a key is encoded only once it is admitted, so that a refused value leaves less garbage.
-        byte[]? entry = command is KvCommand ? null : command.Encode();
+        return ApplyAsync(command, command is KvCommand ? null : command.Encode(), keptBytes: 0, enlargementBytes: 0);
+    }
+
+    /// <summary>The same for a command whose rehearsal has shown more than its size does.</summary>
+    /// <param name="entry">May be null for a <see cref="KvCommand"/>.</param>
+    /// <param name="keptBytes">What applying the command keeps in memory, which for some commands is many times their size.</param>
+    /// <param name="enlargementBytes">See <see cref="State.Limits.RehearsalResult.EnlargementBytes"/>.</param>
+    public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command, byte[]? entry, long keptBytes, long enlargementBytes)
+    {
         long bytes = RecordBytes + (command is KvCommand kv ? BytesOf(kv) : (long)entry!.Length * BytesPerTextByte);
+        bytes = Math.Max(bytes, Math.Max(keptBytes, enlargementBytes));
         if (data.TryGrow(bytes))
         {
             return propose(command, entry ?? command.Encode());
@@ -53,7 +65,7 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
             return ApplyWhenAdmittedAsync(data.ReplaceAsync(bytes), command, entry);
         }
 
-        if (!_isLeaderWork.Value && GrowthRule.AddsEssentialData(command, store.Current))
+        if (!_isLeaderWork.Value && (enlargementBytes > 0 || GrowthRule.AddsEssentialData(command, store.Current)))
         {
             return ApplyWhenAdmittedAsync(data.GrowEssentialAsync(bytes), command, entry);
         }

@@ -12,6 +12,9 @@ namespace K8sConsul.Server.Consensus;
 /// </summary>
 internal static class GrowthRule
 {
+    /// <summary>Each lock takes a row of an index, and a reserve for its release. So many of them add up to a few mebibytes.</summary>
+    private const int FreeLocksMax = 4096;
+
     /// <param name="entryBytes">The size of the encoded command.</param>
     public static bool AddsData(StateCommand command, int entryBytes, StateSnapshot state) => command switch
     {
@@ -31,8 +34,8 @@ internal static class GrowthRule
     {
         SessionCommand session => !session.Destroy,
         AclSetCommand => true,
-        KvCommand kv => LengthensLock(kv.Verb, kv.Entry, state),
-        TxnCommand txn => txn.Operations.OfType<TxnKvOperation>().Any(kv => LengthensLock(kv.Verb, kv.Entry, state)),
+        KvCommand kv => GrowsLocks(kv.Verb, kv.Entry, state),
+        TxnCommand txn => txn.Operations.OfType<TxnKvOperation>().Any(kv => GrowsLocks(kv.Verb, kv.Entry, state)),
         _ => false,
     };
 
@@ -74,8 +77,16 @@ internal static class GrowthRule
             && (entry.Flags != present.Flags || !entry.Value.AsSpan().SequenceEqual(present.Value));
     }
 
-    private static bool LengthensLock(string verb, KvRecord entry, StateSnapshot state) =>
-        verb is KvVerb.Lock or KvVerb.Unlock && state.KvGet(entry.Key).Entry is { } present && Grows(present, entry, state);
+    private static bool GrowsLocks(string verb, KvRecord entry, StateSnapshot state)
+    {
+        if (verb is not (KvVerb.Lock or KvVerb.Unlock) || state.KvGet(entry.Key).Entry is not { } present)
+        {
+            return false;
+        }
+
+        bool addsLock = verb == KvVerb.Lock && present.Session.Length == 0;
+        return Grows(present, entry, state) || (addsLock && state.LockCount >= FreeLocksMax);
+    }
 
     /// <summary>An agent sends the result of a check as a registration of its node, with the check and its service.</summary>
     private static bool AddsData(RegisterCommand register, int entryBytes, StateSnapshot state)

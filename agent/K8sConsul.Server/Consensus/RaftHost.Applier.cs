@@ -11,6 +11,9 @@ namespace K8sConsul.Server.Consensus;
 /// <summary>Applying: one task is the only writer of the state.</summary>
 public sealed partial class RaftHost
 {
+    /// <summary>What a run of entries may hold before it is published. Until then, the former versions of its records stay in memory.</summary>
+    private const long UnpublishedBytesMax = 8 * 1024 * 1024;
+
     private readonly Channel<ApplyWork> _applyWork;
     private volatile AppliedPoint _applied = new(new StateStore().Current, default, RaftConfiguration.Empty, default, IsRestoring: false);
 
@@ -155,14 +158,16 @@ public sealed partial class RaftHost
     }
 
     /// <summary>
-    /// Applies a run of entries, lets readers see all of them at once, and only then answers who proposed them: whoever has
-    /// an answer can read its own write.
+    /// Applies a run of entries, lets readers see them, and only then answers who proposed them: whoever has an answer can read its own
+    /// write. A run is published in parts if it would hold too much memory.
     /// </summary>
     private void Apply(in ApplyWork work)
     {
         ReadOnlySpan<RaftEntry> entries = work.Entries.Span;
         AppliedPoint applied = _applied;
         long bytes = applied.LogBytes;
+        long unpublishedBytes = 0;
+        long costlyBytes = 0;
         var results = work.Proposals.Length == 0 ? [] : new CommandResult?[entries.Length];
         for (int i = 0; i < entries.Length; i++)
         {
@@ -179,10 +184,24 @@ public sealed partial class RaftHost
             {
                 applied = applied with { Configuration = configuration, ConfigurationIndex = entry.Index };
             }
+
+            long entryBytes = result is null ? 0 : _store.LastRelease23Bytes;
+            unpublishedBytes += entryBytes;
+            costlyBytes += entryBytes > RehearsedLog.SmallBytesMax ? entryBytes : 0;
+            if (unpublishedBytes > UnpublishedBytesMax || i == entries.Length - 1)
+            {
+                _store.Publish();
+                applied = applied with { State = _store.Current, Last = entry.Id, IsRestoring = _store.IsRestoring, LogBytes = bytes };
+                _applied = applied;
+                unpublishedBytes = 0;
+            }
         }
 
-        _store.Publish();
-        _applied = applied with { State = _store.Current, Last = entries[^1].Id, IsRestoring = _store.IsRestoring, LogBytes = bytes };
+        if (costlyBytes > 0)
+        {
+            NoteCostlyRun(AppliedIndex, costlyBytes);
+        }
+
         for (int i = 0; i < results.Length; i++)
         {
             var proposal = (PendingProposal?)work.Proposals[i];

@@ -17,7 +17,7 @@ public sealed partial class RaftHost
 
     private readonly SemaphoreSlim _snapshotting = new(1, 1);
     private readonly LongWork _transfers = new();
-    private readonly ChangeSignal _intervalChanged = new();
+    private readonly ChangeSignal _snapshotScheduleChanged = new();
     private volatile SnapshotSchedule _schedule;
 
     /// <summary>Owned by the loop.</summary>
@@ -36,7 +36,7 @@ public sealed partial class RaftHost
         _schedule = new SnapshotSchedule(options);
         if (options.SnapshotInterval != former)
         {
-            _intervalChanged.Set();
+            _snapshotScheduleChanged.Set();
         }
     }
 
@@ -207,17 +207,20 @@ public sealed partial class RaftHost
         SnapshotPoint last = _lastSnapshot;
         return applied.Last.Index.Value >= Volatile.Read(ref _lastSnapshotIndex) + _schedule.Threshold
             || applied.LogBytes - last.LogBytes >= Math.Max(_options.SnapshotLogBytes, last.SizeBytes)
-            || applied.State.Restores != last.Restores;
+            || applied.State.Restores != last.Restores
+            || HasCostlyEntries;
     }
 
-    private async Task SnapshotLoopAsync()
+    /// <param name="changed">Taken before the applier starts, so that its first entries can ask for a snapshot.</param>
+    private async Task SnapshotLoopAsync(Task changed)
     {
         var random = new Random();
         try
         {
             while (true)
             {
-                await WaitForSnapshotIntervalAsync(1 + random.NextDouble()).ConfigureAwait(false);
+                await WaitForSnapshotIntervalAsync(changed, 1 + random.NextDouble()).ConfigureAwait(false);
+                changed = _snapshotScheduleChanged.Next;
                 try
                 {
                     if (IsSnapshotDue())
@@ -225,6 +228,7 @@ public sealed partial class RaftHost
                         await TakeSnapshotAsync(_stopping.Token).ConfigureAwait(false);
                     }
 
+                    await DropCostlyEntriesAsync().ConfigureAwait(false);
                     await EraseCaKeysAsync(_stopping.Token).ConfigureAwait(false);
                 }
                 catch (StorageException failure)
@@ -248,10 +252,9 @@ public sealed partial class RaftHost
         }
     }
 
-    /// <summary>A new interval ends the wait, because the former one may be hours.</summary>
-    private async Task WaitForSnapshotIntervalAsync(double factor)
+    /// <summary>A new interval ends the wait, because the former one may be hours. So does an entry that needs a snapshot.</summary>
+    private async Task WaitForSnapshotIntervalAsync(Task changed, double factor)
     {
-        Task changed = _intervalChanged.Next;
         var pause = TimeSpan.FromTicks(Math.Min((_schedule.Interval * factor).Ticks, _snapshotPauseMax.Ticks));
         await changed.WaitAsync(pause, _time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopping.Token.ThrowIfCancellationRequested();

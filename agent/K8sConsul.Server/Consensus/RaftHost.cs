@@ -126,9 +126,10 @@ public sealed partial class RaftHost : ICommandLog, IRaftShell, IAsyncDisposable
         _storedCommit = Node.CommitIndex.Value;
         _started = _time.GetTimestamp();
         _metrics.Began();
+        Task scheduleChanged = _snapshotScheduleChanged.Next;
         _applier = Task.Run(ApplyLoopAsync);
         _loop = Task.Run(RunLoopAsync);
-        _snapshots = Task.Run(SnapshotLoopAsync);
+        _snapshots = Task.Run(() => SnapshotLoopAsync(scheduleChanged));
     }
 
     /// <summary>Delivers a message from a peer; dropped when too much is waiting.</summary>
@@ -178,6 +179,8 @@ public sealed partial class RaftHost : ICommandLog, IRaftShell, IAsyncDisposable
             _loop.ContinueWith(static _ => { }, TaskScheduler.Default),
             _snapshots,
             _applier.ContinueWith(static _ => { }, TaskScheduler.Default)).ConfigureAwait(false);
+
+        await CoverCostlyEntriesAtStopAsync().ConfigureAwait(false);
 
         // Some of what is under way waits for the disk, on a full one for ever: closing the log ends that.
         await _storage.Log.DisposeAsync().ConfigureAwait(false);

@@ -112,9 +112,13 @@ public sealed class RouteDispatcher(
                 && operation.Scope == ApiScope.Read;
             return refused.WithReadMeta || isDeniedAclRead ? response.WithMeta(FailedReadMeta) : response;
         }
+        catch (ConsensusException failure) when (failure.Failure == ConsensusFailure.TooLarge)
+        {
+            return ApiResponse.Text(400, failure.Message);
+        }
         catch (ConsensusException failure)
         {
-            if (IsWrite(route, operation) && failure.Failure is not (ConsensusFailure.TooLarge or ConsensusFailure.Stopping))
+            if (IsWrite(route, operation) && failure.Failure != ConsensusFailure.Stopping)
             {
                 Commits.Failed(failure.Message);
             }

@@ -61,6 +61,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         {
             Saves = options.Jobs.Job(JobKinds.RaftLog),
             Subscriptions = options.Memory.Subscriptions,
+            RoomForEntries = options.Memory.Data.RoomForEntry,
         };
 
         Storage = storage;
@@ -101,14 +102,16 @@ internal sealed class ClusterParts : IAsyncDisposable
             Commits = options.Jobs.Job(JobKinds.Commit),
         };
 
+        options.Memory.Data.ReservedBytes = () => store.Current.ReservedBytes;
         var budgeted = new BudgetedLog(Raft.ApplyAsync, store, options.Memory.Data);
+        var rehearsed = new RehearsedLog(budgeted, store, options.Memory.Data, FindRelease23, time);
         var clocks = new ClockFetcher(Raft, options.Raft.Self, Pool, RpcAddressOf);
         var readers = new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf, time) { Known = Formats };
         Context = new ServerContext(
             options,
             store,
             new StateReader(store, options.ReadLimits, time, longest => longest * random.NextDouble(), () => Raft.Freshness, metrics.Rpc),
-            new ReadableLog(budgeted, store, readers.FindObstacleAsync),
+            new ReadableLog(rehearsed, store, readers.FindObstacleAsync),
             (request, cancellationToken) => _datacenters.AskAsync(options.Acl.PrimaryDatacenter, request, cancellationToken),
             time,
             new ClockGuard(clocks.FetchAsync, time, loggers.CreateLogger<ClockGuard>()),
@@ -154,6 +157,9 @@ internal sealed class ClusterParts : IAsyncDisposable
 
     /// <summary>Connections to the servers of this datacenter.</summary>
     public RpcPool Pool { get; }
+
+    /// <inheritdoc cref="ServerReleases.FindRelease23"/>
+    public string? FindRelease23() => ServerReleases.FindRelease23(Raft.View.Configuration, Raft.History.Self, Directory.Members);
 
     /// <summary>Closes the connections. <see cref="Raft"/> must have been stopped before.</summary>
     public async ValueTask DisposeAsync()

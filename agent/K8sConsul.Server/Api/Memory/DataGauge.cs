@@ -66,6 +66,9 @@ public sealed class DataGauge
     /// <summary>Called for each write or restore that is refused.</summary>
     public Action? OnRefused { get; set; }
 
+    /// <summary>Returns the memory that the data does not take now, but will need. It counts as a part of the data.</summary>
+    public Func<long> ReservedBytes { get; set; } = static () => 0;
+
     /// <summary>The size as last known. See <see cref="Refresh"/>.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
@@ -236,7 +239,17 @@ public sealed class DataGauge
             + $"{MemoryText.Mebibytes(stateBytes)} beside the {MemoryText.Mebibytes(present)} of the present data. Nothing was changed");
     }
 
-    private void CountRefusal()
+    /// <summary>The memory that applying one log entry may take. It errs on the low side, because garbage counts as data.</summary>
+    public long RoomForEntry() => _shares.EntryBytesMax(Math.Max(Refresh() - ReservedBytes(), 0) + _requestBytes());
+
+    /// <summary>The same after a full collection.</summary>
+    public async Task<long> ConfirmRoomForEntryAsync()
+    {
+        await CollectAsync().ConfigureAwait(false);
+        return RoomForEntry();
+    }
+
+    public void CountRefusal()
     {
         lock (_lock)
         {
@@ -278,7 +291,7 @@ public sealed class DataGauge
     private long Measure(long survived)
     {
         Volatile.Write(ref _survivedBytes, survived);
-        long bytes = Math.Max(survived - _requestBytes(), 0);
+        long bytes = Math.Max(survived - _requestBytes(), 0) + ReservedBytes();
         Volatile.Write(ref _bytes, bytes);
         return bytes;
     }

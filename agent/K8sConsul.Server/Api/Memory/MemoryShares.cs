@@ -21,6 +21,7 @@ public readonly record struct MemoryShares(long HeapBytes)
     private const int EssentialGrowthPercent = 77;
 
     private const int RestorePercent = 80;
+    private const int ApplyPercent = 84;
     private const int RequestsPercent = 7;
 
     /// <summary>The data does not grow beyond this size.</summary>
@@ -73,6 +74,10 @@ public readonly record struct MemoryShares(long HeapBytes)
 
     /// <summary>Large writes stop earlier than small ones, so that a burst of them leaves room for registrations and small keys.</summary>
     public long DataBytesMaxFor(long growthBytes) => growthBytes <= SmallGrowthBytesMax ? DataBytesMax : Percent(LargeGrowthPercent);
+
+    /// <summary>What applying one log entry may take for a moment. A full server keeps enough to delete any amount of data.</summary>
+    /// <param name="usedBytes">What the data and the requests take.</param>
+    public long EntryBytesMax(long usedBytes) => Math.Max(Percent(ApplyPercent) - usedBytes, HeapBytes / 16);
 
     /// <summary>What the reads in progress may hold, and the writes separately. Each may borrow a quarter of what the data leaves.</summary>
     public long RequestBytesMax(long dataBytes) => Percent(RequestsPercent) + (Math.Max(DataBytesMax - dataBytes, 0) / 4);

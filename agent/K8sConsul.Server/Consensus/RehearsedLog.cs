@@ -1,0 +1,161 @@
+using System.Globalization;
+using K8sConsul.Api;
+using K8sConsul.Api.Memory;
+using K8sConsul.State;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Limits;
+using K8sConsul.Timing;
+
+namespace K8sConsul.Server.Consensus;
+
+/// <summary>
+/// The log with the gate that keeps a command from stopping servers. Raft copies every entry to every server, so before a command is
+/// proposed, a <see cref="Rehearsal"/> must show that all of them can read it, apply it, and restore its result.
+/// </summary>
+/// <remarks>
+/// Nearly all commands are small, and are rehearsed at once on their own thread. A large one takes as much memory in its rehearsal as
+/// when it is applied, so large ones take turns, from the start of the rehearsal until they are applied.
+/// </remarks>
+/// <param name="findRelease23">Names a server that may still run release 2.3 or an earlier one, or returns null.</param>
+internal sealed class RehearsedLog(BudgetedLog log, StateStore store, DataGauge data, Func<string?> findRelease23, TimeProvider time)
+    : ICommandLog
+{
+    /// <summary>A small command stays within this memory on every release. The reserve for consensus covers it.</summary>
+    public const int SmallBytesMax = 2 * 1024 * 1024;
+
+    /// <summary>A few milliseconds.</summary>
+    private const int SmallStepsMax = 10_000;
+
+    /// <summary>Decoding cannot be interrupted, and takes several times the size of the entry.</summary>
+    private const int SmallEntryBytesMax = 128 * 1024;
+
+    private const string SplitRemedy = "split it into smaller requests";
+
+    private static readonly TimeSpan _turnTimeout = TimeSpan.FromSeconds(60);
+
+    /// <summary>Completes when the last large command has had its turn.</summary>
+    private Task _lastTurn = Task.CompletedTask;
+
+    /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
+    /// <exception cref="ApiRefusedException">400: it exceeds a limit. 503: it needs too much memory. 429: its turn did not come.</exception>
+    public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
+    {
+        if (command is ChangeCommand { IsBoundedBySize: true })
+        {
+            return log.ApplyAsync(command);
+        }
+
+        if (!WriteLimits.TryEncode(command, out byte[]? entry, out string? problem))
+        {
+            throw NotStorable(problem);
+        }
+
+        // The leader's own work, such as the expiry of a session or a node, is refused only if it cannot be read.
+        if (entry.Length > SmallEntryBytesMax && !BudgetedLog.IsLeaderWork)
+        {
+            return ApplyLargeAsync(command, entry);
+        }
+
+        RehearsalResult result = Rehearse(entry, SmallBytesMax, SmallStepsMax);
+        bool isSmall = result is { End: RehearsalEnd.Complete, Cost.Release23Bytes: <= SmallBytesMax };
+        return isSmall || BudgetedLog.IsLeaderWork
+            ? log.ApplyAsync(command, entry, keptBytes: 0, result.EnlargementBytes)
+            : ApplyLargeAsync(command, entry);
+    }
+
+    private async ValueTask<ApplyOutcome> ApplyLargeAsync(StateCommand command, byte[] entry)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task former = Interlocked.Exchange(ref _lastTurn, done.Task);
+        try
+        {
+            await former.WaitAsync(_turnTimeout, time).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            // Those behind this command must still wait for those before it.
+            _ = former.ContinueWith(_ => done.SetResult(), TaskScheduler.Default);
+            throw new ApiRefusedException(429, "Too many large writes are waiting; nothing was changed, so try again");
+        }
+
+        try
+        {
+            RehearsalResult result = await RehearseLargeAsync(entry).ConfigureAwait(false);
+            return await log.ApplyAsync(command, entry, result.Cost.Bytes, result.EnlargementBytes).ConfigureAwait(false);
+        }
+        finally
+        {
+            done.SetResult();
+        }
+    }
+
+    /// <returns>A complete rehearsal of a command that fits into the memory of every server.</returns>
+    private async Task<RehearsalResult> RehearseLargeAsync(byte[] entry)
+    {
+        long room = data.RoomForEntry();
+        RehearsalResult result = await RehearseAsideAsync(entry, room).ConfigureAwait(false);
+        if (FindShortage(result, room) is null)
+        {
+            return result;
+        }
+
+        // The gauge counts garbage, so a command is refused only after a full collection.
+        long confirmedRoom = await data.ConfirmRoomForEntryAsync().ConfigureAwait(false);
+        if (result.End == RehearsalEnd.OutOfMemory && confirmedRoom > room)
+        {
+            result = await RehearseAsideAsync(entry, confirmedRoom).ConfigureAwait(false);
+        }
+
+        if (FindShortage(result, confirmedRoom) is not { } shortage)
+        {
+            return result;
+        }
+
+        data.CountRefusal();
+        throw new ApiRefusedException(503, $"Not enough memory: {shortage}. Nothing was changed");
+    }
+
+    private Task<RehearsalResult> RehearseAsideAsync(byte[] entry, long bytesMax) => LongWork.RunAsync(
+        () =>
+        {
+            long stepsMax = Rehearsal.StepsMaxFor(store.Current);
+            RehearsalResult result = Rehearse(entry, bytesMax, stepsMax);
+            if (result.End == RehearsalEnd.OutOfSteps)
+            {
+                throw NotStorable(string.Create(
+                    CultureInfo.InvariantCulture, $"it would make more than the limit of {stepsMax} changes at once; {SplitRemedy}"));
+            }
+
+            return result;
+        },
+        CancellationToken.None);
+
+    private RehearsalResult Rehearse(byte[] entry, long bytesMax, long stepsMax)
+    {
+        RehearsalResult result = Rehearsal.Run(store.Current, entry, bytesMax, stepsMax);
+
+        // The leader's own work only copies names, such as those of the primary datacenter's config entries.
+        string? problem = result.Unreadable ?? (BudgetedLog.IsLeaderWork ? null : result.AmbiguousName);
+        return problem is null ? result : throw NotStorable(problem);
+    }
+
+    /// <remarks>The servers of a cluster are meant to have the same memory limit, so this server's room stands for that of all.</remarks>
+    private string? FindShortage(RehearsalResult result, long room)
+    {
+        if (result.End == RehearsalEnd.OutOfMemory)
+        {
+            return $"applying this write needs more than the {MemoryText.Mebibytes(room)} that are free; {SplitRemedy}, "
+                + "or raise the limit of all servers";
+        }
+
+        if (result.Cost.Release23Bytes > room && findRelease23() is { } server)
+        {
+            return $"server {server} may run release 2.3 or an earlier one, which needs more than the {MemoryText.Mebibytes(room)} "
+                + $"that are free to apply this write; {SplitRemedy}, or upgrade all servers first";
+        }
+
+        return null;
+    }
+
+    private static ApiRefusedException NotStorable(string problem) => ApiRefusedException.BadRequest($"the write cannot be stored: {problem}");
+}
