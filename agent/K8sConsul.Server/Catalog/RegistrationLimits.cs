@@ -2,6 +2,7 @@ using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Limits;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Catalog;
@@ -33,11 +34,17 @@ public static class RegistrationLimits
         {
             (RegisterCommand command, _) = RegisterBody.Decode(body, datacenter: string.Empty);
             RegisterBody.Validate(command);
-            return null;
+            return WriteLimits.Check(WithService(command));
         }
         catch (Exception refusal) when (refusal is GoJsonException or ApiRefusedException)
         {
             return refusal.Message;
         }
     }
+
+    /// <summary>The limits are checked on an empty state, where a check without its service would not be stored at all.</summary>
+    private static RegisterCommand WithService(RegisterCommand command) =>
+        command is { Service: null, Checks: [{ ServiceId: { Length: > 0 } id }] }
+            ? command with { Service = new ServiceRecord { Node = command.Node.Node, Id = id, Service = "service" } }
+            : command;
 }
