@@ -6,6 +6,10 @@ using K8sConsul.State.Records;
 namespace K8sConsul.State.Snapshots;
 
 /// <summary>The catalog as registrations: of each node, then of the node with each of its services and checks.</summary>
+/// <remarks>
+/// A record of a node with a NUL in its name may also stand under another node. Each record names its own node, so it restores to the
+/// same state, and the bytes and their hash are those of 2.3.
+/// </remarks>
 internal sealed class RegistrationForm() : SnapshotForm(CommandType.Register)
 {
     public override string Name => "catalog";
@@ -16,13 +20,13 @@ internal sealed class RegistrationForm() : SnapshotForm(CommandType.Register)
         {
             new RegisterCommand { Node = node }.WriteBody(Begin(buffer));
             yield return buffer.WrittenCount;
-            foreach (ServiceRecord service in tables.Prefix(Schema.Services, TableKey.Under(node.Node)))
+            foreach (ServiceRecord service in tables.UnfilteredPrefix(Schema.Services, TableKey.Under(node.Node)))
             {
                 new RegisterCommand { Node = node, Service = service }.WriteBody(Begin(buffer));
                 yield return buffer.WrittenCount;
             }
 
-            foreach (CheckRecord check in tables.Prefix(Schema.Checks, TableKey.Under(node.Node)))
+            foreach (CheckRecord check in tables.UnfilteredPrefix(Schema.Checks, TableKey.Under(node.Node)))
             {
                 new RegisterCommand { Node = node, Checks = [check] }.WriteBody(Begin(buffer));
                 yield return buffer.WrittenCount;

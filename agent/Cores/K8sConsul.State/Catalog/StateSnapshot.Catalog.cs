@@ -230,6 +230,7 @@ public sealed partial class StateSnapshot
         var path = new Stack<RadixNode<CheckRecord>>();
         RadixTree<NodeRecord> nodes = _tables.Tree(Schema.Nodes);
         RadixTree<CheckRecord> checksByService = _tables.Tree(Schema.ChecksByService);
+        bool hasNulNames = _tables.HasNulNames;
         using var key = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
         foreach (ServiceRecord service in services)
         {
@@ -248,11 +249,14 @@ public sealed partial class StateSnapshot
             key.AppendFolded(service.Id);
             key.EndPart();
             checksByService.Prefix(key.Bytes).CopyTo(checks, path);
-            instances.Add(new HealthRecord(node, service, checks.ToArray()));
+            instances.Add(new HealthRecord(node, service, hasNulNames ? FilteredChecksOf(service) : checks.ToArray()));
         }
 
         return instances;
     }
+
+    private CheckRecord[] FilteredChecksOf(ServiceRecord service) =>
+        [.. NodeLevelChecks(service.Node), .. _tables.Prefix(Schema.ChecksByService, TableKey.Under(service.Node, service.Id))];
 
     /// <summary>The later of the last change of the set of instances and the indexes of the services they belong to.</summary>
     private ulong ConnectIndex(string name, RadixRange<ServiceRecord> services, WatchSet? watches)

@@ -136,6 +136,9 @@ internal sealed class DerivedTables
     public Lookup<ConfigEntry> IntentionsOpenToAll { get; } = Schema.Declare(
         Schema.ConfigEntries, static entry => Schema.SourcesOf(entry).Any(IsOpenToAll) ? TableKey.Exact(entry.Name) : default);
 
+    /// <summary>How many records of each table have <see cref="NulNames"/>. Readers filter only while it is not empty.</summary>
+    public Tally<string> TablesWithNulNames { get; } = NulNames.DeclareTally();
+
     public static TableKey EntriesNamed(string name) => TableKey.Under(name.ToUpperInvariant());
 
     /// <param name="spelling">Empty gives the prefix of all spellings of the name.</param>

@@ -23,6 +23,9 @@ internal readonly struct TableKey(string? first, string? second = null, string? 
     /// <summary>Whether it is <see cref="Under"/> a single name.</summary>
     public bool IsGroup => IsPrefix && second is null && Text is null;
 
+    /// <summary>Whether one of the names that <see cref="Under"/> takes has a NUL, the character that also ends a part.</summary>
+    public bool HasNul => NulNames.Has(first) || NulNames.Has(second);
+
     /// <summary>Of the one record that a table has.</summary>
     public static TableKey Single => new(string.Empty);
 
@@ -41,7 +44,15 @@ internal readonly struct TableKey(string? first, string? second = null, string? 
     public bool IsSpelledAs(in TableKey other) =>
         first == other.First && second == other.Second && third == other.Third && Text == other.Text && IsPrefix == other.IsPrefix;
 
+    /// <summary>Whether this key begins with the very names of a key from <see cref="Under"/>, and not only with its bytes.</summary>
+    public bool IsUnder(in TableKey prefix) =>
+        IsSameName(first, prefix.First) && (prefix.Second is null || IsSameName(second, prefix.Second));
+
     /// <summary>None when there is no name.</summary>
     public static TableKey OfAny(string? first, string? second = null, string? third = null) =>
         string.IsNullOrEmpty(first) ? default : new TableKey(first, second, third);
+
+    /// <summary>Folds as <see cref="KeyBuffer"/> does, which differs from an ordinal comparison without case beyond ASCII.</summary>
+    private static bool IsSameName(string? one, string? other) =>
+        one?.Length == other?.Length && one?.ToLowerInvariant() == other?.ToLowerInvariant();
 }

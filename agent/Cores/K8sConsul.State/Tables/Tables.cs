@@ -14,6 +14,9 @@ internal sealed class Tables(object[] trees, KeyWatches keyWatches, long keyVers
     /// <summary>Counts the versions up to this one that changed a key of <see cref="KeyWatches"/>.</summary>
     public long KeyVersion => keyVersion;
 
+    /// <summary>Whether a prefix may find the records of other names. See <see cref="NulNames"/>.</summary>
+    public bool HasNulNames => Tree(Schema.Derived.TablesWithNulNames).Count > 0;
+
     /// <remarks>A slot has trees of one type. A cast that looks whether it does takes a twentieth of the time of a read.</remarks>
     public RadixTree<T> Tree<T>(Lookup<T> lookup)
         where T : class => Unsafe.As<RadixTree<T>>(trees[lookup.Slot]);
@@ -47,7 +50,17 @@ internal sealed class Tables(object[] trees, KeyWatches keyWatches, long keyVers
         return Tree(lookup).LongestPrefix(bytes.Bytes);
     }
 
+    /// <summary>The records under a prefix. For a key from <see cref="TableKey.Under"/>, only those that have its very names.</summary>
     public RadixRange<T> Prefix<T>(Lookup<T> lookup, in TableKey key, WatchSet? watches = null)
+        where T : class
+    {
+        RadixRange<T> range = UnfilteredPrefix(lookup, key, watches);
+        return key.IsPrefix && (HasNulNames || key.HasNul) ? NulNames.Filter(range, lookup, key) : range;
+    }
+
+    /// <summary>The records whose keys begin with the bytes of this one, as a transaction finds them.</summary>
+    /// <seealso cref="NulNames"/>
+    public RadixRange<T> UnfilteredPrefix<T>(Lookup<T> lookup, in TableKey key, WatchSet? watches = null)
         where T : class
     {
         using var bytes = new KeyBuffer(stackalloc byte[KeyBuffer.StackBytes]);
