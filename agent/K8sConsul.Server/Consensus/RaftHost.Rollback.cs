@@ -19,9 +19,6 @@ public sealed partial class RaftHost
     /// <summary>The <see cref="_costlyIndex"/> for which the log was last dropped. Only the snapshot loop uses it.</summary>
     private ulong _droppedCostlyIndex;
 
-    /// <summary>Returns the memory that is free for applying entries.</summary>
-    public Func<long> RoomForEntries { get; init; } = static () => long.MaxValue;
-
     private bool HasCostlyEntries => Volatile.Read(ref _costlyIndex) > Volatile.Read(ref _lastSnapshotIndex);
 
     /// <summary>Release 2.3 frees nothing within a run of entries, so their costs add up.</summary>
@@ -35,7 +32,7 @@ public sealed partial class RaftHost
 
         _lastCostlyRun = index;
         _costlyBytes += release23Bytes;
-        if (_costlyBytes > RoomForEntries())
+        if (_costlyBytes > _options.RoomForEntries())
         {
             _costlyBytes = 0;
             Volatile.Write(ref _costlyIndex, index);

@@ -33,6 +33,9 @@ public sealed record RaftHostOptions
     /// </summary>
     public Action? OnOutOfMemory { get; init; }
 
+    /// <summary>Returns the memory that is free for applying entries. Entries that release 2.3 could not replay in it cause a snapshot.</summary>
+    public Func<long> RoomForEntries { get; init; } = static () => long.MaxValue;
+
     /// <summary>Inputs that may wait for the loop. Beyond it proposals are refused and messages dropped. Default 65536.</summary>
     public int InputsMax { get; init; } = 65_536;
 }

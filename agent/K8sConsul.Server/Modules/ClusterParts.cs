@@ -57,11 +57,11 @@ internal sealed class ClusterParts : IAsyncDisposable
         {
             History = () => Raft!.History.Describe(),
         };
-        Raft = new RaftHost(options.Raft, storage, store, _transport, time, loggers.CreateLogger<RaftHost>(), metrics)
+        RaftHostOptions raftOptions = options.Raft with { RoomForEntries = options.Memory.Data.RoomForEntry };
+        Raft = new RaftHost(raftOptions, storage, store, _transport, time, loggers.CreateLogger<RaftHost>(), metrics)
         {
             Saves = options.Jobs.Job(JobKinds.RaftLog),
             Subscriptions = options.Memory.Subscriptions,
-            RoomForEntries = options.Memory.Data.RoomForEntry,
         };
 
         Storage = storage;

@@ -10,10 +10,10 @@ namespace K8sConsul.State.Limits;
 internal static class MemoryReserve
 {
     /// <summary>A released key's new record or its tombstone, the copied nodes of two trees, and its lock delay.</summary>
-    private const int LockBytes = 400;
+    private const int LockBytes = 448;
 
     /// <summary>A key that is deleted with its session gets two versions. With them, it takes about this many times as much.</summary>
-    private const int LockFactorWithHistory = 3;
+    private const int LockFactorWithHistory = 4;
 
     /// <summary>A snapshot repeats parts of records. Up to this size of a part, that is ordinary, and nothing is reserved.</summary>
     private const int RepeatedBytesMin = 16 * 1024;

@@ -133,12 +133,12 @@ public sealed class KvHistoryModelTests
         }
 
         var tables = new StateTransaction(_store.Now.Tables);
-        foreach (KvRetentionRecord rule in bug == Bug.ForgetsEviction ? tables.List(Schema.KvHistory.Rules) : [])
+        foreach (KvRetentionRecord rule in bug == Bug.ForgetsEviction ? tables.Scan(Schema.KvHistory.Rules) : [])
         {
             tables.Set(Schema.KvHistory.Rules, rule with { CompleteFrom = rule.CreateIndex });
         }
 
-        foreach (KvVersionRecord version in tables.List(Schema.KvHistory.Versions))
+        foreach (KvVersionRecord version in tables.Scan(Schema.KvHistory.Versions))
         {
             if (bug == Bug.SkipsDeletions && version.Operation == KvOperations.Delete)
             {
