@@ -9,6 +9,7 @@ namespace K8sConsul.Storage;
 /// raft/cluster-id  see ClusterIdFile
 /// raft/quarantine  see QuarantineFile
 /// raft/formats     see FormatsFile
+/// raft/replaced-*  copies that WalRewriter has made; never read
 /// raft/wal/        segments, see WalFormat
 /// raft/snapshots/  see SnapshotFormat
 /// </code>

@@ -8,7 +8,7 @@ namespace K8sConsul.Storage;
 /// </summary>
 public sealed partial class WriteAheadLog : IRaftLogStore
 {
-    private const string SpareName = "next.tmp";
+    internal const string SpareName = "next.tmp";
 
     /// <summary>Guards everything below it: the Raft loop queues and reads, the flusher takes and publishes.</summary>
     private readonly Lock _gate = new();
