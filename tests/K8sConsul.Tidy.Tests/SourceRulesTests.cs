@@ -22,7 +22,7 @@ public sealed partial class SourceRulesTests
         "agent/K8sConsul.Cli/Commands/LoginCommand.cs",
         "agent/K8sConsul.Cli/Commands/Migration/StateArchive.cs",
         "agent/K8sConsul.Cli/Commands/Operator/RaftListPeersCommand.cs",
-        "agent/K8sConsul.Cli/Commands/Operator/Recovery/RaftRecoverCommand.cs",
+        "agent/K8sConsul.Cli/Commands/Operator/Recovery/OfflineRaftCommand.cs",
         "agent/K8sConsul.Cli/Commands/Proxy/ProxyRunner.cs",
         "agent/K8sConsul.Cli/Commands/Proxy/ProxyStatusCommand.cs",
         "agent/K8sConsul.Cli/Commands/Proxy/RedirectTrafficCommand.cs",

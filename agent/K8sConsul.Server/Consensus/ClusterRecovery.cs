@@ -130,14 +130,7 @@ public static partial class ClusterRecovery
     /// <exception cref="StorageException">The data is damaged, or cannot be read.</exception>
     public static async Task<StoredCluster> InspectAsync(string directory)
     {
-        RefuseForeignLog(directory);
-        var files = new ReadOnlyFileSystem(PhysicalFileSystem.Instance);
-        if (!Directory.Exists(directory) || !files.List(directory).Contains("lock", StringComparer.Ordinal))
-        {
-            throw new RecoveryException($"{directory} holds no Raft log, or this user may not read it");
-        }
-
-        await using RaftStorage storage = await RaftStorage.OpenAsync(files, directory).ConfigureAwait(false);
+        await using RaftStorage storage = await OpenStoppedAsync(directory).ConfigureAwait(false);
         try
         {
             (StateStore store, EntryId last, RaftConfiguration known) = Load(storage);
@@ -152,6 +145,19 @@ public static partial class ClusterRecovery
         {
             throw new RecoveryException($"{unreadable.Message}. Use the release that the server ran", unreadable);
         }
+    }
+
+    /// <summary>Opens and locks the storage of a stopped server. Whatever is written to it is discarded.</summary>
+    internal static Task<RaftStorage> OpenStoppedAsync(string directory)
+    {
+        RefuseForeignLog(directory);
+        var files = new ReadOnlyFileSystem(PhysicalFileSystem.Instance);
+        if (!Directory.Exists(directory) || !files.List(directory).Contains("lock", StringComparer.Ordinal))
+        {
+            throw new RecoveryException($"{directory} holds no Raft log, or this user may not read it");
+        }
+
+        return RaftStorage.OpenAsync(files, directory);
     }
 
     /// <summary>Writes <c>peers.json</c> atomically, and readable for the server's user whoever writes it.</summary>
@@ -338,15 +344,7 @@ public static partial class ClusterRecovery
             log.Read(new LogIndex(last.Index.Value + 1), log.Last.Index, ReadBytesMax, entries);
             foreach (RaftEntry entry in entries)
             {
-                if (CommittedEntry.Command(entry) is { } command)
-                {
-                    store.Apply(entry.Index.Value, command);
-                }
-                else
-                {
-                    store.Skip(entry.Index.Value);
-                }
-
+                Replay(entry, store);
                 configuration = CommittedEntry.Configuration(entry) ?? configuration;
                 last = entry.Id;
             }
@@ -355,6 +353,28 @@ public static partial class ClusterRecovery
         }
 
         return (last, configuration);
+    }
+
+    /// <exception cref="RecoveryException">The entry cannot be decoded or applied.</exception>
+    private static void Replay(RaftEntry entry, StateStore store)
+    {
+        try
+        {
+            if (CommittedEntry.Command(entry) is { } command)
+            {
+                store.Apply(entry.Index.Value, command);
+            }
+            else
+            {
+                store.Skip(entry.Index.Value);
+            }
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException)
+        {
+            var stopped = new StoppedEntry(entry, entry.Index);
+            throw new RecoveryException(
+                $"{failure.Message}. Use the release that the server ran. The recovery stops at a log entry: {stopped}", failure);
+        }
     }
 
     [LoggerMessage(1013, LogLevel.Information, "found peers.json file, recovering Raft configuration...")]

@@ -10,14 +10,14 @@ public sealed class FormatFlagTests
         "agent", "create", "debug", "delete", "deregister", "dev", "establish", "event", "exec", "export", "expose", "force-leave",
         "generate-token", "import", "join", "keygen", "leave", "lock", "login", "logout", "monitor", "proxy", "envoy", "put", "recover",
         "redirect-traffic", "register", "reload", "remove-peer", "restore", "run", "save", "set-agent-token", "set-config", "template",
-        "transfer-leader", "translate-rules", "validate", "write", "purge", "rollback", "set",
+        "transfer-leader", "translate-rules", "validate", "write", "purge", "rollback", "set", "replace-entry",
     ];
 
     /// <summary>Commands that always print JSON, or print one answer and no list.</summary>
     private static readonly string[] _others =
     [
         "config read", "connect ca get-config", "snapshot decode", "watch",
-        "acl templated-policy preview", "intention check", "intention get", "rtt",
+        "acl templated-policy preview", "intention check", "intention get", "operator raft show-entry", "rtt",
     ];
 
     /// <summary>A new command fails this test until it has the flag or is entered above.</summary>

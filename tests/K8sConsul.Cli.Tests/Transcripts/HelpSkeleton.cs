@@ -12,7 +12,7 @@ internal static partial class HelpSkeleton
     /// <summary>Sub-commands of releases after 1.8.7 and of other programs, which the real program's listings cannot have.</summary>
     private static readonly string[] _later =
     [
-        "recover", "status",
+        "recover", "replace-entry", "show-entry", "status",
         "decode", "dev", "exported-services", "imported-services", "peering", "state", "template", "templated-policy", "transfer-leader",
         "troubleshoot", "usage", "migrate",
         "health", "query", "session",

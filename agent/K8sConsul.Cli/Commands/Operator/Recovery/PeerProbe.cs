@@ -20,7 +20,7 @@ internal sealed class PeerProbe(IRpcTls? tls, ApiSource source, TimeProvider tim
     /// <returns>The detail is the leader's address, or the error.</returns>
     public async Task<(PeerCondition Condition, string Detail)> AskAsync(string address)
     {
-        if (!await AcceptsConnectionsAsync(address).ConfigureAwait(false))
+        if (!await AcceptsConnectionsAsync(address, time).ConfigureAwait(false))
         {
             return (PeerCondition.Unreachable, string.Empty);
         }
@@ -46,7 +46,7 @@ internal sealed class PeerProbe(IRpcTls? tls, ApiSource source, TimeProvider tim
 
     public void Dispose() => _pool.Dispose();
 
-    private async Task<bool> AcceptsConnectionsAsync(string address)
+    public static async Task<bool> AcceptsConnectionsAsync(string address, TimeProvider time)
     {
         if (!IPEndPoint.TryParse(address, out IPEndPoint? endPoint))
         {

@@ -3,24 +3,16 @@ using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Storage;
 
 namespace K8sConsul.Cli.Commands.Operator.Recovery;
 
-internal sealed class RaftRecoverCommand : Command
+internal sealed class RaftRecoverCommand : OfflineRaftCommand
 {
-    private readonly ListFlag<string> _configDirectories;
-    private readonly ListFlag<string> _configFiles;
-    private readonly Flag<string> _dataDirectory;
     private readonly Flag<bool> _yes;
 
     public RaftRecoverCommand(Terminal terminal)
         : base(terminal)
     {
-        _configDirectories =
-            Flags.Strings("config-dir", "The server's configuration directory, for its data directory, node ID and TLS files.");
-        _configFiles = Flags.Strings("config-file", "A configuration file of the server. Can be given more than once.");
-        _dataDirectory = Flags.String("data-dir", "The server's data directory. Default: data_dir of the configuration.");
         _yes = Flags.Bool("yes", "Write the file without asking.");
     }
 
@@ -42,35 +34,14 @@ internal sealed class RaftRecoverCommand : Command
 
         """;
 
-    protected override int Execute(IReadOnlyList<string> arguments)
-    {
-        try
-        {
-            return RecoverAsync(arguments).GetAwaiter().GetResult();
-        }
-        catch (StorageLockedException)
-        {
-            return Fail("The server is running on this data directory. Stop it first. Nothing was written.");
-        }
-        catch (CommandFailedException refused)
-        {
-            return FailWithLines($"{refused.Message}\nNothing was written.");
-        }
-        catch (Exception failure) when (failure is RecoveryException or TlsRefusedException or IOException or UnauthorizedAccessException)
-        {
-            return Fail($"Error recovering: {failure.Message}");
-        }
-    }
+    protected override string FailureText => "Error recovering";
+
+    protected override Task<int> ExecuteAsync(IReadOnlyList<string> arguments) => RecoverAsync(arguments);
 
     private async Task<int> RecoverAsync(IReadOnlyList<string> survivors)
     {
         RuntimeConfig? config = LoadConfig();
-        string data = config?.Identity.DataDirectory ?? _dataDirectory.Value;
-        if (data.Length == 0)
-        {
-            throw new CommandFailedException("Name the stopped server's data with -data-dir or -config-dir.");
-        }
-
+        string data = DataDirectory(config);
         string raft = Path.Combine(data, "raft");
         StoredCluster stored = await ClusterRecovery.InspectAsync(raft).ConfigureAwait(false);
         RecoveryPlan plan = await ProbeAsync(RecoveryPlan.Of(stored, NodeId(config, data), survivors), config).ConfigureAwait(false);
@@ -91,7 +62,7 @@ internal sealed class RaftRecoverCommand : Command
         Terminal.Print(plan.DescribeLosses());
         if (!_yes.Value)
         {
-            Confirm();
+            Confirm("Type yes to write peers.json:", "The recovery was not confirmed. Type yes, or pass -yes.");
 
             // The question may have waited for minutes, while a lost server came back.
             RefuseObstacle(await ProbeAsync(plan, config).ConfigureAwait(false));
@@ -103,27 +74,6 @@ internal sealed class RaftRecoverCommand : Command
             ? "Start this server, and then add new servers."
             : "Run the same command on each other survivor, or copy the file there. Then start them all.");
         return ExitCode.Success;
-    }
-
-    /// <returns>Null if the user has named no configuration.</returns>
-    private RuntimeConfig? LoadConfig()
-    {
-        var inputs = new ConfigInputs { Paths = [.. _configFiles.Values, .. _configDirectories.Values] };
-        if (inputs.Paths.Count == 0)
-        {
-            return null;
-        }
-
-        if (_dataDirectory.Value.Length > 0)
-        {
-            inputs.Flags.Set("data_dir", _dataDirectory.Value);
-        }
-
-        // The server may get these from its command line. Nothing listens here, so they only have to be valid.
-        inputs.Flags.Set("server", true);
-        inputs.Flags.Set("bind_addr", "127.0.0.1");
-        ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(inputs);
-        return outcome.Config ?? throw new CommandFailedException($"Error loading the configuration: {outcome.Error}");
     }
 
     private static string NodeId(RuntimeConfig? config, string data)
@@ -159,16 +109,6 @@ internal sealed class RaftRecoverCommand : Command
         if (plan.FindObstacle() is { } obstacle)
         {
             throw new CommandFailedException(obstacle);
-        }
-    }
-
-    private void Confirm()
-    {
-        Terminal.Print("Type yes to write peers.json:");
-        using var input = new StreamReader(Terminal.Input, leaveOpen: true);
-        if (input.ReadLine()?.Trim() != "yes")
-        {
-            throw new CommandFailedException("The recovery was not confirmed. Type yes, or pass -yes.");
         }
     }
 }
