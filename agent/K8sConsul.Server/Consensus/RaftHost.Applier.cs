@@ -138,7 +138,7 @@ public sealed partial class RaftHost
         }
         catch (Exception failure)
         {
-            Stop(failure);
+            StopApplying(failure);
             await foreach (ApplyWork work in _applyWork.Reader.ReadAllAsync().ConfigureAwait(false))
             {
                 FailWork(work);
@@ -166,12 +166,14 @@ public sealed partial class RaftHost
         ReadOnlySpan<RaftEntry> entries = work.Entries.Span;
         AppliedPoint applied = _applied;
         long bytes = applied.LogBytes;
+        int firstUnpublished = 0;
         long unpublishedBytes = 0;
         long costlyBytes = 0;
         var results = work.Proposals.Length == 0 ? [] : new CommandResult?[entries.Length];
         for (int i = 0; i < entries.Length; i++)
         {
             RaftEntry entry = entries[i];
+            _entryUnderWay = entry;
             bytes += entry.SizeBytes;
             _isApplyingOwnProposal = i < work.Proposals.Length && work.Proposals[i] is not null;
             CommandResult? result = ApplyOne(entry);
@@ -190,7 +192,8 @@ public sealed partial class RaftHost
             costlyBytes += entryBytes > RehearsedLog.SmallBytesMax ? entryBytes : 0;
             if (unpublishedBytes > UnpublishedBytesMax || i == entries.Length - 1)
             {
-                _store.Publish();
+                PublishRun(entries[firstUnpublished]);
+                firstUnpublished = i + 1;
                 applied = applied with { State = _store.Current, Last = entry.Id, IsRestoring = _store.IsRestoring, LogBytes = bytes };
                 _applied = applied;
                 unpublishedBytes = 0;

@@ -290,7 +290,7 @@ public sealed partial class RaftHost
     {
         if (failure is OutOfMemoryException || failure.InnerException is OutOfMemoryException)
         {
-            _options.OnOutOfMemory?.Invoke();
+            _options.OnOutOfMemory?.Invoke(EntryUnderWay);
         }
     }
 

@@ -29,9 +29,9 @@ public sealed record RaftHostOptions
 
     /// <summary>
     /// Called first of all when the loop, the applier, the log or a snapshot runs out of memory. It should end the process, because an
-    /// orderly stop needs memory too, and may hang.
+    /// orderly stop needs memory too, and may hang. It gets the entry that was being applied, if there is one.
     /// </summary>
-    public Action? OnOutOfMemory { get; init; }
+    public Action<StoppedEntry?>? OnOutOfMemory { get; init; }
 
     /// <summary>Returns the memory that is free for applying entries. Entries that release 2.3 could not replay in it cause a snapshot.</summary>
     public Func<long> RoomForEntries { get; init; } = static () => long.MaxValue;

@@ -80,13 +80,21 @@ internal sealed class OutageSite : IAsyncDisposable
     /// <summary>Like <see cref="FollowAsync"/>, for a section that does not end with a datacenter that is well.</summary>
     public async Task RunSectionAsync(AgentProcess at, string page, string heading, int exitCode)
     {
-        string text = await File.ReadAllTextAsync(Checkout.File("docs/operate/" + page));
-        string section = text.Split("\n## ").Single(part => part.StartsWith(heading + "\n", StringComparison.Ordinal));
-        IEnumerable<string> blocks = section.Split("```console\n").Skip(1).Select(static block => block.Split("```")[0]);
-        IReadOnlyList<ConsoleStep> steps = ConsoleStep.Parse(string.Concat(blocks));
+        IReadOnlyList<ConsoleStep> steps = await StepsOfAsync(page, heading);
         Assert.Equal("consul status", steps[0].Command);
         await UntilAsync(at, steps[0].Command, exitCode, steps[0].Output);
         foreach (ConsoleStep step in steps.Skip(1))
+        {
+            await RunStepAsync(at, step);
+        }
+    }
+
+    /// <summary>Runs the <c>console</c> blocks of a section that does not begin with <c>consul status</c>.</summary>
+    public async Task RunCommandsAsync(AgentProcess at, string page, string heading)
+    {
+        IReadOnlyList<ConsoleStep> steps = await StepsOfAsync(page, heading);
+        Assert.NotEmpty(steps);
+        foreach (ConsoleStep step in steps)
         {
             await RunStepAsync(at, step);
         }
@@ -100,6 +108,14 @@ internal sealed class OutageSite : IAsyncDisposable
         }
 
         _shell.Dispose();
+    }
+
+    private static async Task<IReadOnlyList<ConsoleStep>> StepsOfAsync(string page, string heading)
+    {
+        string text = await File.ReadAllTextAsync(Checkout.File("docs/operate/" + page));
+        string section = text.Split("\n## ").Single(part => part.StartsWith(heading + "\n", StringComparison.Ordinal));
+        IEnumerable<string> blocks = section.Split("```console\n").Skip(1).Select(static block => block.Split("```")[0]);
+        return ConsoleStep.Parse(string.Concat(blocks));
     }
 
     private async Task RunStepAsync(AgentProcess at, ConsoleStep step)

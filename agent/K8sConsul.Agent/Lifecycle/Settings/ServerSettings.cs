@@ -148,12 +148,34 @@ internal static class ServerSettings
             CacheBytes = Math.Min(options.Raft.CacheBytes, shares.RaftBufferBytesMax),
             InflightBytesMax = Math.Min(options.Raft.InflightBytesMax, shares.RaftBufferBytesMax),
         },
-        OnOutOfMemory = static () =>
-        {
-            FatalExit.Prepare();
-            ImmediateExit.Fail("==> Consensus has run out of memory. Raise the server's memory limit.\n"u8);
-        },
+        OnOutOfMemory = PrepareOutOfMemoryExit(),
     };
+
+    private static Action<StoppedEntry?> PrepareOutOfMemoryExit()
+    {
+        StoppedEntry.Prepare();
+        return ExitOutOfMemory;
+    }
+
+    /// <summary>It allocates nothing, and writes one line, because the operator reports a pod's last line.</summary>
+    private static void ExitOutOfMemory(StoppedEntry? stopped)
+    {
+        ReadOnlySpan<byte> reason = "==> Consensus has run out of memory. Raise the server's memory limit."u8;
+        ReadOnlySpan<byte> applying = " It was applying a log entry: "u8;
+        Span<byte> line = stackalloc byte[reason.Length + applying.Length + StoppedEntry.TextBytesMax];
+        reason.CopyTo(line);
+        int length = reason.Length;
+        if (stopped is { } entry)
+        {
+            applying.CopyTo(line[length..]);
+            length += applying.Length;
+            length += entry.Write(line[length..]);
+        }
+
+        line[length] = (byte)'\n';
+        FatalExit.Prepare();
+        ImmediateExit.Fail(line[..(length + 1)]);
+    }
 
     public static RaftHostOptions Raft(RaftConfig raft, string nodeId)
     {
