@@ -141,7 +141,9 @@ public sealed class StoredDataTests
             await server.PutAsync($"kv-retention/kept-{name}/", string.Empty);
             await server.PutKeyAsync($"kept-{name}/k", "first");
             await server.PutAsync($"kv-ttl/kept-{name}/k?ttl=1h", "second");
-            paths.AddRange([$"kv/kept-{name}/k", $"kv-history/kept-{name}/k", $"kv-ttl/kept-{name}/k"]);
+            paths.Add($"kv/kept-{name}/k");
+            await KeepListAsync($"kv-history/kept-{name}/k", "Versions", count: 2);
+            await KeepListAsync($"kv-ttl/kept-{name}/k", "Entries", count: 1);
         }
 
         foreach (string path in paths)
@@ -149,6 +151,14 @@ public sealed class StoredDataTests
             string response = await server.Http.GetStringAsync("/v1/" + path);
             Assert.NotEqual("[]", response.Trim());
             _responses[path] = JsonNode.Parse(response);
+        }
+
+        // The other fields of these responses change with later writes, such as the index.
+        async Task KeepListAsync(string path, string field, int count)
+        {
+            JsonNode list = JsonNode.Parse(await server.Http.GetStringAsync("/v1/" + path))![field]!;
+            Assert.Equal(count, list.AsArray().Count);
+            _responses[path] = new JsonObject { [field] = list.DeepClone() };
         }
 
         async Task<string> CreateAsync(string path, string field, string body)
