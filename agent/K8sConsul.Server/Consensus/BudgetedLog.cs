@@ -65,9 +65,15 @@ internal sealed class BudgetedLog(Func<StateCommand, byte[], ValueTask<ApplyOutc
             return ApplyWhenAdmittedAsync(data.ReplaceAsync(bytes), command, entry);
         }
 
-        if (!_isLeaderWork.Value && (enlargementBytes > 0 || GrowthRule.AddsEssentialData(command, store.Current)))
+        bool isLargeEnlargement = enlargementBytes > MemoryShares.SmallGrowthBytesMax;
+        if (!_isLeaderWork.Value && (isLargeEnlargement || GrowthRule.AddsEssentialData(command, store.Current)))
         {
             return ApplyWhenAdmittedAsync(data.GrowEssentialAsync(bytes), command, entry);
+        }
+
+        if (!_isLeaderWork.Value && enlargementBytes > 0)
+        {
+            return ApplyWhenAdmittedAsync(data.EnlargeAsync(bytes), command, entry);
         }
 
         data.Grow(bytes);

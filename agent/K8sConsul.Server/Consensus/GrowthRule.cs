@@ -7,8 +7,9 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Consensus;
 
 /// <summary>
-/// Says which commands may be refused for lack of memory. A full cluster must keep working with the data that it has, so deletes, check
-/// results and certificates never are, and sessions, logins and locks only when the heap itself is nearly full.
+/// Says which commands may be refused for lack of memory. A full cluster must keep working with the data that it has, so deletes and
+/// certificates never are, and sessions, logins and locks only when the heap itself is nearly full. The same holds for a check's result if
+/// it is longer than the one before, which only a rehearsal shows.
 /// </summary>
 internal static class GrowthRule
 {

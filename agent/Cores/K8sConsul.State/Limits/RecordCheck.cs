@@ -19,8 +19,8 @@ internal sealed class RecordCheck(StateTransaction transaction)
     /// </summary>
     private const int ConvertedDepthMax = 64;
 
-    /// <summary>A check with the default size of its output is below this size, so its results never count as growth.</summary>
-    private const int LargeRecordBytes = 16 * 1024;
+    /// <summary>Sizes are compared in these units, so that a new status or index is rarely growth, and many small steps still are.</summary>
+    private const int SizeUnitBytes = 256;
 
     /// <summary>A text takes twice its encoded size.</summary>
     private const int BytesPerEncodedByte = 2;
@@ -34,7 +34,7 @@ internal sealed class RecordCheck(StateTransaction transaction)
     /// <inheritdoc cref="RehearsalResult.AmbiguousName"/>
     public string? AmbiguousName { get; private set; }
 
-    /// <summary>By how much the records that are large have grown.</summary>
+    /// <summary>By how much the records that existed have grown.</summary>
     public long EnlargementBytes { get; private set; }
 
     /// <inheritdoc cref="RehearsalResult.Unreadable"/>
@@ -134,10 +134,11 @@ internal sealed class RecordCheck(StateTransaction transaction)
             form.Decode(ref reader);
         }
 
-        if (former is not null && bytes > LargeRecordBytes)
+        if (former is not null)
         {
             Write(former);
-            EnlargementBytes += BytesPerEncodedByte * (long)Math.Max(bytes - _buffer.WrittenCount, 0);
+            long units = (bytes / SizeUnitBytes) - (_buffer.WrittenCount / SizeUnitBytes);
+            EnlargementBytes += Math.Max(units, 0) * SizeUnitBytes * BytesPerEncodedByte;
         }
     }
 

@@ -25,6 +25,6 @@ public sealed record RehearsalResult
     /// <summary>Why a name that the command adds could not be told apart from others. Null if there is no such name.</summary>
     public string? AmbiguousName { get; init; }
 
-    /// <summary>By how much the command enlarges records that are large, and the <see cref="StateSnapshot.ReservedBytes"/>.</summary>
+    /// <summary>By how much the command enlarges records that exist, and the <see cref="StateSnapshot.ReservedBytes"/>.</summary>
     public long EnlargementBytes { get; init; }
 }

@@ -170,6 +170,11 @@ public sealed class DataGauge
     public ValueTask GrowEssentialAsync(long bytes) =>
         GrowAsync(bytes, _shares.EssentialDataBytesMax, "delete unused sessions, tokens or other data");
 
+    /// <summary>Counts a record that becomes a little larger. That is the last growth to be refused.</summary>
+    /// <exception cref="ApiRefusedException">503: it does not fit.</exception>
+    public ValueTask EnlargeAsync(long bytes) =>
+        GrowAsync(bytes, _shares.EnlargedDataBytesMax, "shorten the outputs of checks, or delete data");
+
     private async ValueTask GrowAsync(long bytes, long limit, string remedy)
     {
         if (await TryGrowAsync(bytes, limit).ConfigureAwait(false))

@@ -20,6 +20,7 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <summary>Above <see cref="ReplacementPercent"/>, so that a snapshot refuses no session. At 80, a small heap runs out.</summary>
     private const int EssentialGrowthPercent = 77;
 
+    private const int EnlargementPercent = 79;
     private const int RestorePercent = 80;
     private const int ApplyPercent = 84;
     private const int RequestsPercent = 7;
@@ -35,6 +36,9 @@ public readonly record struct MemoryShares(long HeapBytes)
 
     /// <summary>Sessions, logins and locks keep applications running, so they may take the data up to this size.</summary>
     public long EssentialDataBytesMax => Percent(EssentialGrowthPercent);
+
+    /// <summary>Records that exist, such as checks with their outputs, may grow in small steps until the data has this size.</summary>
+    public long EnlargedDataBytesMax => Percent(EnlargementPercent);
 
     /// <summary>The limit for the data and the replaced values that a snapshot or a reader still uses.</summary>
     public long ReplacementBytesMax => Percent(ReplacementPercent);

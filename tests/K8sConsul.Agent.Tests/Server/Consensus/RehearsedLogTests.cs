@@ -101,8 +101,13 @@ public sealed class RehearsedLogTests
         _store.Apply(Node(metaLength: 1));
         _heap.Set(liveBytes: 78_000_000);
 
-        await _log.ApplyAsync(Node(metaLength: 100)).InTimeAsync();
+        await _log.ApplyAsync(Node(metaLength: 1000)).InTimeAsync();
         Assert.Equal(503, (await RefusalAsync(Node(metaLength: 50_000))).Status);
+
+        _heap.Set(liveBytes: 80_000_000);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(503, (await RefusalAsync(Node(metaLength: 2000))).Status);
+        await _log.ApplyAsync(Node(metaLength: 900)).InTimeAsync();
 
         static RegisterCommand Node(int metaLength) =>
             new() { Node = new NodeRecord { Node = "n", Meta = StringMap.Of(("m", new string('m', metaLength))) } };

@@ -146,9 +146,9 @@ public sealed class ApplyCostTests
     }
 
     [Theory]
-    [InlineData(4096, false)]
-    [InlineData(100_000, true)]
-    public void Only_a_large_result_of_a_check_counts_as_growth(int outputLength, bool isGrowth)
+    [InlineData(0, false)]
+    [InlineData(300, true)]
+    public void Only_a_longer_result_of_a_check_counts_as_growth(int outputLength, bool isGrowth)
     {
         _store.Node("n");
         _store.Apply(Checks(1));
