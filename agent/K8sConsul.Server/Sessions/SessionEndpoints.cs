@@ -24,6 +24,9 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
     /// </summary>
     private const double LockDelaySecondsBelow = 1000;
 
+    /// <summary>The lowest number of seconds that can be stored as nanoseconds. Every negative delay has the effect of none.</summary>
+    private const double LockDelaySecondsMin = long.MinValue / 1_000_000_000;
+
     private static readonly TimeSpan LockDelayDefault = TimeSpan.FromSeconds(15);
 
     internal async ValueTask<ApiResponse> CreateAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -216,7 +219,7 @@ public sealed class SessionEndpoints(StateReader reader, ICommandLog log, ISessi
     private static TimeSpan LockDelay(GoJsonValue value, TimeSpan present) => value.Kind switch
     {
         GoJsonKind.Number when JsonDecode.Float(value, ".LockDelay") < LockDelaySecondsBelow =>
-            TimeSpan.FromSeconds(Math.Truncate(JsonDecode.Float(value, ".LockDelay"))),
+            TimeSpan.FromSeconds(Math.Max(Math.Truncate(JsonDecode.Float(value, ".LockDelay")), LockDelaySecondsMin)),
         GoJsonKind.Number or GoJsonKind.String => JsonDecode.Duration(value, ".LockDelay"),
         _ => present,
     };
