@@ -41,6 +41,10 @@ internal static class PeeringBody
         }
     }
 
+    /// <summary>As in Go, a value that is <c>null</c> in the JSON becomes an empty string.</summary>
+    public static StringMap MetaOf(Dictionary<string, string> meta) =>
+        StringMap.Of(meta.Select(static pair => KeyValuePair.Create(pair.Key, pair.Value ?? string.Empty)));
+
     /// <summary>Names become labels of DNS names.</summary>
     /// <exception cref="ApiRefusedException">400.</exception>
     public static void RequireName(string name)

@@ -52,7 +52,7 @@ internal sealed partial class PeeringEndpoints(
         PeeringRecord? present = store.Current.Peering(wanted.PeerName).Peering;
         PeeringRecord peering = (present is null or { State: PeeringState.Terminated } ? Begin(wanted.PeerName) : present) with
         {
-            Meta = wanted.Meta is null ? present?.Meta : StringMap.Of(wanted.Meta),
+            Meta = wanted.Meta is null ? present?.Meta : PeeringBody.MetaOf(wanted.Meta),
             SecretOfToken = Uuid.Create(),
         };
         await StoreAsync(peering, present).ConfigureAwait(false);
@@ -90,7 +90,7 @@ internal sealed partial class PeeringEndpoints(
         PeeringRecord? present = store.Current.Peering(wanted.PeerName).Peering;
         PeeringRecord peering = PeeringBody.Follow(Begin(wanted.PeerName), peer) with
         {
-            Meta = wanted.Meta is null ? present?.Meta : StringMap.Of(wanted.Meta),
+            Meta = wanted.Meta is null ? present?.Meta : PeeringBody.MetaOf(wanted.Meta),
             SecretOfPeer = Uuid.Create(),
         };
         await log.RequireReadersAsync(FormatVersion.Peerings, cancellationToken).ConfigureAwait(false);
