@@ -99,6 +99,12 @@ public sealed class CoordinateEndpoints(StateReader reader, ICoordinateSink sink
             throw ApiRefusedException.Failed("invalid coordinate");
         }
 
+        // The batch is the leader's own work, whose names the log does not check.
+        if (coordinate.Segment.Contains('\0', StringComparison.Ordinal))
+        {
+            throw ApiRefusedException.BadRequest("the coordinate cannot be stored: its segment must not contain a NUL character");
+        }
+
         request.Authorizer.Demand(AclAccess.Write, AclResource.Node, coordinate.Node);
         if (!WriteLimits.TryEncode(new CoordinateCommand([coordinate]), out _, out string? problem))
         {
