@@ -96,12 +96,14 @@ internal sealed class AclModule : IServerModule<AclModule>
 
     private static ApiRoute[] SystemRoutes(RouteBinder<AclModule> bind) =>
     [
-        Replicated("bootstrap", bind.Put(ApiScope.Leader, Permission.Open, static m => m._system.BootstrapAsync)),
+        Replicated(
+            "bootstrap",
+            bind.Put(ApiScope.Leader, Permission.Open, static m => m._system.BootstrapAsync).WithExamples(AclExamples.Bootstrap)),
         Local("replication", bind.Get(ApiScope.Server, Permission.Open, static m => m._system.ReplicationAsync)),
-        Local("rules/translate", bind.Post(ApiScope.Server, Read, static m => m._system.TranslateAsync)),
+        Local("rules/translate", bind.Post(ApiScope.Server, Read, static m => m._system.TranslateAsync).StoringNothing()),
         new(
             "/v1/internal/acl/authorize",
-            bind.Post(ApiScope.Server, Permission.Open, static m => m._system.AuthorizeAsync) with { UsesToken = true })
+            bind.Post(ApiScope.Server, Permission.Open, static m => m._system.AuthorizeAsync).StoringNothing() with { UsesToken = true })
         {
             NeedsAcls = true,
         },
@@ -112,22 +114,30 @@ internal sealed class AclModule : IServerModule<AclModule>
     private static ApiRoute[] TokenRoutes(RouteBinder<AclModule> bind) =>
     [
         Token("tokens", bind.Get(ApiScope.Read, Read, static m => m._tokens.ListAsync)),
-        Local("token", bind.Put(ApiScope.Leader, Write, static m => m._tokens.CreateAsync)),
+        Local("token", bind.Put(ApiScope.Leader, Write, static m => m._tokens.CreateAsync).WithExamples(AclExamples.CreateToken)),
         Token("token/self", bind.Get(ApiScope.Read, Permission.Open, static m => m._tokens.ReadSelfAsync) with { UsesToken = true }),
         Token(
             "token/",
             bind.Get(ApiScope.Read, Read, static m => m._tokens.ReadAsync),
-            bind.Put(ApiScope.Leader, Write, static m => m._tokens.UpdateAsync),
-            bind.Delete(ApiScope.Leader, Write, static m => m._tokens.DeleteAsync)),
+            bind.Put(ApiScope.Leader, Write, static m => m._tokens.UpdateAsync).WithExamples(AclExamples.UpdateToken),
+            bind.Delete(ApiScope.Leader, Write, static m => m._tokens.DeleteAsync).WithExamples(AclExamples.DeleteToken)),
     ];
 
     /// <summary>The API from before Consul 1.4. Its list shows secrets, and its other reads name a token by its secret.</summary>
     private static ApiRoute[] LegacyTokenRoutes(RouteBinder<AclModule> bind) =>
     [
-        Replicated("create", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.CreateAsync)),
-        Replicated("update", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.UpdateAsync)),
-        Replicated("destroy/", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.DestroyAsync)),
-        Replicated("clone/", bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.CloneAsync)),
+        Replicated(
+            "create",
+            bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.CreateAsync).WithExamples(AclExamples.CreateLegacyToken)),
+        Replicated(
+            "update",
+            bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.UpdateAsync).WithExamples(AclExamples.UpdateLegacyToken)),
+        Replicated(
+            "destroy/",
+            bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.DestroyAsync).WithExamples(AclExamples.DestroyLegacyToken)),
+        Replicated(
+            "clone/",
+            bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.CloneAsync).WithExamples(AclExamples.CloneLegacyToken)),
         Local("info/", bind.Get(ApiScope.Read, Permission.Open, static m => m._legacyTokens.InfoAsync) with { UsesToken = true }),
         Local("list", bind.Get(ApiScope.Read, Write, static m => m._legacyTokens.ListAsync)),
         new("/v1/acl/rules/translate/", bind.Get(ApiScope.Read, Read, static m => m._legacyTokens.TranslateAsync))
@@ -140,51 +150,60 @@ internal sealed class AclModule : IServerModule<AclModule>
     private static ApiRoute[] PolicyRoutes(RouteBinder<AclModule> bind) =>
     [
         Local("policies", bind.Get(ApiScope.Read, Read, static m => m._policies.ListAsync)),
-        Replicated("policy", bind.Put(ApiScope.Leader, Write, static m => m._policies.CreateAsync)),
+        Replicated("policy", bind.Put(ApiScope.Leader, Write, static m => m._policies.CreateAsync).WithExamples(AclExamples.CreatePolicy)),
         Local("policy/name/", bind.Get(ApiScope.Read, Read, static m => m._policies.ReadByNameAsync)),
         Replicated(
             "policy/",
             bind.Get(ApiScope.Read, Read, static m => m._policies.ReadAsync),
-            bind.Put(ApiScope.Leader, Write, static m => m._policies.UpdateAsync),
-            bind.Delete(ApiScope.Leader, Write, static m => m._policies.DeleteAsync)),
+            bind.Put(ApiScope.Leader, Write, static m => m._policies.UpdateAsync).WithExamples(AclExamples.UpdatePolicy),
+            bind.Delete(ApiScope.Leader, Write, static m => m._policies.DeleteAsync).WithExamples(AclExamples.DeletePolicy)),
 
         Local("roles", bind.Get(ApiScope.Read, Read, static m => m._roles.ListAsync)),
-        Replicated("role", bind.Put(ApiScope.Leader, Write, static m => m._roles.CreateAsync)),
+        Replicated("role", bind.Put(ApiScope.Leader, Write, static m => m._roles.CreateAsync).WithExamples(AclExamples.CreateRole)),
         Local("role/name/", bind.Get(ApiScope.Read, Read, static m => m._roles.ReadByNameAsync)),
         Replicated(
             "role/",
             bind.Get(ApiScope.Read, Read, static m => m._roles.ReadAsync),
-            bind.Put(ApiScope.Leader, Write, static m => m._roles.UpdateAsync),
-            bind.Delete(ApiScope.Leader, Write, static m => m._roles.DeleteAsync)),
+            bind.Put(ApiScope.Leader, Write, static m => m._roles.UpdateAsync).WithExamples(AclExamples.UpdateRole),
+            bind.Delete(ApiScope.Leader, Write, static m => m._roles.DeleteAsync).WithExamples(AclExamples.DeleteRole)),
 
         Local("templated-policies", bind.Get(ApiScope.Server, Read, static _ => TemplatedPolicyEndpoints.ListAsync)),
         Local("templated-policy/name/", bind.Get(ApiScope.Server, Read, static _ => TemplatedPolicyEndpoints.ReadAsync)),
-        Local("templated-policy/preview/", bind.Post(ApiScope.Server, Read, static _ => TemplatedPolicyEndpoints.PreviewAsync)),
+        Local(
+            "templated-policy/preview/",
+            bind.Post(ApiScope.Server, Read, static _ => TemplatedPolicyEndpoints.PreviewAsync).StoringNothing()),
     ];
 
     private static ApiRoute[] LoginRoutes(RouteBinder<AclModule> bind) =>
     [
         Local("auth-methods", bind.Get(ApiScope.Read, Read, static m => m._authMethods.ListAsync)),
-        Local("auth-method", bind.Put(ApiScope.Leader, Write, static m => m._authMethods.CreateAsync)),
+        Local(
+            "auth-method",
+            bind.Put(ApiScope.Leader, Write, static m => m._authMethods.CreateAsync).WithExamples(AclExamples.CreateMethod)),
         Local(
             "auth-method/",
             bind.Get(ApiScope.Read, Read, static m => m._authMethods.ReadAsync),
-            bind.Put(ApiScope.Leader, Write, static m => m._authMethods.UpdateAsync),
-            bind.Delete(ApiScope.Leader, Write, static m => m._authMethods.DeleteAsync)),
+            bind.Put(ApiScope.Leader, Write, static m => m._authMethods.UpdateAsync).WithExamples(AclExamples.UpdateMethod),
+            bind.Delete(ApiScope.Leader, Write, static m => m._authMethods.DeleteAsync).WithExamples(AclExamples.DeleteMethod)),
 
         Local("binding-rules", bind.Get(ApiScope.Read, Read, static m => m._bindingRules.ListAsync)),
-        Local("binding-rule", bind.Put(ApiScope.Leader, Write, static m => m._bindingRules.CreateAsync)),
+        Local(
+            "binding-rule",
+            bind.Put(ApiScope.Leader, Write, static m => m._bindingRules.CreateAsync).WithExamples(AclExamples.CreateRule)),
         Local(
             "binding-rule/",
             bind.Get(ApiScope.Read, Read, static m => m._bindingRules.ReadAsync),
-            bind.Put(ApiScope.Leader, Write, static m => m._bindingRules.UpdateAsync),
-            bind.Delete(ApiScope.Leader, Write, static m => m._bindingRules.DeleteAsync)),
+            bind.Put(ApiScope.Leader, Write, static m => m._bindingRules.UpdateAsync).WithExamples(AclExamples.UpdateRule),
+            bind.Delete(ApiScope.Leader, Write, static m => m._bindingRules.DeleteAsync).WithExamples(AclExamples.DeleteRule)),
 
-        Local("login", bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LoginAsync)),
-        Local("logout", bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LogoutAsync)),
+        Local("login", bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LoginAsync).WithExamples(AclExamples.Login)),
+        Local("logout", bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LogoutAsync).WithExamples(AclExamples.Logout)),
 
-        Oidc("auth-url", bind.Post(ApiScope.Leader, Permission.Open, static m => m._oidc.AuthUrlAsync)),
-        Oidc("callback", bind.Post(ApiScope.Leader, Permission.Open, static m => m._oidc.CallbackAsync)),
+        Oidc("auth-url", bind.Post(ApiScope.Leader, Permission.Open, static m => m._oidc.AuthUrlAsync).StoringNothing()),
+        Oidc(
+            "callback",
+            bind.Post(ApiScope.Leader, Permission.Open, static m => m._oidc.CallbackAsync)
+                .WithoutExamples("it calls an identity provider")),
         new("/v1/internal/ui/oidc-auth-methods", bind.Get(ApiScope.Read, Permission.Open, static m => m._oidc.ListAsync))
         {
             NeedsAcls = true,

@@ -32,6 +32,19 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
     /// </summary>
     public bool NeedsConfirmedLeader { get; init; } = true;
 
+    /// <summary>Requests from which tests generate others. A write that needs a body or a stored record must have one.</summary>
+    public IReadOnlyList<RequestExample> Examples { get; private init; } = [];
+
+    /// <summary>Why tests generate no requests for this write; null if they do.</summary>
+    public string? ReasonForNoExamples { get; private init; }
+
+    public ApiOperation WithExamples(RequestExample[] examples) => this with { Examples = examples };
+
+    public ApiOperation WithoutExamples(string reason) => this with { ReasonForNoExamples = reason };
+
+    /// <summary>Declares that the operation proposes no command, although its method is that of a write.</summary>
+    public ApiOperation StoringNothing() => WithoutExamples("it proposes no command");
+
     /// <summary>Checks the permission and runs the handler. <see cref="ApiRequest.Authorizer"/> must already be set.</summary>
     /// <exception cref="ApiRefusedException">403: the token does not grant the permission.</exception>
     public ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)

@@ -17,12 +17,14 @@ internal sealed class FindingModule(ServerContext server, ClusterParts cluster) 
         Permission controls = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service, AclResource.Operator);
         return
         [
-            new(ReportSchedule.Path, bind.Put(ApiScope.Leader, writesNode, static m => m._endpoints.ReceiveAsync))
+            new(ReportSchedule.Path, bind.Put(ApiScope.Leader, writesNode, static m => m._endpoints.ReceiveAsync).StoringNothing())
             {
                 IsInternal = true,
                 BodyBytesMax = ReportSchedule.BodyBytesMax,
             },
-            new("/v1/operator/controller-report", bind.Put(ApiScope.Leader, controls, static m => m._endpoints.ReceiveControllerAsync))
+            new(
+                "/v1/operator/controller-report",
+                bind.Put(ApiScope.Leader, controls, static m => m._endpoints.ReceiveControllerAsync).StoringNothing())
             {
                 BodyBytesMax = ControllerReports.BodyBytesMax,
             },

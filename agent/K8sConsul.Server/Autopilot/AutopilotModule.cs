@@ -47,7 +47,7 @@ internal sealed class AutopilotModule : IServerModule<AutopilotModule>
             new(
                 "/v1/operator/autopilot/configuration",
                 held.Get(ApiScope.Read, read, static m => m._autopilot.ConfigurationAsync),
-                held.Put(ApiScope.Leader, write, static m => m._autopilot.ConfigureAsync))
+                held.Put(ApiScope.Leader, write, static m => m._autopilot.ConfigureAsync).WithExamples(AutopilotExamples.Configure))
             {
                 HasMetaOnFailure = false,
             },

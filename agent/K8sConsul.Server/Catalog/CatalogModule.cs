@@ -33,11 +33,15 @@ internal sealed class CatalogModule : IServerModule<CatalogModule>
         return
         [
             // The first two name the datacenter in their body, and the third is about all datacenters.
-            new("/v1/catalog/register", bind.Put(ApiScope.Leader, write, static m => m._catalog.RegisterAsync))
+            new(
+                "/v1/catalog/register",
+                bind.Put(ApiScope.Leader, write, static m => m._catalog.RegisterAsync).WithExamples(CatalogExamples.Register))
             {
                 IgnoresDatacenter = true,
             },
-            new("/v1/catalog/deregister", bind.Put(ApiScope.Leader, write, static m => m._catalog.DeregisterAsync))
+            new(
+                "/v1/catalog/deregister",
+                bind.Put(ApiScope.Leader, write, static m => m._catalog.DeregisterAsync).WithExamples(CatalogExamples.Deregister))
             {
                 IgnoresDatacenter = true,
             },

@@ -88,7 +88,7 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
             new(
                 "/v1/connect/ca/configuration",
                 bind.Get(ApiScope.Read, operates, static m => m.Endpoints.GetConfigurationAsync),
-                bind.Put(ApiScope.Leader, operates, static m => m.Endpoints.SetConfigurationAsync))
+                bind.Put(ApiScope.Leader, operates, static m => m.Endpoints.SetConfigurationAsync).WithExamples(CaExamples.Configure))
             {
                 BodyBytesMax = BodyBytesMax,
                 HasMetaOnFailure = false,
@@ -98,8 +98,12 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
             Internal("/v1/agent/connect/ca/roots", bind.Get(ApiScope.Read, Permission.Open, static m => m.Endpoints.RootsAsync)),
             Internal(CaRpc.StatusPath, bind.Get(ApiScope.Read, Permission.Open, static m => m.Endpoints.StatusAsync)),
             InitializeRoute(bind),
-            Internal(CaRpc.LeafPath, bind.Put(ApiScope.Leader, writesService, static m => m._signing.SignLeafAsync)),
-            Internal(CaRpc.IntermediatePath, bind.Put(ApiScope.Leader, operates, static m => m._signing.SignIntermediateAsync)),
+            Internal(
+                CaRpc.LeafPath,
+                bind.Put(ApiScope.Leader, writesService, static m => m._signing.SignLeafAsync).WithExamples(CaExamples.SignLeaf)),
+            Internal(
+                CaRpc.IntermediatePath,
+                bind.Put(ApiScope.Leader, operates, static m => m._signing.SignIntermediateAsync).StoringNothing()),
         ];
     }
 
@@ -114,7 +118,9 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
     }
 
     private static ApiRoute InitializeRoute(RouteBinder<CaModule> bind) =>
-        Internal(CaRpc.InitializePath, bind.Put(ApiScope.Leader, Permission.Open, static m => m.InitializeAsync));
+        Internal(
+            CaRpc.InitializePath,
+            bind.Put(ApiScope.Leader, Permission.Open, static m => m.InitializeAsync).WithoutExamples("it takes no input"));
 
     private static ApiRoute Internal(string path, ApiOperation operation) =>
         new(path, operation) { IsInternal = true, BodyBytesMax = BodyBytesMax };

@@ -59,11 +59,16 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
         Permission write = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service, AclResource.Intention, AclResource.Mesh);
         return
         [
-            new("/v1/config", bind.Put(ApiScope.Leader, write, static m => m._entries.WriteAsync)) { BodyBytesMax = BodyBytesMax },
+            new(
+                "/v1/config",
+                bind.Put(ApiScope.Leader, write, static m => m._entries.WriteAsync).WithExamples(ConfigEntryExamples.Write))
+            {
+                BodyBytesMax = BodyBytesMax,
+            },
             new(
                 "/v1/config/",
                 bind.Get(ApiScope.Read, read, static m => m._entries.ReadAsync),
-                bind.Delete(ApiScope.Leader, write, static m => m._entries.DeleteAsync)),
+                bind.Delete(ApiScope.Leader, write, static m => m._entries.DeleteAsync).WithExamples(ConfigEntryExamples.Delete)),
             new(ConfigEntryReplicaEndpoint.Path, bind.Get(ApiScope.Read, read, static m => m._replica.ReadAsync)) { IsInternal = true },
         ];
     }
@@ -78,17 +83,22 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
             Route(
                 string.Empty,
                 bind.Get(ApiScope.Read, Permission.Filtered(AclResource.Intention), static m => m.WithMesh(m._intentionReads.ListAsync)),
-                bind.Post(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.CreateAsync))),
+                bind.Post(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.CreateAsync))
+                    .WithExamples(ConfigEntryExamples.CreateIntention)),
             Route(
                 "/",
                 bind.Get(ApiScope.Read, read, static m => m.WithMesh(m._intentionReads.ReadByIdAsync)),
-                bind.Put(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.UpdateAsync)),
-                bind.Delete(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.DeleteAsync))),
+                bind.Put(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.UpdateAsync))
+                    .WithExamples(ConfigEntryExamples.UpdateIntention),
+                bind.Delete(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.DeleteAsync))
+                    .WithExamples(ConfigEntryExamples.DeleteIntention)),
             Route(
                 "/exact",
                 bind.Get(ApiScope.Read, read, static m => m.WithMesh(m._intentionReads.ReadExactAsync)),
-                bind.Put(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.UpsertExactAsync)),
-                bind.Delete(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.DeleteExactAsync))),
+                bind.Put(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.UpsertExactAsync))
+                    .WithExamples(ConfigEntryExamples.UpsertExact),
+                bind.Delete(ApiScope.Leader, write, static m => m.WithMesh(m._intentionWrites.DeleteExactAsync))
+                    .WithExamples(ConfigEntryExamples.DeleteExact)),
             Route("/match", bind.Get(ApiScope.Read, read, static m => m.WithMesh(m._intentionReads.MatchAsync))),
             Route("/check", bind.Get(ApiScope.Read, readService, static m => m.WithMesh(m._intentionReads.CheckAsync))),
         ];

@@ -30,7 +30,9 @@ internal sealed class CoordinateModule : IServerModule<CoordinateModule>
                 ignoresDatacenter: true),
             Route("nodes", bind.Get(ApiScope.Read, Permission.Filtered(AclResource.Node), static m => m._coordinates.NodesAsync)),
             Route("node/", bind.Get(ApiScope.Read, read, static m => m._coordinates.NodeAsync)),
-            Route("update", bind.Put(ApiScope.Leader, write, static m => m._coordinates.UpdateAsync)),
+            Route(
+                "update",
+                bind.Put(ApiScope.Leader, write, static m => m._coordinates.UpdateAsync).WithExamples(CoordinateExamples.Update)),
         ];
 
         ApiRoute Route(string path, ApiOperation operation, bool ignoresDatacenter = false) => new("/v1/coordinate/" + path, operation)

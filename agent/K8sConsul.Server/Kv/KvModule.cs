@@ -41,11 +41,11 @@ internal sealed class KvModule : IServerModule<KvModule>
             new(
                 "/v1/kv/",
                 bind.Get(ApiScope.Read, read, static m => m._keys.GetAsync),
-                bind.Put(ApiScope.Leader, write, static m => m._keys.PutAsync) with
+                bind.Put(ApiScope.Leader, write, static m => m._keys.PutAsync).WithExamples(KvExamples.Put) with
                 {
                     ValidateArgument = key => KvEndpoints.ValidateKey(key, settings),
                 },
-                bind.Delete(ApiScope.Leader, delete, static m => m._keys.DeleteAsync))
+                bind.Delete(ApiScope.Leader, delete, static m => m._keys.DeleteAsync).WithExamples(KvExamples.Delete))
             {
                 BodyBytesMax = settings.KvValueBytesMax,
                 BodyTooLarge = bytes => KvEndpoints.TooLarge(bytes, settings.KvValueBytesMax),

@@ -39,8 +39,10 @@ internal sealed class KvHistoryModule : IServerModule<KvHistoryModule>
             new(
                 "/v1/kv-retention/",
                 bind.Get(ApiScope.Read, Permission.Filtered(AclResource.Operator), static m => m._rules.ListAsync) with { Parameters = [] },
-                bind.Put(ApiScope.Leader, operate, static m => m._rules.SetAsync) with { Parameters = [] },
-                bind.Delete(ApiScope.Leader, operate, static m => m._rules.DeleteAsync) with { Parameters = [] })
+                bind.Put(ApiScope.Leader, operate, static m => m._rules.SetAsync)
+                    .WithExamples(KvHistoryExamples.SetRule) with { Parameters = [] },
+                bind.Delete(ApiScope.Leader, operate, static m => m._rules.DeleteAsync)
+                    .WithExamples(KvHistoryExamples.DeleteRule) with { Parameters = [] })
             {
                 AddedInRelease = Release,
                 BodyBytesMax = RuleBytesMax,
@@ -52,7 +54,8 @@ internal sealed class KvHistoryModule : IServerModule<KvHistoryModule>
                 {
                     Parameters = ["recurse", "deleted", "novalues", "at", "changed", "limit", "after"],
                 },
-                bind.Delete(ApiScope.Leader, write, static m => m._history.PurgeAsync) with { Parameters = ["recurse"] })
+                bind.Delete(ApiScope.Leader, write, static m => m._history.PurgeAsync)
+                    .WithExamples(KvHistoryExamples.Purge) with { Parameters = ["recurse"] })
             {
                 AddedInRelease = Release,
                 HasMetaOnFailure = false,
@@ -60,7 +63,7 @@ internal sealed class KvHistoryModule : IServerModule<KvHistoryModule>
             new(
                 "/v1/kv-ttl/",
                 bind.Get(ApiScope.Read, read, static m => m._deadlines.ReadAsync) with { Parameters = ["recurse", "limit", "after"] },
-                bind.Put(ApiScope.Leader, writeKey, static m => m._deadlines.PutAsync) with
+                bind.Put(ApiScope.Leader, writeKey, static m => m._deadlines.PutAsync).WithExamples(KvHistoryExamples.PutWithTtl) with
                 {
                     Parameters = ["ttl", "flags", "cas"],
                     ValidateArgument = key => KvEndpoints.ValidateKey(key, settings),

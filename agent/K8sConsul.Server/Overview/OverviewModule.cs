@@ -73,7 +73,8 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
                 bind.Get(ApiScope.Server, read, static m => m._overview.ReadAsync) with { WorksInQuarantine = static _ => true }),
             new(
                 "/v1/operator/cluster/kubernetes",
-                bind.Put(ApiScope.Server, write, static m => m._notes.WriteAsync) with { WorksInQuarantine = static _ => true })
+                bind.Put(ApiScope.Server, write, static m => m._notes.WriteAsync)
+                    .StoringNothing() with { WorksInQuarantine = static _ => true })
             {
                 BodyBytesMax = OperatorNotes.BytesMax,
             },

@@ -98,12 +98,16 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
         Permission readMesh = Permission.To(AclAccess.Read, AclResource.Mesh);
         return
         [
-            new("/v1/peering/token", bind.Post(ApiScope.Leader, write, static m => m._peerings.TokenAsync))
+            new(
+                "/v1/peering/token",
+                bind.Post(ApiScope.Leader, write, static m => m._peerings.TokenAsync).WithExamples(PeeringExamples.CreateToken))
             {
                 NeedsPeering = true,
                 BodyBytesMax = PeeringBody.BytesMax,
             },
-            new("/v1/peering/establish", bind.Post(ApiScope.Leader, write, static m => m._peerings.EstablishAsync))
+            new(
+                "/v1/peering/establish",
+                bind.Post(ApiScope.Leader, write, static m => m._peerings.EstablishAsync).WithoutExamples("it calls another cluster"))
             {
                 NeedsPeering = true,
                 BodyBytesMax = PeeringBody.BytesMax,
@@ -112,7 +116,7 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
             new(
                 "/v1/peering/",
                 bind.Get(ApiScope.Leader, read, static m => m._peerings.ReadAsync),
-                bind.Delete(ApiScope.Leader, write, static m => m._peerings.DeleteAsync))
+                bind.Delete(ApiScope.Leader, write, static m => m._peerings.DeleteAsync).WithExamples(PeeringExamples.Delete))
             {
                 NeedsPeering = true,
             },
@@ -135,9 +139,18 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
     {
         return
         [
-            Route("introduce", bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.IntroduceAsync), PeeringBody.BytesMax),
-            Route("end", bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.EndAsync), bodyBytesMax: 0),
-            Route("trust", bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.TrustAsync), TrustRules.BundleBytesMax),
+            Route(
+                "introduce",
+                bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.IntroduceAsync).WithExamples(PeeringExamples.Introduce),
+                PeeringBody.BytesMax),
+            Route(
+                "end",
+                bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.EndAsync).WithExamples(PeeringExamples.End),
+                bodyBytesMax: 0),
+            Route(
+                "trust",
+                bind.Post(ApiScope.Leader, Permission.Open, static m => m._exchange.TrustAsync).WithExamples(PeeringExamples.Trust),
+                TrustRules.BundleBytesMax),
             Route("read/", bind.Get(ApiScope.Read, Permission.Open, static m => m._exchange.ReadAsync), ApiRoute.DefaultBodyBytesMax),
         ];
 

@@ -37,15 +37,15 @@ internal sealed class PreparedQueryModule : IServerModule<PreparedQueryModule>
             new(
                 "/v1/query",
                 bind.Get(ApiScope.Read, Permission.Filtered(AclResource.Query), static m => m._queries.ListAsync),
-                bind.Post(ApiScope.Leader, write, static m => m._queries.CreateAsync))
+                bind.Post(ApiScope.Leader, write, static m => m._queries.CreateAsync).WithExamples(PreparedQueryExamples.Create))
             {
                 BodyBytesMax = BodyBytesMax,
             },
             new(
                 "/v1/query/",
                 bind.Get(ApiScope.Read, read, static m => m._queries.ReadAsync),
-                bind.Put(ApiScope.Leader, write, static m => m._queries.UpdateAsync),
-                bind.Delete(ApiScope.Leader, write, static m => m._queries.DeleteAsync))
+                bind.Put(ApiScope.Leader, write, static m => m._queries.UpdateAsync).WithExamples(PreparedQueryExamples.Update),
+                bind.Delete(ApiScope.Leader, write, static m => m._queries.DeleteAsync).WithExamples(PreparedQueryExamples.Delete))
             {
                 BodyBytesMax = BodyBytesMax,
                 HandlerChecksMethod = true,

@@ -27,11 +27,15 @@ internal sealed class RaftPeerModule(ClusterParts cluster, AutopilotModule autop
                     WorksInQuarantine = static request => request.Query.Has("stale"),
                     NeedsConfirmedLeader = false,
                 }),
-            Repair("/v1/operator/raft/peer", bind.Delete(ApiScope.Leader, write, static m => m._peers.RemovePeerAsync)),
+            Repair("/v1/operator/raft/peer", bind.Delete(ApiScope.Leader, write, static m => m._peers.RemovePeerAsync).StoringNothing()),
             Repair(
                 "/v1/operator/raft/transfer-leader",
-                bind.Post(ApiScope.Leader, write, static m => m._peers.TransferAsync) with { NeedsConfirmedLeader = false }),
-            new(ForceLeaveEndpoint.Path, bind.Put(ApiScope.Leader, write, static m => m._forceLeave.RemoveAsync)) { IsInternal = true },
+                bind.Post(ApiScope.Leader, write, static m => m._peers.TransferAsync)
+                    .StoringNothing() with { NeedsConfirmedLeader = false }),
+            new(
+                ForceLeaveEndpoint.Path,
+                bind.Put(ApiScope.Leader, write, static m => m._forceLeave.RemoveAsync)
+                    .WithoutExamples("it needs a failed member of the gossip pool")) { IsInternal = true },
         ];
 
         static ApiRoute Repair(string path, ApiOperation operation) => new(path, operation with { WorksInQuarantine = static _ => true });

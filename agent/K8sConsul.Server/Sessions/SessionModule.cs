@@ -25,9 +25,13 @@ internal sealed class SessionModule : IServerModule<SessionModule>
         Permission see = Permission.Filtered(AclResource.Session);
         return
         [
-            new("/v1/session/create", bind.Put(ApiScope.Leader, write, static m => m._sessions.CreateAsync)),
-            new("/v1/session/destroy/", bind.Put(ApiScope.Leader, write, static m => m._sessions.DestroyAsync)),
-            new("/v1/session/renew/", bind.Put(ApiScope.Leader, write, static m => m._sessions.RenewAsync)),
+            new(
+                "/v1/session/create",
+                bind.Put(ApiScope.Leader, write, static m => m._sessions.CreateAsync).WithExamples(SessionExamples.Create)),
+            new(
+                "/v1/session/destroy/",
+                bind.Put(ApiScope.Leader, write, static m => m._sessions.DestroyAsync).WithExamples(SessionExamples.Destroy)),
+            new("/v1/session/renew/", bind.Put(ApiScope.Leader, write, static m => m._sessions.RenewAsync).StoringNothing()),
             new("/v1/session/info/", bind.Get(ApiScope.Read, see, static m => m._sessions.InfoAsync)),
             new("/v1/session/node/", bind.Get(ApiScope.Read, see, static m => m._sessions.NodeAsync)),
             new("/v1/session/list", bind.Get(ApiScope.Read, see, static m => m._sessions.ListAsync)),

@@ -32,7 +32,8 @@ internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster)
                 {
                     WorksInQuarantine = SnapshotEndpoints.IsStale,
                 },
-                bind.Put(ApiScope.Leader, manage, static m => m._snapshots.RestoreAsync) with { WorksInQuarantine = static _ => true })
+                bind.Put(ApiScope.Leader, manage, static m => m._snapshots.RestoreAsync)
+                    .WithoutExamples("its body is an archive") with { WorksInQuarantine = static _ => true })
             {
                 BodyBytesMax = SnapshotEndpoints.StateBytesMax,
                 StreamsBody = true,

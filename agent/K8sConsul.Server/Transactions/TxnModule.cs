@@ -28,7 +28,7 @@ internal sealed class TxnModule(ServerContext server, ClusterParts cluster, KvMo
         Permission write = Permission.CheckedByHandler(AclAccess.Write, AclResource.Key, AclResource.Node, AclResource.Service);
         return
         [
-            new("/v1/txn", bind.Put(ApiScope.Server, write, static m => m._transactions.RunAsync))
+            new("/v1/txn", bind.Put(ApiScope.Server, write, static m => m._transactions.RunAsync).WithExamples(TxnExamples.Run))
             {
                 BodyBytesMax = bytesMax,
                 BodyTooLarge = bytes => TxnEndpoints.TooLarge(bytes, bytesMax),
