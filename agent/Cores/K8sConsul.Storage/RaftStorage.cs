@@ -100,7 +100,11 @@ public sealed class RaftStorage : IAsyncDisposable
     }
 
     /// <summary>Nothing survives the process (-dev).</summary>
-    public static RaftStorage InMemory() => new(new MemoryLog(), new MemorySnapshotStore(), chosen: default, dataLock: null, idFile: null);
+    public static RaftStorage InMemory() => InMemory(new MemoryLog());
+
+    /// <summary>The same with a log of the caller's, which the storage then owns.</summary>
+    public static RaftStorage InMemory(IRaftLogStore log) =>
+        new(log, new MemorySnapshotStore(), chosen: default, dataLock: null, idFile: null);
 
     /// <summary>For the constructor of <see cref="RaftNode"/>. The host first loads <c>Snapshot</c> into the state machine.</summary>
     public RaftInitialState InitialState()
