@@ -79,7 +79,7 @@ public sealed class StoredDataTests
         }
 
         await using Cluster restored = await StartServerAsync(AgentProcess.Program, records);
-        await RestoreAsync(restored.Servers[0], snapshot);
+        await RestoreAsync(restored.Servers[0], snapshot, endsRollback: records >= Records.Format10);
         await AssertSameResponsesAsync(restored.Servers[0]);
     }
 
@@ -220,11 +220,13 @@ public sealed class StoredDataTests
         }
     }
 
-    private static async Task RestoreAsync(AgentProcess server, byte[] snapshot)
+    /// <param name="endsRollback">The restore is the cluster's first use of format version 10, and must warn of that.</param>
+    private static async Task RestoreAsync(AgentProcess server, byte[] snapshot, bool endsRollback = false)
     {
         using var content = new ByteArrayContent(snapshot);
         using HttpResponseMessage response = await server.Http.PutAsync("/v1/snapshot", content);
-        Assert.Equal((200, ""), ((int)response.StatusCode, await response.Content.ReadAsStringAsync()));
+        string expected = endsRollback ? "^200 Warning: the snapshot is from a cluster that has used " : "^200 $";
+        Assert.Matches(expected, $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}");
     }
 
     private async Task AssertSameResponsesAsync(AgentProcess server)
