@@ -189,7 +189,7 @@ public sealed partial class RaftHost
 
             long entryBytes = result is null ? 0 : _store.LastRelease23Bytes;
             unpublishedBytes += entryBytes;
-            costlyBytes += entryBytes > RehearsedLog.SmallBytesMax ? entryBytes : 0;
+            costlyBytes += IsCostly(entry, entryBytes) ? entryBytes : 0;
             if (unpublishedBytes > UnpublishedBytesMax || i == entries.Length - 1)
             {
                 PublishRun(entries[firstUnpublished]);

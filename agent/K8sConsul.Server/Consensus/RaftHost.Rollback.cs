@@ -1,3 +1,4 @@
+using K8sConsul.Raft;
 using K8sConsul.Storage;
 using K8sConsul.Timing;
 
@@ -9,7 +10,11 @@ namespace K8sConsul.Server.Consensus;
 /// </summary>
 public sealed partial class RaftHost
 {
-    /// <summary>What the large entries after the last snapshot would cost release 2.3, and the last of them. Applier only.</summary>
+    /// <summary>An ordinary entry costs up to this much, and <see cref="OrdinaryBytesPerByte"/> for each of its bytes.</summary>
+    private const int OrdinaryBytes = 32 * 1024;
+    private const int OrdinaryBytesPerByte = 8;
+
+    /// <summary>What the costly entries after the last snapshot would cost release 2.3, and the last of them. Applier only.</summary>
     private long _costlyBytes;
     private ulong _lastCostlyRun;
 
@@ -20,6 +25,10 @@ public sealed partial class RaftHost
     private ulong _droppedCostlyIndex;
 
     private bool HasCostlyEntries => Volatile.Read(ref _costlyIndex) > Volatile.Read(ref _lastSnapshotIndex);
+
+    /// <summary>Ordinary entries do not count. Release 2.3 replays as many of them after its own restarts.</summary>
+    private static bool IsCostly(RaftEntry entry, long release23Bytes) =>
+        release23Bytes > OrdinaryBytes + ((long)OrdinaryBytesPerByte * entry.Data.Length);
 
     /// <summary>Release 2.3 frees nothing within a run of entries, so their costs add up.</summary>
     /// <param name="index">The last entry of the run, which is published already.</param>

@@ -21,7 +21,7 @@ internal sealed class RehearsedLog(BudgetedLog log, StateStore store, DataGauge 
     : ICommandLog
 {
     /// <summary>A small command stays within this memory on every release. The reserve for consensus covers it.</summary>
-    public const int SmallBytesMax = 2 * 1024 * 1024;
+    private const int SmallBytesMax = 2 * 1024 * 1024;
 
     /// <summary>A few milliseconds.</summary>
     private const int SmallStepsMax = 10_000;

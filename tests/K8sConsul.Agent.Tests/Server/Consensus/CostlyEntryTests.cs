@@ -18,7 +18,11 @@ public sealed class CostlyEntryTests : IDisposable
     public async Task Entries_that_fit_only_one_by_one_leave_the_log()
     {
         await using TestPeer peer = await StartAsync();
-        await peer.Host.ApplyAsync(ReadTrees(60)).InTimeAsync();
+        for (int i = 0; i < 60; i++)
+        {
+            await peer.Host.ApplyAsync(ReadTrees(1)).InTimeAsync();
+        }
+
         await peer.Host.BarrierAsync().InTimeAsync();
         Assert.Empty(peer.Storage.Snapshots.List());
 
