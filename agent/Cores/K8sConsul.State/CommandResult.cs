@@ -27,6 +27,9 @@ public sealed record CommandResult
 
     public IReadOnlyList<TxnError> Errors { get; init; } = [];
 
+    /// <summary>Whether the command, or an operation of its transaction, was refused.</summary>
+    public bool IsRefused => Refused is not null || Errors.Count > 0;
+
     /// <summary>Keys that the replica must keep from being acquired for a while.</summary>
     public IReadOnlyList<LockDelay> LockDelays { get; init; } = [];
 

@@ -62,7 +62,7 @@ public sealed partial class StateStore
         long bytesBefore = transaction.Meter.Release23Bytes;
         CommandResult result = change.ApplyTo(transaction);
         LastRelease23Bytes = transaction.Meter.Release23Bytes - bytesBefore;
-        if (result.Refused is not null || result.Errors.Count > 0)
+        if (result.IsRefused)
         {
             KvJournal.Discard();
             return result;

@@ -14,10 +14,13 @@ namespace K8sConsul.Server.Consensus;
 /// </summary>
 /// <remarks>
 /// Nearly all commands are small, and are rehearsed at once on their own thread. A large one takes as much memory in its rehearsal as
-/// when it is applied, so large ones take turns, from the start of the rehearsal until they are applied.
+/// when it is applied, so large ones take turns, from the start of the rehearsal until they are applied. Only the commands that
+/// the leader makes from gossip and from its own configuration go to the log directly, because those sources bound them.
 /// </remarks>
 /// <param name="findRelease23">Names a server that may still run release 2.3 or an earlier one, or returns null.</param>
-internal sealed class RehearsedLog(BudgetedLog log, StateStore store, DataGauge data, Func<string?> findRelease23, TimeProvider time)
+/// <param name="barrier">Waits until all that was proposed before is applied, and returns the index of the last applied entry.</param>
+internal sealed class RehearsedLog(
+    BudgetedLog log, StateStore store, DataGauge data, Func<string?> findRelease23, Func<ValueTask<ulong>> barrier, TimeProvider time)
     : ICommandLog
 {
     /// <summary>A small command stays within this memory on every release. The reserve for consensus covers it.</summary>
@@ -51,17 +54,40 @@ internal sealed class RehearsedLog(BudgetedLog log, StateStore store, DataGauge 
         }
 
         // The leader's own work, such as the expiry of a session or a node, is refused only if it cannot be read.
-        if (entry.Length > SmallEntryBytesMax && !BudgetedLog.IsLeaderWork)
+        if (BudgetedLog.IsLeaderWork)
         {
-            return ApplyLargeAsync(command, entry);
+            Rehearse(entry, SmallBytesMax, SmallStepsMax);
+            return log.ApplyAsync(command, entry, keptBytes: 0, enlargementBytes: 0);
         }
 
-        RehearsalResult result = Rehearse(entry, SmallBytesMax, SmallStepsMax);
-        bool isSmall = result is { End: RehearsalEnd.Complete, Cost.Release23Bytes: <= SmallBytesMax };
-        return isSmall || BudgetedLog.IsLeaderWork
-            ? log.ApplyAsync(command, entry, keptBytes: 0, result.EnlargementBytes)
-            : ApplyLargeAsync(command, entry);
+        // A retention rule multiplies the cost of a deletion, so it must not overtake one that is being rehearsed.
+        return entry.Length > SmallEntryBytesMax || command is KvRetentionCommand
+            ? ApplyLargeAsync(command, entry)
+            : ApplyIfSmallAsync(command, entry);
     }
+
+    private async ValueTask<ApplyOutcome> ApplyIfSmallAsync(StateCommand command, byte[] entry)
+    {
+        RehearsalResult result = Rehearse(entry, SmallBytesMax, SmallStepsMax);
+
+        // An entry that is still on its way could make a refused command succeed, with records that nothing has checked.
+        ulong index = 0;
+        if (result.Refusal is not null)
+        {
+            index = await barrier().ConfigureAwait(false);
+            result = Rehearse(entry, SmallBytesMax, SmallStepsMax);
+        }
+
+        return result is { End: RehearsalEnd.Complete, Cost.Release23Bytes: <= SmallBytesMax }
+            ? await ProposeUnlessRefusedAsync(command, entry, result, keptBytes: 0, index).ConfigureAwait(false)
+            : await ApplyLargeAsync(command, entry).ConfigureAwait(false);
+    }
+
+    /// <param name="barrierIndex">Where a refusal stands in the log. The state was current there, so the refusal is the command's result.</param>
+    private ValueTask<ApplyOutcome> ProposeUnlessRefusedAsync(
+        StateCommand command, byte[] entry, RehearsalResult result, long keptBytes, ulong barrierIndex) => result.Refusal is { } refusal
+        ? ValueTask.FromResult(new ApplyOutcome(barrierIndex, refusal))
+        : log.ApplyAsync(command, entry, keptBytes, result.EnlargementBytes);
 
     private async ValueTask<ApplyOutcome> ApplyLargeAsync(StateCommand command, byte[] entry)
     {
@@ -80,8 +106,9 @@ internal sealed class RehearsedLog(BudgetedLog log, StateStore store, DataGauge 
 
         try
         {
+            ulong index = await barrier().ConfigureAwait(false);
             RehearsalResult result = await RehearseLargeAsync(entry).ConfigureAwait(false);
-            return await log.ApplyAsync(command, entry, result.Cost.Bytes, result.EnlargementBytes).ConfigureAwait(false);
+            return await ProposeUnlessRefusedAsync(command, entry, result, result.Cost.Bytes, index).ConfigureAwait(false);
         }
         finally
         {

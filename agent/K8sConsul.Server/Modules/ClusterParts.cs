@@ -104,7 +104,7 @@ internal sealed class ClusterParts : IAsyncDisposable
 
         options.Memory.Data.ReservedBytes = () => store.Current.ReservedBytes;
         var budgeted = new BudgetedLog(Raft.ApplyAsync, store, options.Memory.Data);
-        var rehearsed = new RehearsedLog(budgeted, store, options.Memory.Data, FindRelease23, time);
+        var rehearsed = new RehearsedLog(budgeted, store, options.Memory.Data, FindRelease23, BarrierAsync, time);
         var clocks = new ClockFetcher(Raft, options.Raft.Self, Pool, RpcAddressOf);
         var readers = new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf, time) { Known = Formats };
         Context = new ServerContext(
@@ -160,6 +160,12 @@ internal sealed class ClusterParts : IAsyncDisposable
 
     /// <inheritdoc cref="ServerReleases.FindRelease23"/>
     public string? FindRelease23() => ServerReleases.FindRelease23(Raft.View.Configuration, Raft.History.Self, Directory.Members);
+
+    private async ValueTask<ulong> BarrierAsync()
+    {
+        await Raft.BarrierAsync().ConfigureAwait(false);
+        return Raft.AppliedIndex;
+    }
 
     /// <summary>Closes the connections. <see cref="Raft"/> must have been stopped before.</summary>
     public async ValueTask DisposeAsync()

@@ -76,9 +76,10 @@ public sealed class Rehearsal
     private RehearsalResult Apply(ChangeCommand command, StateSnapshot before)
     {
         RehearsalEnd end = RehearsalEnd.Complete;
+        CommandResult? result = null;
         try
         {
-            command.ApplyTo(_transaction);
+            result = command.ApplyTo(_transaction);
             _transaction.MarkVersionOf(command);
             if (Meter.TreeBytes >= MeasuredBytesMin)
             {
@@ -96,6 +97,7 @@ public sealed class Rehearsal
         return new RehearsalResult
         {
             End = end,
+            Refusal = result is { IsRefused: true } ? result : null,
             Cost = new ApplyCost(Math.Max(_peakBytes, Bytes), _entryBytes + Meter.Release23Bytes),
             Unreadable = _records.FindUnreadable(),
             AmbiguousName = _records.AmbiguousName,

@@ -1,3 +1,5 @@
+using K8sConsul.State.Commands;
+
 namespace K8sConsul.State.Limits;
 
 /// <summary>Whether a <see cref="Rehearsal"/> applied the whole command.</summary>
@@ -16,6 +18,9 @@ public enum RehearsalEnd
 public sealed record RehearsalResult
 {
     public RehearsalEnd End { get; init; }
+
+    /// <summary>The result if the state has refused the command, which may have ended before it stored its records. Otherwise null.</summary>
+    public CommandResult? Refusal { get; init; }
 
     public ApplyCost Cost { get; init; }
 

@@ -20,6 +20,9 @@ public sealed class RehearsedLogTests
     private readonly RehearsedLog _log;
     private string? _olderServer;
 
+    /// <summary>Proposed, and applied by the next barrier.</summary>
+    private StateCommand? _onItsWay;
+
     public RehearsedLogTests()
     {
         foreach (int[] numbers in Enumerable.Range(0, KeyCount).Chunk(128))
@@ -30,7 +33,7 @@ public sealed class RehearsedLogTests
         _heap.Set(liveBytes: 72_000_000);
         DataGauge data = new MemoryBudget(_heap, _time).Data;
         var budgeted = new BudgetedLog((command, _) => _store.ApplyAsync(command), _store.Store, data);
-        _log = new RehearsedLog(budgeted, _store.Store, data, () => _olderServer, _time);
+        _log = new RehearsedLog(budgeted, _store.Store, data, () => _olderServer, BarrierAsync, _time);
     }
 
     [Theory]
@@ -96,6 +99,18 @@ public sealed class RehearsedLogTests
     }
 
     [Fact]
+    public async Task A_command_that_depends_on_an_entry_on_its_way_is_checked_after_that_entry()
+    {
+        var command = new TxnCommand([new TxnServiceOperation(CatalogVerb.Set, new ServiceRecord { Node = "n", Id = "a\0b", Service = "a" })]);
+        int applied = _store.Applied.Count;
+        Assert.Equal("Missing node registration", Assert.Single((await _log.ApplyAsync(command).InTimeAsync()).Result.Errors).What);
+        Assert.Equal(applied, _store.Applied.Count);
+
+        _onItsWay = new RegisterCommand { Node = new NodeRecord { Node = "n" } };
+        Assert.Equal(400, (await RefusalAsync(command, changesNothing: false)).Status);
+    }
+
+    [Fact]
     public async Task Records_that_exist_cannot_grow_without_end()
     {
         _store.Apply(Node(metaLength: 1));
@@ -131,6 +146,12 @@ public sealed class RehearsedLogTests
         Assert.False(third.IsCompleted);
         applying.SetResult();
         await Task.WhenAll(first, third).InTimeAsync();
+    }
+
+    private ValueTask<ulong> BarrierAsync()
+    {
+        StateCommand? command = Interlocked.Exchange(ref _onItsWay, null);
+        return ValueTask.FromResult(command is null ? _store.Store.Current.AppliedIndex : _store.Apply(command).Index);
     }
 
     private void KeepHistory(int maxBytes) =>
