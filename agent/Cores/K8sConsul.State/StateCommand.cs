@@ -185,10 +185,10 @@ public abstract record StateCommand : IVersioned
 public abstract record ChangeCommand : StateCommand
 {
     /// <summary>
-    /// Whether every server can decode the command whatever it holds, and its work and memory follow its own size, whatever the state
-    /// holds. The leader proposes such a command without a <see cref="Rehearsal"/>.
+    /// Whether every server can decode the command whatever it holds, and its work and memory on this state follow its own size. The leader
+    /// proposes such a command without a <see cref="Rehearsal"/>.
     /// </summary>
-    public virtual bool IsBoundedBySize => false;
+    public virtual bool IsBoundedBySize(StateSnapshot state) => false;
 
     /// <summary>
     /// Whether the command needs the tables as they were before it: because it may be refused when it has changed something already, or

@@ -43,7 +43,7 @@ internal sealed class RehearsedLog(
     /// <exception cref="ApiRefusedException">400: it exceeds a limit. 503: it needs too much memory. 429: its turn did not come.</exception>
     public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
     {
-        if (command is ChangeCommand { IsBoundedBySize: true })
+        if (command is ChangeCommand change && change.IsBoundedBySize(store.Current))
         {
             return log.ApplyAsync(command);
         }

@@ -36,6 +36,9 @@ public static class KvVerb
 [Versioned]
 public sealed partial record KvCommand([property: Values(typeof(KvVerb))] string Verb, KvRecord Entry) : ChangeCommand
 {
+    /// <summary>A value that enters the history pushes out as many bytes of older versions. This size pushes out a few thousand.</summary>
+    internal const int RetiredBytesMax = 512 * 1024;
+
     /// <summary>For the verbs <c>set</c> and <c>cas</c>. Null makes the key permanent.</summary>
     [Since(FormatVersion.Release23)]
     public KvExpiry? Expiry { get; init; }
@@ -45,9 +48,10 @@ public sealed partial record KvCommand([property: Values(typeof(KvVerb))] string
 
     public override CommandType Type => CommandType.Kv;
 
-    public override bool IsBoundedBySize => !KvVerb.IsAboutTree(Verb);
-
     protected override int SizeHint => (Stamp is null && Expiry is null ? 128 : 512) + Entry.Key.Length + Entry.Value.Length;
+
+    public override bool IsBoundedBySize(StateSnapshot state) =>
+        !KvVerb.IsAboutTree(Verb) && state.KvRetiredBytes(Entry.Key) <= RetiredBytesMax;
 
     internal static KvCommand Read(ref MsgPackReader reader)
     {

@@ -25,8 +25,6 @@ public sealed partial record TxnKvOperation(string Verb, KvRecord Entry) : TxnOp
 
     internal override string Kind => OrEmpty ? "kv-or-empty" : "kv";
 
-    internal override bool IsBoundedBySize => !KvVerb.IsAboutTree(Verb);
-
     internal override void WriteObject(MsgPackWriter writer) => KvCodec.Write(writer, Entry);
 
     internal override string? Run(StateTransaction transaction, TxnRows results)

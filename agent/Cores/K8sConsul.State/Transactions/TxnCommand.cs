@@ -12,9 +12,6 @@ public abstract record TxnOperation(string Verb) : IVersioned
     /// <summary>What it is about, as the log says it.</summary>
     internal abstract string Kind { get; }
 
-    /// <inheritdoc cref="ChangeCommand.IsBoundedBySize"/>
-    internal virtual bool IsBoundedBySize => false;
-
     public abstract FormatVersion RequiredVersion();
 
     internal abstract void WriteObject(MsgPackWriter writer);
@@ -32,9 +29,23 @@ public sealed partial record TxnCommand(IReadOnlyList<TxnOperation> Operations) 
 
     public override CommandType Type => CommandType.Txn;
 
-    public override bool IsBoundedBySize => Operations.All(static operation => operation.IsBoundedBySize);
-
     internal override bool HasOwnTransaction => true;
+
+    public override bool IsBoundedBySize(StateSnapshot state)
+    {
+        long retiredBytes = 0;
+        foreach (TxnOperation operation in Operations)
+        {
+            if (operation is not TxnKvOperation kv || KvVerb.IsAboutTree(kv.Verb))
+            {
+                return false;
+            }
+
+            retiredBytes += state.KvRetiredBytes(kv.Entry.Key);
+        }
+
+        return retiredBytes <= KvCommand.RetiredBytesMax;
+    }
 
     /// <summary>The body is the list of operations, or a map with that list and the stamp.</summary>
     internal static TxnCommand Read(ref MsgPackReader reader)

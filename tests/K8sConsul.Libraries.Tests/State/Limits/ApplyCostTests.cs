@@ -46,6 +46,19 @@ public sealed class ApplyCostTests
     }
 
     [Fact]
+    public void Single_keys_need_a_rehearsal_if_their_values_push_much_out_of_the_history()
+    {
+        _store.Put("app/a", new string('a', 300_000));
+        _store.Put("app/b", new string('b', 300_000));
+        TxnOperation[] deletes = [.. _store.Now.KvEntries("app/").Select(static entry => new TxnKvOperation(KvVerb.Delete, new() { Key = entry.Key }))];
+        Assert.True(new TxnCommand(deletes).IsBoundedBySize(_store.Now));
+
+        _store.Rule("app/");
+        Assert.True(new TxnCommand(deletes[..1]).IsBoundedBySize(_store.Now));
+        Assert.False(new TxnCommand(deletes).IsBoundedBySize(_store.Now));
+    }
+
+    [Fact]
     public void A_rehearsal_ends_at_its_memory()
     {
         _store.PutKeys(30_000);
