@@ -58,13 +58,24 @@ internal sealed class RecordCheck(StateTransaction transaction)
         }
 
         AmbiguousName ??= FindAmbiguousName(table, former, record);
-        try
+        StoredForm after = Inspect(record);
+
+        // What an earlier release has stored beyond the limits can still change, as when the end of a session rewrites a check.
+        StoredForm before = former is null ? default : Inspect(former, decodes: after.Problem is not null);
+        if (before.Problem is null)
         {
-            CheckSnapshotForm(former, record);
+            _unreadable ??= after.Problem;
         }
-        catch (MsgPackFormatException failure)
+
+        if (after.Depth > before.Depth)
         {
-            _unreadable ??= failure.Message;
+            _depth = Math.Max(_depth, after.Depth);
+        }
+
+        if (former is not null)
+        {
+            long units = (after.Bytes / SizeUnitBytes) - (before.Bytes / SizeUnitBytes);
+            EnlargementBytes += Math.Max(units, 0) * SizeUnitBytes * BytesPerEncodedByte;
         }
     }
 
@@ -115,30 +126,38 @@ internal sealed class RecordCheck(StateTransaction transaction)
         }
     }
 
-    private void CheckSnapshotForm(object? former, object record)
+    /// <param name="decodes">False if only the size and the depth matter.</param>
+    private StoredForm Inspect(object record, bool decodes = true)
     {
-        SnapshotForm form = Write(record);
-        int bytes = _buffer.WrittenCount;
-        var reader = new MsgPackReader(_buffer.WrittenSpan) { HasNarrowBounds = true };
-        while (!reader.AtEnd)
+        int depth = 0;
+        try
         {
-            // The type byte, which MessagePack would take for a value of its own.
-            reader = new MsgPackReader(reader.Remaining[1..]) { HasNarrowBounds = true };
-            MsgPackReader copy = reader;
-            _depth = Math.Max(_depth, DepthOf(ref copy));
-            if (copy.Position > SnapshotReader.RecordBytesMax)
+            SnapshotForm form = Write(record);
+
+            // One record can have several in a snapshot. Each follows a byte that says what it is.
+            for (ReadOnlySpan<byte> rest = _buffer.WrittenSpan; !rest.IsEmpty;)
             {
-                throw new MsgPackFormatException($"a record of a snapshot would exceed {SnapshotReader.RecordBytesMax} bytes");
+                var reader = new MsgPackReader(rest[1..]) { HasNarrowBounds = true };
+                MsgPackReader walker = reader;
+                depth = Math.Max(depth, DepthOf(ref walker));
+                if (walker.Position > SnapshotReader.RecordBytesMax)
+                {
+                    throw new MsgPackFormatException($"a record of a snapshot would exceed {SnapshotReader.RecordBytesMax} bytes");
+                }
+
+                if (decodes)
+                {
+                    form.Decode(ref reader);
+                }
+
+                rest = walker.Remaining;
             }
 
-            form.Decode(ref reader);
+            return new StoredForm(_buffer.WrittenCount, depth, Problem: null);
         }
-
-        if (former is not null)
+        catch (MsgPackFormatException failure)
         {
-            Write(former);
-            long units = (bytes / SizeUnitBytes) - (_buffer.WrittenCount / SizeUnitBytes);
-            EnlargementBytes += Math.Max(units, 0) * SizeUnitBytes * BytesPerEncodedByte;
+            return new StoredForm(_buffer.WrittenCount, depth, failure.Message);
         }
     }
 
@@ -183,4 +202,8 @@ internal sealed class RecordCheck(StateTransaction transaction)
 
         return 1 + deepest;
     }
+
+    /// <summary>A record in a snapshot.</summary>
+    /// <param name="Problem">Why release 2.3 cannot read it, or null.</param>
+    private readonly record struct StoredForm(int Bytes, int Depth, string? Problem);
 }

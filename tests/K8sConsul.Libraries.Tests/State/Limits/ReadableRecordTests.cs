@@ -61,6 +61,15 @@ public sealed class ReadableRecordTests
         Assert.Equal(command.Service!.Proxy!.ConfigJson, HistoryStore.Load(restored).Service("n", "proxy")!.Proxy!.ConfigJson);
     }
 
+    [Fact]
+    public void A_stored_record_beyond_the_limits_does_not_block_a_command_that_rewrites_it()
+    {
+        _store.Apply(LargeCommands.Proxy(levels: 63));
+
+        // The first record of the mesh gives each proxy its virtual address.
+        Assert.Null(_store.Rehearse(new ConfigEntryCommand([])).Unreadable);
+    }
+
     [Theory]
     [InlineData(65_536, true)]
     [InlineData(65_537, false)]
