@@ -93,7 +93,7 @@ internal static class ServiceCheckTally
     }
 
     /// <summary>A prefix also finds the names that go on with a NUL character. Their lengths tell them apart.</summary>
-    private static bool Belongs(CheckRecord check, ServiceRecord instance) =>
+    public static bool Belongs(CheckRecord check, ServiceRecord instance) =>
         check.Node.Length == instance.Node.Length && (check.ServiceId.Length == 0 || check.ServiceId.Length == instance.Id.Length);
 
     private static string? DestinationOf(ServiceRecord instance) =>

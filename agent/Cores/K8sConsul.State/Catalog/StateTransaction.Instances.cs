@@ -122,7 +122,8 @@ internal sealed partial class StateTransaction
         {
             Meter.Hold(NotedInstanceBytes + ((long)sizeof(char) * id.Length));
 
-            // That release keeps a list of the node's checks for each instance.
+            // The report goes through the node's checks for each instance, and release 2.3 keeps a list of them for each.
+            Meter.Visit(noted.Checks);
             Meter.HoldInRelease23(2L * IntPtr.Size * noted.Checks);
         }
     }
@@ -136,6 +137,7 @@ internal sealed partial class StateTransaction
 
         List<CheckRecord> checks = [.. tables.Prefix(Schema.ChecksByService, TableKey.Under(node, string.Empty))];
         checks.AddRange(tables.Prefix(Schema.ChecksByService, TableKey.Under(node, id)));
+        checks.RemoveAll(check => !ServiceCheckTally.Belongs(check, service));
         return new HealthRecord(host, service, checks);
     }
 }

@@ -9,9 +9,6 @@ internal sealed partial class StateTransaction
     /// <summary>Exists once linked services get virtual IPs. Servers of release 2.0 assign none, and all replicas must agree.</summary>
     internal const string LinkedAddressesIndex = "linked-virtual-ips";
 
-    /// <summary>Comparing the name of a link takes this fraction of a step.</summary>
-    private const int LinksPerStep = 64;
-
     /// <summary>From now on, each linked service has a virtual IP.</summary>
     public void ActivateLinkedAddresses()
     {
@@ -61,7 +58,7 @@ internal sealed partial class StateTransaction
         }
 
         bool isOrdinary = Prefix(Schema.Derived.OrdinaryServices, TableKey.Under(name)).Any();
-        Meter.Step(TerminatingGateways().Sum(static gateway => (long)gateway.Services.Count) / LinksPerStep);
+        Meter.Visit(TerminatingGateways().Sum(static gateway => (long)gateway.Services.Count));
         return TerminatingGateways().SelectMany(static gateway => gateway.Services)
             .Any(link => link.Name == MeshNames.Wildcard ? isOrdinary : link.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
     }

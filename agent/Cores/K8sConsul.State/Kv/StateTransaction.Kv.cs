@@ -10,9 +10,6 @@ internal sealed partial class StateTransaction
     /// <summary>Release 2.3 copies the rows of a tree to a list of their own, and then to the results, which grow by doubling.</summary>
     private const int TreeRowBytesInRelease23 = 96;
 
-    /// <summary>Counting a row takes this fraction of a step.</summary>
-    private const int TreeRowsPerStep = 16;
-
     /// <summary>Counting ends here, and the entry counts as one that release 2.3 cannot apply.</summary>
     private const int CountedTreeRowsMax = 16_000_000;
 
@@ -33,11 +30,9 @@ internal sealed partial class StateTransaction
                 break;
             }
 
+            _treeRows++;
             Meter.HoldInRelease23(TreeRowBytesInRelease23);
-            if (++_treeRows % TreeRowsPerStep == 0)
-            {
-                Meter.Step();
-            }
+            Meter.Visit();
         }
 
         return tree;

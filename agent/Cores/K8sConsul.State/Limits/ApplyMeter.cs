@@ -9,6 +9,9 @@ internal sealed class ApplyMeter
     /// <summary>Copying and comparing so many bytes takes about as long as one change of a tree.</summary>
     public const int BytesPerStep = 512;
 
+    /// <summary>So does visiting so many records.</summary>
+    private const int VisitsPerStep = 16;
+
     /// <summary>More than any server has. It stands for a failure of release 2.3 that more memory does not prevent.</summary>
     public const long UnboundedBytes = 1L << 50;
 
@@ -16,6 +19,7 @@ internal sealed class ApplyMeter
     private const int BytesPerKeyByte = 8;
 
     private long _release23OnlyBytes;
+    private long _visits;
     private int _longestKey;
 
     /// <summary>Called after each step. A <see cref="Rehearsal"/> throws from it to end a command that exceeds a limit.</summary>
@@ -37,6 +41,17 @@ internal sealed class ApplyMeter
     {
         Steps += steps;
         OnStep?.Invoke();
+    }
+
+    /// <summary>Counts records that a loop looks at without changing them.</summary>
+    public void Visit(long records = 1)
+    {
+        _visits += records;
+        if (_visits >= VisitsPerStep)
+        {
+            (long steps, _visits) = Math.DivRem(_visits, VisitsPerStep);
+            Step(steps);
+        }
     }
 
     public void ChangeTree(int keyLength, long createdBytes)

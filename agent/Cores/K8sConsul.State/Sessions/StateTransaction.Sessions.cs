@@ -116,8 +116,14 @@ internal sealed partial class StateTransaction
         }
 
         TableKey onNode = TableKey.Under(changed.Node);
-        foreach (CheckRecord check in Scan(Schema.Checks, onNode).Where(check => Follows(check, changed)))
+        foreach (CheckRecord check in Scan(Schema.Checks, onNode))
         {
+            Meter.Visit();
+            if (!Follows(check, changed))
+            {
+                continue;
+            }
+
             yield return Prefix(Schema.SessionsByNode, onNode).FirstOrDefault(session => Follows(check, session)) is { } alive
                 ? check with { Status = CheckStatus.Passing, Output = $"Session '{alive.Id}' in force" }
                 : check with { Status = CheckStatus.Critical, Output = $"Session '{changed.Id}' is invalid" };
