@@ -261,10 +261,18 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
         ImmutableArray<LocalCheck> sent = checks;
         CatalogAnswer answer = await RegisterAsync(service.Record, sent.Select(static c => c.Record), token, stop).ConfigureAwait(false);
         bool isSplit = answer.Outcome == CatalogOutcome.Refused;
-        while (answer.Outcome == CatalogOutcome.Refused && !sent.IsEmpty)
+        if (isSplit && sent.Length > 1)
         {
-            sent = sent.Length > 1 ? [WorstFirst(checks).First()] : [];
-            answer = await RegisterAsync(service.Record, sent.Select(static c => c.Record), token, stop).ConfigureAwait(false);
+            sent = [WorstFirst(checks).First()];
+            answer = await RegisterAsync(service.Record, [sent[0].Record], token, stop).ConfigureAwait(false);
+        }
+
+        if (answer.Outcome == CatalogOutcome.Refused && sent is [{ Record: var worst }])
+        {
+            // An instance must not appear without the check that keeps it out of DNS. The check itself is synced below.
+            sent = [];
+            CheckRecord[] needed = worst.Status == CheckStatus.Critical ? [WithoutTexts(worst)] : [];
+            answer = await RegisterAsync(service.Record, needed, token, stop).ConfigureAwait(false);
         }
 
         Report(SyncWrite.Service, service.Id, answer);
@@ -282,6 +290,8 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
     /// <summary>In this order, an instance does not appear healthier than it is while its checks arrive one by one.</summary>
     private static IEnumerable<LocalCheck> WorstFirst(IEnumerable<LocalCheck> checks) =>
         checks.OrderByDescending(static check => KnownHealth.SeverityOf(check.Status));
+
+    private static CheckRecord WithoutTexts(CheckRecord check) => check with { ServiceTags = [], Notes = string.Empty, Output = OmittedOutput };
 
     private async Task SyncCheckAsync(string id, CancellationToken stop)
     {
@@ -311,8 +321,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
         if (answer.Outcome == CatalogOutcome.Refused && alone.Notes.Length + alone.Output.Length > CheckTextLengthMax)
         {
             // The status matters more than the texts. The check still counts as refused, whatever becomes of this write.
-            CheckRecord brief = alone with { Notes = string.Empty, Output = OmittedOutput };
-            _ = await RegisterAsync(service: null, [brief], token, stop).ConfigureAwait(false);
+            _ = await RegisterAsync(service: null, [WithoutTexts(alone)], token, stop).ConfigureAwait(false);
         }
 
         Report(SyncWrite.Check, id, answer);
