@@ -18,11 +18,11 @@ public static class RegistrationLimits
     {
         using var body = new PooledBuffer();
         ApiFields.Write(new GoJsonWriter(body, pretty: false), request, JsonForm.ForOlderReaders);
-        return FindRefusal(body.Span);
+        return FindRefusal(body.Span, checksNames: true);
     }
 
     /// <returns>Why every server would refuse a request with this body, or null.</returns>
-    public static string? FindRefusal(ReadOnlySpan<byte> body)
+    public static string? FindRefusal(ReadOnlySpan<byte> body, bool checksNames)
     {
         if (body.Length > ApiRoute.DefaultBodyBytesMax)
         {
@@ -34,7 +34,7 @@ public static class RegistrationLimits
         {
             (RegisterCommand command, _) = RegisterBody.Decode(body, datacenter: string.Empty);
             RegisterBody.Validate(command);
-            return WriteLimits.Check(WithService(command));
+            return WriteLimits.Check(WithService(command), checksNames);
         }
         catch (Exception refusal) when (refusal is GoJsonException or ApiRefusedException)
         {

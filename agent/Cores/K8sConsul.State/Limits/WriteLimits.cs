@@ -13,8 +13,9 @@ public static class WriteLimits
     /// <summary>Has the mark of a format version. Only a state without one has a narrower limit for the nesting of records.</summary>
     private static readonly StateSnapshot _emptyState = CreateEmptyState();
 
+    /// <param name="checksNames">False if the servers may have the command's names already, and so accept a NUL in them.</param>
     /// <returns>Why no server would store the command, with the limit; or null.</returns>
-    public static string? Check(ChangeCommand command)
+    public static string? Check(ChangeCommand command, bool checksNames = true)
     {
         if (!TryEncode(command, out byte[]? entry, out string? problem))
         {
@@ -23,7 +24,7 @@ public static class WriteLimits
 
         // The servers decide about memory and work. These bounds only keep the check cheap.
         RehearsalResult result = Rehearsal.Run(_emptyState, entry, bytesMax: 4L * EntryBytesMax, stepsMax: Rehearsal.StepsMin / 10);
-        return result.Unreadable ?? result.AmbiguousName;
+        return result.Unreadable ?? (checksNames ? result.AmbiguousName : null);
     }
 
     /// <param name="problem">Why the command has no log entry, with the limit.</param>
