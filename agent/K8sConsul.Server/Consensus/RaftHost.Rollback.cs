@@ -59,7 +59,7 @@ public sealed partial class RaftHost
         }
     }
 
-    /// <summary>A rollback begins with a stop, which may come before the snapshot loop has done its work. Call it after that has ended.</summary>
+    /// <summary>The stop for a rollback may come before the snapshot loop has done its work. Call it after that loop has ended.</summary>
     private async Task CoverCostlyEntriesAtStopAsync()
     {
         AppliedPoint applied = _applied;

@@ -40,7 +40,7 @@ internal sealed class RehearsedLog(
     private Task _lastTurn = Task.CompletedTask;
 
     /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
-    /// <exception cref="ApiRefusedException">400: it exceeds a limit. 503: it needs too much memory. 429: its turn did not come.</exception>
+    /// <exception cref="ApiRefusedException">400: it exceeds a limit. 503: it lacks memory. 429: its turn did not come.</exception>
     public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
     {
         if (command is ChangeCommand change && change.IsBoundedBySize(store.Current))
@@ -83,7 +83,7 @@ internal sealed class RehearsedLog(
             : await ApplyLargeAsync(command, entry).ConfigureAwait(false);
     }
 
-    /// <param name="barrierIndex">Where a refusal stands in the log. The state was current there, so the refusal is the command's result.</param>
+    /// <param name="barrierIndex">The state was current at this index, so a refusal there is the command's result.</param>
     private ValueTask<ApplyOutcome> ProposeUnlessRefusedAsync(
         StateCommand command, byte[] entry, RehearsalResult result, long keptBytes, ulong barrierIndex) => result.Refusal is { } refusal
         ? ValueTask.FromResult(new ApplyOutcome(barrierIndex, refusal))
@@ -184,5 +184,6 @@ internal sealed class RehearsedLog(
         return null;
     }
 
-    private static ApiRefusedException NotStorable(string problem) => ApiRefusedException.BadRequest($"the write cannot be stored: {problem}");
+    private static ApiRefusedException NotStorable(string problem) =>
+        ApiRefusedException.BadRequest($"the write cannot be stored: {problem}");
 }

@@ -128,7 +128,8 @@ public sealed class StoppedServerTests
     {
         foreach (int[] numbers in Enumerable.Range(0, count).Chunk(125))
         {
-            IEnumerable<string> operations = numbers.Select(static n => $$$"""{"KV": {"Verb": "set", "Key": "app/{{{n:d7}}}", "Value": "eA=="}}""");
+            IEnumerable<string> operations =
+                numbers.Select(static n => $$$"""{"KV": {"Verb": "set", "Key": "app/{{{n:d7}}}", "Value": "eA=="}}""");
             await server.PutAsync("txn", $"[{string.Join(',', operations)}]");
         }
     }
@@ -136,6 +137,8 @@ public sealed class StoppedServerTests
     private static async Task<int> CountKeysAsync(AgentProcess server, string prefix)
     {
         using HttpResponseMessage response = await server.Http.GetAsync($"/v1/kv/{prefix}?keys");
-        return response.StatusCode == System.Net.HttpStatusCode.NotFound ? 0 : (await response.Content.ReadFromJsonAsync<string[]>())!.Length;
+        return response.StatusCode == System.Net.HttpStatusCode.NotFound
+            ? 0
+            : (await response.Content.ReadFromJsonAsync<string[]>())!.Length;
     }
 }

@@ -19,7 +19,7 @@ internal sealed class RecordCheck(StateTransaction transaction)
     /// </summary>
     private const int ConvertedDepthMax = 64;
 
-    /// <summary>Sizes are compared in these units, so that a new status or index is rarely growth, and many small steps still are.</summary>
+    /// <summary>Sizes are compared in these units. A new status is then rarely growth, but many small steps still are.</summary>
     private const int SizeUnitBytes = 256;
 
     /// <summary>A text takes twice its encoded size.</summary>

@@ -19,7 +19,7 @@ public sealed record RehearsalResult
 {
     public RehearsalEnd End { get; init; }
 
-    /// <summary>The result if the state has refused the command, which may have ended before it stored its records. Otherwise null.</summary>
+    /// <summary>Null unless the state has refused the command, which may then have ended before it stored its records.</summary>
     public CommandResult? Refusal { get; init; }
 
     public ApplyCost Cost { get; init; }

@@ -3,7 +3,7 @@ namespace K8sConsul.State.Radix;
 /// <summary>Finds the nodes that one version of a tree does not share with another. It skips the subtrees that they share.</summary>
 internal static class RadixExclusion
 {
-    /// <remarks>A node that two versions share ends at the same key in both, so it is enough to descend both along the same bytes.</remarks>
+    /// <remarks>A node that two versions share ends at the same key in both, so both are descended along the same bytes.</remarks>
     public static IEnumerable<RadixNode<T>> NodesOnlyIn<T>(RadixBranch<T> root, RadixBranch<T> otherRoot)
         where T : class
     {

@@ -51,8 +51,10 @@ public sealed class CostlyEntryTests : IDisposable
 
     private async Task<TestPeer> StartAsync()
     {
-        TestPeer peer = await TestPeer.AloneAsync(await _disks.OpenAsync("s1"), options => options with { RoomForEntries = () => RoomBytes });
-        TxnOperation[] keys = [.. Enumerable.Range(0, 1000).Select(static n => new TxnKvOperation(KvVerb.Set, new KvRecord { Key = $"k{n}" }))];
+        TestPeer peer = await TestPeer.AloneAsync(
+            await _disks.OpenAsync("s1"), options => options with { RoomForEntries = () => RoomBytes });
+        TxnOperation[] keys =
+            [.. Enumerable.Range(0, 1000).Select(static n => new TxnKvOperation(KvVerb.Set, new KvRecord { Key = $"k{n}" }))];
         await peer.Host.ApplyAsync(new TxnCommand(keys)).InTimeAsync();
         return peer;
     }

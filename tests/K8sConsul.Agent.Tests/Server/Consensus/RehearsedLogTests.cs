@@ -27,7 +27,8 @@ public sealed class RehearsedLogTests
     {
         foreach (int[] numbers in Enumerable.Range(0, KeyCount).Chunk(128))
         {
-            _store.Apply(new TxnCommand([.. numbers.Select(static n => new TxnKvOperation(KvVerb.Set, new KvRecord { Key = $"app/{n}" }))]));
+            _store.Apply(new TxnCommand(
+                [.. numbers.Select(static n => new TxnKvOperation(KvVerb.Set, new KvRecord { Key = $"app/{n}" }))]));
         }
 
         _heap.Set(liveBytes: 72_000_000);
@@ -101,7 +102,8 @@ public sealed class RehearsedLogTests
     [Fact]
     public async Task A_command_that_depends_on_an_entry_on_its_way_is_checked_after_that_entry()
     {
-        var command = new TxnCommand([new TxnServiceOperation(CatalogVerb.Set, new ServiceRecord { Node = "n", Id = "a\0b", Service = "a" })]);
+        var service = new ServiceRecord { Node = "n", Id = "a\0b", Service = "a" };
+        var command = new TxnCommand([new TxnServiceOperation(CatalogVerb.Set, service)]);
         int applied = _store.Applied.Count;
         Assert.Equal("Missing node registration", Assert.Single((await _log.ApplyAsync(command).InTimeAsync()).Result.Errors).What);
         Assert.Equal(applied, _store.Applied.Count);
@@ -154,8 +156,8 @@ public sealed class RehearsedLogTests
         return ValueTask.FromResult(command is null ? _store.Store.Current.AppliedIndex : _store.Apply(command).Index);
     }
 
-    private void KeepHistory(int maxBytes) =>
-        _store.Apply(new KvRetentionCommand(new KvRetentionRecord { Prefix = "app/", Versions = 10, MaxBytes = maxBytes }, IsDeletion: false));
+    private void KeepHistory(int maxBytes) => _store.Apply(
+        new KvRetentionCommand(new KvRetentionRecord { Prefix = "app/", Versions = 10, MaxBytes = maxBytes }, IsDeletion: false));
 
     private async Task<ApiRefusedException> RefusalAsync(StateCommand command, bool changesNothing = true)
     {

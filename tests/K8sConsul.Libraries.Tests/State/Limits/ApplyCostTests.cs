@@ -50,7 +50,8 @@ public sealed class ApplyCostTests
     {
         _store.Put("app/a", new string('a', 300_000));
         _store.Put("app/b", new string('b', 300_000));
-        TxnOperation[] deletes = [.. _store.Now.KvEntries("app/").Select(static entry => new TxnKvOperation(KvVerb.Delete, new() { Key = entry.Key }))];
+        TxnOperation[] deletes =
+            [.. _store.Now.KvEntries("app/").Select(static entry => new TxnKvOperation(KvVerb.Delete, new() { Key = entry.Key }))];
         Assert.True(new TxnCommand(deletes).IsBoundedBySize(_store.Now));
 
         _store.Rule("app/");

@@ -18,8 +18,8 @@ internal static class LargeCommands
         string verb = session.Length == 0 ? KvVerb.Set : KvVerb.Lock;
         foreach (int[] numbers in Enumerable.Range(0, count).Chunk(128))
         {
-            store.Apply(new TxnCommand(
-                [.. numbers.Select(number => new TxnKvOperation(verb, TestStore.Entry($"app/{number:d7}", "x") with { Session = session }))]));
+            IEnumerable<KvRecord> keys = numbers.Select(number => TestStore.Entry($"app/{number:d7}", "x") with { Session = session });
+            store.Apply(new TxnCommand([.. keys.Select(key => new TxnKvOperation(verb, key))]));
         }
     }
 

@@ -43,8 +43,8 @@ public sealed class ReadableRecordTests
     public void The_limit_of_an_entry_is_that_of_Raft()
     {
         var node = TestStore.NodeOf("n", address: new string('x', Raft.RaftLimits.EntryBytesMax));
-        Assert.EndsWith(
-            $"max size: {Raft.RaftLimits.EntryBytesMax} bytes", WriteLimits.Check(new RegisterCommand { Node = node }), StringComparison.Ordinal);
+        string? problem = WriteLimits.Check(new RegisterCommand { Node = node });
+        Assert.EndsWith($"max size: {Raft.RaftLimits.EntryBytesMax} bytes", problem, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class ReadableRecordTests
     public void A_session_may_name_as_many_checks_as_release_2_3_reads(int count, bool isReadable)
     {
         string[] checks = [.. Enumerable.Range(0, count).Select(static number => $"c{number}")];
-        var command = new SessionCommand(Destroy: false, new SessionRecord { Id = LargeCommands.SessionId(1), Node = "n", NodeChecks = checks });
+        var command = new SessionCommand(Destroy: false, new() { Id = LargeCommands.SessionId(1), Node = "n", NodeChecks = checks });
 
         Assert.Equal(isReadable ? null : "65537 elements exceed the limit of 65536", _store.Rehearse(command).Unreadable);
         Assert.Equal("Missing node registration", _store.Run(command).Refused);
