@@ -11,7 +11,7 @@ namespace K8sConsul.Server.Consensus;
 /// <summary>Applying: one task is the only writer of the state.</summary>
 public sealed partial class RaftHost
 {
-    /// <summary>What a run of entries may hold before it is published. Until then, the former versions of its records stay in memory.</summary>
+    /// <summary>What a run of entries may hold before it is published. Until then, the records that it replaces stay in memory.</summary>
     private const long UnpublishedBytesMax = 8 * 1024 * 1024;
 
     private readonly Channel<ApplyWork> _applyWork;

@@ -33,7 +33,7 @@ public sealed record RaftHostOptions
     /// </summary>
     public Action<StoppedEntry?>? OnOutOfMemory { get; init; }
 
-    /// <summary>Returns the memory that is free for applying entries. Entries that release 2.3 could not replay in it cause a snapshot.</summary>
+    /// <summary>Returns the memory that is free for applying entries. Those that release 2.3 cannot replay in it cause a snapshot.</summary>
     public Func<long> RoomForEntries { get; init; } = static () => long.MaxValue;
 
     /// <summary>Inputs that may wait for the loop. Beyond it proposals are refused and messages dropped. Default 65536.</summary>

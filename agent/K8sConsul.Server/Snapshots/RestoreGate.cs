@@ -71,7 +71,8 @@ internal static class RestoreGate
         catch (MsgPackFormatException failure)
         {
             throw ApiRefusedException.BadRequest(
-                $"failed to restore snapshot: server {server} may run release 2.3 or an earlier one, which cannot read it: {failure.Message}");
+                $"failed to restore snapshot: server {server} may run release 2.3 or an earlier one, which cannot read it: "
+                + failure.Message);
         }
     }
 }

@@ -50,7 +50,7 @@ public sealed class SyncRefusalTests : IDisposable, ISyncLog
     public async Task A_refused_check_leaves_its_service_and_the_other_checks_in_the_catalog()
     {
         Refuse("bad");
-        _state.PutService(Service(Record("web")), [Check("bad", "web"), Check("good", "web")]);
+        _state.PutService(Service(Record("web")), [Check("bad", "web", CheckStatus.Warning), Check("good", "web", CheckStatus.Passing)]);
         await RunAsync();
         Assert.Equal(["good", "shop"], _catalog.Node.Checks.Keys);
         Assert.Equal("the servers refuse the check bad: too large", _sync.Refusal);
@@ -59,6 +59,20 @@ public sealed class SyncRefusalTests : IDisposable, ISyncLog
         _state.RemoveCheck("bad");
         await RunAsync();
         Assert.Equal(["Check bad", "CheckRemoval bad"], _warnings);
+    }
+
+    [Fact]
+    public async Task A_new_service_waits_for_its_refused_check_while_that_is_critical()
+    {
+        Refuse("bad");
+        _state.PutService(Service(Record("web")), [Check("bad", "web"), Check("good", "web", CheckStatus.Passing)]);
+        await RunAsync();
+        Assert.Equal(["shop"], _catalog.Node.Services.Keys);
+        await AssertOnlyHealthIsSentAsync();
+
+        _state.RemoveCheck("bad");
+        await RunAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(["shop", "web"], _catalog.Node.Services.Keys);
     }
 
     [Fact]

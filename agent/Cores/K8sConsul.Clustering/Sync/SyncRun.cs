@@ -291,7 +291,8 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
     private static IEnumerable<LocalCheck> WorstFirst(IEnumerable<LocalCheck> checks) =>
         checks.OrderByDescending(static check => KnownHealth.SeverityOf(check.Status));
 
-    private static CheckRecord WithoutTexts(CheckRecord check) => check with { ServiceTags = [], Notes = string.Empty, Output = OmittedOutput };
+    private static CheckRecord WithoutTexts(CheckRecord check) =>
+        check with { ServiceTags = [], Notes = string.Empty, Output = OmittedOutput };
 
     private async Task SyncCheckAsync(string id, CancellationToken stop)
     {

@@ -1,3 +1,4 @@
+using K8sConsul.State.Codec;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.State.Snapshots;
@@ -15,8 +16,7 @@ internal sealed class ServicePartPool
     private const int HeaderLength = 16;
 
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
-    private readonly HashSet<IReadOnlyList<string>> _tags =
-        new(EqualityComparer<IReadOnlyList<string>>.Create(static (left, right) => left!.SequenceEqual(right!), HashOf));
+    private readonly HashSet<IReadOnlyList<string>> _tags = new(EqualityComparer<IReadOnlyList<string>>.Create(AreEqual, HashOf));
 
     public CheckRecord Share(CheckRecord check)
     {
@@ -43,6 +43,8 @@ internal sealed class ServicePartPool
         pool.Add(value);
         return value;
     }
+
+    private static bool AreEqual(IReadOnlyList<string>? left, IReadOnlyList<string>? right) => StoredValue.Same(left, right);
 
     private static int HashOf(IReadOnlyList<string> tags)
     {

@@ -13,7 +13,7 @@ public sealed class KvJournalWriter
     /// <summary>The deletion of a large tree must not leave a long list behind.</summary>
     private const int PendingCapacityMax = 1024;
 
-    /// <summary>So many names exceed <see cref="DefaultBytesMax"/>, however short they are. A command's further names are not collected.</summary>
+    /// <summary>So many names exceed <see cref="DefaultBytesMax"/>, however short they are. Further ones are not collected.</summary>
     private const int PendingMax = (int)(DefaultBytesMax / KvJournalChunk.ChangeBytes) + 1;
 
     /// <summary>A name's place in the pending list, which grows by doubling, and in a chunk.</summary>

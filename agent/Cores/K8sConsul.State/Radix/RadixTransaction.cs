@@ -211,7 +211,7 @@ public sealed class RadixTransaction<T> : IRadixEdit
         _formerRoot = _root;
     }
 
-    /// <summary>The memory of all nodes and values that were created since the last call, including those that are garbage by now.</summary>
+    /// <summary>The memory of all nodes and values that were created since the last call, including garbage.</summary>
     internal long TakeCreatedBytes()
     {
         long bytes = _createdBytes;

@@ -190,7 +190,8 @@ internal static class Schema
         new(AddTree<Counted<TValue>>(), keyOf) { BytesOfValue = static _ => CountedBytes };
 
     /// <summary>A number that its caller keeps in step.</summary>
-    internal static Lookup<Sum> DeclareSum() => new(AddTree<Sum>(), static _ => TableKey.Single) { BytesOfValue = static _ => CountedBytes };
+    internal static Lookup<Sum> DeclareSum() =>
+        new(AddTree<Sum>(), static _ => TableKey.Single) { BytesOfValue = static _ => CountedBytes };
 
     /// <summary>A tally of the values that each record of a table has.</summary>
     internal static Tally<TValue> DeclareTally<T, TValue>(Table<T> table, Func<T, TValue[]> valuesOf, Func<TValue, TableKey> keyOf)

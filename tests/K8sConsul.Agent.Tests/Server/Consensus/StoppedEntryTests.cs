@@ -31,7 +31,9 @@ public sealed class StoppedEntryTests
         await using TestPeer peer =
             await TestPeer.AloneAsync(configure: options => options with { OnOutOfMemory = entry => reported.TrySetResult(entry) });
         SessionCommand destroy = await TestPeer.LockAsync(peer.Host);
-        peer.Host.OnLockDelay = static _ => throw new InsufficientMemoryException();
+
+        // No array can be so long, so the runtime throws its own exception.
+        peer.Host.OnLockDelay = static _ => GC.KeepAlive(new byte[int.MaxValue]);
 
         await Assert.ThrowsAsync<ConsensusException>(peer.Host.ApplyAsync(destroy).AsTask().InTimeAsync);
 
