@@ -171,7 +171,8 @@ internal sealed class SnapshotEndpoints(
     private async Task<ApiResponse> ReplaceStateIfItFitsAsync(FileStream state, FileStream archive, CancellationToken cancellationToken)
     {
         // This comes first, because the conversion and the version gate may build the state too.
-        long stateBytes = await LongWork.RunAsync(() => StateFootprint.Estimate(state, cancellationToken), cancellationToken)
+        bool sharesParts = FindRelease23() is null;
+        long stateBytes = await LongWork.RunAsync(() => StateFootprint.Estimate(state, sharesParts, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
         await memory.Data.RequireRoomForRestoreAsync(stateBytes).ConfigureAwait(false);
         memory.Subscriptions.BeginRestore();

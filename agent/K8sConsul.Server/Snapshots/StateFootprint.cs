@@ -6,7 +6,7 @@ namespace K8sConsul.Server.Snapshots;
 
 /// <summary>Estimates how much memory the state in a snapshot will take, without building it.</summary>
 /// <remarks>The constants are measured. <c>StateFootprintTests</c> compares the estimate with the heap, for several kinds of data.</remarks>
-internal static class StateFootprint
+internal static partial class StateFootprint
 {
     /// <summary>A key's record and its place in the tree.</summary>
     private const int KeyBytes = 200;
@@ -30,13 +30,15 @@ internal static class StateFootprint
     private const int RecordBytesMax = 64 * 1024 * 1024;
 
     /// <summary>Reads <paramref name="state"/> from its start. It stops at damage, which the restore itself reports.</summary>
+    /// <param name="sharesParts">False if a server may run release 2.3, whose records each keep a copy of what they repeat.</param>
     /// <exception cref="MsgPackFormatException">A record nests too deeply.</exception>
-    public static long Estimate(Stream state, CancellationToken cancellationToken)
+    public static long Estimate(Stream state, bool sharesParts, CancellationToken cancellationToken)
     {
         state.Position = 0;
         byte[] buffer = new byte[2 * RestoreCommand.PieceBytes];
         int filled = 0;
         long total = 0;
+        HashSet<int> seenParts = [];
 
         // The header stands alone. Every record after it follows a byte that says what it is.
         int typeBytes = 0;
@@ -46,12 +48,14 @@ internal static class StateFootprint
             Span<byte> rest = buffer.AsSpan(0, filled + read);
             while (rest.Length > typeBytes && MsgPackMeasure.Measure(rest[typeBytes..], out long length) == MsgPackExtent.Complete)
             {
-                bool isKeyHistory = typeBytes > 0 && (CommandType)rest[0] is CommandType.KvVersion or CommandType.KvDeadline;
-                bool isKey = isKeyHistory || (typeBytes > 0 && (CommandType)rest[0] is CommandType.Kv or CommandType.Tombstone);
-                var reader = new MsgPackReader(rest.Slice(typeBytes, (int)length));
-                total += (isKey ? KeyBytes : RecordBytes + length) + BytesOfValue(ref reader, isKey, depth: 0);
-                total += isKeyHistory ? KeyHistoryBytes : 0;
-                total += typeBytes > 0 && (CommandType)rest[0] == CommandType.Index ? TallyBytes : 0;
+                CommandType? type = typeBytes > 0 ? (CommandType)rest[0] : null;
+                ReadOnlySpan<byte> record = rest.Slice(typeBytes, (int)length);
+                total += type switch
+                {
+                    CommandType.KvVersion when sharesParts => BytesOfVersion(record, seenParts),
+                    CommandType.Register when sharesParts => BytesOfRecord(type, record) - BytesOfRepeatedParts(record, seenParts),
+                    _ => BytesOfRecord(type, record),
+                };
                 rest = rest[(typeBytes + (int)length)..];
                 typeBytes = 1;
             }
@@ -65,6 +69,16 @@ internal static class StateFootprint
         }
 
         return total;
+    }
+
+    /// <param name="type">Null for the header.</param>
+    private static long BytesOfRecord(CommandType? type, ReadOnlySpan<byte> record)
+    {
+        bool isKeyHistory = type is CommandType.KvVersion or CommandType.KvDeadline;
+        bool isKey = isKeyHistory || type is CommandType.Kv or CommandType.Tombstone;
+        var reader = new MsgPackReader(record);
+        long bytes = (isKey ? KeyBytes : RecordBytes + record.Length) + BytesOfValue(ref reader, isKey, depth: 0);
+        return bytes + (isKeyHistory ? KeyHistoryBytes : 0) + (type == CommandType.Index ? TallyBytes : 0);
     }
 
     /// <summary>Texts take two bytes for each character. The name of a key is also held as bytes, and its value only as bytes.</summary>

@@ -67,7 +67,7 @@ internal sealed class RegistrationForm() : SnapshotForm(CommandType.Register)
 
         foreach (CheckRecord check in register.Checks)
         {
-            tables.Set(Schema.Checks, tables.ServiceParts.Share(check));
+            tables.Set(Schema.Checks, tables.SharedParts.Share(check));
         }
     }
 }

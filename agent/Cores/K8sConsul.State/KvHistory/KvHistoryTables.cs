@@ -17,6 +17,8 @@ internal sealed class KvHistoryTables
         DeadlinesByTime = Schema.Declare(
             Deadlines, static deadline => TableKey.Exact(Sortable((ulong)deadline.Expiry.Deadline.UtcTicks) + deadline.Key));
         Versions.Derivations = [.. Versions.Derivations, CountBytes];
+        Versions.Share = static (parts, version) => parts.Share(version);
+        Deadlines.Share = static (parts, deadline) => parts.Share(deadline);
     }
 
     public Table<KvRetentionRecord> Rules { get; } = Schema.Declare<KvRetentionRecord>(

@@ -78,7 +78,8 @@ internal sealed class RecordForm<T>(Table<T> table, CommandType type, RecordWrit
     {
         for (int left = inList ? reader.ReadBoundedList() : 1; left > 0; left--)
         {
-            tables.Set(table, read(ref reader));
+            T record = read(ref reader);
+            tables.Set(table, table.Share?.Invoke(tables.SharedParts, record) ?? record);
         }
     }
 

@@ -33,6 +33,9 @@ internal sealed class Table<T>(string name, int slot, Func<T, TableKey> keyOf) :
     /// <summary>The other ways to find its records. Complete once <see cref="Schema"/> is.</summary>
     public Lookup<T>[] Lookups { get; set; } = [];
 
+    /// <summary>Gives a record that was read from a snapshot the parts that it has in common with others. Null if it has none.</summary>
+    public Func<Snapshots.SharedParts, T, T>? Share { get; set; }
+
     /// <summary>What keeps the tallies in step with this table. Complete once <see cref="Schema"/> is.</summary>
     public Derivation<T>[] Derivations { get; set; } = [];
 }

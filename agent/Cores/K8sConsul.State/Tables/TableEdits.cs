@@ -34,7 +34,7 @@ internal class TableEdits(Tables tables)
     public RecordCheck? RecordCheck { get; set; }
 
     /// <summary>Only for the edits that load a snapshot.</summary>
-    public Snapshots.ServicePartPool ServiceParts => field ??= new();
+    public Snapshots.SharedParts SharedParts => field ??= new(this);
 
     /// <summary>The tables without these edits.</summary>
     protected Tables Original => tables;

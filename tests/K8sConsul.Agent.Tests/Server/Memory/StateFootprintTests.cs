@@ -19,16 +19,18 @@ public sealed class StateFootprintTests
     [InlineData("long keys", 10_000)]
     [InlineData("large values", 300)]
     [InlineData("versions of keys", 10_000)]
+    [InlineData("keys with their first version", 20_000)]
     [InlineData("keys that expire", 10_000)]
     [InlineData("nodes", 20_000)]
     [InlineData("instances", 20_000)]
     [InlineData("instances of different services", 10_000)]
     [InlineData("instances with metadata and output", 5_000)]
     [InlineData("pods in the mesh", 6_000)]
+    [InlineData("checks of a large service on a large node", 3_000)]
     public void The_estimate_is_a_little_above_what_the_state_takes(string kind, int count)
     {
         using MemoryStream snapshot = SnapshotOf(kind, count);
-        long estimate = StateFootprint.Estimate(snapshot, TestContext.Current.CancellationToken);
+        long estimate = StateFootprint.Estimate(snapshot, sharesParts: true, TestContext.Current.CancellationToken);
 
         long before = GC.GetTotalMemory(forceFullCollection: true);
         StateSnapshot state = Read(snapshot);
@@ -51,7 +53,8 @@ public sealed class StateFootprintTests
         for (int i = 0; i < 50; i++)
         {
             snapshot.GetBuffer()[random.Next((int)snapshot.Length)] = (byte)random.Next(256);
-            Assert.InRange(StateFootprint.Estimate(snapshot, TestContext.Current.CancellationToken), 0, snapshot.Length * 1000);
+            long estimate = StateFootprint.Estimate(snapshot, sharesParts: true, TestContext.Current.CancellationToken);
+            Assert.InRange(estimate, 0, snapshot.Length * 1000);
         }
     }
 
@@ -88,15 +91,16 @@ public sealed class StateFootprintTests
     private static StateCommand[] CommandsOf(string kind, int i) => kind switch
     {
         "pods in the mesh" => Pod(i),
-        "versions of keys" => Version(i),
+        "versions of keys" => Version(i, key: i / 10),
+        "keys with their first version" => Version(i, key: i),
         _ => [CommandOf(kind, i)],
     };
 
-    private static StateCommand[] Version(int i)
+    private static StateCommand[] Version(int i, int key)
     {
         var rule = new KvRetentionRecord { Prefix = "app/", Versions = 10, MaxBytes = 100_000_000 };
         var author = new KvAuthor { AccessorId = $"{Guid.Empty}", Description = "deployments", Node = "node-1", Address = "10.0.0.1" };
-        var entry = new KvRecord { Key = $"app/config/{i / 10}", Value = new byte[20], Flags = (ulong)i };
+        var entry = new KvRecord { Key = $"app/config/{key}", Value = new byte[20], Flags = (ulong)i };
         return [new KvRetentionCommand(rule, IsDeletion: false), new KvCommand(KvVerb.Set, entry) { Stamp = new(default, author) }];
     }
 
@@ -167,9 +171,17 @@ public sealed class StateFootprintTests
             Expiry = new KvExpiry(TimeSpan.FromHours(1), DateTimeOffset.UnixEpoch.AddSeconds(i)),
         },
         "nodes" => new RegisterCommand { Node = new NodeRecord { Node = $"node-{i}", Address = "10.0.0.1" } },
+        "checks of a large service on a large node" => CheckOfLargeService(i),
         "instances" => Instance(i, $"app-{i % 200}", tags: 2, outputBytes: 20),
         "instances of different services" => Instance(i, $"app-{i}", tags: 2, outputBytes: 20),
         _ => Instance(i, $"app-{i % 200}", tags: 20, outputBytes: 2000),
+    };
+
+    private static RegisterCommand CheckOfLargeService(int i) => new()
+    {
+        Node = new NodeRecord { Node = "node", Address = "10.0.0.1", Meta = StringMap.Of(("large", new string('m', 8000))) },
+        Service = new ServiceRecord { Node = "node", Id = "web", Service = "web", Tags = [new string('t', 16_000)] },
+        Checks = [new CheckRecord { Node = "node", CheckId = $"c{i}", ServiceId = "web", Status = "passing" }],
     };
 
     private static RegisterCommand Instance(int i, string service, int tags, int outputBytes)

@@ -146,6 +146,22 @@ public sealed class ApplyCostTests
     }
 
     [Fact]
+    public void Versions_share_their_key_rule_and_stamp_after_a_restore()
+    {
+        _store.Rule("app/");
+        _store.Write("app/a", "1");
+        _store.Write("app/b", "1");
+
+        StateSnapshot restored = HistoryStore.Load(HistoryStore.Save(_store.Now));
+
+        KvVersionRecord first = restored.KvVersions("app/a").Single();
+        KvVersionRecord second = restored.KvVersions("app/b").Single();
+        Assert.Same(restored.KvGet("app/a").Entry!.Key, first.Key);
+        Assert.Same(first.Rule, second.Rule);
+        Assert.Same(first.Stamp, second.Stamp);
+    }
+
+    [Fact]
     public void A_node_counts_with_each_copy_that_a_snapshot_has_of_it()
     {
         _store.Node("n");

@@ -4,10 +4,10 @@ using K8sConsul.State.Records;
 namespace K8sConsul.State.Snapshots;
 
 /// <summary>
-/// Lets the checks that are read from a snapshot share the name and the tags of their service again, as they did when they were stored.
-/// Otherwise a state could need many times its memory after a restart.
+/// Lets the records that are read from a snapshot share their parts again, as they did when they were stored: checks the name and tags of
+/// their service, and versions their key, rule and stamp. Otherwise a state could need many times its memory after a restart.
 /// </summary>
-internal sealed class ServicePartPool
+internal sealed class SharedParts(TableEdits tables)
 {
     /// <summary>Smaller parts add little to a check, and the pool would have an entry for each service.</summary>
     private const int PooledLengthMin = 256;
@@ -15,8 +15,35 @@ internal sealed class ServicePartPool
     /// <summary>A string's header takes as much as this many characters.</summary>
     private const int HeaderLength = 16;
 
+    private readonly HashSet<KvStamp> _stamps = [];
+    private readonly HashSet<KvAuthor> _authors = [];
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private readonly HashSet<IReadOnlyList<string>> _tags = new(EqualityComparer<IReadOnlyList<string>>.Create(AreEqual, HashOf));
+    private string _lastKey = string.Empty;
+
+    /// <remarks>A snapshot has the keys and the rules before the versions, and the versions of one key in a row.</remarks>
+    public KvVersionRecord Share(KvVersionRecord version)
+    {
+        if (version.Key != _lastKey)
+        {
+            _lastKey = ShareKey(version.Key);
+        }
+
+        KvStamp? stamp = version.Stamp;
+        if (stamp?.Author is { } author)
+        {
+            stamp = stamp with { Author = Share(_authors, author) };
+        }
+
+        return version with
+        {
+            Key = _lastKey,
+            Rule = tables.Get(Schema.KvHistory.Rules, TableKey.Exact(version.Rule))?.Prefix ?? version.Rule,
+            Stamp = stamp is null ? null : Share(_stamps, stamp),
+        };
+    }
+
+    public KvDeadlineRecord Share(KvDeadlineRecord deadline) => deadline with { Key = ShareKey(deadline.Key) };
 
     public CheckRecord Share(CheckRecord check)
     {
@@ -32,6 +59,8 @@ internal sealed class ServicePartPool
 
         return check;
     }
+
+    private string ShareKey(string key) => tables.Get(Schema.Kv, TableKey.Exact(key))?.Key ?? key;
 
     private static T Share<T>(HashSet<T> pool, T value)
     {
