@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Configuration.Schema;
+using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Hcl;
 using K8sConsul.State.Records;
@@ -23,7 +24,7 @@ internal sealed partial class RuntimeConfigBuilder
             }
         }
 
-        CheckDefinition definition = CheckDefinitionBody.Decode(SettingsJson.Of(readable));
+        CheckDefinition definition = Decode("a check", () => CheckDefinitionBody.Decode(SettingsJson.Of(readable)));
         CheckDefinitionRecord run = definition.Run;
         return definition with
         {
@@ -36,6 +37,19 @@ internal sealed partial class RuntimeConfigBuilder
                 },
             },
         };
+    }
+
+    /// <summary>The API's decoders have limits that the schema of the files lacks, such as the length of a list.</summary>
+    private static T Decode<T>(string subject, Func<T> decode)
+    {
+        try
+        {
+            return decode();
+        }
+        catch (GoJsonException failure)
+        {
+            throw new ConfigRefusedException($"{subject}: {failure.Message}");
+        }
     }
 
     private ServiceDefinition Service(Settings service)
@@ -73,8 +87,9 @@ internal sealed partial class RuntimeConfigBuilder
 
         ServiceDefinition? sidecar = Sidecar(service.Section("connect"), name);
         JudgeGatewayModes(service.Section("proxy"));
-        ServiceDefinition definition = ServiceDefinitionBody.Decode(
-            SettingsJson.Of(service, without: ["check", "checks", "connect"]), strict: false);
+        ServiceDefinition definition = Decode(
+            $"service {name}",
+            () => ServiceDefinitionBody.Decode(SettingsJson.Of(service, without: ["check", "checks", "connect"]), strict: false));
         if (ServiceRules.Ports(definition.Record) is { } portsMistake)
         {
             Mistakes.Add($"service {name}: {portsMistake}");
