@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Local;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
 
@@ -168,7 +169,7 @@ public sealed partial class CheckScheduler
             {
                 if (!check.Stop.IsCancellationRequested)
                 {
-                    Publish(check, result.Status, Cut(result.Output, check.OutputMax));
+                    Publish(check, result.Status, CheckOutput.Cut(result.Output, check.OutputMax));
                 }
             }
         }

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using K8sConsul.Agent.Checks.Probes;
 using K8sConsul.Agent.Local;
 using K8sConsul.Clustering.Sync;
@@ -98,7 +96,7 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
 
     public void Start(string checkId, CheckDefinitionRecord definition, string token)
     {
-        ScheduledCheck check = new(checkId, definition, token, OutputMaxOf(definition, _options.OutputMaxSize));
+        ScheduledCheck check = new(checkId, definition, token, CheckOutput.BytesMaxOf(definition, _options.OutputMaxSize));
         lock (_lock)
         {
             if (_stopped)
@@ -192,7 +190,7 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
                 return null;
             }
 
-            output = Cut(output, check.OutputMax);
+            output = CheckOutput.Cut(output, check.OutputMax);
             check.LastOutput = output;
             check.Deadline = Now + check.Definition.Ttl;
             if (!check.Queued)
@@ -253,19 +251,6 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
                 return _wake.IsIdle && _armedFor == (_due.TryPeek(out _, out (TimeSpan At, long Order) due) ? due.At : null);
             }
         }
-    }
-
-    /// <summary>A check may ask to keep fewer bytes of its output than the agent allows, but not more.</summary>
-    internal static int OutputMaxOf(CheckDefinitionRecord definition, int agentBytesMax) =>
-        definition.OutputMaxSize > 0 ? (int)Math.Min(definition.OutputMaxSize, agentBytesMax) : agentBytesMax;
-
-    /// <summary>Consul's cut of a report: the beginning is kept, in bytes, and how much there was is said.</summary>
-    internal static string Cut(string output, int max)
-    {
-        int total = Encoding.UTF8.GetByteCount(output);
-        return total <= max
-            ? output
-            : string.Create(CultureInfo.InvariantCulture, $"{Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(output).AsSpan(0, max))} ... (captured {max} of {total} bytes)");
     }
 
     private void Enqueue(ScheduledCheck check, TimeSpan at) => _due.Enqueue(check, (at, _order++));

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Checks.Probes;
+using K8sConsul.Agent.Local;
 
 namespace K8sConsul.Agent.Tests.Checks;
 
@@ -60,6 +61,6 @@ public sealed class TextTests
     [InlineData("abcde", 4, "abcd ... (captured 4 of 5 bytes)")]
     public void A_report_is_cut_at_its_end(string output, int max, string kept)
     {
-        Assert.Equal(kept, CheckScheduler.Cut(output, max));
+        Assert.Equal(kept, CheckOutput.Cut(output, max));
     }
 }

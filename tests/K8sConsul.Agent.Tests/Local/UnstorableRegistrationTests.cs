@@ -20,10 +20,12 @@ public sealed class UnstorableRegistrationTests : IDisposable
         string services = await agent.Http.GetStringAsync("/v1/agent/services", Stop);
         string checks = await agent.Http.GetStringAsync("/v1/agent/checks", Stop);
         string escaped = new('<', 6 << 20);
+        string manyChecks = string.Join(',', Enumerable.Repeat("""{"TTL": "1h"}""", 600));
         (string Path, string Body)[] requests =
         [
             ("service/register", $$"""{"Name": "a", "Tags": ["{{_tooLarge}}"]}"""),
             ("service/register", $$"""{"Name": "a", "Tags": ["{{escaped}}"]}"""),
+            ("service/register", $$"""{"Name": "a", "Tags": ["{{_tooLarge[..400_000]}}"], "Checks": [{{manyChecks}}]}"""),
             ("service/register", $$"""{"Name": "a", "Checks": [{"TTL": "1h"}, {"TTL": "1h", "Notes": "{{_tooLarge}}"}]}"""),
             ("service/register", $$"""{"Name": "a", "Port": 1, "Connect": {"SidecarService": {"Tags": ["{{_tooLarge}}"]} } }"""),
             ("service/register", $$"""{"Name": "a", "ID": "{{_tooLarge[..(1 << 20)]}}"}"""),

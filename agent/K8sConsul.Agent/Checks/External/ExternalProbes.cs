@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Checks.Probes;
+using K8sConsul.Agent.Local;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Settings;
 using K8sConsul.State.Records;
@@ -55,6 +56,6 @@ internal sealed class ExternalProbes(TargetGuard guard, TimeProvider time) : IEx
             result = CheckResult.Critical(failure.Message);
         }
 
-        return (result.Status, CheckScheduler.Cut(result.Output, OutputBytesMax));
+        return (result.Status, CheckOutput.Cut(result.Output, OutputBytesMax));
     }
 }

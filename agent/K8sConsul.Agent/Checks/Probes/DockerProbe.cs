@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using K8sConsul.Agent.Local;
 using K8sConsul.State.Records;
 using K8sConsul.Timing;
 
@@ -48,7 +49,7 @@ public sealed class DockerProbe(string? host, TimeProvider time) : IProbe, IDisp
         }
         catch (DockerExecException e)
         {
-            return CheckResult.Critical(CheckScheduler.Cut(e.Message, outputMax));
+            return CheckResult.Critical(CheckOutput.Cut(e.Message, outputMax));
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Local;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Checks.Probes;
@@ -21,6 +22,6 @@ public sealed class OsServiceProbe(IProbe programs) : IProbe
             "inactive" or "failed" or "deactivating" or "maintenance" or "unknown" => CheckResult.Critical($"Service \"{check.OsService}\" is {state}"),
             _ => new CheckResult(CheckStatus.Warning, $"Unable to find out the state of service \"{check.OsService}\": {state}"),
         };
-        return result with { Output = CheckScheduler.Cut(result.Output, outputMax) };
+        return result with { Output = CheckOutput.Cut(result.Output, outputMax) };
     }
 }

@@ -99,7 +99,8 @@ internal static class RegistrationJson
 
         return new LocalCheck
         {
-            Record = record with { Definition = null },
+            // The check gets the tags from its service again. Those of all files together could exceed the memory.
+            Record = record with { Definition = null, ServiceTags = [] },
             Definition = definition,
             Token = JsonDecode.Text(root["Token"], "Token"),
             Source = RegistrationSource.Api,
