@@ -5,7 +5,7 @@ namespace K8sConsul.Server.Snapshots;
 /// <content>The parts that a snapshot repeats, and that the loaded state holds only once.</content>
 internal static partial class StateFootprint
 {
-    /// <summary>The reader of snapshots shares every part of a registration that is so long, whatever its characters.</summary>
+    /// <summary>Shorter parts of a registration are counted each time, which spares ordinary records the search for them.</summary>
     private const int SharedPartBytesMin = 768;
 
     /// <summary>A version's record and its place in the tree, without the name of its key.</summary>

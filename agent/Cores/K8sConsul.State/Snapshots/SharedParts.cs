@@ -9,12 +9,6 @@ namespace K8sConsul.State.Snapshots;
 /// </summary>
 internal sealed class SharedParts(TableEdits tables)
 {
-    /// <summary>Smaller parts add little to a check, and the pool would have an entry for each service.</summary>
-    private const int PooledLengthMin = 256;
-
-    /// <summary>A string's header takes as much as this many characters.</summary>
-    private const int HeaderLength = 16;
-
     private readonly HashSet<KvStamp> _stamps = [];
     private readonly HashSet<KvAuthor> _authors = [];
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
@@ -45,20 +39,8 @@ internal sealed class SharedParts(TableEdits tables)
 
     public KvDeadlineRecord Share(KvDeadlineRecord deadline) => deadline with { Key = ShareKey(deadline.Key) };
 
-    public CheckRecord Share(CheckRecord check)
-    {
-        if (check.ServiceName.Length >= PooledLengthMin)
-        {
-            check = check with { ServiceName = Share(_names, check.ServiceName) };
-        }
-
-        if (check.ServiceTags.Sum(static tag => HeaderLength + tag.Length) >= PooledLengthMin)
-        {
-            check = check with { ServiceTags = Share(_tags, check.ServiceTags) };
-        }
-
-        return check;
-    }
+    public CheckRecord Share(CheckRecord check) =>
+        check with { ServiceName = Share(_names, check.ServiceName), ServiceTags = Share(_tags, check.ServiceTags) };
 
     private string ShareKey(string key) => tables.Get(Schema.Kv, TableKey.Exact(key))?.Key ?? key;
 
