@@ -64,7 +64,8 @@ public sealed class SyncRefusalTests : IDisposable, ISyncLog
     [Fact]
     public async Task A_new_service_waits_for_its_refused_check_while_that_is_critical()
     {
-        Refuse("bad");
+        // A server also refuses a check whose service it lacks.
+        _catalog.Interfere = static request => IsBad(request) || IsWithoutService(request) ? _refused : null;
         _state.PutService(Service(Record("web")), [Check("bad", "web"), Check("good", "web", CheckStatus.Passing)]);
         await RunAsync();
         Assert.Equal(["shop"], _catalog.Node.Services.Keys);
@@ -73,6 +74,11 @@ public sealed class SyncRefusalTests : IDisposable, ISyncLog
         _state.RemoveCheck("bad");
         await RunAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(["shop", "web"], _catalog.Node.Services.Keys);
+
+        static bool IsBad(string request) => request.Contains("bad", StringComparison.Ordinal);
+
+        static bool IsWithoutService(string request) =>
+            request.Contains("good", StringComparison.Ordinal) && !request.Contains("service=web", StringComparison.Ordinal);
     }
 
     [Fact]
