@@ -21,6 +21,9 @@ public sealed partial class LocalRegistry
     /// <summary>So much of a check's copy is ordinary, and does not count.</summary>
     private const int OrdinaryCopyBytes = 1024;
 
+    /// <summary>A service whose copies take no more is always accepted, so that another one cannot shut it out.</summary>
+    private const int OrdinaryServiceBytes = 64 * 1024;
+
     /// <summary>What a tag takes in parsed JSON, besides its text.</summary>
     private const int TagBytes = 64;
 
@@ -48,7 +51,7 @@ public sealed partial class LocalRegistry
         long others = now.Checks.Values
             .Where(check => check.ServiceId != serviceId)
             .Sum(static check => BytesOfCopy(check.Record.ServiceName, check.Record.ServiceTags));
-        if (own == 0 || own + others <= RepeatedBytesMax)
+        if (own <= OrdinaryServiceBytes || own + others <= RepeatedBytesMax)
         {
             return null;
         }

@@ -152,7 +152,7 @@ public sealed partial class LocalRegistry
                 ServiceName = service.Record.Service,
                 ServiceTags = service.Record.Tags,
             };
-            if (RefuseUnstorable(record) is { } unstorable)
+            if (RefuseUnstorableAlone(record) is { } unstorable)
             {
                 return unstorable;
             }

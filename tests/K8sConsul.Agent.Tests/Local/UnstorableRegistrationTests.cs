@@ -69,6 +69,25 @@ public sealed class UnstorableRegistrationTests : IDisposable
     }
 
     [Fact]
+    public async Task A_service_that_fills_the_limit_for_repeated_tags_shuts_out_no_ordinary_one()
+    {
+        await using OurAgent agent = await OurAgent.StartAsync(string.Empty);
+
+        // With the name and the tag's overhead, and without the free KiB, each copy counts exactly 1 MiB.
+        Assert.Equal(HttpStatusCode.OK, await RegisterAsync("a", tagLength: (1 << 20) + 1024 - 65, checks: 16));
+        Assert.Equal(HttpStatusCode.BadRequest, await RegisterAsync("b", tagLength: 100_000, checks: 1));
+        Assert.Equal(HttpStatusCode.OK, await RegisterAsync("c", tagLength: 4000, checks: 2));
+        Assert.Equal(HttpStatusCode.OK, await PutAsync(agent, "service/maintenance/a?enable=true", string.Empty));
+
+        Task<HttpStatusCode> RegisterAsync(string name, int tagLength, int checks)
+        {
+            string list = string.Join(',', Enumerable.Repeat("""{"TTL": "1h"}""", checks));
+            string body = $$"""{"Name": "{{name}}", "Tags": ["{{_tooLarge[..tagLength]}}"], "Checks": [{{list}}]}""";
+            return PutAsync(agent, "service/register", body);
+        }
+    }
+
+    [Fact]
     public async Task A_large_service_is_restored_after_a_restart()
     {
         string settings = $"data_dir = \"{_data.FullName}\"";
