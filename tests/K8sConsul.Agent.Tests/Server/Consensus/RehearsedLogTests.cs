@@ -19,6 +19,7 @@ public sealed class RehearsedLogTests
     private readonly ManualTime _time = new();
     private readonly RehearsedLog _log;
     private string? _olderServer;
+    private int _barriers;
 
     /// <summary>Proposed, and applied by the next barrier.</summary>
     private StateCommand? _onItsWay;
@@ -144,14 +145,16 @@ public sealed class RehearsedLogTests
         _time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(429, (await second).Status);
 
+        // A turn begins with a barrier.
         Task third = _log.ApplyAsync(_deleteTree).AsTask();
-        Assert.False(third.IsCompleted);
+        Assert.Equal(1, _barriers);
         applying.SetResult();
         await Task.WhenAll(first, third).InTimeAsync();
     }
 
     private ValueTask<ulong> BarrierAsync()
     {
+        Interlocked.Increment(ref _barriers);
         StateCommand? command = Interlocked.Exchange(ref _onItsWay, null);
         return ValueTask.FromResult(command is null ? _store.Store.Current.AppliedIndex : _store.Apply(command).Index);
     }

@@ -68,6 +68,7 @@ public sealed class ReadableRecordTests
 
         // The first record of the mesh gives each proxy its virtual address.
         Assert.Null(_store.Rehearse(new ConfigEntryCommand([])).Unreadable);
+        Assert.Equal(_store.Apply(new ConfigEntryCommand([])), _store.Now.Service("n", "proxy")!.ModifyIndex);
     }
 
     [Theory]
