@@ -11,7 +11,7 @@ internal static class ExactPaths
     public const int RequestLineBytesMax = 1024 * 1024;
 
     /// <summary>The rest of the request line is for the route and the query.</summary>
-    public const int NameBytesMax = RequestLineBytesMax - 4096;
+    private const int NameBytesMax = RequestLineBytesMax - 4096;
 
     /// <summary>An older agent ignores it, and redirects or refuses the request.</summary>
     private const string Flag = "exact-path";
@@ -22,8 +22,10 @@ internal static class ExactPaths
     /// <summary>Writes to these routes name what exists. Others would create keys or events that few clients can name.</summary>
     private static readonly string[] _writesToExisting = ["/v1/agent/check/", "/v1/agent/service/", "/v1/agent/force-leave/"];
 
-    /// <summary>Whether a request line has room for the name.</summary>
-    public static bool Fits(string name) => name.Length <= NameBytesMax && GoPath.Encode(name).Length <= NameBytesMax;
+    /// <returns>Why a request line has no room for the name, or null.</returns>
+    public static string? FindMistake(string name) => name.Length <= NameBytesMax && GoPath.Encode(name).Length <= NameBytesMax
+        ? null
+        : FormattableString.Invariant($"the limit is {NameBytesMax} bytes in a URL");
 
     /// <summary>Removes the flag from a query, because handlers and servers do not know it.</summary>
     /// <returns>Whether the request asks for an exact path, and may have one.</returns>

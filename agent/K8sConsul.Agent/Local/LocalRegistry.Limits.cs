@@ -1,4 +1,3 @@
-using K8sConsul.Agent.Http;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.Server.Catalog;
 using K8sConsul.State.Records;
@@ -79,10 +78,9 @@ public sealed partial class LocalRegistry
 
     private Refusal? RefuseUnstorable(string noun, string id, ServiceRecord? service, CheckRecord? check)
     {
-        if (!ExactPaths.Fits(id))
+        if (_options.FindPathMistake(id) is { } mistake)
         {
-            return Refusal.BadRequest(FormattableString.Invariant(
-                $"The ID of the {noun} could not be deregistered: the limit is {ExactPaths.NameBytesMax} bytes in a URL"));
+            return Refusal.BadRequest($"The ID of the {noun} could not be deregistered: {mistake}");
         }
 
         var request = new RegisterRequest

@@ -15,6 +15,9 @@ public sealed record RegistryOptions
     /// <summary><c>check_output_max_size</c>: how much of a report is kept. Default 4096.</summary>
     public int CheckOutputBytesMax { get; init; } = 4096;
 
+    /// <summary>Says why no path of the HTTP API could name an ID, or returns null.</summary>
+    public Func<string, string?> FindPathMistake { get; init; } = static _ => null;
+
     /// <summary>How often critical services are looked for. Default 30 s.</summary>
     public TimeSpan ReapInterval { get; init; } = TimeSpan.FromSeconds(30);
 

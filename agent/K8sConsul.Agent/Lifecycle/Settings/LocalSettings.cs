@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using K8sConsul.Agent.Checks;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Http;
 using K8sConsul.Agent.Local;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
@@ -19,6 +20,7 @@ internal static class LocalSettings
         EnableLocalScriptChecks = config.Checks.EnableLocalScripts,
         DeregisterIntervalMin = config.Timing.CheckDeregisterIntervalMin,
         CheckOutputBytesMax = config.Checks.OutputBytesMax,
+        FindPathMistake = ExactPaths.FindMistake,
         SidecarPorts = new PortRange(config.Ports.SidecarMin, config.Ports.SidecarMax),
         ExposePorts = new PortRange(config.Ports.ExposeMin, config.Ports.ExposeMax),
     };

@@ -12,7 +12,7 @@ namespace K8sConsul.Server.Tests.Memory;
 [Collection(nameof(StateFootprintTests))]
 public sealed class StateFootprintTests
 {
-    /// <summary>An estimate that is too low lets a restore stop all servers, and one that is too high refuses restores that would fit.</summary>
+    /// <summary>Too low an estimate lets a restore stop all servers, and too high a one refuses restores that would fit.</summary>
     [Theory]
     [FullTier(Part.Integrations)]
     [InlineData("small keys", 50_000)]
@@ -192,7 +192,7 @@ public sealed class StateFootprintTests
         {
             Node = new NodeRecord { Node = node, Address = "10.0.0.1" },
             Service = new ServiceRecord { Node = node, Id = $"i{i}", Service = service, Tags = [.. names] },
-            Checks = [new CheckRecord { Node = node, CheckId = $"c{i}", ServiceId = $"i{i}", Status = "passing", Output = new('o', outputBytes) }],
+            Checks = [new() { Node = node, CheckId = $"c{i}", ServiceId = $"i{i}", Status = "passing", Output = new('o', outputBytes) }],
         };
     }
 }
