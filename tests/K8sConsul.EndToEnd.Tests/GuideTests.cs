@@ -38,7 +38,7 @@ public sealed class GuideTests
         string[] withOwnTests =
         [
             "api-gateway", "dotnet", "kubernetes-gateways", "mesh-kubernetes", "nomad", "production", "recovery", "resources",
-            "single-sign-on", "troubleshooting", "vault-templates",
+            "single-sign-on", "stopped-entry", "troubleshooting", "vault-templates",
         ];
         string[] withExamplesOnly = ["cni", "external-services", "mesh-troubleshooting"];
 
