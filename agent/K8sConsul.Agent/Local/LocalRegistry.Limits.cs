@@ -47,10 +47,15 @@ public sealed partial class LocalRegistry
 
         LocalSnapshot now = _state.Current;
         long own = copyBytes * now.ChecksOf(serviceId).Select(static check => check.Id).Union(checkIds, StringComparer.Ordinal).Count();
+        if (own <= OrdinaryServiceBytes)
+        {
+            return null;
+        }
+
         long others = now.Checks.Values
             .Where(check => check.ServiceId != serviceId)
             .Sum(static check => BytesOfCopy(check.Record.ServiceName, check.Record.ServiceTags));
-        if (own <= OrdinaryServiceBytes || own + others <= RepeatedBytesMax)
+        if (own + others <= RepeatedBytesMax)
         {
             return null;
         }
