@@ -32,7 +32,7 @@ public sealed class ProjectArrowsTests
         ],
         ["Agent"] = ["Dns", "Formats", "Platform", "Server", "Telemetry", "Timing"],
         ["Cli"] = ["Agent", "Contracts", "Formats", "Proxy", "Telemetry", "TemplateRunner"],
-        ["Controllers"] = ["Contracts", "Go", "Timing"],
+        ["Controllers"] = ["Contracts", "Go", "Telemetry", "Timing"],
         ["Registrator"] = ["Contracts", "Controllers", "Formats", "Go", "Mesh", "Telemetry", "Timing"],
         ["Operator"] = ["Acl", "Contracts", "Controllers", "Mesh", "Registrator", "Telemetry"],
         ["Crds"] = ["Controllers", "Operator"],

@@ -6,6 +6,8 @@ namespace K8sConsul.Logging;
 /// </summary>
 public static class LogEvents
 {
+    public const int LoopFailed = 180;
+    public const int ItemFailed = 183;
     public const int AcceptFailed = 190;
     public const int SnapshotFailed = 1004;
     public const int SnapshotSendFailed = 1005;
