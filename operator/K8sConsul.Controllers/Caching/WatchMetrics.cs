@@ -4,6 +4,6 @@ namespace K8sConsul.Controllers.Caching;
 
 internal static class WatchMetrics
 {
-    public static Gauge Failing { get; } =
-        Metrics.CreateGauge("k8sconsul_watches_failing", "Watches that fail, so that the program works with old objects.", "kind");
+    public static Gauge Failing { get; } = Prometheus.Metrics.CreateGauge(
+        "k8sconsul_watches_failing", "Watches that fail, so that the program works with old objects.", "kind");
 }

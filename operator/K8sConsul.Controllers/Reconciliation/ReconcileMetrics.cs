@@ -9,12 +9,14 @@ internal static class ReconcileMetrics
     public const string Success = "success";
     public const string Failure = "failure";
 
-    public static Counter Total { get; } = Metrics.CreateCounter("k8sconsul_reconcile_total", "Reconciles by kind and result.", "kind", "result");
+    public static Counter Total { get; } =
+        Prometheus.Metrics.CreateCounter("k8sconsul_reconcile_total", "Reconciles by kind and result.", "kind", "result");
 
     public static Histogram Duration { get; } =
-        Metrics.CreateHistogram("k8sconsul_reconcile_duration_seconds", "How long a reconcile took.", "kind");
+        Prometheus.Metrics.CreateHistogram("k8sconsul_reconcile_duration_seconds", "How long a reconcile took.", "kind");
 
-    public static Gauge Depth { get; } = Metrics.CreateGauge("k8sconsul_reconcile_queue_depth", "Entities that wait for a worker.", "kind");
+    public static Gauge Depth { get; } =
+        Prometheus.Metrics.CreateGauge("k8sconsul_reconcile_queue_depth", "Entities that wait for a worker.", "kind");
 
     /// <summary>Prometheus sees no increase in a series that begins with 1.</summary>
     public static void BeginAtZero(string kind)
