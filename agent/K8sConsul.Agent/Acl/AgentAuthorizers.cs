@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server;
 using K8sConsul.Server.Acl.Endpoints;
 using K8sConsul.Server.Authorization;
@@ -12,6 +13,8 @@ namespace K8sConsul.Agent.Acl;
 internal sealed class AgentAuthorizers(
     AclOptions options, ConsulServer? server, IClusterApi cluster, ApiSource source, AgentTokens tokens, TimeProvider time) : ITokenResolver
 {
+    private static readonly Demand _tokenCheck = new(Need.Nothing) { ChecksToken = true };
+
     private readonly AclCache _remembered = new(
         (secret, stop) => cluster.InvokeAsync(new ApiRequest { Method = "GET", Path = AclSystemEndpoints.GrantsPath, Token = secret, Source = source }, stop),
         options,
@@ -50,7 +53,7 @@ internal sealed class AgentAuthorizers(
     public ValueTask<Authorizer?> ResolveAsync(string secret, CancellationToken cancellationToken) =>
         !options.IsEnabled ? new(Authorizer.Unlimited)
         : Secrets.Match(secret, tokens.Recovery) ? new(_recovery)
-        : server is null || server.Raft.IsBehind ? _remembered.ResolveAsync(secret, cancellationToken)
+        : server is null || !server.Gate.MayUseState(_tokenCheck) ? _remembered.ResolveAsync(secret, cancellationToken)
         : server.Gate.FindAuthorizerAsync(secret, cancellationToken);
 
     public async Task WaitForChangeAsync(string secret, Authorizer? known, CancellationToken cancellationToken)
@@ -79,7 +82,7 @@ internal sealed class AgentAuthorizers(
         while (server is not null)
         {
             CancellationToken outdated = server.Raft.Outdated;
-            if (server.Raft.IsBehind)
+            if (!server.Gate.MayUseState(_tokenCheck))
             {
                 break;
             }

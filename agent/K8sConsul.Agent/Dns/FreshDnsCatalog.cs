@@ -1,5 +1,5 @@
 using System.Net;
-using K8sConsul.Api;
+using K8sConsul.Clustering.Serving;
 
 namespace K8sConsul.Agent.Dns;
 
@@ -9,10 +9,8 @@ namespace K8sConsul.Agent.Dns;
 /// </summary>
 /// <param name="store">The local state.</param>
 /// <param name="cluster">Asks through the API, which forwards to the leader.</param>
-/// <param name="isBehind">Whether this server hears its leader but cannot keep up with it, or is quarantined.</param>
-/// <param name="enterRead">Waits until the local state is fresh enough for a consistency mode; false if it does not become so.</param>
-internal sealed class FreshDnsCatalog(
-    IDnsCatalog store, IDnsCatalog cluster, Func<bool> isBehind, Func<Consistency, CancellationToken, ValueTask<bool>> enterRead)
+/// <param name="enter">Waits until the serving rule says to serve, forward or refuse.</param>
+internal sealed class FreshDnsCatalog(IDnsCatalog store, IDnsCatalog cluster, Func<Demand, CancellationToken, ValueTask<Verdict>> enter)
     : IDnsCatalog
 {
     private delegate ValueTask<DnsLookup<T>> Lookup<T>(IDnsCatalog catalog, DnsConsistency consistency)
@@ -38,15 +36,12 @@ internal sealed class FreshDnsCatalog(
     private async ValueTask<DnsLookup<T>> FindAsync<T>(Lookup<T> find, DnsConsistency consistency, CancellationToken cancellationToken)
         where T : class
     {
-        Consistency mode = consistency.AllowStale ? Consistency.Stale : Consistency.Default;
-        if (!isBehind() && await enterRead(mode, cancellationToken).ConfigureAwait(false))
+        var demand = new Demand(consistency.AllowStale ? Need.StaleWatch : Need.DefaultRead) { MayForward = true };
+        return await enter(demand, cancellationToken).ConfigureAwait(false) switch
         {
-            return await find(store, consistency).ConfigureAwait(false);
-        }
-
-        // The server may also have fallen behind during the wait.
-        return isBehind()
-            ? await find(cluster, consistency with { AllowStale = false, UseCache = false }).ConfigureAwait(false)
-            : DnsLookup<T>.Without(DnsLookupStatus.Failed);
+            Verdict.Serve => await find(store, consistency).ConfigureAwait(false),
+            Verdict.Forward => await find(cluster, consistency with { AllowStale = false, UseCache = false }).ConfigureAwait(false),
+            _ => DnsLookup<T>.Without(DnsLookupStatus.Failed),
+        };
     }
 }

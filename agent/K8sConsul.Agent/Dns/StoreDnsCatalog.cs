@@ -70,7 +70,7 @@ internal sealed class StoreDnsCatalog(
         ReadFreshness now = freshness();
         age = now.LastContact;
         StateSnapshot state = store.Current;
-        return !now.IsBehind
+        return now.MayBeWatched
             && state.Restores == version.Restores
             && state.CatalogIndex == version.CatalogIndex
             && rights.IsCurrent(version.Authorizer);

@@ -1,3 +1,5 @@
+using K8sConsul.Clustering.Serving;
+
 namespace K8sConsul.Api;
 
 public delegate ValueTask<ApiResponse> ApiHandler(ApiRequest request, CancellationToken cancellationToken);
@@ -20,23 +22,30 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
     /// <summary>Whether the response depends on the caller's token. An open operation whose handler consults it must say so.</summary>
     public bool UsesToken { get; init; } = Permission != Permission.Open;
 
-    /// <summary>
-    /// Selects the requests that a quarantined server still handles, with the tokens of its own state. Operators need them to inspect and
-    /// repair a cluster that may have no other leader.
-    /// </summary>
-    public Func<ApiRequest, bool> WorksInQuarantine { get; init; } = static _ => false;
-
-    /// <summary>
-    /// False for an operation that only diagnoses the cluster or moves the leadership. A leader that cannot apply its log cannot confirm
-    /// its leadership, and operators need these operations to find and replace it. The token is checked against that leader's own state.
-    /// </summary>
-    public bool NeedsConfirmedLeader { get; init; } = true;
+    /// <summary>Null if the need follows from the scope, as it does for nearly every operation.</summary>
+    private Func<ApiRequest, Need>? DeclaredNeed { get; init; }
 
     /// <summary>Requests from which tests generate others. A write that needs a body or a stored record must have one.</summary>
     public IReadOnlyList<RequestExample> Examples { get; private init; } = [];
 
     /// <summary>Why tests generate no requests for this write; null if they do.</summary>
     public string? ReasonForNoExamples { get; private init; }
+
+    /// <summary>Declares a need that does not follow from the scope.</summary>
+    public ApiOperation Needing(Need need) => Needing(_ => need);
+
+    /// <inheritdoc cref="Needing(Need)"/>
+    public ApiOperation Needing(Func<ApiRequest, Need> need) => this with { DeclaredNeed = need };
+
+    /// <summary>Returns what a request needs of the server that handles it.</summary>
+    /// <exception cref="ApiRefusedException">400: a parameter of a read is invalid.</exception>
+    public Need NeedOf(ApiRequest request) => DeclaredNeed?.Invoke(request) ?? Scope switch
+    {
+        ApiScope.Read => ReadOptions.Parse(request).NeedOf(request.MayBlock),
+        ApiScope.Leader => Need.Leader,
+        ApiScope.Server when UsesToken => Need.AnyServer,
+        _ => Need.Nothing,
+    };
 
     public ApiOperation WithExamples(RequestExample[] examples) => this with { Examples = examples };
 

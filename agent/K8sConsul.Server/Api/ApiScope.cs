@@ -12,6 +12,6 @@ public enum ApiScope
     /// <summary>The leader of the datacenter.</summary>
     Leader,
 
-    /// <summary>Any server. The handler itself decides how fresh the state must be.</summary>
+    /// <summary>Any server, unless the operation declares a further need.</summary>
     Server,
 }

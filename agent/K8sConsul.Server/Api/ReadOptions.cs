@@ -1,4 +1,5 @@
 using System.Globalization;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Go;
 
 namespace K8sConsul.Api;
@@ -24,6 +25,14 @@ public readonly record struct ReadOptions(ulong MinIndex, TimeSpan Wait, Consist
 {
     /// <summary>Whether data of this age is fresh enough.</summary>
     public bool Allows(TimeSpan age) => MaxStale <= TimeSpan.Zero || age <= MaxStale;
+
+    /// <summary>Returns what a read in this consistency mode needs of a server.</summary>
+    public Need NeedOf(bool mayBlock) => Consistency switch
+    {
+        Consistency.Stale => mayBlock ? Need.StaleWatch : Need.StaleRead,
+        Consistency.Consistent => Need.ConsistentRead,
+        _ => Need.DefaultRead,
+    };
 
     /// <exception cref="ApiRefusedException">A parameter is invalid. The message is Consul's.</exception>
     public static ReadOptions Parse(ApiRequest request)

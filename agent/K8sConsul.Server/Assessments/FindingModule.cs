@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Modules;
 
 namespace K8sConsul.Server.Assessments;
@@ -30,7 +31,7 @@ internal sealed class FindingModule(ServerContext server, ClusterParts cluster) 
             },
             new(
                 "/v1/operator/findings",
-                bind.Get(ApiScope.Leader, operates, static m => m._endpoints.FindingsAsync) with { NeedsConfirmedLeader = false }),
+                bind.Get(ApiScope.Leader, operates, static m => m._endpoints.FindingsAsync).Needing(Need.LeaderReport)),
             new("/v1/internal/ui/traffic", bind.Get(ApiScope.Leader, readsServices, static m => m._endpoints.TrafficAsync)),
         ];
     }

@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Rpc;
 using Microsoft.Extensions.Logging;
@@ -55,7 +56,7 @@ internal sealed class AutopilotModule : IServerModule<AutopilotModule>
             Report("/v1/operator/autopilot/state", bind.Get(ApiScope.Leader, read, static m => m._autopilot.StateAsync)),
         ];
 
-        static ApiRoute Report(string path, ApiOperation operation) => new(path, operation with { NeedsConfirmedLeader = false });
+        static ApiRoute Report(string path, ApiOperation operation) => new(path, operation.Needing(Need.LeaderReport));
     }
 
     public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [Loop.RunAsync];

@@ -43,6 +43,9 @@ public sealed class ConsensusException(ConsensusFailure failure, string text) : 
     /// <summary>The code of the response that reports this failure.</summary>
     public RefusalCode Code => Failure == ConsensusFailure.NoLeader ? RefusalCode.NoLeader : RefusalCode.None;
 
+    /// <summary>Whether nothing was done because another server is the leader, or will be.</summary>
+    public bool IsElection => Failure is ConsensusFailure.NoLeader or ConsensusFailure.NotLeader;
+
     /// <summary>Whether the log could not take the request for now, although this server still leads.</summary>
     public bool IsLackOfResources =>
         Failure is ConsensusFailure.Overloaded or ConsensusFailure.OutOfSpace or ConsensusFailure.OutOfSpaceAfterProposal;

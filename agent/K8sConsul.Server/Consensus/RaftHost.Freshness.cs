@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Raft;
 
 namespace K8sConsul.Server.Consensus;
@@ -28,11 +29,11 @@ public sealed partial class RaftHost
 
     /// <summary>The commit index that the disk held at the start.</summary>
     private ulong _storedCommit;
-    private volatile bool _servesStoredState;
+    private volatile StateOrigin _origin = StateOrigin.NotLoaded;
 
-    /// <summary>The published <see cref="CommitAnnouncements.CurrentAt"/>.</summary>
+    /// <summary>The published <see cref="CommitAnnouncements.CurrentAt"/>. It is written before <see cref="_origin"/>.</summary>
     private long _currentAt = Never;
-    private volatile bool _isBehind;
+    private volatile StateFault _lag;
 
     /// <summary>Never disposed: it has no timer, and readers take its token at any time.</summary>
     private volatile CancellationTokenSource _outdated = new();
@@ -42,27 +43,51 @@ public sealed partial class RaftHost
     {
         get
         {
-            // The loop writes these two in the opposite order, so a state that becomes current never appears as not ready.
-            TimeSpan ageAtStart = _servesStoredState ? ReadFreshness.StoredAge : ReadFreshness.UnknownAge;
-            long currentAt = Volatile.Read(ref _currentAt);
-            TimeSpan age = currentAt == Never ? ageAtStart : _time.GetElapsedTime(currentAt);
+            StateOrigin origin = _origin;
+            TimeSpan age = origin switch
+            {
+                StateOrigin.Log => _time.GetElapsedTime(Volatile.Read(ref _currentAt)),
+                StateOrigin.Disk => ReadFreshness.StoredAge,
+                _ => ReadFreshness.UnknownAge,
+            };
 
             // A leader reports zero, as in Consul, unless its own disk or applier is more than a tick behind its commits.
             if (HoldsLease(out ulong committed) && (AppliedIndex >= committed || age < _options.Tick))
             {
+                origin = StateOrigin.Log;
                 age = TimeSpan.Zero;
             }
 
-            return new ReadFreshness(!_view.Leader.IsNone, age) { IsBehind = IsBehind, IsQuarantined = Quarantine.IsActive };
+            return new ReadFreshness(!_view.Leader.IsNone, age) { Origin = origin, Fault = Fault };
         }
     }
 
-    /// <summary>The same as <see cref="ReadFreshness.IsBehind"/>, without reading the clock.</summary>
-    public bool IsBehind => _isBehind || Quarantine.IsActive;
+    /// <summary>The input of <see cref="ServingRule"/>, with the lease as it is at this moment.</summary>
+    public ServerCondition Condition
+    {
+        get
+        {
+            ConsensusView view = _view;
+            bool holdsLease = HoldsLease(out ulong committed);
+            ulong applied = AppliedIndex;
+
+            // The applier may be ahead of what the loop has published.
+            StateOrigin origin = holdsLease && applied >= committed ? StateOrigin.Log : _origin;
+            return new ServerCondition(view.IsLeader, !view.Leader.IsNone, new Term(view.Term), origin, Fault)
+            {
+                HoldsLease = holdsLease,
+                Committed = new LogIndex(committed),
+                Applied = new LogIndex(applied),
+            };
+        }
+    }
+
+    /// <summary>The part of <see cref="Condition"/> that needs no clock.</summary>
+    public StateFault Fault => Quarantine.IsActive ? StateFault.Quarantined : _lag;
 
     /// <summary>
     /// Cancelled the next time that this server falls behind its leader, and at intervals while its state is very old. A wait for a change
-    /// of the local state may never end after that. Take the token before checking <see cref="IsBehind"/>.
+    /// of the local state may never end after that. Take the token before checking <see cref="Fault"/>.
     /// </summary>
     public CancellationToken Outdated => _outdated.Token;
 
@@ -93,20 +118,21 @@ public sealed partial class RaftHost
         long currentAt = _announcements.CurrentAt ?? Never;
         bool hearsLeader = Node.Role != RaftRole.Leader && !Node.Leader.IsNone && !IsOlder(_leaderHeardAt, LeaderSilenceMax);
         bool isBehind = hearsLeader && (IsOutOfSpace || (_announcements.PendingSince is { } since && IsOlder(since, LagMax)));
-        bool servesStoredState = currentAt == Never && MayServeStoredState();
-        bool isOld = servesStoredState || (currentAt != Never && IsOlder(currentAt, OutdatedAge));
-        bool becomesReady = (_currentAt == Never && currentAt != Never) || (servesStoredState && !_servesStoredState);
+        bool fallsBehind = isBehind && _lag == StateFault.None;
+        StateOrigin origin = currentAt == Never ? OriginBeforeCurrent() : StateOrigin.Log;
+        bool isOld = origin == StateOrigin.Disk || (origin == StateOrigin.Log && IsOlder(currentAt, OutdatedAge));
+        bool becomesReady = origin != _origin && origin != StateOrigin.NotLoaded;
 
         // Blocking queries keep arriving at a server that is cut off, so the signal is repeated.
-        bool becomesOutdated = HasQuarantineBegun() || (isBehind && !_isBehind) || (isOld && IsOlder(_outdatedAt, OutdatedAge));
-        if (isBehind && !_isBehind)
+        bool becomesOutdated = HasQuarantineBegun() || fallsBehind || (isOld && IsOlder(_outdatedAt, OutdatedAge));
+        if (fallsBehind)
         {
             LogBehind(AppliedIndex);
         }
 
         Volatile.Write(ref _currentAt, currentAt);
-        _isBehind = isBehind;
-        _servesStoredState = servesStoredState;
+        _lag = isBehind ? StateFault.Behind : StateFault.None;
+        _origin = origin;
         if (becomesOutdated)
         {
             _outdatedAt = _time.GetTimestamp();
@@ -124,11 +150,12 @@ public sealed partial class RaftHost
     }
 
     /// <summary>Without a quorum, the stored state is the best that there is. The first entry only names the servers.</summary>
-    private bool MayServeStoredState() =>
-        _storedCommit > 1
-        && AppliedIndex >= _storedCommit
-        && IsOlder(_started, LeaderWaitAtStart)
-        && IsOlder(_leaderHeardAt, LeaderWaitAtStart);
+    private StateOrigin OriginBeforeCurrent()
+    {
+        bool hasStoredState = _storedCommit > 1 && AppliedIndex >= _storedCommit;
+        bool findsNoLeader = IsOlder(_started, LeaderWaitAtStart) && IsOlder(_leaderHeardAt, LeaderWaitAtStart);
+        return hasStoredState && findsNoLeader ? StateOrigin.Disk : StateOrigin.NotLoaded;
+    }
 
     private bool IsOlder(long timestamp, TimeSpan age) => timestamp == Never || _time.GetElapsedTime(timestamp) > age;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Outcomes;
 using K8sConsul.Raft;
 using K8sConsul.Server.Telemetry;
@@ -296,7 +297,7 @@ public sealed partial class RaftHost
 
     private void ScheduleWakeUp(ITimer timer)
     {
-        long wakeAt = _core.PlanWakeUp(needsEveryTick: _isBehind);
+        long wakeAt = _core.PlanWakeUp(needsEveryTick: _lag == StateFault.Behind);
         if (wakeAt != _wakeAt)
         {
             _wakeAt = wakeAt;

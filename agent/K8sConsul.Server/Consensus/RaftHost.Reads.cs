@@ -53,12 +53,24 @@ public sealed partial class RaftHost
     }
 
     /// <summary>
-    /// Returns when this server is known to lead, and its state holds every write that was acknowledged before the call. <see cref="View"/>
-    /// does not prove that: a leader that was paused may have been replaced, and a new one may not have applied its log yet.
+    /// A read barrier with a deadline, for a leader without a lease. If the term is the same afterwards, this server still leads, and its
+    /// state holds every write that was acknowledged before the call. <see cref="View"/> does not prove that: a leader that was paused may
+    /// have been replaced, and a new one may not have applied its log yet.
     /// </summary>
     /// <exception cref="ConsensusException">Another server leads or may lead, or this one cannot write its log.</exception>
-    public ValueTask ConfirmLeadershipAsync(CancellationToken cancellationToken) =>
-        HoldsLease(out _) ? ValueTask.CompletedTask : ConfirmWithoutLeaseAsync(cancellationToken);
+    public async ValueTask ConfirmLeadershipAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var deadline = new CancellationTokenSource(ConfirmationMax, _time);
+            using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+            await ReadBarrierAsync(ReadMode.Lease, wait.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw ConsensusException.Of(IsOutOfSpace && _view.IsLeader ? ConsensusFailure.OutOfSpace : ConsensusFailure.NoLeader);
+        }
+    }
 
     /// <summary>Returns when readers here see the entry at <paramref name="index"/>.</summary>
     public async ValueTask WaitAppliedAsync(ulong index, CancellationToken cancellationToken)
@@ -96,32 +108,6 @@ public sealed partial class RaftHost
         else if (TakeRead(read.Context) is { } waiting)
         {
             waiting.TrySetResult(read.Index.Value);
-        }
-    }
-
-    private async ValueTask ConfirmWithoutLeaseAsync(CancellationToken cancellationToken)
-    {
-        ConsensusView before = _view;
-        if (!before.IsLeader)
-        {
-            throw ConsensusException.Of(ConsensusFailure.NotLeader);
-        }
-
-        try
-        {
-            using var deadline = new CancellationTokenSource(ConfirmationMax, _time);
-            using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-            await ReadBarrierAsync(ReadMode.Lease, wait.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw ConsensusException.Of(IsOutOfSpace && _view.IsLeader ? ConsensusFailure.OutOfSpace : ConsensusFailure.NoLeader);
-        }
-
-        // A follower passes the barrier too, with the help of the new leader.
-        if (_view.Term != before.Term)
-        {
-            throw ConsensusException.Of(ConsensusFailure.NotLeader);
         }
     }
 

@@ -13,7 +13,7 @@ namespace K8sConsul.Server.Dispatch;
 /// </summary>
 public sealed class RouteDispatcher(
     RaftHost raft,
-    ConsistencyGate gate,
+    OperationRunner runner,
     DatacenterCalls datacenters,
     TokenAuthorizers authorizers,
     ServerApiOptions options,
@@ -60,9 +60,7 @@ public sealed class RouteDispatcher(
         {
             if (IsForPeer(request) && peerRead is not null)
             {
-                return gate.MustLeaderServe(request, peerRead)
-                    ? await gate.AtLeaderAsync(request, peerRead, cancellationToken, route: null).ConfigureAwait(false)
-                    : await gate.RunAsync(request, peerRead, cancellationToken).ConfigureAwait(false);
+                return await runner.RunAsync(request, peerRead, route: null, cancellationToken).ConfigureAwait(false);
             }
 
             if (DatacenterOf(request, route) is { } elsewhere)
@@ -72,25 +70,7 @@ public sealed class RouteDispatcher(
 
             request.IsFromRemoteDatacenter = !IsOwn(request.Source.Datacenter);
             using JobWork write = IsWrite(route, operation) ? Commits.BeginRequest(IsTimed(request, route), cancellationToken) : default;
-            ApiResponse response;
-            try
-            {
-                response = operation.Scope switch
-                {
-                    ApiScope.Leader => await gate.AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false),
-                    _ when gate.MustLeaderServe(request, operation) =>
-                        await gate.AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false),
-                    ApiScope.Read when request.MayBlock =>
-                        await gate.BlockAsync(request, operation, cancellationToken).ConfigureAwait(false),
-                    ApiScope.Read => await gate.ReadAsync(request, operation, cancellationToken).ConfigureAwait(false),
-                    _ => await gate.RunAsync(request, operation, cancellationToken).ConfigureAwait(false),
-                };
-            }
-            catch (ConsensusException failure) when (failure.Failure == ConsensusFailure.Behind)
-            {
-                response = await gate.AtLeaderAsync(request, operation, cancellationToken, route).ConfigureAwait(false);
-            }
-
+            ApiResponse response = await runner.RunAsync(request, operation, route, cancellationToken).ConfigureAwait(false);
             if (response.ForwardDatacenter is not { } datacenter)
             {
                 if (response.Status < 400)

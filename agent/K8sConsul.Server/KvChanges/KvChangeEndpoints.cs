@@ -2,7 +2,6 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Kv;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Telemetry;
@@ -15,7 +14,7 @@ internal sealed class KvChangeEndpoints(
     StateReader reader,
     KvFeed feed,
     CursorScopes scopes,
-    IConsistencyGate gate,
+    Func<CancellationToken, ValueTask> becomeFresh,
     ITokenResolver tokens,
     RpcMetrics metrics,
     bool requiresListPermission)
@@ -95,7 +94,7 @@ internal sealed class KvChangeEndpoints(
     {
         if (index > reader.Current.AppliedIndex)
         {
-            await gate.EnterReadAsync(request, options: default, cancellationToken).ConfigureAwait(false);
+            await becomeFresh(cancellationToken).ConfigureAwait(false);
 
             // The token must be as fresh as the data, or it would read what was written after it lost its rights.
             request.Authorizer = await tokens.ResolveAsync(request.Token, cancellationToken).ConfigureAwait(false)

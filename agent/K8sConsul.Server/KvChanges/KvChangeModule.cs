@@ -22,7 +22,7 @@ internal sealed class KvChangeModule : IServerModule<KvChangeModule>
             server.Reader,
             new KvFeed(server.Store, server.Reader, server.Time, server.Metrics.Rpc),
             new CursorScopes(() => cluster.Raft.History.Id),
-            cluster.Gate,
+            cluster.Gate.BecomeFreshAsync,
             cluster.Authorizers,
             server.Metrics.Rpc,
             server.Options.Acl.EnableKeyListPolicy);

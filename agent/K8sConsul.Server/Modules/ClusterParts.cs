@@ -93,11 +93,12 @@ internal sealed class ClusterParts : IAsyncDisposable
             HasPeering = options.HasPeering,
             Throttle = options.Throttle,
         };
-        Gate = new ConsistencyGate(Raft, forwarder, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc)
+        Gate = new ConsistencyGate(Raft, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc)
         {
             Reads = options.Jobs.Job(JobKinds.Read),
         };
-        Dispatcher = new RouteDispatcher(Raft, Gate, _datacenters, Authorizers, apiOptions, metrics.Rpc)
+        Runner = new OperationRunner(Raft, Gate, forwarder, Authorizers, apiOptions, metrics.Rpc);
+        Dispatcher = new RouteDispatcher(Raft, Runner, _datacenters, Authorizers, apiOptions, metrics.Rpc)
         {
             Commits = options.Jobs.Job(JobKinds.Commit),
         };
@@ -135,6 +136,8 @@ internal sealed class ClusterParts : IAsyncDisposable
     public FormatExchange FormatExchange { get; }
 
     public ConsistencyGate Gate { get; }
+
+    public OperationRunner Runner { get; }
 
     public FormerLeaderWatch FormerLeaders { get; }
 

@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Raft;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Certificates;
@@ -70,11 +71,10 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
         [
             new(
                 "/v1/operator/cluster",
-                bind.Get(ApiScope.Server, read, static m => m._overview.ReadAsync) with { WorksInQuarantine = static _ => true }),
+                bind.Get(ApiScope.Server, read, static m => m._overview.ReadAsync).Needing(Need.Inspection)),
             new(
                 "/v1/operator/cluster/kubernetes",
-                bind.Put(ApiScope.Server, write, static m => m._notes.WriteAsync)
-                    .StoringNothing() with { WorksInQuarantine = static _ => true })
+                bind.Put(ApiScope.Server, write, static m => m._notes.WriteAsync).StoringNothing().Needing(Need.Inspection))
             {
                 BodyBytesMax = OperatorNotes.BytesMax,
             },

@@ -1,37 +1,26 @@
 using K8sConsul.Api;
 using K8sConsul.Clustering.Autopilot;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Go;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Membership;
 
 namespace K8sConsul.Server.RaftPeers;
 
 /// <summary><c>/v1/operator/raft/…</c></summary>
-public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory, ConsistencyGate gate)
+public sealed class OperatorEndpoints(RaftHost raft, IServerDirectory directory)
 {
     /// <summary>Autopilot's last view of the servers. Only the leader has one; elsewhere each <c>LastIndex</c> is 0.</summary>
     public Func<ClusterHealth> Health { get; init; } = static () => ClusterHealth.Unknown;
 
     /// <summary>
-    /// With <c>?stale</c>, returns the Raft configuration in this server's log. That is the only one available while there is no leader.
+    /// With <c>?stale</c>, any server returns the Raft configuration in its log. That is the only one available while there is no leader.
     /// </summary>
+    internal static Need NeedOfConfiguration(ApiRequest request) =>
+        ReadOptions.Parse(request).Consistency == Consistency.Stale ? Need.Inspection : Need.LeaderReport;
+
     internal ValueTask<ApiResponse> ConfigurationAsync(ApiRequest request, CancellationToken cancellationToken)
-    {
-        if (ReadOptions.Parse(request).Consistency == Consistency.Stale)
-        {
-            return DescribeAsync(request, cancellationToken);
-        }
-
-        var describe = new ApiOperation(request.Method, ApiScope.Leader, Permission.AnyToken, DescribeAsync)
-        {
-            NeedsConfirmedLeader = false,
-        };
-        return gate.AtLeaderAsync(request, describe, cancellationToken, route: null);
-    }
-
-    private ValueTask<ApiResponse> DescribeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         ConsensusView view = raft.View;
         IReadOnlyList<ServerHealth> health = Health().Servers;

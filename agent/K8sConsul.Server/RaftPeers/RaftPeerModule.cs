@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Autopilot;
 using K8sConsul.Server.Modules;
 
@@ -9,7 +10,7 @@ namespace K8sConsul.Server.RaftPeers;
 internal sealed class RaftPeerModule(ClusterParts cluster, AutopilotModule autopilot) : IServerModule<RaftPeerModule>
 {
     private readonly StatusEndpoints _status = new(cluster.Raft, cluster.Directory);
-    private readonly OperatorEndpoints _peers = new(cluster.Raft, cluster.Directory, cluster.Gate) { Health = () => autopilot.Loop.Health };
+    private readonly OperatorEndpoints _peers = new(cluster.Raft, cluster.Directory) { Health = () => autopilot.Loop.Health };
     private readonly ForceLeaveEndpoint _forceLeave = new(cluster.Raft, cluster.Gossip);
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<RaftPeerModule> bind)
@@ -22,22 +23,17 @@ internal sealed class RaftPeerModule(ClusterParts cluster, AutopilotModule autop
             new("/v1/status/peers", bind.Get(ApiScope.Server, Permission.Open, static m => m._status.PeersAsync)),
             new(
                 "/v1/operator/raft/configuration",
-                bind.Get(ApiScope.Server, read, static m => m._peers.ConfigurationAsync) with
-                {
-                    WorksInQuarantine = static request => request.Query.Has("stale"),
-                    NeedsConfirmedLeader = false,
-                }),
-            Repair("/v1/operator/raft/peer", bind.Delete(ApiScope.Leader, write, static m => m._peers.RemovePeerAsync).StoringNothing()),
-            Repair(
+                bind.Get(ApiScope.Server, read, static m => m._peers.ConfigurationAsync).Needing(OperatorEndpoints.NeedOfConfiguration)),
+            new(
+                "/v1/operator/raft/peer",
+                bind.Delete(ApiScope.Leader, write, static m => m._peers.RemovePeerAsync).StoringNothing().Needing(Need.LeaderRepair)),
+            new(
                 "/v1/operator/raft/transfer-leader",
-                bind.Post(ApiScope.Leader, write, static m => m._peers.TransferAsync)
-                    .StoringNothing() with { NeedsConfirmedLeader = false }),
+                bind.Post(ApiScope.Leader, write, static m => m._peers.TransferAsync).StoringNothing().Needing(Need.LeaderTransfer)),
             new(
                 ForceLeaveEndpoint.Path,
                 bind.Put(ApiScope.Leader, write, static m => m._forceLeave.RemoveAsync)
                     .WithoutExamples("it needs a failed member of the gossip pool")) { IsInternal = true },
         ];
-
-        static ApiRoute Repair(string path, ApiOperation operation) => new(path, operation with { WorksInQuarantine = static _ => true });
     }
 }

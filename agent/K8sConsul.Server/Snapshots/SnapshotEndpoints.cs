@@ -2,12 +2,12 @@ using System.Buffers;
 using System.Globalization;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Contracts.Snapshot;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Kv;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State.Snapshots;
@@ -19,7 +19,7 @@ namespace K8sConsul.Server.Snapshots;
 
 /// <summary><c>/v1/snapshot</c>: saves and restores the whole state as an archive.</summary>
 internal sealed class SnapshotEndpoints(
-    RaftHost raft, ReadableLog log, ArchiveImport import, ConsistencyGate gate, MemoryBudget memory, TimeProvider time, RaftMetrics metrics)
+    RaftHost raft, ReadableLog log, ArchiveImport import, MemoryBudget memory, TimeProvider time, RaftMetrics metrics)
     : IDisposable
 {
     /// <summary>The maximum size of an uploaded archive, and of the state that it unpacks to.</summary>
@@ -39,20 +39,7 @@ internal sealed class SnapshotEndpoints(
     /// </summary>
     internal async ValueTask<ApiResponse> SaveAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        ReadOptions options = default(ReadOptions) with
-        {
-            Consistency = IsStale(request) ? Consistency.Stale : Consistency.Consistent,
-        };
-        if (IsStale(request) && raft.Quarantine.IsActive)
-        {
-            await gate.EnterQuarantinedReadAsync(cancellationToken).ConfigureAwait(false);
-        }
-        else
-        {
-            await gate.EnterReadAsync(request, options, cancellationToken).ConfigureAwait(false);
-        }
-
-        ReadFreshness now = options.Consistency == Consistency.Stale ? raft.Freshness : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
+        ReadFreshness now = IsStale(request) ? raft.Freshness : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
         AppliedPoint point = raft.Applied;
         SnapshotMeta meta = await LongWork.RunAsync(() => Describe(point), cancellationToken).ConfigureAwait(false);
         return new ApiResponse
@@ -66,7 +53,9 @@ internal sealed class SnapshotEndpoints(
         }.WithMeta(new ReadMeta(point.Last.Index.Value, now.KnownLeader, now.LastContact, Consistency: null));
     }
 
-    internal static bool IsStale(ApiRequest request) => request.Query.Has("stale");
+    internal static Need NeedOfSave(ApiRequest request) => IsStale(request) ? Need.StaleSnapshot : Need.ConsistentRead;
+
+    private static bool IsStale(ApiRequest request) => request.Query.Has("stale");
 
     private SnapshotMeta Describe(AppliedPoint point)
     {

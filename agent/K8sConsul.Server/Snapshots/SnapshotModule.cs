@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Modules;
 using Microsoft.Extensions.Logging;
 
@@ -12,7 +13,6 @@ internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster)
         cluster.Raft,
         server.Log,
         new(server.Loggers.CreateLogger<ArchiveImport>()),
-        cluster.Gate,
         server.Options.Memory,
         server.Time,
         server.Metrics.Raft)
@@ -28,12 +28,9 @@ internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster)
         [
             new(
                 "/v1/snapshot",
-                bind.Get(ApiScope.Server, manage, static m => m._snapshots.SaveAsync) with
-                {
-                    WorksInQuarantine = SnapshotEndpoints.IsStale,
-                },
+                bind.Get(ApiScope.Server, manage, static m => m._snapshots.SaveAsync).Needing(SnapshotEndpoints.NeedOfSave),
                 bind.Put(ApiScope.Leader, manage, static m => m._snapshots.RestoreAsync)
-                    .WithoutExamples("its body is an archive") with { WorksInQuarantine = static _ => true })
+                    .WithoutExamples("its body is an archive").Needing(Need.LeaderRepair))
             {
                 BodyBytesMax = SnapshotEndpoints.StateBytesMax,
                 StreamsBody = true,

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.Timing;
 
@@ -84,9 +85,9 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
     /// <summary>Ending the stream makes agents of every release move to another server.</summary>
     private void RefuseIfBehind()
     {
-        if (hub.Freshness is { IsBehind: true } freshness)
+        if (hub.Freshness is { MayBeWatched: false } freshness)
         {
-            string reason = freshness.IsQuarantined ? "the server is quarantined" : "the server is behind its leader";
+            string reason = freshness.Fault == StateFault.Quarantined ? "the server is quarantined" : "the server is behind its leader";
             throw new RpcException(new Status(StatusCode.Unavailable, reason));
         }
     }

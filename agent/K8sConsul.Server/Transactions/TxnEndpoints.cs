@@ -2,6 +2,7 @@ using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Catalog;
@@ -19,7 +20,7 @@ namespace K8sConsul.Server.Transactions;
 public sealed class TxnEndpoints(
     StateStore store,
     CatalogWriter writer,
-    IConsistencyGate gate,
+    OperationRunner runner,
     Func<ReadFreshness> freshness,
     LockDelayTable lockDelays,
     KvStamps stamps,
@@ -29,17 +30,22 @@ public sealed class TxnEndpoints(
     long valueBytesMax,
     RpcMetrics metrics)
 {
-    internal async ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)
+    internal ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         List<TxnOperation> operations = TxnBody.Decode(request.Body.Span, datacenter, valueBytesMax);
         if (operations.Exists(TxnBody.IsWrite))
         {
-            return await gate.AtLeaderAsync(request, (r, stop) => WriteAsync(r, operations, stop), cancellationToken).ConfigureAwait(false);
+            return runner.RunAsync(request, Need.Leader, (r, stop) => WriteAsync(r, operations, stop), cancellationToken);
         }
 
         long started = metrics.Now;
         ReadOptions options = ReadOptions.Parse(request);
-        await gate.EnterReadAsync(request, options, cancellationToken).ConfigureAwait(false);
+        return runner.RunAsync(
+            request, options.NeedOf(mayBlock: false), (r, _) => new(Read(r, operations, options, started)), cancellationToken);
+    }
+
+    private ApiResponse Read(ApiRequest request, List<TxnOperation> operations, ReadOptions options, long started)
+    {
         ReadFreshness now = options.Consistency == Consistency.Stale ? freshness() : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
         List<TxnError> refused = Refuse(request.Authorizer, operations);
         CommandResult result = refused.Count > 0 ? new CommandResult { Errors = refused } : store.Read(operations);

@@ -12,7 +12,7 @@ internal sealed class TxnModule(ServerContext server, ClusterParts cluster, KvMo
     private readonly TxnEndpoints _transactions = new(
         server.Store,
         catalog.Writer,
-        cluster.Gate,
+        cluster.Runner,
         () => cluster.Raft.Freshness,
         keys.LockDelays,
         keys.Stamps,

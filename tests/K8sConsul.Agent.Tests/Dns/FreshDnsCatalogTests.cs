@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Dns;
-using K8sConsul.Api;
+using K8sConsul.Clustering.Serving;
 
 namespace K8sConsul.Agent.Tests.Dns;
 
@@ -17,11 +17,15 @@ public sealed class FreshDnsCatalogTests
     [InlineData(false, "behind", "leader")]
     public async Task Old_data_answers_only_where_it_is_allowed(bool allowStale, string server, string? expected)
     {
+        ServerCondition condition = server switch
+        {
+            "never had a leader" => new(IsLeader: false, KnowsLeader: false, default, StateOrigin.NotLoaded, StateFault.None),
+            "lost its leader" => new(IsLeader: false, KnowsLeader: false, default, StateOrigin.Log, StateFault.None),
+            "behind" => new(IsLeader: false, KnowsLeader: true, default, StateOrigin.Log, StateFault.Behind),
+            _ => new(IsLeader: true, KnowsLeader: true, default, StateOrigin.Log, StateFault.None) { HoldsLease = true },
+        };
         var catalog = new FreshDnsCatalog(
-            CatalogWith("local"),
-            CatalogWith("leader"),
-            () => server == "behind",
-            (mode, _) => ValueTask.FromResult(server == "current" || (mode == Consistency.Stale && server != "never had a leader")));
+            CatalogWith("local"), CatalogWith("leader"), (demand, _) => new(ServingRule.Decide(condition, demand, confirmedIn: null)));
         var consistency = new DnsConsistency(allowStale, TimeSpan.MaxValue, UseCache: false, TimeSpan.Zero);
 
         DnsLookup<DnsNode> found = await catalog.FindNodeAsync("dc1", "n1", consistency, TestContext.Current.CancellationToken);

@@ -104,8 +104,7 @@ internal sealed partial class DnsPort : IAgentPart
         return new FreshDnsCatalog(
             new StoreDnsCatalog(server.Store, rights, () => server.Raft.Freshness, datacenter, remote),
             remote,
-            () => server.Raft.IsBehind,
-            server.Gate.TryEnterReadAsync);
+            server.Gate.TryEnterAsync);
 
         string Token() => _agent.Tokens.Dns;
     }

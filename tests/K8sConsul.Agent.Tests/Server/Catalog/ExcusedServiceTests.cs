@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Summaries;
 using K8sConsul.Server.Tests.Support;
@@ -12,10 +13,10 @@ public sealed class ExcusedServiceTests
     private readonly StoreLog _log = new();
     private readonly ManualTime _time = new();
     private readonly StartingServices _starting;
-    private TimeSpan _stateAge = TimeSpan.Zero;
+    private StateOrigin _origin;
 
     public ExcusedServiceTests() =>
-        _starting = new StartingServices(_log.Store, () => new ReadFreshness(KnownLeader: true, _stateAge), _time);
+        _starting = new StartingServices(_log.Store, () => new ReadFreshness { Origin = _origin }, _time);
 
     [Fact]
     public void A_new_service_starts_until_its_grace_ends_however_often_it_registers()
@@ -105,10 +106,10 @@ public sealed class ExcusedServiceTests
     [Fact]
     public void A_restart_or_a_restore_excuses_no_service()
     {
-        _stateAge = ReadFreshness.StoredAge;
+        _origin = StateOrigin.Disk;
         Assert.Empty(_starting.Read());
         Register("n1", "critical");
-        _stateAge = TimeSpan.Zero;
+        _origin = StateOrigin.Log;
         Assert.Empty(_starting.Read());
 
         var other = new StoreLog();

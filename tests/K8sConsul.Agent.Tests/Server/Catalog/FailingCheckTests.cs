@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Summaries;
 using K8sConsul.Server.Tests.Support;
@@ -17,9 +18,9 @@ public sealed class FailingCheckTests : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly FailureTimes _times;
     private Task _running = Task.CompletedTask;
-    private TimeSpan _stateAge = TimeSpan.Zero;
+    private StateOrigin _origin;
 
-    public FailingCheckTests() => _times = new FailureTimes(_log.Store, () => new ReadFreshness(KnownLeader: true, _stateAge), _time);
+    public FailingCheckTests() => _times = new FailureTimes(_log.Store, () => new ReadFreshness { Origin = _origin }, _time);
 
     public async ValueTask DisposeAsync()
     {
@@ -60,11 +61,11 @@ public sealed class FailingCheckTests : IAsyncDisposable
     [Fact]
     public async Task Failures_that_a_starting_server_finds_while_it_catches_up_have_a_minimum_age()
     {
-        _stateAge = ReadFreshness.StoredAge;
+        _origin = StateOrigin.Disk;
         Register("stored", "critical");
         Start();
         Register("replayed", "critical");
-        _stateAge = TimeSpan.Zero;
+        _origin = StateOrigin.Log;
         _time.Advance(FailureTimes.Interval);
         await PassAsync();
         await AfterAsync(60, () => Register("new", "critical"));

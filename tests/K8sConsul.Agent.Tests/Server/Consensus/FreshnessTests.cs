@@ -2,6 +2,7 @@ using Grpc.Core;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Clustering.Autopilot;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
@@ -104,14 +105,14 @@ public sealed class FreshnessTests
         await using TestCluster cluster = await TestCluster.StartAsync(disks: disks);
         TestPeer leader = await cluster.LeaderAsync();
         TestPeer follower = cluster.Follower(leader);
-        await cluster.Network.RunUntilAsync(() => follower.Host.Freshness.IsReady, "the follower is ready");
+        await cluster.Network.RunUntilAsync(() => follower.Host.Freshness.HasBeenCurrent, "the follower is ready");
         CancellationToken outdated = follower.Host.Outdated;
         try
         {
             Break(cluster, disks, follower.Id, fault: isFull ? 0 : 1);
             await cluster.PutAsync("key", LargeValue);
             await cluster.Network.RunUntilAsync(
-                () => follower.Host.Freshness is { IsBehind: true, LastContact.TotalSeconds: > 1 }, "the follower is behind");
+                () => follower.Host.Freshness is { Fault: StateFault.Behind, LastContact.TotalSeconds: > 1 }, "the follower is behind");
             ServerStats stats = await follower.Host.StatsAsync();
             Assert.False(AutopilotRules.IsCurrent(stats, (await leader.Host.StatsAsync()).LastEntry, new AutopilotRecord()));
             Assert.True(outdated.IsCancellationRequested);
@@ -121,7 +122,7 @@ public sealed class FreshnessTests
             disks.RepairAll();
         }
 
-        await cluster.Network.RunUntilAsync(() => !follower.Host.IsBehind && follower.Value("key") is not null, "it has caught up");
+        await cluster.Network.RunUntilAsync(() => follower.Host.Freshness.MayBeWatched && follower.Value("key") is not null, "it has caught up");
     }
 
     [Fact]
@@ -147,7 +148,7 @@ public sealed class FreshnessTests
     public async Task Followers_without_a_leader_age_but_are_not_behind()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
-        await cluster.Network.RunUntilAsync(() => cluster.Peers.TrueForAll(peer => peer.Host.Freshness.IsReady), "all are ready");
+        await cluster.Network.RunUntilAsync(() => cluster.Peers.TrueForAll(peer => peer.Host.Freshness.HasBeenCurrent), "all are ready");
         cluster.Peers.ForEach(peer => cluster.Network.Cut(peer.Id));
         await cluster.Network.RunUntilAsync(
             () => cluster.Peers.TrueForAll(peer => peer.Host.Freshness.LastContact > TimeSpan.FromSeconds(7)), "all have aged");
@@ -155,7 +156,7 @@ public sealed class FreshnessTests
         await cluster.Network.RunUntilAsync(
             () =>
             {
-                Assert.DoesNotContain(cluster.Peers, peer => peer.Host.IsBehind);
+                Assert.DoesNotContain(cluster.Peers, peer => peer.Host.Fault == StateFault.Behind);
                 return cluster.Peers.TrueForAll(peer => peer.Host.Freshness.LastContact < TimeSpan.FromSeconds(1));
             },
             "all are current again");
@@ -171,10 +172,10 @@ public sealed class FreshnessTests
         cluster.Network.Rewrite = message => message is AppendEntries && message.To == added.Id ? null : message;
         await leader.Host.ChangeAsync(new ConfigurationChange(ConfigurationChangeKind.AddNonvoter, added.Id, "s4:1"), default).InTimeAsync();
         await cluster.Network.RunUntilAsync(() => added.Host.Freshness.KnownLeader, "it hears the leader");
-        Assert.False(added.Host.Freshness.IsReady);
+        Assert.Equal(StateOrigin.NotLoaded, added.Host.Freshness.Origin);
 
         cluster.Network.Rewrite = static message => message;
-        await cluster.Network.RunUntilAsync(() => added.Host.Freshness.IsReady, "it is ready");
+        await cluster.Network.RunUntilAsync(() => added.Host.Freshness.HasBeenCurrent, "it is ready");
         Assert.Equal(leader.Host.AppliedIndex, added.Host.AppliedIndex);
     }
 
@@ -204,12 +205,12 @@ public sealed class FreshnessTests
         await using TestPeer peer = await OpenAsync();
         await peer.Host.WaitAppliedAsync(await peer.Host.CallAsync(static node => node.CommitIndex.Value), default).InTimeAsync();
         await peer.Network.TickAsync();
-        Assert.False(peer.Host.Freshness.IsReady);
+        Assert.Equal(StateOrigin.NotLoaded, peer.Host.Freshness.Origin);
 
         peer.Network.Time.Advance(TimeSpan.FromSeconds(5));
         await peer.Network.TickAsync();
         ReadFreshness freshness = peer.Host.Freshness;
-        Assert.Equal((hasData, false, false), (freshness.IsReady, freshness.HasBeenCurrent, freshness.KnownLeader));
+        Assert.Equal((hasData ? StateOrigin.Disk : StateOrigin.NotLoaded, false), (freshness.Origin, freshness.KnownLeader));
         Assert.Equal(hasData ? "v" : null, peer.Value("key"));
         Assert.Null((await peer.Host.StatsAsync()).LastContact);
 
@@ -229,7 +230,7 @@ public sealed class FreshnessTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
         TestPeer follower = cluster.Follower(await cluster.LeaderAsync());
-        await cluster.Network.RunUntilAsync(() => follower.Host.Freshness.IsReady, "the follower is ready");
+        await cluster.Network.RunUntilAsync(() => follower.Host.Freshness.HasBeenCurrent, "the follower is ready");
         cluster.Network.Cut(follower.Id);
         await cluster.Network.TickAsync();
         for (int round = 0; round < 3; round++)

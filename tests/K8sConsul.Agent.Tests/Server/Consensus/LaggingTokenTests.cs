@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Tests.Support;
@@ -25,7 +26,7 @@ public sealed class LaggingTokenTests
 
             disks[full.Id].IsFull = true;
             await leader.Raft.ApplyAsync(TestPeer.Put("large", new string('x', TestDisks.SegmentBytes))).InTimeAsync();
-            await Eventually.TrueAsync(() => full.Raft.IsBehind, "the follower is behind");
+            await Eventually.TrueAsync(() => full.Raft.Fault == StateFault.Behind, "the follower is behind");
 
             Assert.Equal((200, leader.Address), await full.CallAsync("POST", Authorize));
             Assert.Equal((200, full.Address), await full.CallAsync("GET", Replication));

@@ -46,7 +46,7 @@ public sealed class SlowWriteTests
             NullLogger<DatacenterCalls>.Instance);
         var authorizers = new TokenAuthorizers(new AclOptions(), server.Store, "dc1", TimeProvider.System);
         var options = new ServerApiOptions("dc1", Eventually.Timeout, static (_, _) => null);
-        var dispatcher = new RouteDispatcher(server.Raft, server.Gate, datacenters, authorizers, options, TestMetrics.New().Rpc)
+        var dispatcher = new RouteDispatcher(server.Raft, server.Runner, datacenters, authorizers, options, TestMetrics.New().Rpc)
         {
             Commits = _board.Job(JobKinds.Commit),
         };

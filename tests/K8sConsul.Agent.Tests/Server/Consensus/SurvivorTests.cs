@@ -1,5 +1,6 @@
 using System.Text;
 using K8sConsul.Api;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Acl;
@@ -25,7 +26,7 @@ public sealed class SurvivorTests
         Assert.Equal(403, (await ReadAsync("unknown")).Status);
 
         // DNS and the agent's own endpoints use these two.
-        Assert.True(await survivor.Gate.TryEnterReadAsync(Consistency.Stale, stop).InTimeAsync());
+        Assert.Equal(Verdict.Serve, await survivor.Gate.TryEnterAsync(new Demand(Need.StaleRead), stop).InTimeAsync());
         Assert.Equal("reader", (await survivor.Gate.FindAuthorizerAsync("secret", stop).InTimeAsync())?.AccessorId);
 
         async Task<(int Status, string Text)> ReadAsync(string token)

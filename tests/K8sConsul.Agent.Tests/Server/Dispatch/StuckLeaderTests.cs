@@ -1,6 +1,7 @@
 using Grpc.Core;
 using K8sConsul.Api;
 using K8sConsul.Clustering.Replicas;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
 
@@ -69,7 +70,7 @@ public sealed class StuckLeaderTests : IAsyncDisposable
             Source = new ApiSource("follower", "dc1", "127.0.0.1"),
             Forwarded = true,
         };
-        return leader.Server.Gate.AtLeaderAsync(request, static (_, _) => new(ApiResponse.Empty()), Token).AsTask();
+        return leader.Server.Runner.RunAsync(request, Need.Leader, static (_, _) => new(ApiResponse.Empty()), Token).AsTask();
     }
 
     private async Task<ServerAgent> ElectStuckServerAsync()

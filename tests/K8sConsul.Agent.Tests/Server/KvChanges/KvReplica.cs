@@ -3,7 +3,6 @@ using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
-using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.KvChanges;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Settings;
@@ -15,7 +14,7 @@ using K8sConsul.State.Commands;
 namespace K8sConsul.Server.Tests.KvChanges;
 
 /// <summary>A server's store with the product's routes for changes and pages, without Raft. It applies a log when it is told to.</summary>
-internal sealed class KvReplica : IConsistencyGate, ITokenResolver
+internal sealed class KvReplica : ITokenResolver
 {
     private static readonly ApiRouter _router = new(ServerModules.RoutesForClients(new RouteSettings()));
     private static readonly RpcMetrics _metrics = TestMetrics.New().Rpc;
@@ -42,7 +41,7 @@ internal sealed class KvReplica : IConsistencyGate, ITokenResolver
             _metrics);
         Scopes = new CursorScopes(() => cluster);
         _endpoints = new KvChangeEndpoints(
-            reader, new KvFeed(Store, reader, Time, _metrics), Scopes, gate: this, tokens: this, _metrics, requiresListPermission);
+            reader, new KvFeed(Store, reader, Time, _metrics), Scopes, BecomeFreshAsync, tokens: this, _metrics, requiresListPermission);
     }
 
     public StateStore Store { get; } = new();
@@ -90,15 +89,11 @@ internal sealed class KvReplica : IConsistencyGate, ITokenResolver
     public Task<ChangeReply> ChangesAsync(string prefix, string query = "", Authorizer? rights = null) =>
         ChangeReply.OfAsync(GetAsync(KvPaths.Changes + prefix, query, rights));
 
-    ValueTask IConsistencyGate.EnterReadAsync(ApiRequest request, ReadOptions options, CancellationToken cancellationToken)
+    private ValueTask BecomeFreshAsync(CancellationToken cancellationToken)
     {
-        Assert.Equal(Consistency.Default, options.Consistency);
         Apply(CatchesUp ? int.MaxValue : 0);
         return ValueTask.CompletedTask;
     }
-
-    ValueTask<ApiResponse> IConsistencyGate.AtLeaderAsync(ApiRequest request, ApiHandler handler, CancellationToken cancellationToken) =>
-        throw new InvalidOperationException("these routes forward nothing themselves");
 
     ValueTask<Authorizer?> ITokenResolver.ResolveAsync(string secret, CancellationToken cancellationToken) =>
         ValueTask.FromResult(RightsOnceCaughtUp(_rights));

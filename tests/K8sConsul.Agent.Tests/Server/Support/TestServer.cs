@@ -61,8 +61,9 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
         var authorizers = new TokenAuthorizers(acl, Store, datacenter, TimeProvider.System);
         var apiOptions = new ServerApiOptions(datacenter, hold, (peer, _) => AddressOf(peer));
         Watched = new WatchedForwarder(Forwarder, new ApiSource(id, datacenter, string.Empty));
-        Gate = new ConsistencyGate(Raft, Watched, authorizers, apiOptions, TimeProvider.System, static () => 0.5, TestMetrics.New().Rpc);
-        _dispatcher = new RouteDispatcher(Raft, Gate, _datacenters, authorizers, apiOptions, TestMetrics.New().Rpc);
+        Gate = new ConsistencyGate(Raft, authorizers, apiOptions, TimeProvider.System, static () => 0.5, TestMetrics.New().Rpc);
+        Runner = new OperationRunner(Raft, Gate, Watched, authorizers, apiOptions, TestMetrics.New().Rpc);
+        _dispatcher = new RouteDispatcher(Raft, Runner, _datacenters, authorizers, apiOptions, TestMetrics.New().Rpc);
         var reader = new StateReader(
             Store, new ReadLimits(TimeSpan.FromSeconds(300), TimeSpan.FromSeconds(600)), TimeProvider.System, static longest => longest, () => Raft.Freshness, TestMetrics.New().Rpc);
         var stamps = new KvStamps(Store, TimeProvider.System);
@@ -93,6 +94,8 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
     public ServerApi Api { get; private set; }
 
     public ConsistencyGate Gate { get; }
+
+    public OperationRunner Runner { get; }
 
     public RpcPool Pool { get; } = new();
 
