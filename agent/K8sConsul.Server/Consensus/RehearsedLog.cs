@@ -66,6 +66,12 @@ internal sealed class RehearsedLog(
             : ApplyIfSmallAsync(command, entry);
     }
 
+    /// <summary>Returns the refusal that a small command would get on a state. Null if it gets none, or if it is not small.</summary>
+    public static CommandResult? FindRefusal(StateSnapshot state, StateCommand command) =>
+        WriteLimits.TryEncode(command, out byte[]? entry, out _) && entry.Length <= SmallEntryBytesMax
+            ? Rehearsal.Run(state, entry, SmallBytesMax, SmallStepsMax).Refusal
+            : null;
+
     private async ValueTask<ApplyOutcome> ApplyIfSmallAsync(StateCommand command, byte[] entry)
     {
         RehearsalResult result = Rehearse(entry, SmallBytesMax, SmallStepsMax);

@@ -14,8 +14,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Kv;
 
 /// <summary><c>/v1/kv/:key</c></summary>
-public sealed class KvEndpoints(
-    StateReader reader, ICommandLog log, LockDelayTable lockDelays, KvStamps stamps, bool requiresListPermission)
+public sealed class KvEndpoints(StateReader reader, ICommandLog log, KvStamps stamps, bool requiresListPermission)
 {
     /// <summary>GET: one entry, a tree (<c>?recurse</c>), key names (<c>?keys</c>), or the bare value (<c>?raw</c>).</summary>
     internal ValueTask<ApiResponse> GetAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -141,11 +140,6 @@ public sealed class KvEndpoints(
         {
             verb = KvVerb.Lock;
             entry = entry with { Session = request.Query["acquire"] };
-            if (lockDelays.IsDelayed(key))
-            {
-                return ApiResponse.Json(request, value: false);
-            }
-
             RefuseMalformedSession(entry.Session);
         }
         else if (request.Query.Has("release"))

@@ -1,6 +1,5 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
@@ -14,17 +13,13 @@ internal sealed class KvModule : IServerModule<KvModule>
     private readonly KvEndpoints _keys;
     private readonly TombstoneCollector _tombstones;
 
-    public KvModule(ServerContext server, RaftHost raft, ConsistencyGate gate)
+    public KvModule(ServerContext server, ConsistencyGate gate)
     {
-        LockDelays = new LockDelayTable(server.Time);
-        raft.OnLockDelay = LockDelays.Add;
         Stamps = new KvStamps(server.Store, server.Time);
         FirstUse = new KvFirstUse(server.Store, server.Log, gate.TryBecomeFreshAsync, server.Loggers.CreateLogger<KvFirstUse>());
-        _keys = new KvEndpoints(server.Reader, server.Log, LockDelays, Stamps, server.Options.Acl.EnableKeyListPolicy);
+        _keys = new KvEndpoints(server.Reader, server.Log, Stamps, server.Options.Acl.EnableKeyListPolicy);
         _tombstones = new TombstoneCollector(server.Store, server.Log, server.Time, server.Metrics.Leader);
     }
-
-    public LockDelayTable LockDelays { get; }
 
     public KvStamps Stamps { get; }
 

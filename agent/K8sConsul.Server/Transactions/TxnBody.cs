@@ -65,18 +65,13 @@ internal static class TxnBody
         return operations;
     }
 
-    /// <summary>
-    /// Returns why an operation is refused before the state is read or anything is proposed, or null. Lock delays are checked here because
-    /// they exist only in each server's memory, and applying a command must not depend on that.
-    /// </summary>
-    public static string? Refuse(TxnOperation operation, LockDelayTable lockDelays)
+    /// <summary>Returns why an operation is refused before the state is read or anything is proposed, or null.</summary>
+    public static string? Refuse(TxnOperation operation)
     {
         switch (operation)
         {
             case TxnKvOperation { Entry.Key.Length: 0, Verb: not KvVerb.DeleteTree }:
                 return "Must provide key";
-            case TxnKvOperation { Verb: KvVerb.Lock } kv when lockDelays.IsDelayed(kv.Entry.Key):
-                return $"failed to lock key {GoText.Quote(kv.Entry.Key)} due to lock delay";
             case TxnKvOperation { Verb: KvVerb.Lock, Entry.Session: { Length: > 0 } session } when Uuid.Lookup(session) is { } wrong:
                 return "failed session lookup: index error: " + wrong;
             case TxnNodeOperation { Verb: CatalogVerb.Get } or TxnServiceOperation { Verb: CatalogVerb.Get }:

@@ -14,7 +14,6 @@ internal sealed class TxnModule(ServerContext server, ClusterParts cluster, KvMo
         catalog.Writer,
         cluster.Runner,
         () => cluster.Raft.Freshness,
-        keys.LockDelays,
         keys.Stamps,
         keys.FirstUse,
         server.Clock,

@@ -1,15 +1,13 @@
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Datacenters;
-using K8sConsul.Server.Kv;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Tests.Support;
-using K8sConsul.State.Transactions;
 
 namespace K8sConsul.Server.Tests.Membership;
 
-/// <summary>What gossip and memory say about servers, datacenters and locks.</summary>
+/// <summary>What gossip says about servers and datacenters.</summary>
 public sealed class DirectoryTests
 {
     [Fact]
@@ -89,37 +87,6 @@ public sealed class DirectoryTests
         var area = new WideArea(static () => [], "me", "dc1");
         Assert.Equal(["dc1"], area.Names);
         Assert.Empty(area.Maps);
-    }
-
-    [Fact]
-    public void A_lock_delay_holds_for_its_time_and_a_shorter_one_does_not_end_it()
-    {
-        var time = new ManualTime();
-        var table = new LockDelayTable(time);
-        table.Add(new LockDelay("a", TimeSpan.FromSeconds(15)));
-        table.Add(new LockDelay("a", TimeSpan.FromSeconds(5)));
-        Assert.False(table.IsDelayed("b"));
-        time.Advance(TimeSpan.FromSeconds(14.9));
-        Assert.True(table.IsDelayed("a"));
-        time.Advance(TimeSpan.FromSeconds(0.2));
-        Assert.False(table.IsDelayed("a"));
-        Assert.Equal(0, table.Count);
-    }
-
-    /// <summary>On a follower nobody ever asks: what is over must go all the same.</summary>
-    [Fact]
-    public void Delays_that_are_over_do_not_pile_up()
-    {
-        var time = new ManualTime();
-        var table = new LockDelayTable(time);
-        for (int i = 0; i < 10_000; i++)
-        {
-            table.Add(new LockDelay($"key{i}", TimeSpan.FromSeconds(15)));
-            time.Advance(TimeSpan.FromSeconds(1));
-        }
-
-        Assert.InRange(table.Count, 1, 16);
-        Assert.True(table.IsDelayed("key9999"));
     }
 
     private static WideAreaMember At(string name, string datacenter, double milliseconds, MemberStatus status = MemberStatus.Alive) => new(

@@ -67,7 +67,7 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
         var reader = new StateReader(
             Store, new ReadLimits(TimeSpan.FromSeconds(300), TimeSpan.FromSeconds(600)), TimeProvider.System, static longest => longest, () => Raft.Freshness, TestMetrics.New().Rpc);
         var stamps = new KvStamps(Store, TimeProvider.System);
-        var kv = new KvEndpoints(reader, Raft, new LockDelayTable(TimeProvider.System), stamps, requiresListPermission: false);
+        var kv = new KvEndpoints(reader, Raft, stamps, requiresListPermission: false);
         Api = new ServerApi(_dispatcher, new ApiRouter(
         [
             new ApiRoute(

@@ -1,0 +1,120 @@
+using K8sConsul.Api;
+using K8sConsul.Clustering.Locks;
+using K8sConsul.Go;
+using K8sConsul.State;
+using K8sConsul.State.Commands;
+using K8sConsul.State.Transactions;
+using K8sConsul.Timing;
+
+namespace K8sConsul.Server.Consensus;
+
+/// <summary>The log with the gate that enforces lock delays. It proposes only what <see cref="LockAdmission"/> admits.</summary>
+/// <param name="becomeFresh">Waits until the state has every write that any caller may have seen.</param>
+public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<CancellationToken, ValueTask> becomeFresh, TimeProvider time)
+    : ICommandLog
+{
+    /// <summary>An attempt normally waits for one commit.</summary>
+    private static readonly TimeSpan _turnTimeout = TimeSpan.FromSeconds(60);
+
+    private readonly Lock _gate = new();
+    private readonly LockAdmission _admission = new();
+    private readonly ChangeSignal _attemptEnded = new();
+    private readonly long _started = time.GetTimestamp();
+
+    private TimeSpan Now => time.GetElapsedTime(_started);
+
+    /// <inheritdoc cref="LockDelayTable.Add"/>
+    public void AddDelay(LockDelay delay)
+    {
+        lock (_gate)
+        {
+            _admission.Delays.Add(delay, Now);
+        }
+    }
+
+    /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
+    /// <exception cref="ApiRefusedException">429: the attempts of other sessions at the same key have not ended.</exception>
+    public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command) =>
+        LockAttempt.AllOf(command) is { } attempts ? AttemptAsync(command, attempts) : log.ApplyAsync(command);
+
+    private async ValueTask<ApplyOutcome> AttemptAsync(StateCommand command, List<LockAttempt> attempts)
+    {
+        TimeSpan deadline = Now + _turnTimeout;
+        bool isFresh = false;
+        while (true)
+        {
+            Task ended = _attemptEnded.Next;
+            (LockVerdict verdict, StateSnapshot state, List<LockAttempt> obstructed) = DecideAndBegin(attempts);
+            switch (verdict)
+            {
+                case LockVerdict.Propose:
+                    return await ProposeAsync(command, attempts).ConfigureAwait(false);
+                case LockVerdict.Wait when Now >= deadline:
+                    throw new ApiRefusedException(429, "Too many sessions are acquiring this key; nothing was changed, so try again");
+                case LockVerdict.Wait:
+                    await FirstTask.WaitAsync([ended], deadline - Now, time, CancellationToken.None).ConfigureAwait(false);
+                    break;
+                case LockVerdict.Held when !isFresh:
+                    // The caller may have seen the release at a follower. A write is not cancellable once it has reached the log's gates.
+                    await becomeFresh(CancellationToken.None).ConfigureAwait(false);
+                    isFresh = true;
+                    break;
+                case LockVerdict.Held:
+                    // The rehearsal gives the errors that applying would give, such as that of an unknown session.
+                    return new ApplyOutcome(
+                        state.AppliedIndex,
+                        RehearsedLog.FindRefusal(state, command) ?? Failure(command, obstructed, ", lock is already held"));
+                default:
+                    return new ApplyOutcome(state.AppliedIndex, Failure(command, obstructed, " due to lock delay"));
+            }
+        }
+    }
+
+    private (LockVerdict Verdict, StateSnapshot State, List<LockAttempt> Obstructed) DecideAndBegin(List<LockAttempt> attempts)
+    {
+        lock (_gate)
+        {
+            // The state is taken within the lock, so it has the result of each attempt that has ended.
+            StateSnapshot state = store.Current;
+            TimeSpan now = Now;
+            LockVerdict verdict = _admission.Decide(attempts, state, now);
+            if (verdict == LockVerdict.Propose)
+            {
+                _admission.Begin(attempts);
+                return (verdict, state, []);
+            }
+
+            return (verdict, state, attempts.FindAll(attempt => _admission.Decide(attempt, state, now) == verdict));
+        }
+    }
+
+    private async ValueTask<ApplyOutcome> ProposeAsync(StateCommand command, List<LockAttempt> attempts)
+    {
+        try
+        {
+            return await log.ApplyAsync(command).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _admission.End(attempts);
+            }
+
+            _attemptEnded.Set();
+        }
+    }
+
+    /// <summary>A write of one key gets <c>false</c>, and a transaction gets Consul's error for each attempt.</summary>
+    private static CommandResult Failure(StateCommand command, List<LockAttempt> attempts, string reason)
+    {
+        if (command is not TxnCommand)
+        {
+            return CommandResult.Lost;
+        }
+
+        return new CommandResult { Errors = attempts.ConvertAll(ErrorOf) };
+
+        TxnError ErrorOf(LockAttempt attempt) => new(attempt.OpIndex, $"failed to lock key {GoText.Quote(attempt.Key)}{reason}");
+    }
+}
