@@ -25,7 +25,8 @@ internal sealed record SimulationOptions(
 
     /// <summary>Some bugs exist only there.</summary>
     public bool RunsDatacenter =>
-        IsDatacenter || Bug is Bug.SyncInitialStatus or Bug.EraseUnknownNodes or Bug.FollowOnlyEvents or Bug.ForgetOtherClusters;
+        IsDatacenter || Bug is Bug.SyncInitialStatus or Bug.EraseUnknownNodes or Bug.FollowOnlyEvents or Bug.ForgetOtherClusters
+            or Bug.TrustOwnLeadership or Bug.ProposeEveryLockAttempt or Bug.OverlapLockAttempts;
 
     /// <summary>What to type to see the run again.</summary>
     public string Command

@@ -41,6 +41,9 @@ public sealed class BugTests
     [InlineData(Bug.EraseUnknownNodes, 1)]
     [InlineData(Bug.FollowOnlyEvents, 1)]
     [InlineData(Bug.ForgetOtherClusters, 1)]
+    [InlineData(Bug.TrustOwnLeadership, 1)]
+    [InlineData(Bug.ProposeEveryLockAttempt, 1)]
+    [InlineData(Bug.OverlapLockAttempts, 1)]
     public void A_deliberate_bug_is_found(object bug, int first)
     {
         var runner = new SeedRunner(Environment.ProcessorCount);

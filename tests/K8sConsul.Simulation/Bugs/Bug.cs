@@ -99,4 +99,13 @@ internal enum Bug
 
     /// <summary>An agent does not store which clusters have run beside its own.</summary>
     ForgetOtherClusters,
+
+    /// <summary>A leader runs a handler without confirming its leadership, even after a pause. The program had this one itself.</summary>
+    TrustOwnLeadership,
+
+    /// <summary>The leader checks only the lock delay before it proposes an attempt at a lock. The program had this one itself.</summary>
+    ProposeEveryLockAttempt,
+
+    /// <summary>An attempt at a free key does not wait for another session's attempt that is still in the log.</summary>
+    OverlapLockAttempts,
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.Simulation.Bugs;
 using K8sConsul.State;
@@ -31,7 +32,7 @@ internal sealed partial class ClientAgent : ICatalogSync, ISyncTokens, ISyncLog
     string ISyncTokens.ConfigFileRegistration => string.Empty;
 
     async ValueTask<RemoteRead> ICatalogSync.ReadAsync(string token, CancellationToken stop) =>
-        await AtLeaderAsync(static leader => leader.ReadAsync()) is { } state
+        await ReadStateAsync() is { } state
             ? new RemoteRead(CatalogAnswer.Done, OwnNodeIn(state))
             : new RemoteRead(_failed, Node: null);
 
@@ -118,7 +119,7 @@ internal sealed partial class ClientAgent : ICatalogSync, ISyncTokens, ISyncLog
         while (true)
         {
             await Process.SleepAsync(_lockInterval);
-            if (await AtLeaderAsync(static leader => leader.ReadAsync()) is not { } state || Machine.LockHolderIn(state) is not null)
+            if (await ReadStateAsync() is not { } state || Machine.LockHolderIn(state) is not null)
             {
                 continue;
             }
@@ -132,8 +133,11 @@ internal sealed partial class ClientAgent : ICatalogSync, ISyncTokens, ISyncLog
         }
     }
 
+    private Task<StateSnapshot?> ReadStateAsync() =>
+        CallAsync(Need.DefaultRead, static server => Task.FromResult<StateSnapshot?>(server.Host.State));
+
     private async ValueTask<CatalogAnswer> WriteAsync(StateCommand command) =>
-        await AtLeaderAsync(leader => leader.ApplyAsync(command)) switch
+        await CallAsync(Need.Leader, leader => leader.ApplyAsync(command)) switch
         {
             null => _failed,
             { Refused: { } refusal } => new CatalogAnswer(CatalogOutcome.Failed, refusal),

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using K8sConsul.Clustering.Choice;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Simulation.Bugs;
@@ -136,8 +137,8 @@ internal sealed partial class ClientAgent(Machine machine, Network network) : Si
         _chosen.Set();
     }
 
-    /// <summary>Sends a request to one of the chosen servers, which passes it to its leader. After a failure, the next is used.</summary>
-    private async Task<T?> AtLeaderAsync<T>(Func<ServerAgent, Task<T?>> workAsync)
+    /// <summary>Sends a request to one of the chosen servers. After a failure, the next one is used.</summary>
+    private async Task<T?> CallAsync<T>(Need need, Func<ServerAgent, Task<T?>> workAsync)
         where T : class
     {
         if (_choice.Servers is not { Count: > 0 } servers)
@@ -147,7 +148,7 @@ internal sealed partial class ClientAgent(Machine machine, Network network) : Si
         }
 
         T? result = await Network.CallAsync<ServerAgent, T>(
-            this, servers[_server % servers.Count].RpcAddress.Ip, _requestTimeout, server => server.AtLeaderAsync(workAsync));
+            this, servers[_server % servers.Count].RpcAddress.Ip, _requestTimeout, server => server.ServeAsync(need, workAsync));
         if (result is null)
         {
             _server++;

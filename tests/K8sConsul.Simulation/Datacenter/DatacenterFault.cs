@@ -29,4 +29,7 @@ internal enum DatacenterFault
     /// <summary>One machine can reach no other.</summary>
     Isolation,
     ApplicationFails,
+
+    /// <summary>A server's process stands still while its clock goes on, as when its virtual machine is suspended.</summary>
+    Pause,
 }

@@ -39,7 +39,7 @@ internal sealed partial class DatacenterSimulation
 
             // Which of two clusters an agent or a server without data joins is not promised.
             DatacenterFault.Rebuild => _stray is null && servers.Count == _network.Servers.Count() ? servers : [],
-            DatacenterFault.SlowDisk or DatacenterFault.LargeMessagesLost => MostlyLeader(servers),
+            DatacenterFault.SlowDisk or DatacenterFault.LargeMessagesLost or DatacenterFault.Pause => MostlyLeader(servers),
             DatacenterFault.Isolation => dice.Next(2) == 0 ? MostlyLeader(servers) : One(clients),
             _ => throw new UnreachableException(),
         };
@@ -64,6 +64,7 @@ internal sealed partial class DatacenterSimulation
         DatacenterFault.SlowDisk or DatacenterFault.LargeMessagesLost => ImpairAsync(victims[0], fault, Between(dice, 10, 70)),
         DatacenterFault.Isolation => IsolateAsync(victims[0], Between(dice, 2, 60)),
         DatacenterFault.ApplicationFails => FailApplicationAsync(victims[0], Between(dice, 5, 40)),
+        DatacenterFault.Pause => PauseAsync(victims[0], Between(dice, 1, 20), dice),
         _ => throw new UnreachableException(),
     };
 
@@ -185,6 +186,15 @@ internal sealed partial class DatacenterSimulation
         {
             _promises.NoteChange(down);
         }
+    }
+
+    /// <summary>Threads wake in any order, so a request may be handled before Raft has seen the time that has passed.</summary>
+    private Task PauseAsync(Machine server, TimeSpan duration, SeededRandom dice)
+    {
+        TimeSpan end = _timeline.Now + duration;
+        server.Agent!.Process.PausedUntil = end;
+        server.Host!.Pause((end + dice.Next(TimeSpan.FromMilliseconds(20))).Ticks);
+        return LastAsync(server, isFaulty => server.IsPaused = isFaulty, duration + TimeSpan.FromMilliseconds(20));
     }
 
     private Task FailApplicationAsync(Machine client, TimeSpan duration)

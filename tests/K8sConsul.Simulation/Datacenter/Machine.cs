@@ -48,6 +48,8 @@ internal sealed class Machine(string name, MachineRole role)
 
     public bool IsIsolated { get; set; }
 
+    public bool IsPaused { get; set; }
+
     /// <summary>When a fault or a repair last changed it.</summary>
     public TimeSpan ChangedAt { get; set; }
 
@@ -59,7 +61,7 @@ internal sealed class Machine(string name, MachineRole role)
 
     public bool IsReachable => Agent is not null && !IsIsolated;
 
-    public bool IsWell => Agent is { IsStopping: false } && !IsIsolated && !IsImpaired;
+    public bool IsWell => Agent is { IsStopping: false } && !IsIsolated && !IsImpaired && !IsPaused;
 
     public string LockKey => "lock/" + name;
 

@@ -4,6 +4,7 @@ using K8sConsul.Raft;
 using K8sConsul.Simulation.Bugs;
 using K8sConsul.Simulation.Checking;
 using K8sConsul.Simulation.World;
+using K8sConsul.State.Commands;
 
 namespace K8sConsul.Simulation.Datacenter;
 
@@ -29,6 +30,12 @@ internal sealed class Network(Timeline timeline, SeededRandom random, Coverage c
 
     /// <summary>Called when readers at a server see a new state.</summary>
     public Action<Machine> Published { get; set; } = static _ => { };
+
+    /// <summary>Called when a server has applied a command.</summary>
+    public Action<Machine, LogIndex, StateCommand, CommandResult> Applied { get; set; } = static (_, _, _, _) => { };
+
+    /// <summary>When a server last started, or received a snapshot.</summary>
+    public TimeSpan StateLoadedAt { get; set; }
 
     public IEnumerable<Machine> Servers => Machines.Where(static machine => machine.Role == MachineRole.Server);
 

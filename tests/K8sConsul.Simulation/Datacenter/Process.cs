@@ -7,6 +7,9 @@ internal sealed class Process(Timeline timeline) : TimeProvider
 
     public bool HasEnded { get; set; }
 
+    /// <summary>Until then, by the timeline's clock, its events wait.</summary>
+    public TimeSpan PausedUntil { get; set; }
+
     /// <summary>Since the start of the process.</summary>
     public TimeSpan Now => timeline.Now - _start;
 

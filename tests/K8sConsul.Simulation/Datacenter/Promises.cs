@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Simulation.World;
@@ -56,10 +57,13 @@ internal sealed partial class Promises(Network network)
     public async Task RunAsync()
     {
         network.Published = Follow;
+        network.Applied = CheckLockDelay;
+        network.Timeline.Spawn(ContendAsync());
         while (true)
         {
             await network.Timeline.SleepAsync(TimeSpan.FromSeconds(1));
             Write();
+            Read();
             CheckWrites();
             foreach (Machine client in network.Clients)
             {
@@ -89,6 +93,10 @@ internal sealed partial class Promises(Network network)
         _state = new StateStore().Current;
         _applied = AppliedState.Nothing;
         _instances.Clear();
+        _acknowledged = default;
+        _lastChecked = default;
+        _lockDelays.Clear();
+        _rebuilds++;
     }
 
     private void Follow(Machine server)
@@ -117,7 +125,7 @@ internal sealed partial class Promises(Network network)
     {
         TimeSpan began = Now;
         var command = new KvCommand(KvVerb.Set, new KvRecord { Key = "settings", Value = _value });
-        if (await server.AtLeaderAsync(leader => leader.ApplyAsync(command)) is not null && Now - began <= _promptWrite)
+        if (await ApplyAsync(server, command) is not null && Now - began <= _promptWrite)
         {
             network.Coverage.Hit("prompt writes");
             _lastPromptWrite = Now;

@@ -5,7 +5,6 @@ using K8sConsul.Clustering.Joining;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Simulation.World;
-using K8sConsul.State;
 using K8sConsul.State.Commands;
 
 namespace K8sConsul.Simulation.Datacenter;
@@ -13,7 +12,7 @@ namespace K8sConsul.Simulation.Datacenter;
 /// <summary>What a server says when it is asked over RPC.</summary>
 internal sealed record ServerStatus(PeerReport Peers, ServerStats Stats, bool HasLeader);
 
-/// <summary>A server. This part runs its <see cref="SimulatedHost"/>, forms a cluster, and serves requests.</summary>
+/// <summary>A server. This part runs its <see cref="SimulatedHost"/>, and forms a cluster.</summary>
 internal sealed partial class ServerAgent(Machine machine, Network network) : SimulatedAgent(machine, network)
 {
     private const int SnapshotEvery = 100;
@@ -22,7 +21,6 @@ internal sealed partial class ServerAgent(Machine machine, Network network) : Si
     private static readonly TimeSpan _tick = TimeSpan.FromMilliseconds(250);
     private static readonly RaftOptions _raft = new() { ReadMode = ReadMode.Lease, TrailingEntries = 20 };
 
-    private static readonly TimeSpan _holdTimeout = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan _statusTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Set when the role, the leader, the configuration or the cluster ID changes.</summary>
@@ -45,8 +43,9 @@ internal sealed partial class ServerAgent(Machine machine, Network network) : Si
         var random = new RaftRandom(Network.Random.NextUInt64());
         var options = new HostOptions(_raft, _tick.Ticks, Network.Bug);
         var id = new ServerId(Machine.NodeId);
-        Machine.Host ??= new SimulatedHost(Network, id, options, random, new Observer(Machine)) { HasGate = true };
+        Machine.Host ??= new SimulatedHost(Network, id, options, random, new Observer(Machine, Network)) { HasGate = true };
         Host.Start();
+        Network.StateLoadedAt = Network.Timeline.Now;
         base.Start();
         Spawn(BootstrapAsync());
         Spawn(WatchGossipAsync());
@@ -71,45 +70,6 @@ internal sealed partial class ServerAgent(Machine machine, Network network) : Si
             Spawn(AskForVouchersAsync(message.From));
         }
     }
-
-    /// <summary>Does the work here or at the leader, and waits for one as long as <c>rpc_hold_timeout</c>.</summary>
-    public async Task<T?> AtLeaderAsync<T>(Func<ServerAgent, Task<T?>> workAsync)
-        where T : class
-    {
-        TimeSpan end = Process.Now + _holdTimeout;
-        while (Process.Now < end)
-        {
-            T? result = null;
-            if (Host.IsLeader)
-            {
-                result = await workAsync(this);
-            }
-            else if (Network.Machines.Find(other => other.NodeId == Host.Node!.Leader.Value) is { } leader)
-            {
-                result = await Network.CallAsync<ServerAgent, T>(this, leader.Ip, _holdTimeout, workAsync);
-            }
-
-            if (result is not null)
-            {
-                return result;
-            }
-
-            await Process.SleepAsync(_tick);
-        }
-
-        return null;
-    }
-
-    /// <returns>Null unless this server leads, and has applied the command.</returns>
-    public Task<CommandResult?> ApplyAsync(StateCommand command) =>
-        Process.WhenAsync<CommandResult?>(done => Host.Propose(command, result => done(result.Result)));
-
-    /// <returns>A state with all that was committed before the call, or null.</returns>
-    public async Task<StateSnapshot?> ReadAsync() =>
-        await Process.WhenAsync<LogIndex?>(done => Host.RequestReadIndex(ReadMode.Lease, done)) is { } index
-        && await Process.WhenAsync<bool>(done => Host.WaitApplied(index, done))
-            ? Host.State
-            : null;
 
     protected override ImmutableSortedDictionary<string, string> TagsOf(ConsulTags tags) => tags
         .ForServer(Machine.RpcAddress.Port, bootstrap: Expect == 1, Expect, wanJoinPort: 0)
@@ -262,10 +222,21 @@ internal sealed partial class ServerAgent(Machine machine, Network network) : Si
     }
 
     /// <summary>The host outlives the processes of its machine.</summary>
-    private sealed class Observer(Machine machine) : HostObserver
+    private sealed class Observer(Machine machine, Network network) : HostObserver
     {
         public override void OnRoleChanged(StateChange change) => (machine.Agent as ServerAgent)?.OnRoleChanged(change);
 
         public override void OnPublished() => (machine.Agent as ServerAgent)?.OnPublished();
+
+        public override void OnApplied(RaftEntry entry, StateCommand? command, CommandResult? result)
+        {
+            if (command is not null && result is not null)
+            {
+                (machine.Agent as ServerAgent)?.AddLockDelays(result);
+                network.Applied(machine, entry.Index, command, result);
+            }
+        }
+
+        public override void OnSnapshotReceived(SnapshotMeta snapshot) => network.StateLoadedAt = network.Timeline.Now;
     }
 }

@@ -45,7 +45,11 @@ internal sealed class Timeline(TextWriter? trace)
         while (!main.IsCompleted && _events.TryDequeue(out (Action Run, Process? Owner) next, out (TimeSpan At, long) when))
         {
             Now = when.At;
-            if (next.Owner is not { HasEnded: true })
+            if (next.Owner is { } owner && owner.PausedUntil > Now)
+            {
+                After(owner.PausedUntil - Now, next.Run, owner);
+            }
+            else if (next.Owner is not { HasEnded: true })
             {
                 EventCount++;
                 next.Run();
