@@ -1,28 +1,23 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
-using System.Text.RegularExpressions;
 
 namespace K8sConsul.Go;
 
-/// <summary>A compiled pattern of Go's <c>regexp</c>: finds, replaces and splits as Go does, on .NET's non-backtracking engine.</summary>
+/// <summary>A compiled pattern of Go's <c>regexp</c>: finds, replaces and splits as Go does.</summary>
 /// <remarks>
 /// One search takes time linear in the text; finding all matches may search the text's rest once for each. Callers that must bound
 /// that pass a delegate which is told the length of each search, and throws when it has enough.
 /// </remarks>
 public sealed class GoPattern
 {
-    /// <summary>An alternative that never matches, to be added to what .NET searches for without backtracking.</summary>
-    /// <remarks>Without it the engine misses the first of two matches where a pattern begins with something optional: dotnet/runtime#130176.</remarks>
-    public const string SearchGuard = @"|\z[\s\S]";
-
-    private readonly Regex _regex;
+    private readonly PatternProgram _program;
     private readonly IReadOnlyList<string> _groupNames;
 
-    private GoPattern(string source, Regex regex, IReadOnlyList<string> groupNames)
+    private GoPattern(string source, PatternProgram program, IReadOnlyList<string> groupNames)
     {
         Source = source;
-        _regex = regex;
+        _program = program;
         _groupNames = groupNames;
     }
 
@@ -36,10 +31,8 @@ public sealed class GoPattern
         compiled = null;
         try
         {
-            var translator = new GoRegexTranslator(pattern, captures: true);
-            string translated = translator.Translate() + SearchGuard;
-            Regex regex = GoRegex.Compile(pattern, translated, RegexOptions.ExplicitCapture);
-            compiled = new GoPattern(pattern, regex, translator.GroupNames);
+            var parser = new PatternParser(pattern, captures: true);
+            compiled = new GoPattern(pattern, PatternCompiler.Compile(parser.Parse()), parser.GroupNames);
             error = null;
             return true;
         }
@@ -68,20 +61,20 @@ public sealed class GoPattern
         return quoted.ToString();
     }
 
-    public bool IsMatch(string text) => _regex.IsMatch(text);
+    public bool IsMatch(string text) => _program.Search(text, 0, []);
 
     /// <summary>The leftmost match; null when there is none.</summary>
     public string? Find(string text)
     {
-        Match match = _regex.Match(text);
-        return match.Success ? match.Value : null;
+        ArgumentNullException.ThrowIfNull(text);
+        return Search(text, 0, searched: null)?.ValueOf(0);
     }
 
     /// <summary>The leftmost match and what its groups hold, which is nothing for those that took no part; null when there is none.</summary>
     public IReadOnlyList<string>? FindGroups(string text)
     {
-        Match match = _regex.Match(text);
-        return match.Success ? [.. Enumerable.Range(0, _groupNames.Count).Select(group => match.Groups[group].Value)] : null;
+        ArgumentNullException.ThrowIfNull(text);
+        return Search(text, 0, searched: null) is { } match ? [.. Enumerable.Range(0, _groupNames.Count).Select(match.ValueOf)] : null;
     }
 
     /// <summary>Matches that do not overlap, from left to right. An empty one right behind another does not count.</summary>
@@ -197,28 +190,9 @@ public sealed class GoPattern
 
     private Match? Search(string text, int position, Action<int>? searched)
     {
-        while (true)
-        {
-            searched?.Invoke(text.Length - position);
-            Match match = _regex.Match(text, position);
-            if (!match.Success)
-            {
-                return null;
-            }
-
-            // Between the halves of a character there is no place in Go.
-            if (match.Length > 0 || !IsInsideCharacter(text, match.Index))
-            {
-                return match;
-            }
-
-            position = match.Index + 1;
-        }
-    }
-
-    private static bool IsInsideCharacter(string text, int index)
-    {
-        return index > 0 && index < text.Length && char.IsSurrogatePair(text[index - 1], text[index]);
+        searched?.Invoke(text.Length - position);
+        int[] slots = new int[2 * _groupNames.Count];
+        return _program.Search(text, position, slots) ? new Match(text, slots) : null;
     }
 
     private static int Next(string text, int position)
@@ -283,17 +257,28 @@ public sealed class GoPattern
     {
         if (name.All(char.IsAsciiDigit) && (name.Length == 1 || name[0] != '0'))
         {
-            return int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? match.Groups[number].Value : "";
+            return int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? match.ValueOf(number) : "";
         }
 
         for (int i = 1; i < _groupNames.Count; i++)
         {
-            if (_groupNames[i] == name && match.Groups[i].Success)
+            if (_groupNames[i] == name && match.Has(i))
             {
-                return match.Groups[i].Value;
+                return match.ValueOf(i);
             }
         }
 
         return "";
+    }
+
+    private sealed class Match(string text, int[] slots)
+    {
+        public int Index => slots[0];
+
+        public int Length => slots[1] - slots[0];
+
+        public bool Has(int group) => group < slots.Length / 2 && slots[2 * group] >= 0;
+
+        public string ValueOf(int group) => Has(group) ? text[slots[2 * group]..slots[(2 * group) + 1]] : "";
     }
 }

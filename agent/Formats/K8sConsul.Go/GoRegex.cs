@@ -1,13 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.RegularExpressions;
 
 namespace K8sConsul.Go;
 
 /// <summary>
-/// Regular expressions in Go's syntax (RE2), run by .NET's non-backtracking engine, so that matching takes time linear in the
-/// text whatever a client writes. Unanchored. What RE2 reads differently is translated; what it refuses is refused with its text.
+/// A regular expression in Go's syntax (RE2) that tests whether a text contains a match, in time that is linear in the text.
+/// Threads may share it. For positions and groups there is <see cref="GoPattern"/>.
 /// </summary>
-public static class GoRegex
+public sealed class GoRegex
 {
     /// <summary>Longest regular expression, in UTF-16 units.</summary>
     public const int LengthMax = 4 * 1024;
@@ -15,18 +14,20 @@ public static class GoRegex
     /// <summary>Most states that a regular expression may expand to; counted repeats multiply (<c>(a{100}){10}</c> is 1,000).</summary>
     public const int SizeMax = 20_000;
 
-    /// <summary>Checks and compiles a pattern.</summary>
+    private readonly PatternProgram _program;
+
+    private GoRegex(PatternProgram program) => _program = program;
+
+    /// <summary>Checks and compiles a pattern. One that will be stored must also pass <see cref="PatternCompatibility"/>.</summary>
     /// <param name="pattern">In the syntax of Go's <c>regexp</c> package.</param>
-    /// <param name="regex">Tests whether a text holds a match. For positions and groups there is <see cref="GoPattern"/>.</param>
-    /// <param name="error">Otherwise Go's text, such as <c>error parsing regexp: missing closing ): `(`</c>.</param>
-    public static bool TryCompile(string pattern, [NotNullWhen(true)] out Regex? regex, [NotNullWhen(false)] out string? error)
+    /// <param name="error">If it is invalid, Go's text, such as <c>error parsing regexp: missing closing ): `(`</c>.</param>
+    public static bool TryCompile(string pattern, [NotNullWhen(true)] out GoRegex? regex, [NotNullWhen(false)] out string? error)
     {
         ArgumentNullException.ThrowIfNull(pattern);
         regex = null;
         try
         {
-            string translated = new GoRegexTranslator(pattern).Translate();
-            regex = Compile(pattern, translated, RegexOptions.None);
+            regex = new GoRegex(PatternCompiler.Compile(new PatternParser(pattern).Parse()));
             error = null;
             return true;
         }
@@ -37,16 +38,17 @@ public static class GoRegex
         }
     }
 
-    /// <exception cref="GoRegexSyntaxException">The engine has a bound of its own, which repeats of large classes reach before Go's.</exception>
-    internal static Regex Compile(string pattern, string translated, RegexOptions options)
+    /// <summary>An upper bound of the memory that the pattern retains once it is compiled. Matching adds nothing to it.</summary>
+    public static int SizeBytesOf(string pattern)
     {
-        try
-        {
-            return new Regex(translated, options | RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, Regex.InfiniteMatchTimeout);
-        }
-        catch (NotSupportedException)
-        {
-            throw new GoRegexSyntaxException("expression too large", pattern);
-        }
+        ArgumentNullException.ThrowIfNull(pattern);
+
+        // Two characters compile to at most three instructions. A class has objects of its own, and begins with "[" or "\".
+        int classes = pattern.AsSpan().Count('[') + pattern.AsSpan().Count('\\');
+        return 128 + (PatternInstruction.SizeBytes * 3 / 2 * pattern.Length) + (128 * classes);
     }
+
+    public bool IsMatch(string text) => _program.Search(text, 0, []);
+
+    public bool IsMatch(ReadOnlySpan<char> text) => _program.Search(text, 0, []);
 }

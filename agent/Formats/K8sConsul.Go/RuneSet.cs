@@ -39,9 +39,7 @@ internal sealed class RuneSet
 
     public static RuneSet Of(int rune) => new([(rune, rune)]);
 
-    public RuneSet With(int low, int high) => new([.. _ranges, (low, high)]);
-
-    public RuneSet Without(int low, int high) => Complement().With(low, high).Complement();
+    public ReadOnlySpan<(int Low, int High)> Ranges => _ranges;
 
     public RuneSet Union(RuneSet other) => new([.. _ranges, .. other._ranges]);
 
@@ -67,7 +65,29 @@ internal sealed class RuneSet
         return new RuneSet(gaps);
     }
 
-    public bool Contains(int rune) => Array.Exists(_ranges, range => range.Low <= rune && rune <= range.High);
+    public bool Contains(int rune)
+    {
+        int from = 0;
+        int to = _ranges.Length;
+        while (from < to)
+        {
+            int middle = (from + to) / 2;
+            if (rune < _ranges[middle].Low)
+            {
+                to = middle;
+            }
+            else if (rune > _ranges[middle].High)
+            {
+                from = middle + 1;
+            }
+            else
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>The set with every code point that differs from a member in case only.</summary>
     public RuneSet FoldCase()
@@ -104,27 +124,6 @@ internal sealed class RuneSet
         _ => null,
     };
 
-    /// <summary>The set of a Unicode general category such as <c>L</c> or <c>Lu</c>. Scripts (<c>Greek</c>) are unknown here, as .NET
-    /// has no data about them.</summary>
-    public static RuneSet? OfCategory(string name)
-    {
-        if (string.Equals(name, "Any", StringComparison.Ordinal))
-        {
-            return All;
-        }
-
-        List<(int, int)> ranges = [];
-        foreach ((string category, RuneSet set) in UnicodeCategories.ByName)
-        {
-            if (category.StartsWith(name, StringComparison.Ordinal) && name.Length is 1 or 2)
-            {
-                ranges.AddRange(set._ranges);
-            }
-        }
-
-        return ranges.Count > 0 ? new RuneSet(ranges) : null;
-    }
-
     public static RuneSet OfRanges(IEnumerable<(int Low, int High)> ranges) => new(ranges);
 
     /// <summary>As a .NET pattern over UTF-16 units: one item, in which a code point beyond the first plane is two units.</summary>
@@ -135,6 +134,17 @@ internal sealed class RuneSet
             return Unit(only);
         }
 
+        // The empty set matches nothing; [^\u0000-\uffff] says so.
+        List<string> alternatives = ToAlternatives();
+        return alternatives.Count == 0 ? @"[^\u0000-\uffff]" : $"(?:{string.Join('|', alternatives)})";
+    }
+
+    /// <summary>The number of single units and bracketed sets in <see cref="ToPattern"/>.</summary>
+    public int CountUnitSets() =>
+        _ranges is [] or [.., (_, < 0x10000)] ? 1 : ToAlternatives().Sum(static alternative => alternative.AsSpan().Count('['));
+
+    private List<string> ToAlternatives()
+    {
         var basic = new StringBuilder();
         var pairs = new List<(string Firsts, string Seconds)>();
         foreach ((int low, int high) in _ranges)
@@ -155,13 +165,7 @@ internal sealed class RuneSet
             alternatives.Insert(0, $"[{basic}]");
         }
 
-        // The empty set matches nothing; [^\u0000-\uffff] says so.
-        return alternatives.Count switch
-        {
-            0 => @"[^\u0000-\uffff]",
-            1 => $"(?:{alternatives[0]})",
-            _ => $"(?:{string.Join('|', alternatives)})",
-        };
+        return alternatives;
     }
 
     private static void AppendUnits(StringBuilder text, int low, int high)

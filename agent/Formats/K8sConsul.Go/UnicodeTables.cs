@@ -3,81 +3,106 @@ using System.Text;
 
 namespace K8sConsul.Go;
 
-/// <summary>Code points by general category. Made at the first <c>\p</c>, some ten milliseconds.</summary>
+/// <summary>Sets of Unicode's general categories, as masks with one bit for each <see cref="UnicodeCategory"/>.</summary>
 internal static class UnicodeCategories
 {
-    private static readonly Lazy<IReadOnlyList<(string, RuneSet)>> s_byName = new(Build);
+    // The order is that of the enumeration. Its last value, for unassigned code points, has no name in Go.
+    private static readonly string[] _names =
+    [
+        "Lu", "Ll", "Lt", "Lm", "Lo", "Mn", "Mc", "Me", "Nd", "Nl", "No", "Zs", "Zl", "Zp", "Cc", "Cf", "Cs", "Co",
+        "Pc", "Pd", "Ps", "Pe", "Pi", "Pf", "Po", "Sm", "Sc", "Sk", "So",
+    ];
 
-    public static IReadOnlyList<(string Name, RuneSet Set)> ByName => s_byName.Value;
+    private static readonly Lazy<List<(int Low, int High, int Category)>> _runs = new(FindRuns);
 
-    private static List<(string, RuneSet)> Build()
+    /// <summary>The mask of a name such as <c>L</c> or <c>Lu</c>. Scripts (<c>Greek</c>) give null, as .NET has no data on them.</summary>
+    public static uint? MaskOf(string name)
     {
-        string[] names =
-        [
-            "Lu", "Ll", "Lt", "Lm", "Lo", "Mn", "Mc", "Me", "Nd", "Nl", "No", "Zs", "Zl", "Zp", "Cc", "Cf", "Cs", "Co",
-            "Pc", "Pd", "Ps", "Pe", "Pi", "Pf", "Po", "Sm", "Sc", "Sk", "So",
-        ];
-        var ranges = new List<(int Low, int High)>[names.Length];
-        for (int i = 0; i < names.Length; i++)
+        if (string.Equals(name, "Any", StringComparison.Ordinal))
         {
-            ranges[i] = [];
+            return uint.MaxValue;
         }
 
+        uint mask = 0;
+        for (int i = 0; i < _names.Length; i++)
+        {
+            if (name.Length > 0 && _names[i].StartsWith(name, StringComparison.Ordinal))
+            {
+                mask |= 1U << i;
+            }
+        }
+
+        return mask == 0 ? null : mask;
+    }
+
+    /// <summary>The code points of the categories. The first call takes some ten milliseconds.</summary>
+    public static RuneSet SetOf(uint mask) =>
+        RuneSet.OfRanges(_runs.Value.Where(run => ((mask >> run.Category) & 1) != 0).Select(static run => (run.Low, run.High)));
+
+    private static List<(int Low, int High, int Category)> FindRuns()
+    {
+        List<(int Low, int High, int Category)> runs = [];
         for (int rune = 0; rune <= 0x10ffff; rune++)
         {
-            // The enumeration's order is that of the names; unassigned code points are in no category of Go's.
             var category = (int)CharUnicodeInfo.GetUnicodeCategory(rune);
-            if (category >= names.Length)
+            if (runs.Count > 0 && runs[^1].Category == category)
             {
-                continue;
-            }
-
-            List<(int Low, int High)> list = ranges[category];
-            if (list.Count > 0 && list[^1].High == rune - 1)
-            {
-                list[^1] = (list[^1].Low, rune);
+                runs[^1] = (runs[^1].Low, rune, category);
             }
             else
             {
-                list.Add((rune, rune));
+                runs.Add((rune, rune, category));
             }
         }
 
-        return [.. names.Select((name, i) => (name, RuneSet.OfRanges(ranges[i])))];
+        return runs;
     }
 }
 
-/// <summary>Groups of code points that differ in case only, as Unicode's simple folding has them. Made at the first <c>(?i)</c>.</summary>
+/// <summary>Groups of code points that differ in case only, as Unicode's simple folding has them.</summary>
 internal static class CaseFolding
 {
+    // The long s folds to s; .NET's invariant casing leaves it out.
+    private const int LongS = 0x17f;
+
     private static readonly Lazy<IReadOnlyList<int[]>> s_orbits = new(Build);
+
+    private static readonly Lazy<Dictionary<int, int[]>> _orbitsByKey = new(static () => Orbits.ToDictionary(orbit => KeyOf(orbit[0])));
 
     public static IReadOnlyList<int[]> Orbits => s_orbits.Value;
 
+    /// <summary>The code points that are equal to this one but for case, with itself. Empty if there is no other.</summary>
+    public static int[] OrbitOf(int rune) => _orbitsByKey.Value.GetValueOrDefault(KeyOf(rune), []);
+
+    /// <summary>A value that is the same for exactly the members of one orbit.</summary>
+    public static int KeyOf(int rune)
+    {
+        if (rune < 0x80)
+        {
+            return rune is >= 'A' and <= 'Z' ? rune + ('a' - 'A') : rune;
+        }
+
+        if (rune == LongS)
+        {
+            return 's';
+        }
+
+        return Rune.IsValid(rune) ? Rune.ToLowerInvariant(Rune.ToUpperInvariant(new Rune(rune))).Value : rune;
+    }
+
     private static List<int[]> Build()
     {
-        // The long s (U+017F) folds to s; .NET's invariant casing leaves it out.
-        var byKey = new SortedDictionary<int, SortedSet<int>> { ['s'] = ['s', 0x17f] };
-        for (int value = 0; value <= 0x1ffff; value++)
+        Dictionary<int, List<int>> byKey = [];
+        for (int rune = 0; rune <= 0x1ffff; rune++)
         {
-            if (!Rune.IsValid(value))
+            int key = KeyOf(rune);
+            if (key != rune)
             {
-                continue;
-            }
-
-            var rune = new Rune(value);
-            Rune key = Rune.ToLowerInvariant(Rune.ToUpperInvariant(rune));
-            if (key != rune || Rune.ToUpperInvariant(rune) != rune)
-            {
-                if (!byKey.TryGetValue(key.Value, out SortedSet<int>? orbit))
-                {
-                    byKey[key.Value] = orbit = [key.Value];
-                }
-
-                orbit.Add(value);
+                byKey.TryAdd(key, [key]);
+                byKey[key].Add(rune);
             }
         }
 
-        return [.. byKey.Values.Where(orbit => orbit.Count > 1).Select(orbit => orbit.ToArray())];
+        return [.. byKey.Values.Select(static orbit => orbit.ToArray())];
     }
 }

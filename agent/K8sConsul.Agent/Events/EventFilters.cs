@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.Go;
 
@@ -17,7 +16,9 @@ internal static class EventFilters
     /// <param name="local">Its services.</param>
     public static bool Concern(UserEvent fired, string node, LocalSnapshot local)
     {
-        if (!TryCompile(fired.NodeFilter, out Regex? nodes) || !TryCompile(fired.ServiceFilter, out Regex? services) || !TryCompile(fired.TagFilter, out Regex? tags))
+        if (!TryCompile(fired.NodeFilter, out GoRegex? nodes)
+            || !TryCompile(fired.ServiceFilter, out GoRegex? services)
+            || !TryCompile(fired.TagFilter, out GoRegex? tags))
         {
             return false;
         }
@@ -30,7 +31,7 @@ internal static class EventFilters
         filter.Length == 0 || GoRegex.TryCompile(filter, out _, out string? error) ? null : $"Invalid {what} filter: {error}";
 
     /// <param name="regex">Null where there is no filter.</param>
-    private static bool TryCompile(string filter, out Regex? regex)
+    private static bool TryCompile(string filter, out GoRegex? regex)
     {
         regex = null;
         return filter.Length == 0 || GoRegex.TryCompile(filter, out regex, out _);

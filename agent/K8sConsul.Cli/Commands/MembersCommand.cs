@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
@@ -42,7 +41,7 @@ internal sealed class MembersCommand : ClientCommand
     protected override int Execute(IReadOnlyList<string> arguments)
     {
         // The default matches everything, and need not load the regular expressions.
-        Regex? wanted = null;
+        GoRegex? wanted = null;
         if (_status.Value != AnyStatus && !GoRegex.TryCompile(_status.Value, out wanted, out string? error))
         {
             return Fail($"Failed to compile status regexp: {error}");

@@ -1,16 +1,13 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
 using K8sConsul.Go;
 using K8sConsul.Server.PreparedQueries.Interpolation;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.PreparedQueries;
 
-/// <summary>A template that was read once, to be rendered for every name that begins with its own.</summary>
+/// <summary>A parsed template, which can be rendered for any name that begins with its own.</summary>
 internal sealed class QueryTemplate
 {
-    private static readonly ConditionalWeakTable<PreparedQueryRecord, QueryTemplate> _known = [];
-
     private readonly Dictionary<string, Expression> _texts = new(StringComparer.Ordinal);
     private readonly PreparedQueryRecord _query;
     private readonly GoPattern? _pattern;
@@ -34,17 +31,23 @@ internal sealed class QueryTemplate
         }
     }
 
-    /// <summary>The template of a stored query. It is kept as long as the record.</summary>
+    /// <summary>Parses a stored query. That takes microseconds, so a server keeps only the record.</summary>
     /// <exception cref="InterpolationException">It cannot be used; the text is Consul's.</exception>
-    public static QueryTemplate Of(PreparedQueryRecord query) => _known.GetValue(query, static found => new QueryTemplate(found));
+    public static QueryTemplate Of(PreparedQueryRecord query) => new(query);
 
     /// <returns>Why a query cannot be stored as a template, in Consul's words; null for no reason.</returns>
     public static string? FindError(PreparedQueryRecord query)
     {
         try
         {
+            var template = new QueryTemplate(query);
+            if (PatternCompatibility.FindError(query.Template.Regexp, captures: true) is { } error)
+            {
+                return "Bad Regexp: " + error;
+            }
+
             // The shortest name that it is for shows what would fail for all.
-            new QueryTemplate(query).Render(query.Name);
+            template.Render(query.Name);
             return null;
         }
         catch (InterpolationException mistake)

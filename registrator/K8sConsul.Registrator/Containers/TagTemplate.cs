@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
 using K8sConsul.Go;
 using K8sConsul.Registrator.Reconciliation;
@@ -70,7 +69,7 @@ internal sealed class TagTemplate
     }
 
     private static Predicate<string> Matching(string pattern) =>
-        GoRegex.TryCompile(pattern, out Regex? regex, out string? error) ? regex.IsMatch : throw new TemplateFunctionException(error);
+        GoRegex.TryCompile(pattern, out GoRegex? regex, out string? error) ? regex.IsMatch : throw new TemplateFunctionException(error);
 
     /// <summary>Empty when there is no good answer: a metadata service that is away must not keep a container out of the catalog.</summary>
     private static byte[] Get(HttpClient http, string url)

@@ -1,5 +1,3 @@
-using System.Text;
-using System.Text.RegularExpressions;
 using K8sConsul.Go;
 
 namespace K8sConsul.Filter.Tests;
@@ -55,7 +53,7 @@ public sealed class FilterLimitTests
     [InlineData("a{1000}a{1000}", true)]
     [InlineData("(abcdefghij{10}){100}", true)]
     [InlineData("(abcdefghijklmnopqrstuvwxyz){1000}", false)]
-    [InlineData(@"\pL{300}", false)]
+    [InlineData(@"\pL{300}", true)]
     public void Regular_expressions_that_expand_too_far_are_refused(string pattern, bool accepted)
     {
         Assert.Equal(accepted, TryBind($"Node.Node matches `{pattern}`", out string? error));
@@ -64,17 +62,31 @@ public sealed class FilterLimitTests
             error);
     }
 
-    /// <summary>It allocates 40 MB. With one alternative for each range beyond the first plane, it would allocate 140.</summary>
     [Fact]
-    public void A_class_of_all_letters_has_few_alternatives_and_matches_exactly_the_letters()
+    public void The_size_of_a_filter_counts_every_pattern_and_no_other_value()
     {
-        Assert.True(GoRegex.TryCompile(@"^\pL$", out _, out _));
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        Assert.True(GoRegex.TryCompile(@"^\pL$", out Regex? letter, out _));
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 70_000_000);
+        const string Text = @"a matches `\pL+` or not (b == `\pL` and c not matches `x{1000}`)";
+        Assert.True(FilterExpression.TryParse(Text, out FilterExpression? expression, out _));
+        Assert.Equal(GoRegex.SizeBytesOf(@"\pL+") + GoRegex.SizeBytesOf("x{1000}"), expression.PatternSizeBytes);
+    }
 
-        IEnumerable<Rune> runes = Enumerable.Range(0, 0x110000).Where(Rune.IsValid).Select(value => new Rune(value));
-        Assert.DoesNotContain(runes, rune => letter.IsMatch(rune.ToString()) != Rune.IsLetter(rune));
+    [Theory]
+    [InlineData(@"a == `\pL{300}` or b matches `\pL{3}`", false)]
+    [InlineData(@"a == b and not (b matches `\pL{300}`)", true)]
+    public void A_filter_with_a_pattern_that_earlier_releases_refuse_cannot_be_stored(string text, bool isRefused)
+    {
+        Assert.True(FilterExpression.TryParse(text, out FilterExpression? expression, out _));
+        Assert.Equal(isRefused, expression.FindCompatibilityError() is not null);
+    }
+
+    [Fact]
+    public void A_hundred_terms_with_a_class_of_all_letters_allocate_little()
+    {
+        string text = string.Join(" or ", Enumerable.Range(0, 100).Select(number => $@"Node.Node matches `\pL+-{number}`"));
+        Assert.True(TryBind(text, out _));
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.True(TryBind(text, out _));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1_000_000);
     }
 
     [Fact]

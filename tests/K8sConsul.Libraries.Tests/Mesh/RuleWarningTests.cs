@@ -190,8 +190,8 @@ public sealed class RuleWarningTests
     [InlineData(@"/[[:digit:]a-f_-]{3}/[]x]?|/b")]
     public void A_pattern_matches_all_its_samples(string pattern)
     {
-        Assert.True(GoRegex.TryCompile($"^(?:{pattern})$", out System.Text.RegularExpressions.Regex? regex, out _));
-        Assert.All(SampleRequests.PathsOf(new HttpMatch { PathRegex = pattern }), path => Assert.Matches(regex, path));
+        Assert.True(GoRegex.TryCompile($"^(?:{pattern})$", out GoRegex? regex, out _));
+        Assert.All(SampleRequests.PathsOf(new HttpMatch { PathRegex = pattern }), path => Assert.True(regex.IsMatch(path)));
     }
 
     [Fact]

@@ -70,6 +70,7 @@ public sealed class ValidationTests
     [InlineData("'PathExact':'a'", "start with '/'")]
     [InlineData("'PathExact':'/','PathRegex':'/'", "at most one")]
     [InlineData("'PathRegex':'a)|(b'", "PathRegex is invalid")]
+    [InlineData("'PathRegex':'a{1000}b{1000}'", "PathRegex is invalid: error parsing regexp: expression too large")]
     [InlineData("'Methods':['get','GET']", "more than once")]
     [InlineData("'Methods':'FETCH'", "invalid method")]
     [InlineData("'Header':{'Name':'a'}", "only contain one")]

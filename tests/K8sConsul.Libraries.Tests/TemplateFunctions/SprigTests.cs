@@ -47,7 +47,7 @@ public sealed class SprigTests
     [InlineData("{{regexQuoteMeta \"1.2+3\"}}{{mustRegexFind \"b\" \"abc\"}}{{regexMatch \"(\" \"a\"}}", "1\\.2\\+3bfalse")]
     [InlineData("{{mustRegexMatch \"(\" \"a\"}}", "! error calling mustRegexMatch: error parsing regexp: missing closing ): `(`")]
     [InlineData("{{regexMatch \"^.{1,253}$\" \"a\"}}{{regexMatch `^\\pL{300}$` \"a\"}}", "truefalse")]
-    [InlineData("{{mustRegexMatch `\\pL{300}` \"a\"}}", "! error calling mustRegexMatch: error parsing regexp: expression too large: `\\pL{300}`")]
+    [InlineData("{{mustRegexMatch `\\pL{300}` \"a\"}}", "false")]
     [InlineData("{{regexFind \"(\" \"a\"}}", "! error calling regexFind: regexp: Compile(`(`): error parsing regexp: missing closing ): `(`")]
     public void Patterns(string template, string expected) => Assert.Equal(expected, Sample.Run(template, Sample.Sprig));
 

@@ -2,7 +2,7 @@ namespace K8sConsul.Mesh;
 
 /// <summary>What the routes of an API gateway cost to compile and to keep. A route counts once for each host name and listener.</summary>
 /// <param name="Matches">A rule without any counts as one.</param>
-/// <param name="RegexCount">Each takes milliseconds to compile in every gateway.</param>
+/// <param name="RegexCount">Each takes milliseconds to compile in a gateway of release 2.3.</param>
 /// <param name="Bytes">Of the rules as JSON. The filters and backends of a rule count once for each of its matches.</param>
 public sealed record GatewaySize(long Matches, long RegexCount, long Bytes)
 {

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using K8sConsul.Go;
 
 namespace K8sConsul.Mesh;
@@ -6,13 +5,13 @@ namespace K8sConsul.Mesh;
 /// <summary>Tests a value against every operator that is not empty. A regex must match the whole value, and runs in linear time.</summary>
 internal sealed class TextMatcher
 {
-    private readonly Regex? _regex;
+    private readonly GoRegex? _regex;
 
     public TextMatcher(string regex)
     {
         // The pattern is first compiled alone: "a)|(b" is invalid, but would escape from the anchors.
         if (regex.Length > 0
-            && !(GoRegex.TryCompile(regex, out _, out string? error) && GoRegex.TryCompile($@"\A(?:{regex})\z", out _regex, out error)))
+            && !(GoRegex.TryCompile(regex, out _, out string? error) && GoRegex.TryCompile(Anchored(regex), out _regex, out error)))
         {
             Error = error;
         }
@@ -30,6 +29,10 @@ internal sealed class TextMatcher
 
     public bool IgnoreCase { get; init; }
 
+    /// <summary>Returns why a pattern cannot be stored, or null. Proxies of earlier releases must be able to compile it too.</summary>
+    public static string? FindError(string regex) =>
+        regex.Length == 0 ? null : PatternCompatibility.FindError(regex) ?? PatternCompatibility.FindError(Anchored(regex));
+
     public bool Matches(ReadOnlySpan<char> value)
     {
         StringComparison comparison = IgnoreCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
@@ -39,4 +42,6 @@ internal sealed class TextMatcher
             && value.Contains(Contains, comparison)
             && (_regex?.IsMatch(value) ?? true);
     }
+
+    private static string Anchored(string regex) => $@"\A(?:{regex})\z";
 }

@@ -3,7 +3,7 @@ namespace K8sConsul.Mesh.Reviews;
 /// <summary>Bounds the work of one review, which would otherwise grow with the square of the number of rules.</summary>
 internal sealed class ReviewBudget
 {
-    /// <summary>Each takes milliseconds to compile, and keeps its memory until the review ends.</summary>
+    /// <summary>Each is compiled, and keeps its memory until the review ends.</summary>
     private const int RegexesMax = 128;
 
     /// <summary>A step is a lookup or a comparison of a short path. The largest gateway has 200 for each of its matches.</summary>

@@ -74,5 +74,5 @@ internal static class HttpRules
             "should only contain one of Present, Exact, or Regex")
         ?? Regex("Regex", parameter.Regex);
 
-    private static string? Regex(string field, string pattern) => Within($"{field} is invalid: ", new TextMatcher(regex: pattern).Error);
+    private static string? Regex(string field, string pattern) => Within($"{field} is invalid: ", TextMatcher.FindError(pattern));
 }

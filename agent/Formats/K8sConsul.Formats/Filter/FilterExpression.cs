@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using K8sConsul.Go;
 
 namespace K8sConsul.Filter;
 
@@ -17,6 +18,12 @@ public sealed class FilterExpression
     private readonly FilterNode _root;
 
     private FilterExpression(FilterNode root) => _root = root;
+
+    /// <summary>
+    /// An upper bound of the memory that the compiled patterns of one bound filter retain. It is known before they are compiled.
+    /// The rest of a bound filter is proportional to its text.
+    /// </summary>
+    public long PatternSizeBytes => Patterns().Sum(static pattern => (long)GoRegex.SizeBytesOf(pattern));
 
     /// <summary>Reads an expression.</summary>
     /// <param name="text">At most <see cref="FilterLimits.ExpressionLengthMax"/> units. The empty text is an error: callers treat an
@@ -116,6 +123,50 @@ public sealed class FilterExpression
             }
 
             return (!stopOn, firstUnknown);
+        }
+    }
+
+    /// <summary>For an expression that will be stored: the error of the first pattern that release 2.3 cannot compile, or null.</summary>
+    public string? FindCompatibilityError()
+    {
+        foreach (string pattern in Patterns())
+        {
+            if (PatternCompatibility.FindError(pattern) is { } error)
+            {
+                return PatternError(pattern, error);
+            }
+        }
+
+        return null;
+    }
+
+    internal static string PatternError(string pattern, string error) =>
+        $"Failed to compile regular expression {GoText.Quote(pattern)}: {error}";
+
+    private List<string> Patterns()
+    {
+        List<string> patterns = [];
+        Collect(_root);
+        return patterns;
+
+        void Collect(FilterNode node)
+        {
+            if (node is FilterNode.Match { Operator: MatchOperator.Matches or MatchOperator.NotMatches, Value: { } pattern })
+            {
+                patterns.Add(pattern);
+            }
+
+            IReadOnlyList<FilterNode> operands = node switch
+            {
+                FilterNode.Not not => [not.Operand],
+                FilterNode.All all => all.Operands,
+                FilterNode.Any any => any.Operands,
+                _ => [],
+            };
+            foreach (FilterNode operand in operands)
+            {
+                Collect(operand);
+            }
         }
     }
 

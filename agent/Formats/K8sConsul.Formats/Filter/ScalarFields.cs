@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using K8sConsul.Go;
 
 namespace K8sConsul.Filter;
@@ -25,9 +24,9 @@ internal sealed class TextField<T>(Func<T, string?> read) : Field<T>
 
             case MatchOperator.Matches or MatchOperator.NotMatches:
             {
-                if (!GoRegex.TryCompile(request.Value, out Regex? regex, out string? error))
+                if (!GoRegex.TryCompile(request.Value, out GoRegex? regex, out string? error))
                 {
-                    return Binding<T>.Refuse($"Failed to compile regular expression {GoText.Quote(request.Value)}: {error}");
+                    return Binding<T>.Refuse(FilterExpression.PatternError(request.Value, error));
                 }
 
                 bool negated = request.Operator.IsNegated();

@@ -91,7 +91,7 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
         var method = AuthMethod.Of(record, time);
         if (rule.Selector.Length > 0)
         {
-            _ = method.Compile(rule.Selector);
+            method.Validate(rule.Selector);
         }
 
         _ = Login.Template.Replace(rule.BindName, Known);

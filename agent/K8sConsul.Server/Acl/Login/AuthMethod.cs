@@ -51,7 +51,19 @@ internal abstract class AuthMethod
             }
         }
 
-        throw ApiRefusedException.Failed("invalid Binding Rule: Selector is invalid: " + error);
+        throw InvalidSelector(error);
+    }
+
+    /// <summary>Checks a selector before it is stored. Servers of earlier releases must be able to compile it too.</summary>
+    /// <exception cref="ApiRefusedException">500: the selector is invalid for this method.</exception>
+    public void Validate(string selector)
+    {
+        _ = Compile(selector);
+        if (FilterExpression.TryParse(selector, out FilterExpression? expression, out _)
+            && expression.FindCompatibilityError() is { } error)
+        {
+            throw InvalidSelector(error);
+        }
     }
 
     /// <exception cref="ApiRefusedException">403: nobody vouches for the token; 500: who should cannot be asked.</exception>
@@ -86,6 +98,9 @@ internal abstract class AuthMethod
                 error.UnknownField is null ? RefusalCode.None : RefusalCode.UnknownField);
         }
     }
+
+    private static ApiRefusedException InvalidSelector(string? error) =>
+        ApiRefusedException.Failed("invalid Binding Rule: Selector is invalid: " + error);
 
     private static string? FindFault(FilterExpression selector, FilterSchema<VerifiedIdentity> schema, VerifiedIdentity identity)
     {

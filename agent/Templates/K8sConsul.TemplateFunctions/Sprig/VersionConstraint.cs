@@ -169,13 +169,13 @@ internal sealed partial class VersionConstraint
     private const string VersionPattern = @"v?(?:[0-9]+|[xX*])(?:\.(?:[0-9]+|[xX*])){0,2}(?:-[0-9A-Za-z.-]+)?(?:\+[0-9A-Za-z.-]+)?";
 
     [GeneratedRegex(
-        @"\s*(?<from>" + VersionPattern + @")\s+-\s+(?<to>" + VersionPattern + @")\s*" + GoPattern.SearchGuard,
+        @"\s*(?<from>" + VersionPattern + @")\s+-\s+(?<to>" + VersionPattern + @")\s*" + PatternCompatibility.SearchGuard,
         RegexOptions.CultureInvariant | RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
     private static partial Regex Range();
 
     [GeneratedRegex(
         @"(?<operator>=>|=<|>=|<=|!=|~>|=|>|<|~|\^)?\s*v?(?<major>[0-9]+|[xX*])(?:\.(?<minor>[0-9]+|[xX*]))?(?:\.(?<patch>[0-9]+|[xX*]))?"
-        + @"(?<rest>(?:-[0-9A-Za-z.-]+)?(?:\+[0-9A-Za-z.-]+)?)" + GoPattern.SearchGuard,
+        + @"(?<rest>(?:-[0-9A-Za-z.-]+)?(?:\+[0-9A-Za-z.-]+)?)" + PatternCompatibility.SearchGuard,
         RegexOptions.CultureInvariant | RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
     private static partial Regex One();
 }

@@ -94,7 +94,7 @@ internal static class MatchTranslator
             throw new UnsupportedValueException("a regular expression is empty");
         }
 
-        return GoRegex.TryCompile(pattern, out _, out string? error) ? pattern : throw new UnsupportedValueException(error);
+        return PatternCompatibility.FindError(pattern) is { } error ? throw new UnsupportedValueException(error) : pattern;
     }
 
     private static UnsupportedValueException UnknownType(string? type) => new($"a match of the type {type} is not supported");

@@ -100,6 +100,15 @@ public sealed class ClaimMappingTests
         Assert.Equal(expected, Outcome(() => method.Fill(identity, "${value.role}")));
     }
 
+    [Fact]
+    public void A_selector_that_earlier_releases_cannot_compile_is_refused()
+    {
+        (JwtMethod method, _) = Identify(new VerifiedClaims(Parse("{}")), "a");
+        method.Validate(@"value.role matches `\pL{3}`");
+        ApiRefusedException refusal = Assert.Throws<ApiRefusedException>(() => method.Validate(@"value.role matches `\pL{300}`"));
+        Assert.Contains("expression too large", refusal.Message, StringComparison.Ordinal);
+    }
+
     private static string Select(VerifiedClaims claims, string selector)
     {
         (JwtMethod method, VerifiedIdentity identity) = Identify(claims, "a");

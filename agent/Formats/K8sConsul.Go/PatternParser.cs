@@ -1,16 +1,9 @@
-using System.Globalization;
-using System.Text;
-
 namespace K8sConsul.Go;
 
-/// <summary>
-/// Checks a pattern as Go's <c>regexp/syntax</c> does and writes the equal pattern for .NET. Everything with a different meaning
-/// is spelled out: classes as code-unit alternatives (RE2 matches code points), <c>$</c> as end of text, flags in place.
-/// Used once.
-/// </summary>
+/// <summary>Checks a pattern as Go's <c>regexp/syntax</c> does, and builds its tree without recursion. Used once.</summary>
 /// <param name="pattern">In Go's syntax.</param>
-/// <param name="captures">Groups are numbered as in Go, and lazy repeats stay lazy. Otherwise only whether there is a match is kept.</param>
-internal sealed partial class GoRegexTranslator(string pattern, bool captures = false)
+/// <param name="captures">Groups are numbered as in Go, and lazy repeats stay lazy. Otherwise the tree only tests for a match.</param>
+internal sealed partial class PatternParser(string pattern, bool captures = false)
 {
     private const int RepeatMax = 1000;
 
@@ -21,18 +14,18 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
     private int _position;
     private int _size;
 
-    /// <summary>One open group: its flags, what is written of it, and where its last repeatable item began.</summary>
+    /// <summary>One open group: its flags, and what has been read of it.</summary>
     private sealed class Frame
     {
-        public StringBuilder Text { get; } = new();
+        public List<PatternNode.Sequence> Alternatives { get; } = [];
+
+        /// <summary>The items of the current alternative. A repeat binds to the last one.</summary>
+        public List<PatternNode> Items { get; private set; } = [];
 
         /// <summary>0: the group does not capture.</summary>
         public int Number { get; set; }
 
         public Flags Flags { get; set; } = Flags.OneLine;
-
-        /// <summary>Where in <see cref="Text"/> the item begins that a repeat would bind to; -1: there is none.</summary>
-        public int ItemStart { get; set; } = -1;
 
         /// <summary>How often the item's costliest part is already repeated by counts; 0 when by none.</summary>
         public int ItemRepeats { get; set; }
@@ -43,6 +36,18 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
         public int RepeatsMax { get; set; }
 
         public int Size { get; set; }
+
+        public void EndAlternative()
+        {
+            Alternatives.Add(new PatternNode.Sequence(Items));
+            Items = [];
+        }
+
+        public PatternNode.Group End()
+        {
+            EndAlternative();
+            return new PatternNode.Group(Alternatives, Number);
+        }
     }
 
     [Flags]
@@ -55,10 +60,10 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
         NonGreedy = 8,
     }
 
-    /// <summary>By number, once translated; empty for a group without a name, and for the whole match at 0.</summary>
+    /// <summary>By number, once parsed; empty for a group without a name, and for the whole match at 0.</summary>
     public IReadOnlyList<string> GroupNames => _groupNames;
 
-    public string Translate()
+    public PatternNode.Group Parse()
     {
         if (_pattern.Length > GoRegex.LengthMax)
         {
@@ -80,20 +85,19 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
                     Close();
                     break;
                 case '|':
-                    _frame.Text.Append('|');
-                    _frame.ItemStart = -1;
+                    _frame.EndAlternative();
                     _position++;
                     break;
                 case '^':
-                    Item(_frame.Flags.HasFlag(Flags.OneLine) ? @"\A" : "(?m:^)", 1);
+                    Leaf(_frame.Flags.HasFlag(Flags.OneLine) ? PatternOperation.TextStart : PatternOperation.LineStart);
                     _position++;
                     break;
                 case '$':
-                    Item(_frame.Flags.HasFlag(Flags.OneLine) ? @"\z" : "(?m:$)", 1);
+                    Leaf(_frame.Flags.HasFlag(Flags.OneLine) ? PatternOperation.TextEnd : PatternOperation.LineEnd);
                     _position++;
                     break;
                 case '.':
-                    Class(_frame.Flags.HasFlag(Flags.DotNewLine) ? RuneSet.All : RuneSet.All.Without('\n', '\n'));
+                    Class(_frame.Flags.HasFlag(Flags.DotNewLine) ? RuneClass.Any : RuneClass.AnyButNewLine);
                     _position++;
                     break;
                 case '[':
@@ -132,7 +136,7 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
             throw new GoRegexSyntaxException("missing closing )", _pattern);
         }
 
-        return _frame.Text.ToString();
+        return _frame.End();
     }
 
     private void Open()
@@ -167,19 +171,19 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
     private bool ReadPerlGroup(ref Flags flags, ref int number)
     {
         int start = _position;
-        string rest = _pattern[start..];
+        ReadOnlySpan<char> rest = _pattern.AsSpan(start);
         if (rest.StartsWith("(?P<", StringComparison.Ordinal) && rest.Length > 4)
         {
-            int end = rest.IndexOf('>', StringComparison.Ordinal);
+            int end = rest.IndexOf('>');
             if (end < 0)
             {
-                throw new GoRegexSyntaxException("invalid named capture", rest);
+                throw new GoRegexSyntaxException("invalid named capture", _pattern[start..]);
             }
 
-            string name = rest[4..end];
+            string name = rest[4..end].ToString();
             if (name.Length == 0 || !name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_'))
             {
-                throw new GoRegexSyntaxException("invalid named capture", rest[..(end + 1)]);
+                throw new GoRegexSyntaxException("invalid named capture", rest[..(end + 1)].ToString());
             }
 
             number = NumberOf(name);
@@ -239,9 +243,7 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
 
         Frame closed = _frame;
         _frame = _frames.Pop();
-        // .NET would number named groups behind the others; with numbers for names all stand in Go's order.
-        string opening = closed.Number > 0 ? string.Create(CultureInfo.InvariantCulture, $"(?<{closed.Number}>") : "(?:";
-        Item($"{opening}{closed.Text})", Math.Max(closed.Size, 1));
+        Item(closed.End(), Math.Max(closed.Size, 1));
         _frame.ItemRepeats = closed.RepeatsMax;
         _frame.RepeatsMax = Math.Max(_frame.RepeatsMax, closed.RepeatsMax);
         _position++;
@@ -262,12 +264,11 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
             throw new GoRegexSyntaxException("invalid nested repetition operator", _pattern[lastRepeat.._position]);
         }
 
-        if (_frame.ItemStart < 0)
+        if (_frame.Items.Count == 0)
         {
             throw new GoRegexSyntaxException("missing argument to repetition operator", _pattern[start.._position]);
         }
 
-        string item = _frame.Text.ToString(_frame.ItemStart, _frame.Text.Length - _frame.ItemStart);
         int counted = max < 0 ? min : max;
         if (min >= 2 || max >= 2)
         {
@@ -282,16 +283,7 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
             _frame.ItemSize *= counted;
         }
 
-        string count = (min, max) switch
-        {
-            (0, -1) => "*",
-            (1, -1) => "+",
-            (0, 1) => "?",
-            (_, -1) => string.Create(CultureInfo.InvariantCulture, $"{{{min},}}"),
-            _ => string.Create(CultureInfo.InvariantCulture, $"{{{min},{max}}}"),
-        };
-        _frame.Text.Length = _frame.ItemStart;
-        _frame.Text.Append("(?:").Append(item).Append(')').Append(count).Append(lazy ? "?" : "");
+        _frame.Items[^1] = new PatternNode.Repeat(_frame.Items[^1], min, max, lazy);
     }
 
     /// <summary>Reads <c>{n}</c>, <c>{n,}</c> or <c>{n,m}</c>; anything else makes the brace a literal.</summary>
@@ -337,7 +329,7 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
     private void LiteralAt()
     {
         int length = RuneLength(_position);
-        Class(RuneSet.Of(RuneAt(_position)));
+        Literal(RuneAt(_position));
         _position += length;
     }
 
@@ -347,19 +339,19 @@ internal sealed partial class GoRegexTranslator(string pattern, bool captures = 
 
     private int RuneLength(int index) => IsPair(index) ? 2 : 1;
 
-    /// <summary>Writes a set of characters as one item, folded when case does not count.</summary>
-    private void Class(RuneSet set)
-    {
-        RuneSet folded = _frame.Flags.HasFlag(Flags.FoldCase) ? set.FoldCase() : set;
-        Item(folded.ToPattern(), 1);
-    }
+    private bool FoldsCase => _frame.Flags.HasFlag(Flags.FoldCase);
 
-    private void Item(string text, int size)
+    private void Literal(int rune) => Item(new PatternNode.Leaf(FoldsCase ? PatternOperation.FoldedRune : PatternOperation.Rune, rune), 1);
+
+    private void Class(RuneClass runes) => Item(new PatternNode.Leaf(PatternOperation.Class, runes: runes), 1);
+
+    private void Leaf(PatternOperation assertion) => Item(new PatternNode.Leaf(assertion), 1);
+
+    private void Item(PatternNode item, int size)
     {
-        _frame.ItemStart = _frame.Text.Length;
+        _frame.Items.Add(item);
         _frame.ItemRepeats = 0;
         _frame.ItemSize = size;
-        _frame.Text.Append(text);
         Grow(size);
     }
 

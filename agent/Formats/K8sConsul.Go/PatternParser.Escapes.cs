@@ -1,7 +1,7 @@
 namespace K8sConsul.Go;
 
 /// <content>Backslash escapes, inside and outside of classes.</content>
-internal sealed partial class GoRegexTranslator
+internal sealed partial class PatternParser
 {
     private void Escape()
     {
@@ -9,17 +9,16 @@ internal sealed partial class GoRegexTranslator
         switch (kind)
         {
             case 'A':
-                Assertion(@"\A");
+                Assertion(PatternOperation.TextStart);
                 return;
             case 'b':
-                // RE2's word characters are ASCII; the engine has no way to say so, and differs only beside a non-ASCII letter.
-                Assertion(@"\b");
+                Assertion(PatternOperation.WordBoundary);
                 return;
             case 'B':
-                Assertion(@"\B");
+                Assertion(PatternOperation.NoWordBoundary);
                 return;
             case 'z':
-                Assertion(@"\z");
+                Assertion(PatternOperation.TextEnd);
                 return;
             case 'C':
                 throw new GoRegexSyntaxException("invalid escape sequence", @"\C");
@@ -27,14 +26,22 @@ internal sealed partial class GoRegexTranslator
                 Quoted();
                 return;
             default:
-                Class(TryReadEscapedSet(out RuneSet? set) ? set : RuneSet.Of(ReadEscapedRune()));
+                if (TryReadEscapedSet(out RuneSet? set, out uint categories))
+                {
+                    Class(new RuneClass(set, categories, FoldsCase));
+                }
+                else
+                {
+                    Literal(ReadEscapedRune());
+                }
+
                 return;
         }
     }
 
-    private void Assertion(string text)
+    private void Assertion(PatternOperation assertion)
     {
-        Item(text, 1);
+        Leaf(assertion);
         _position += 2;
     }
 
@@ -53,9 +60,10 @@ internal sealed partial class GoRegexTranslator
     }
 
     /// <summary>Reads <c>\d \s \w</c>, <c>\pN</c>, <c>\p{Name}</c> and their negations, if one is here.</summary>
-    private bool TryReadEscapedSet([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out RuneSet? set)
+    private bool TryReadEscapedSet([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out RuneSet? set, out uint categories)
     {
         set = null;
+        categories = 0;
         if (_position + 1 >= _pattern.Length || _pattern[_position] != '\\')
         {
             return false;
@@ -64,7 +72,8 @@ internal sealed partial class GoRegexTranslator
         char kind = _pattern[_position + 1];
         if (kind is 'p' or 'P')
         {
-            set = ReadUnicodeSet(negated: kind == 'P');
+            set = RuneSet.Empty;
+            categories = ReadCategories(negated: kind == 'P');
             return true;
         }
 
@@ -85,7 +94,7 @@ internal sealed partial class GoRegexTranslator
         return true;
     }
 
-    private RuneSet ReadUnicodeSet(bool negated)
+    private uint ReadCategories(bool negated)
     {
         int start = _position;
         int nameStart = start + 2;
@@ -114,10 +123,10 @@ internal sealed partial class GoRegexTranslator
         }
 
         string name = _pattern[nameStart..nameEnd];
-        RuneSet set = RuneSet.OfCategory(name)
+        uint categories = UnicodeCategories.MaskOf(name)
             ?? throw new GoRegexSyntaxException("invalid character class range", _pattern[start..end]);
         _position = end;
-        return negated ? set.Complement() : set;
+        return negated ? ~categories : categories;
     }
 
     private int ReadEscapedRune()
@@ -223,14 +232,17 @@ internal sealed partial class GoRegexTranslator
         bool negated = _position < _pattern.Length && _pattern[_position] == '^';
         _position += negated ? 1 : 0;
 
-        RuneSet set = RuneSet.Empty;
+        List<(int Low, int High)> ranges = [];
+        uint categories = 0;
         bool first = true;
         while (_position >= _pattern.Length || _pattern[_position] != ']' || first)
         {
             first = false;
-            if (TryReadNamedClass(out RuneSet? part) || TryReadEscapedSet(out part))
+            uint partCategories = 0;
+            if (TryReadNamedClass(out RuneSet? part) || TryReadEscapedSet(out part, out partCategories))
             {
-                set = set.Union(part);
+                ranges.AddRange(part.Ranges);
+                categories |= partCategories;
                 continue;
             }
 
@@ -247,16 +259,11 @@ internal sealed partial class GoRegexTranslator
                 }
             }
 
-            set = set.With(low, high);
+            ranges.Add((low, high));
         }
 
         _position++;
-        if (_frame.Flags.HasFlag(Flags.FoldCase))
-        {
-            set = set.FoldCase();
-        }
-
-        Item((negated ? set.Complement() : set).ToPattern(), 1);
+        Class(new RuneClass(RuneSet.OfRanges(ranges), categories, FoldsCase, negated));
     }
 
     private int ReadClassRune(int classStart)

@@ -1,0 +1,171 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace K8sConsul.Go;
+
+/// <summary>
+/// Tells whether release 2.3 and earlier can compile a pattern. They translate it for .NET's non-backtracking engine, whose limit of
+/// size is lower than <see cref="GoRegex.SizeMax"/>. A pattern that is stored or sent to a proxy must stay within both.
+/// </summary>
+public static class PatternCompatibility
+{
+    /// <summary>An alternative that never matches, to be added to what .NET searches for without backtracking.</summary>
+    /// <remarks>Without it the engine can miss a match if the pattern begins with something optional: dotnet/runtime#130176.</remarks>
+    public const string SearchGuard = @"|\z[\s\S]";
+
+    /// <summary>The engine's limit on its estimate of the automaton's size.</summary>
+    private const int NodesMax = 10_000;
+
+    /// <summary>The factor by which any assertion raises that estimate.</summary>
+    private const int AssertionFactor = 5;
+
+    /// <summary>Returns the error with which those releases refuse the pattern, or null if they accept it.</summary>
+    /// <param name="captures">True if it is used as a <see cref="GoPattern"/>, and false for a <see cref="GoRegex"/>.</param>
+    public static string? FindError(string pattern, bool captures = false)
+    {
+        ArgumentNullException.ThrowIfNull(pattern);
+        try
+        {
+            PatternNode.Group root = new PatternParser(pattern, captures).Parse();
+
+            // The engine simplifies a pattern before it estimates the size, so above the bound only the engine knows the answer.
+            if (BoundOfEstimate(root, captures) > NodesMax)
+            {
+                _ = Compile(root, captures);
+            }
+
+            return null;
+        }
+        catch (GoRegexSyntaxException refusal)
+        {
+            return refusal.Message;
+        }
+        catch (NotSupportedException)
+        {
+            return new GoRegexSyntaxException("expression too large", pattern).Message;
+        }
+    }
+
+    /// <summary>Compiles a pattern as release 2.3 does.</summary>
+    /// <exception cref="NotSupportedException">It is too large.</exception>
+    internal static Regex Compile(PatternNode.Group root, bool captures)
+    {
+        const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
+        return new Regex(Translate(root) + (captures ? SearchGuard : ""), Options, Regex.InfiniteMatchTimeout);
+    }
+
+    /// <summary>The engine's estimate for the pattern as written: the number of sets of UTF-16 units, with repeats unrolled.</summary>
+    internal static long BoundOfEstimate(PatternNode.Group root, bool captures)
+    {
+        // The search guard has one set and one assertion.
+        long sets = captures ? 1 : 0;
+        bool hasAssertion = captures;
+        var pending = new Stack<(PatternNode Node, long Copies)>();
+        pending.Push((root, 1));
+        while (sets <= NodesMax && pending.TryPop(out (PatternNode Node, long Copies) part))
+        {
+            switch (part.Node)
+            {
+                case PatternNode.Leaf { IsNullable: true }:
+                    hasAssertion = true;
+                    break;
+                case PatternNode.Leaf leaf:
+                    sets += part.Copies * SetOf(leaf).CountUnitSets();
+                    break;
+                case PatternNode.Sequence sequence:
+                    sequence.Items.ForEach(item => pending.Push((item, part.Copies)));
+                    break;
+                case PatternNode.Group group:
+                    group.Alternatives.ForEach(alternative => pending.Push((alternative, part.Copies)));
+                    break;
+                case PatternNode.Repeat repeat:
+                    int count = repeat.Max < 0 ? repeat.Min + 1 : Math.Max(repeat.Max, 1);
+                    pending.Push((repeat.Body, Math.Min(part.Copies * count, NodesMax)));
+                    break;
+                default:
+                    throw new UnreachableException();
+            }
+        }
+
+        return (sets + 1) * (hasAssertion ? AssertionFactor : 1);
+    }
+
+    /// <summary>Writes the pattern for .NET, in exactly the form that release 2.3 gives it.</summary>
+    internal static string Translate(PatternNode.Group root)
+    {
+        var text = new StringBuilder();
+        var pending = new Stack<object>();
+        PushAlternatives(pending, root);
+        while (pending.TryPop(out object? part))
+        {
+            switch (part)
+            {
+                case string literal:
+                    text.Append(literal);
+                    break;
+                case PatternNode.Leaf leaf:
+                    text.Append(TextOf(leaf));
+                    break;
+                case PatternNode.Sequence sequence:
+                    for (int i = sequence.Items.Count - 1; i >= 0; i--)
+                    {
+                        pending.Push(sequence.Items[i]);
+                    }
+
+                    break;
+                case PatternNode.Group group:
+                    text.Append(group.Number > 0 ? string.Create(CultureInfo.InvariantCulture, $"(?<{group.Number}>") : "(?:");
+                    pending.Push(")");
+                    PushAlternatives(pending, group);
+                    break;
+                case PatternNode.Repeat repeat:
+                    text.Append("(?:");
+                    pending.Push(")" + CountOf(repeat) + (repeat.IsLazy ? "?" : ""));
+                    pending.Push(repeat.Body);
+                    break;
+                default:
+                    throw new UnreachableException();
+            }
+        }
+
+        return text.ToString();
+    }
+
+    private static void PushAlternatives(Stack<object> pending, PatternNode.Group group)
+    {
+        for (int i = group.Alternatives.Count - 1; i >= 0; i--)
+        {
+            pending.Push(group.Alternatives[i]);
+            pending.Push(i > 0 ? "|" : "");
+        }
+    }
+
+    private static string CountOf(PatternNode.Repeat repeat) => (repeat.Min, repeat.Max) switch
+    {
+        (0, -1) => "*",
+        (1, -1) => "+",
+        (0, 1) => "?",
+        (_, -1) => string.Create(CultureInfo.InvariantCulture, $"{{{repeat.Min},}}"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"{{{repeat.Min},{repeat.Max}}}"),
+    };
+
+    private static string TextOf(PatternNode.Leaf leaf) => leaf.Operation switch
+    {
+        PatternOperation.TextStart => @"\A",
+        PatternOperation.TextEnd => @"\z",
+        PatternOperation.LineStart => "(?m:^)",
+        PatternOperation.LineEnd => "(?m:$)",
+        PatternOperation.WordBoundary => @"\b",
+        PatternOperation.NoWordBoundary => @"\B",
+        _ => SetOf(leaf).ToPattern(),
+    };
+
+    private static RuneSet SetOf(PatternNode.Leaf leaf) => leaf.Operation switch
+    {
+        PatternOperation.Rune => RuneSet.Of(leaf.Rune),
+        PatternOperation.FoldedRune => RuneSet.OfRanges([(leaf.Rune, leaf.Rune), .. CaseFolding.OrbitOf(leaf.Rune).Select(r => (r, r))]),
+        _ => leaf.Class!.Expand(),
+    };
+}
