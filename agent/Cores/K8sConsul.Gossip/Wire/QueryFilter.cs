@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using K8sConsul.Go;
 using K8sConsul.MessagePack;
 
 namespace K8sConsul.Gossip.Wire;
@@ -30,7 +30,7 @@ internal static class QueryFilter
                 _ => false,
             };
         }
-        catch (Exception e) when (e is MsgPackFormatException or GossipFormatException or ArgumentException or NotSupportedException)
+        catch (Exception e) when (e is MsgPackFormatException or GossipFormatException)
         {
             return false;
         }
@@ -62,8 +62,6 @@ internal static class QueryFilter
             }
         }
 
-        // The expression comes from the network: the non-backtracking engine answers in time linear in the tag, as RE2 does.
-        return Regex.IsMatch(
-            localTags.GetValueOrDefault(tag, string.Empty), expression, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+        return GoRegex.TryCompile(expression, out GoRegex? regex, out _) && regex.IsMatch(localTags.GetValueOrDefault(tag, string.Empty));
     }
 }
