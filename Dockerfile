@@ -62,6 +62,8 @@ COPY --from=programs /out/consul /out/consul-operator /bin/
 COPY --from=programs /out/doc /usr/share/doc/k8s-consul
 RUN ln -s consul /bin/consul-template && ln -s consul /bin/consul-cni && ln -s consul-operator /bin/consul-registrator
 ENV PATH=/usr/local/bin:/usr/bin:/bin CONSUL_DATA_DIR=/consul/data CONSUL_CONFIG_DIR=/consul/config
+# On a kernel in FIPS mode, Ubuntu's OpenSSL would use only the FIPS provider, which this image does not have.
+ENV OPENSSL_FORCE_FIPS_MODE=0
 VOLUME /consul/data
 EXPOSE 8300 8301 8301/udp 8302 8302/udp 8500 8600 8600/udp
 ENTRYPOINT ["docker-entrypoint.sh"]
