@@ -24,8 +24,8 @@ public sealed partial class BlockingCallTests
         "AuditFile", "WebPage",
 
         // They run when a program starts or stops, or opens a listener.
-        "ClusterRecovery", "ConfigHost", "ContainerCommand", "DirectoryOrigin", "HostIdentity", "KubeConnection", "ListenSocket",
-        "NodeIdentity", "OfflineLog", "Platform", "ServerSettings", "StartRules", "UnixSocketFile",
+        "ClusterRecovery", "ConfigHost", "ContainerCommand", "DirectoryOrigin", "HostIdentity", "KubeAccess", "KubeConnection",
+        "ListenSocket", "NodeIdentity", "OfflineLog", "Platform", "ServerSettings", "StartRules", "UnixSocketFile",
 
         // They use /proc, /etc/resolv.conf or the name of a socket.
         "DockerHost", "GoDialer", "ProcessFigures",

@@ -34,9 +34,15 @@ public sealed class KubeApi : IDisposable
 
     /// <param name="cacheTime">The clock of <see cref="Cache"/>. Null: it caches nothing.</param>
     public KubeApi(KubernetesClientConfiguration configuration, string fieldManager, TimeProvider? cacheTime = null)
+        : this(new KubeAccess(configuration, AuthorityFile: null), fieldManager, cacheTime)
     {
+    }
+
+    internal KubeApi(KubeAccess access, string fieldManager, TimeProvider? cacheTime)
+    {
+        KubernetesClientConfiguration configuration = access.Configuration;
         Cache = new ReadCache(this, cacheTime);
-        _http = KubeConnection.Open(configuration);
+        _http = KubeConnection.Open(configuration, access.AuthorityFile);
         _credentials = Kubernetes.CreateCredentials(configuration);
         FieldManager = fieldManager;
         Namespace = string.IsNullOrEmpty(configuration.Namespace) ? "default" : configuration.Namespace;
@@ -67,13 +73,8 @@ public sealed class KubeApi : IDisposable
 
     /// <summary>Inside of a cluster its service account, elsewhere the kubeconfig that kubectl would use.</summary>
     /// <param name="kubeconfig">A file that comes before all others; null or "": none.</param>
-    public static KubeApi Connect(string fieldManager, string? kubeconfig = null, TimeProvider? cacheTime = null)
-    {
-        KubernetesClientConfiguration configuration = string.IsNullOrEmpty(kubeconfig)
-            ? KubernetesClientConfiguration.BuildDefaultConfig()
-            : KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeconfig);
-        return new KubeApi(configuration, fieldManager, cacheTime);
-    }
+    public static KubeApi Connect(string fieldManager, string? kubeconfig = null, TimeProvider? cacheTime = null) =>
+        new(KubeAccess.Find(kubeconfig), fieldManager, cacheTime);
 
     /// <returns>Null when there is none.</returns>
     public async Task<T?> GetAsync<T>(KubeResource<T> resource, string? inNamespace, string name, CancellationToken cancellation)
@@ -347,7 +348,11 @@ public sealed class KubeApi : IDisposable
     {
         using JsonDocument document = JsonDocument.Parse(line, ObjectDecoder.DocumentOptions);
         string type = Text(document.RootElement, "type");
-        JsonElement content = document.RootElement.GetProperty("object");
+        if (!document.RootElement.TryGetProperty("object", out JsonElement content))
+        {
+            throw new InvalidDataException($"GET {path}: the API server sent an event without an object");
+        }
+
         if (type == "ERROR")
         {
             V1Status status = KubernetesJson.Deserialize<V1Status>(content);
@@ -452,12 +457,8 @@ public sealed class KubeApi : IDisposable
             request.Content = new StringContent(body, Encoding.UTF8, mediaType!);
         }
 
-        if (_credentials is not null)
-        {
-            await _credentials.ProcessHttpRequestAsync(request, cancellation).ConfigureAwait(false);
-        }
-
-        HttpResponseMessage answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
+        await AuthenticateAsync(request, cancellation).ConfigureAwait(false);
+        HttpResponseMessage answer = await TransmitAsync(request, cancellation).ConfigureAwait(false);
         if (answer.IsSuccessStatusCode)
         {
             return answer;
@@ -468,6 +469,38 @@ public sealed class KubeApi : IDisposable
             string text = await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false);
             TimeSpan? retryAfter = answer.Headers.RetryAfter?.Delta ?? (answer.Headers.RetryAfter?.Date - answer.Headers.Date);
             throw new KubeApiException($"{method} {path}", answer.StatusCode, StatusOf(text), Shortened(text), retryAfter);
+        }
+    }
+
+    /// <summary>A credential plugin or a token file can fail for a moment. For callers that is a failed request like any other.</summary>
+    private async Task AuthenticateAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        if (_credentials is null)
+        {
+            return;
+        }
+
+        try
+        {
+            // The package ignores the token while a plugin runs.
+            await _credentials.ProcessHttpRequestAsync(request, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException)
+        {
+            throw new HttpRequestException("no credentials for the API server: " + FailureText.Of(failure), failure);
+        }
+    }
+
+    /// <summary>Callers log only the message, which in .NET leaves out why a connection or a handshake has failed.</summary>
+    private async Task<HttpResponseMessage> TransmitAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
+        }
+        catch (HttpRequestException failure) when (failure.InnerException is not null)
+        {
+            throw new HttpRequestException(failure.HttpRequestError, FailureText.Of(failure), failure.InnerException);
         }
     }
 

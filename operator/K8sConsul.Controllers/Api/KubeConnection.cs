@@ -14,7 +14,8 @@ namespace K8sConsul.Controllers.Api;
 /// </remarks>
 internal static class KubeConnection
 {
-    public static HttpClient Open(KubernetesClientConfiguration configuration)
+    /// <param name="authorityFile">The file from which the configuration has its CAs. Null: they never change.</param>
+    public static HttpClient Open(KubernetesClientConfiguration configuration, string? authorityFile)
     {
         var handler = new SocketsHttpHandler
         {
@@ -27,7 +28,7 @@ internal static class KubeConnection
 
             // A server that is replaced behind its address (an upgrade of the control plane) is found again.
             PooledConnectionLifetime = TimeSpan.FromMinutes(30),
-            SslOptions = TlsOptions(configuration),
+            SslOptions = TlsOptions(configuration, authorityFile),
             Proxy = new PasswordlessProxy(HttpClient.DefaultProxy),
         };
         return new HttpClient(handler)
@@ -51,13 +52,16 @@ internal static class KubeConnection
         return stream;
     }
 
-    private static SslClientAuthenticationOptions TlsOptions(KubernetesClientConfiguration configuration)
+    private static SslClientAuthenticationOptions TlsOptions(KubernetesClientConfiguration configuration, string? authorityFile)
     {
-        TrustedAuthorities trusted = configuration.SslCaCerts is { Count: > 0 } anchors ? new(anchors) : TrustedAuthorities.SystemRoots;
-
-        // Only the user's own kubeconfig can say insecure-skip-tls-verify.
-        SslClientAuthenticationOptions options =
-            configuration.SkipTlsVerify ? TrustedAuthorities.UnverifiedClientOptions() : trusted.ClientOptions();
+        SslClientAuthenticationOptions options = configuration switch
+        {
+            // Only the user's own kubeconfig can say insecure-skip-tls-verify.
+            { SkipTlsVerify: true } => TrustedAuthorities.UnverifiedClientOptions(),
+            { SslCaCerts: { } anchors } when authorityFile is not null => new ClusterAuthorities(authorityFile, anchors).ClientOptions(),
+            { SslCaCerts: { Count: > 0 } anchors } => new TrustedAuthorities(anchors).ClientOptions(),
+            _ => TrustedAuthorities.SystemRoots.ClientOptions(),
+        };
         if (!string.IsNullOrEmpty(configuration.TlsServerName))
         {
             options.TargetHost = configuration.TlsServerName;

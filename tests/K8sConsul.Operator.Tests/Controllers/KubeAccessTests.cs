@@ -1,0 +1,189 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Controllers.Api;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Controllers.Tests;
+
+/// <summary>The server closes each connection, and responds with the credentials that it got, in the place of its version.</summary>
+public sealed class KubeAccessTests : IAsyncDisposable
+{
+    private const string CaFile = "certificate-authority: trusted.pem";
+
+    private readonly TestAuthority _old = new("old");
+    private readonly TestAuthority _new = new("new");
+    private readonly WebApplication _server;
+    private volatile X509Certificate2 _certificate;
+
+    public KubeAccessTests()
+    {
+        _certificate = CertificateOf(_old);
+        Trust(_old);
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseKestrelHttpsConfiguration();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
+        {
+            listen.Protocols = Microsoft.AspNetCore.Server.Kestrel.Core.HttpProtocols.Http1;
+            listen.UseHttps(https => https.ServerCertificateSelector = (_, _) => _certificate);
+        }));
+        _server = builder.Build();
+        _server.Run(context =>
+        {
+            context.Response.Headers.Connection = "close";
+            return context.Response.WriteAsync($$"""{"gitVersion": "{{context.Request.Headers.Authorization}}"}""");
+        });
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        _old.Dispose();
+        _new.Dispose();
+    }
+
+    [Fact]
+    public async Task A_rotated_CA_is_trusted_once_the_file_has_it_and_the_error_before_says_why()
+    {
+        using KubeApi api = await ConnectAsync(CaFile, "token: t");
+        Assert.Equal("Bearer t", await AskAsync(api));
+
+        _certificate = CertificateOf(_new);
+        string error = await ErrorAsync(api);
+        Assert.Contains("x509: certificate signed by unknown authority", error, StringComparison.Ordinal);
+        Assert.Contains("trusted.pem", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("inner exception", error, StringComparison.Ordinal);
+
+        Trust(_old, _new);
+        Assert.Equal("Bearer t", await AskAsync(api));
+    }
+
+    [Fact]
+    public async Task A_CA_that_was_removed_from_the_file_is_no_longer_trusted()
+    {
+        using KubeApi api = await ConnectAsync(CaFile, "token: t");
+        Assert.Equal("Bearer t", await AskAsync(api));
+
+        Trust(_new);
+
+        Assert.Contains("unknown authority", await ErrorAsync(api), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_file_that_is_empty_or_missing_changes_nothing()
+    {
+        using KubeApi api = await ConnectAsync(CaFile, "token: t");
+        Trust();
+        Assert.Equal("Bearer t", await AskAsync(api));
+
+        File.Delete(_old.PathOf("trusted.pem"));
+        Assert.Equal("Bearer t", await AskAsync(api));
+
+        _certificate = CertificateOf(_new);
+        Assert.Contains("no such file", await ErrorAsync(api), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_name_of_the_server_is_verified()
+    {
+        CancellationToken cancellationToken = TestContext.Current.CancellationToken;
+        await _server.StartAsync(cancellationToken);
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, new Uri(_server.Urls.Single()).Port, cancellationToken);
+        await using var tls = new SslStream(client.GetStream());
+        SslClientAuthenticationOptions options = new ClusterAuthorities(_old.PathOf("trusted.pem"), []).ClientOptions();
+        options.TargetHost = "other";
+
+        AuthenticationException refused =
+            await Assert.ThrowsAsync<AuthenticationException>(() => tls.AuthenticateAsClientAsync(options, cancellationToken));
+
+        Assert.Contains("not other", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Every_CA_of_an_embedded_bundle_is_trusted()
+    {
+        Trust(_new, _old);
+        byte[] bundle = await File.ReadAllBytesAsync(_old.PathOf("trusted.pem"), TestContext.Current.CancellationToken);
+
+        using KubeApi api = await ConnectAsync($"certificate-authority-data: {Convert.ToBase64String(bundle)}", "token: t");
+
+        Assert.Equal("Bearer t", await AskAsync(api));
+    }
+
+    [Fact]
+    public async Task A_token_file_is_read_relative_to_the_kubeconfig_and_may_appear_late()
+    {
+        using KubeApi api = await ConnectAsync(CaFile, "tokenFile: token");
+        Assert.StartsWith("no credentials for the API server: ", await ErrorAsync(api), StringComparison.Ordinal);
+
+        Write("token", "secret\n");
+
+        Assert.Equal("Bearer secret", await AskAsync(api));
+    }
+
+    [Fact]
+    public async Task Of_several_kubeconfigs_the_first_that_defines_a_name_counts()
+    {
+        using KubeApi unused = await ConnectAsync(CaFile, "token: second");
+        Write("first", "users: [{name: u, user: {token: first}}]");
+
+        using var api = new KubeApi(KubeAccess.Read([_old.PathOf("first"), _old.PathOf("kubeconfig")]), "test", cacheTime: null);
+
+        Assert.Equal("Bearer first", await AskAsync(api));
+    }
+
+    /// <summary>The token has expired, so the plugin runs for each request.</summary>
+    [Fact]
+    public async Task A_credential_plugin_that_fails_once_fails_one_request()
+    {
+        const string Version = "client.authentication.k8s.io/v1";
+        const string Credential =
+            $$"""{"apiVersion": "{{Version}}", "status": {"token": "t", "expirationTimestamp": "2020-01-01T00:00:00Z"} }""";
+        Write("credential", Credential);
+        using KubeApi api =
+            await ConnectAsync(CaFile, $"exec: {{apiVersion: {Version}, command: cat, args: [{_old.PathOf("credential")}]}}");
+
+        Write("credential", string.Empty);
+        string error = await ErrorAsync(api);
+        Assert.StartsWith("no credentials for the API server: external exec failed", error, StringComparison.Ordinal);
+        Assert.DoesNotContain('\n', error);
+
+        Write("credential", Credential);
+        Assert.Equal("Bearer t", await AskAsync(api));
+    }
+
+    private static X509Certificate2 CertificateOf(TestAuthority authority)
+    {
+        authority.Issue("server").Dispose();
+        return X509Certificate2.CreateFromPemFile(authority.PathOf("server.pem"), authority.PathOf("server-key.pem"));
+    }
+
+    private static Task<string> AskAsync(KubeApi api) => api.VersionAsync(TestContext.Current.CancellationToken);
+
+    private static async Task<string> ErrorAsync(KubeApi api) =>
+        (await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(api))).Message;
+
+    private void Write(string file, string text) => File.WriteAllText(_old.PathOf(file), text);
+
+    private void Trust(params TestAuthority[] authorities) =>
+        Write("trusted.pem", string.Concat(authorities.Select(static authority => File.ReadAllText(authority.PathOf("ca.pem")) + "\n")));
+
+    private async Task<KubeApi> ConnectAsync(string cluster, string user)
+    {
+        await _server.StartAsync(TestContext.Current.CancellationToken);
+        Write("kubeconfig", $$"""
+            current-context: c
+            contexts: [{name: c, context: {cluster: c, user: u} }]
+            clusters: [{name: c, cluster: {server: "{{_server.Urls.Single()}}", {{cluster}} } }]
+            users: [{name: u, user: { {{user}} } }]
+            """);
+        return KubeApi.Connect("test", _old.PathOf("kubeconfig"));
+    }
+}
