@@ -11,6 +11,7 @@ internal static class ObjectDecoder
     public static JsonDocumentOptions DocumentOptions { get; } = new() { MaxDepth = 10_100 };
 
     /// <param name="error">Null, or why the result has only the metadata of the object.</param>
+    /// <exception cref="InvalidDataException">It cannot be decoded and has no metadata, so it could be any object.</exception>
     public static T Decode<T>(KubeResource<T> resource, JsonElement json, out string? error)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
@@ -22,7 +23,13 @@ internal static class ObjectDecoder
         catch (Exception invalid) when (invalid is not OutOfMemoryException)
         {
             // The converters of quantities and times throw exceptions of many types.
-            JsonElement metadata = json.GetProperty("metadata");
+            if (json.ValueKind != JsonValueKind.Object
+                || !json.TryGetProperty("metadata", out JsonElement metadata)
+                || metadata.ValueKind != JsonValueKind.Object)
+            {
+                throw new InvalidDataException($"the API server sent a {resource.Kind} without metadata", invalid);
+            }
+
             if (metadata.TryGetProperty("managedFields", out JsonElement fields) && fields.ValueKind == JsonValueKind.Array
                 && fields.GetArrayLength() > 0)
             {
@@ -35,7 +42,8 @@ internal static class ObjectDecoder
             error = invalid is JsonException { Path.Length: > 2 } at
                 ? $"{at.Path[2..]}: {invalid.InnerException?.Message ?? "invalid value"}"
                 : invalid.Message;
-            return WithKind(resource, KubernetesJson.Deserialize<T>($"{{\"metadata\": {metadata.GetRawText()}}}"));
+            IEnumerable<string> readable = metadata.EnumerateObject().Select(static member => member.ToString()).Where(IsReadable<T>);
+            return WithKind(resource, StubOf<T>(string.Join(',', readable)));
         }
     }
 
@@ -47,5 +55,22 @@ internal static class ObjectDecoder
         entity.Kind = resource.Kind;
         entity.Metadata ??= new V1ObjectMeta();
         return entity;
+    }
+
+    /// <param name="members">Those of the metadata, in JSON.</param>
+    private static T StubOf<T>(string members) => KubernetesJson.Deserialize<T>("{\"metadata\": {" + members + "}}");
+
+    /// <summary>The fault may be in the metadata itself, such as a time that .NET cannot represent.</summary>
+    private static bool IsReadable<T>(string member)
+    {
+        try
+        {
+            StubOf<T>(member);
+            return true;
+        }
+        catch (Exception invalid) when (invalid is not OutOfMemoryException)
+        {
+            return false;
+        }
     }
 }

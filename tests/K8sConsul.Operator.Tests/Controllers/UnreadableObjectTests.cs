@@ -8,6 +8,28 @@ public sealed class UnreadableObjectTests
 {
     private const string Pods = "api/v1/namespaces/default/pods";
 
+    [Fact]
+    public async Task Metadata_that_cannot_be_decoded_is_an_error_of_its_object()
+    {
+        using var server = new ScriptedCollection();
+        using KubeApi api = server.Connect();
+        server.Items = ["""{"metadata": {"name": "bad", "generation": "x", "uid": "u"}}""", """{"metadata": {"name": "good"}}"""];
+
+        ResourceList<V1Pod> list = await api.ListWithUnreadableAsync(KubeResources.Pods, "default", Selection.All, default);
+
+        V1Pod stub = Assert.Single(list.Unreadable).Stub;
+        Assert.Equal(("good", "bad", "u"), (Assert.Single(list.Items).Name(), stub.Name(), stub.Uid()));
+    }
+
+    [Fact]
+    public async Task An_item_without_metadata_fails_the_list_because_it_could_be_any_object()
+    {
+        using var server = new ScriptedCollection { Items = ["null"] };
+        using KubeApi api = server.Connect();
+
+        await Assert.ThrowsAsync<InvalidDataException>(() => api.ListWithUnreadableAsync(KubeResources.Pods, "a", Selection.All, default));
+    }
+
     [Theory]
     [InlineData("""{"tolerations": [{"value": true}]}""", "spec.tolerations[0].value")]
     [InlineData("""{"priority": 99999999999}""", "spec.priority")]
