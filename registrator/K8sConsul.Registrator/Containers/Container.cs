@@ -53,6 +53,9 @@ internal sealed record Container
     /// <summary>Published or not: null for a port that is not.</summary>
     public IReadOnlyDictionary<ContainerPort, HostBinding?> Bindings { get; init; } = new Dictionary<ContainerPort, HostBinding?>();
 
+    /// <summary>Ports that get no service because they cannot be read. See <see cref="PortKeys.Ignored"/>.</summary>
+    public IReadOnlyList<string> IgnoredPorts { get; init; } = [];
+
     /// <summary><c>bridge</c>, <c>host</c>, <c>container:ID</c>, or the name of a network.</summary>
     public string NetworkMode { get; init; } = string.Empty;
 

@@ -10,10 +10,11 @@ internal static class Inspected
     {
         State state = response.State ?? new State();
         ContainerConfig config = response.Config ?? new ContainerConfig();
+        var ports = PortKeys.Read(response);
         return new Container
         {
             Id = response.ID,
-            Name = response.Name.TrimStart('/'),
+            Name = response.Name?.TrimStart('/') ?? response.ID,
             Image = config.Image ?? string.Empty,
             Status = StatusOf(state),
             ExitCode = state.ExitCode,
@@ -23,11 +24,12 @@ internal static class Inspected
             StartedAt = TimeOf(state.StartedAt),
             StopSignal = LinuxSignal.Parse(config.StopSignal) ?? LinuxSignal.Terminate,
             StopTimeout = config.StopTimeout,
-            Environment = [.. config.Env ?? []],
-            Labels = new Dictionary<string, string>(config.Labels ?? new Dictionary<string, string>(StringComparer.Ordinal), StringComparer.Ordinal),
-            ExposedPorts = [.. (config.ExposedPorts?.Keys ?? []).Select(ToPort)],
-            Bindings = (response.NetworkSettings?.Ports ?? new Dictionary<string, IList<PortBinding>>(StringComparer.Ordinal))
-                .ToDictionary(pair => ToPort(pair.Key), pair => ToBinding(pair.Value)),
+            Environment = [.. (config.Env ?? []).OfType<string>()],
+            Labels = (config.Labels?.AsEnumerable() ?? [])
+                .ToDictionary(label => label.Key, label => label.Value ?? string.Empty, StringComparer.Ordinal),
+            ExposedPorts = ports.Exposed,
+            Bindings = ports.Bindings,
+            IgnoredPorts = [.. ports.Ignored],
             NetworkMode = response.HostConfig?.NetworkMode ?? string.Empty,
             Addresses = new SortedDictionary<string, string>(
                 (response.NetworkSettings?.Networks ?? new Dictionary<string, EndpointSettings>(StringComparer.Ordinal))
@@ -47,7 +49,9 @@ internal static class Inspected
     private static HealthStatus HealthOf(string? status) => status switch
     {
         null or "" or "none" => HealthStatus.None,
-        "starting" => HealthStatus.Starting,
+
+        // Podman says "reset" from a pause until the next run of the check.
+        "starting" or "reset" => HealthStatus.Starting,
         "healthy" => HealthStatus.Healthy,
         _ => HealthStatus.Unhealthy,
     };
@@ -55,19 +59,6 @@ internal static class Inspected
     /// <summary>The earliest time for a container that has never started.</summary>
     private static DateTimeOffset TimeOf(string? text) =>
         DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time) ? time : default;
-
-    /// <summary><c>80/tcp</c>, or <c>80</c> for the same.</summary>
-    private static ContainerPort ToPort(string text)
-    {
-        int slash = text.IndexOf('/', StringComparison.Ordinal);
-        return slash < 0
-            ? new ContainerPort(int.Parse(text, CultureInfo.InvariantCulture), "tcp")
-            : new ContainerPort(int.Parse(text.AsSpan(0, slash), CultureInfo.InvariantCulture), text[(slash + 1)..]);
-    }
-
-    /// <summary>The first one counts, which is the IPv4 one where a port is published for both families.</summary>
-    private static HostBinding? ToBinding(IList<PortBinding>? bindings) =>
-        bindings is [{ HostPort.Length: > 0 } first, ..] ? new HostBinding(first.HostIP ?? string.Empty, int.Parse(first.HostPort, CultureInfo.InvariantCulture)) : null;
 
     private static string AddressOf(EndpointSettings? endpoint) =>
         endpoint?.IPAddress is { Length: > 0 } address ? address : endpoint?.GlobalIPv6Address ?? string.Empty;
