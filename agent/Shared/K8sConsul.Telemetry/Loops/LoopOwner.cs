@@ -53,6 +53,18 @@ public sealed partial class LoopOwner(ILogger logger, TimeProvider time, Action 
         }
     }
 
+    /// <summary>The failed loops that are not running now, because they wait for their restart or have ended the process.</summary>
+    public IReadOnlyList<LoopFailure> Down
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return [.. _entries.Where(static entry => entry.Attempt is null).Select(CurrentFailure).OfType<LoopFailure>()];
+            }
+        }
+    }
+
     /// <summary>Creates an owner without a process to end: for a component in a test, or for loops that are all restarted.</summary>
     public static LoopOwner Standalone(ILogger logger, TimeProvider time) => new(logger, time, static () => { });
 
