@@ -1,6 +1,7 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Loops;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Registrator.Pods;
 
@@ -27,6 +28,8 @@ internal sealed partial class AgentlessPodWatcher(
     private static readonly TimeSpan _startMax = TimeSpan.FromMinutes(5);
 
     private readonly AgentlessNodes _nodes = new(api, platform);
+    private readonly ILogger _logger = logger;
+    private readonly ItemGuard _pods = new(logger, "Pod");
 
     /// <summary>The nodes that had pods and no registrator at the last pass.</summary>
     private HashSet<string> _unserved = new(StringComparer.Ordinal);
@@ -100,7 +103,7 @@ internal sealed partial class AgentlessPodWatcher(
                 unserved.Add(node);
                 if (_unserved.Contains(node))
                 {
-                    Warn(pod, readsEnvironment);
+                    _pods.Try(ObjectKey.Of(pod).ToString(), () => Warn(pod, readsEnvironment));
                 }
             }
         }

@@ -51,12 +51,25 @@ public sealed partial class NamespaceDeletionWatcher(
             return;
         }
 
+        List<Exception> failures = [];
         foreach (V1ObjectMeta cluster in live)
         {
-            if (await IsTerminatingAsync(cluster.NamespaceProperty, cancellation))
+            try
             {
-                await api.DeleteAsync(ConsulCluster.Resource, cluster.NamespaceProperty, cluster.Name, cancellation, cluster.Uid);
+                if (await IsTerminatingAsync(cluster.NamespaceProperty, cancellation))
+                {
+                    await api.DeleteAsync(ConsulCluster.Resource, cluster.NamespaceProperty, cluster.Name, cancellation, cluster.Uid);
+                }
             }
+            catch (Exception failure) when (!cancellation.IsCancellationRequested)
+            {
+                failures.Add(failure);
+            }
+        }
+
+        if (failures.Count > 0)
+        {
+            throw new AggregateException("some clusters were not deleted", failures);
         }
     }
 

@@ -2,11 +2,13 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
 using K8sConsul.Controllers.Election;
+using K8sConsul.Controllers.Hosting;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Listening;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Forwarding;
@@ -59,12 +61,17 @@ public static class OperatorRun
         BackupMetrics.Register(Prometheus.Metrics.DefaultRegistry, () => scopes.SelectMany(scope => scope.Backups), time);
         ForwardingMetrics.Register(Prometheus.Metrics.DefaultRegistry, () => scopes.SelectMany(scope => scope.OwnClusters));
         web.MapMetrics();
-        web.MapGet("/livez", static context => context.Response.WriteAsync("ok"));
+        bool hasFailed = false;
+        LoopOwner loops = LoopHealth.CreateOwner(loggers, time, () =>
+        {
+            hasFailed = true;
+            web.Lifetime.StopApplication();
+        });
+        web.MapGet("/livez", context => AnswerAsync(context, LoopHealth.Down(loops)));
         web.MapGet("/readyz", context =>
         {
-            bool isReady = scopes.Any(scope => scope.Clusters.Synced.IsCompleted);
-            context.Response.StatusCode = isReady ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
-            return context.Response.WriteAsync(isReady ? "ok" : "the clusters are not listed yet");
+            bool isListed = scopes.Any(scope => scope.Clusters.Synced.IsCompleted);
+            return AnswerAsync(context, isListed ? LoopHealth.Down(loops) : "the clusters are not listed yet");
         });
         Platform platform = Platform.Detect(options.WatchNamespaces) with { Webhook = options.Webhook };
         IEnumerable<ConsulCluster> AllOwnClusters() => scopes.SelectMany(scope => scope.OwnClusters);
@@ -74,25 +81,26 @@ public static class OperatorRun
             : null;
         await web.StartAsync(ending.Token).ConfigureAwait(false);
 
-        Task caching = Task.WhenAll(
-            scopes.Select(scope => scope.WatchAsync(ending.Token)).Append(allNamespaces?.RunAsync(ending.Token) ?? Task.CompletedTask));
+        IEnumerable<Loop> watches = scopes.SelectMany(scope => scope.Watches());
+        Task caching = loops.RunAsync(allNamespaces is null ? watches : watches.Append(allNamespaces.Loop), ending.Token);
         string identity = $"{Environment.MachineName}-{Guid.NewGuid().ToString("N")[..8]}";
         var election = new LeaderElection(api, api.Namespace, OperatorIdentity.Name, identity, time, loggers.CreateLogger("election"));
-        Task LeadAsync(CancellationToken leading) => RunControllersAsync(api, options, scopes, platform, loggers, leading);
+        Task LeadAsync(CancellationToken leading) => RunControllersAsync(api, options, scopes, platform, loops, loggers, leading);
         bool isOrderly = await election.RunAsync(LeadAsync, ending.Token).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);
         await caching.ConfigureAwait(false);
         await (webhook?.StopAsync(CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
         await web.StopAsync(CancellationToken.None).ConfigureAwait(false);
-        return isOrderly ? 0 : 1;
+        return isOrderly && !hasFailed ? 0 : 1;
     }
 
     /// <summary>Runs while this replica holds the Lease.</summary>
-    private static async Task RunControllersAsync(
+    internal static async Task RunControllersAsync(
         KubeApi api,
         OperatorOptions options,
         ScopeControllers[] scopes,
         Platform platform,
+        LoopOwner loops,
         ILoggerFactory loggers,
         CancellationToken cancellationToken)
     {
@@ -123,20 +131,39 @@ public static class OperatorRun
             AgentPods = () => scopes.SelectMany(static scope => scope.AgentPods),
             NamespaceOf = name => scopes[0].Namespaces?.Objects.GetValueOrDefault(new ObjectKey(string.Empty, name)),
         };
-        await Task.WhenAll(
-            podEvents.RunAsync(cancellationToken),
-            agentless.RunAsync(cancellationToken),
-            claims.RunAsync(OwnReadable, [.. scopes.Select(scope => scope.Clusters.Synced)], cancellationToken),
-            Task.WhenAll(scopes.Select(scope => scope.RunAsync(options.Image, platform, Own, Claims, cancellationToken))),
-            entries.RunAsync(cancellationToken),
-            gatewayApi?.RunAsync(cancellationToken) ?? Task.CompletedTask,
-            selfService.RunAsync(cancellationToken)).ConfigureAwait(false);
+        List<Loop> parts =
+        [
+            new("warnings of pods", podEvents.RunAsync),
+            new("pods without an agent", agentless.RunAsync),
+            new("claims of meshes", token => claims.RunAsync(OwnReadable, [.. scopes.Select(scope => scope.Clusters.Synced)], token)),
+            .. scopes.Select(LoopOf),
+            new("controller of mesh resources", token => entries.RunAsync(loops, token)),
+            new("controller of ACLs, keys and queries", token => selfService.RunAsync(loops, token)),
+        ];
+        if (gatewayApi is not null)
+        {
+            parts.Add(new Loop("controller of the Gateway API", token => gatewayApi.RunAsync(loops, token)));
+        }
+
+        await loops.RunAsync(parts, cancellationToken).ConfigureAwait(false);
+
+        Loop LoopOf(ScopeControllers scope) =>
+            new("controllers of clusters", token => scope.RunAsync(options.Image, platform, Own, Claims, loops, token))
+            {
+                EndsProcess = true,
+            };
 
         MeshClaims Claims() => claims.Current;
         IEnumerable<ConsulCluster> Readable() => scopes.SelectMany(scope => scope.Clusters.Objects.Values);
         IEnumerable<ConsulCluster> OwnReadable() => Readable().Where(cluster => EntityClaims.OwnerOf(cluster.Metadata) == api.Namespace);
         IEnumerable<ConsulCluster> Own() => scopes.SelectMany(scope => scope.OwnClusters);
         IEnumerable<ConsulCluster>? OwnIfListed() => scopes[0].Clusters.Synced.IsCompleted ? scopes[0].OwnClusters : null;
+    }
+
+    private static Task AnswerAsync(HttpContext context, string? trouble)
+    {
+        context.Response.StatusCode = trouble is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+        return context.Response.WriteAsync(trouble ?? "ok", context.RequestAborted);
     }
 
     private static Informer<V1Namespace> FollowNamespaces(KubeApi api, TimeProvider time, ILoggerFactory loggers)

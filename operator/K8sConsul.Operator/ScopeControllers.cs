@@ -5,6 +5,7 @@ using K8sConsul.Controllers.Caching;
 using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
+using K8sConsul.Loops;
 using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Injection;
@@ -59,21 +60,28 @@ public sealed class ScopeControllers
     /// <inheritdoc cref="OutcomeExchange.GatewayWarnings"/>
     internal Func<ConsulCluster, IEnumerable<(string Subject, string Text)>> GatewayWarnings { get; set; } = static _ => [];
 
-    /// <summary>Runs in every replica, because each of them serves the webhook.</summary>
-    public Task WatchAsync(CancellationToken cancellationToken) => Task.WhenAll(
-        Clusters.RunAsync(cancellationToken),
-        _services.RunAsync(cancellationToken),
-        Followed(NamespacePolicies.LimitRanges, labels: null).RunAsync(cancellationToken),
-        Followed(NamespacePolicies.Quotas, labels: null, NamespacePolicies.HasSameRules).RunAsync(cancellationToken));
+    /// <summary>They run in every replica, because each of them serves the webhook.</summary>
+    public IEnumerable<Loop> Watches() =>
+    [
+        Clusters.Loop,
+        _services.Loop,
+        Followed(NamespacePolicies.LimitRanges, labels: null).Loop,
+        Followed(NamespacePolicies.Quotas, labels: null, NamespacePolicies.HasSameRules).Loop,
+    ];
 
-    /// <summary>Runs while this replica holds the Lease.</summary>
+    /// <summary>Runs while this replica holds the Lease. It may be called only once, because it adds handlers to informers.</summary>
     /// <param name="clusters">Those of this installation, in all scopes.</param>
     public async Task RunAsync(
-        string image, Platform platform, Func<IEnumerable<ConsulCluster>> clusters, Func<MeshClaims> claims, CancellationToken stop)
+        string image,
+        Platform platform,
+        Func<IEnumerable<ConsulCluster>> clusters,
+        Func<MeshClaims> claims,
+        LoopOwner loops,
+        CancellationToken stop)
     {
         using var consul = new ConsulGateway(_loggers.CreateLogger<ConsulGateway>(), _time);
         await using var notes = new NoteWriter(() => _backups.Objects.Values, consul.TellAsync, _time);
-        await using var agents = new AgentWatches(_api, _time, _loggers.CreateLogger(KubeResources.Pods.Plural));
+        await using var agents = new AgentWatches(_api, loops, _time, _loggers.CreateLogger(KubeResources.Pods.Plural));
         _agents = agents;
         var controller = new ClusterController(_api, consul, _events, notes, image, _time, _loggers.CreateLogger<ClusterController>())
         {
@@ -93,19 +101,22 @@ public sealed class ScopeControllers
         agents.Changed = clusterHost.WakeSoon;
         Waking(_services, clusterHost);
         Namespaces?.Changed += change => WakeMeshes(change, clusterHost);
-        await Task.WhenAll(
-            Waking(Followed(KubeResources.Pods, PodsExceptAgents), clusterHost).RunAsync(stop),
-            Waking(Followed(KubeResources.StatefulSets, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
-            Waking(Followed(KubeResources.DaemonSets, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
-            Waking(Followed(KubeResources.Deployments, ClusterLayout.ClusterLabel), clusterHost).RunAsync(stop),
-            Followed(KubeResources.ConfigMaps, ClusterLayout.ClusterLabel).RunAsync(stop),
-            Followed(KubeResources.PersistentVolumeClaims, $"{ClusterLayout.NameLabel}=consul").RunAsync(stop),
-            _backups.RunAsync(stop),
-            restores.RunAsync(stop),
-            deletions.RunAsync(stop),
-            clusterHost.RunAsync(stop),
-            backupHost.RunAsync(stop),
-            restoreHost.RunAsync(stop)).ConfigureAwait(false);
+        Loop[] parts =
+        [
+            Waking(Followed(KubeResources.Pods, PodsExceptAgents), clusterHost).Loop,
+            Waking(Followed(KubeResources.StatefulSets, ClusterLayout.ClusterLabel), clusterHost).Loop,
+            Waking(Followed(KubeResources.DaemonSets, ClusterLayout.ClusterLabel), clusterHost).Loop,
+            Waking(Followed(KubeResources.Deployments, ClusterLayout.ClusterLabel), clusterHost).Loop,
+            Followed(KubeResources.ConfigMaps, ClusterLayout.ClusterLabel).Loop,
+            Followed(KubeResources.PersistentVolumeClaims, $"{ClusterLayout.NameLabel}=consul").Loop,
+            _backups.Loop,
+            restores.Loop,
+            new("deletion of namespaces", deletions.RunAsync),
+            clusterHost.LoopFor(loops),
+            backupHost.LoopFor(loops),
+            restoreHost.LoopFor(loops),
+        ];
+        await loops.RunAsync(parts, stop).ConfigureAwait(false);
     }
 
     /// <summary>Includes the metadata of those that have never been readable.</summary>

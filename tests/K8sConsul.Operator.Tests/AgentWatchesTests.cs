@@ -28,7 +28,7 @@ public sealed class AgentWatchesTests : IAsyncDisposable
     public AgentWatchesTests()
     {
         _api = _server.Connect();
-        _watches = new AgentWatches(_api, _time, NullLogger.Instance) { Changed = _ => _changes.Release() };
+        _watches = new AgentWatches(_api, TestLoops.Owner(), _time, NullLogger.Instance) { Changed = _ => _changes.Release() };
     }
 
     public async ValueTask DisposeAsync()

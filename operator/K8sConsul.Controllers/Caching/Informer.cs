@@ -3,6 +3,7 @@ using System.Net;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Loops;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 using Prometheus;
@@ -25,7 +26,9 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
     /// <summary>After etcd is restored from a backup, a watch from a later version reports no error and misses changes.</summary>
     private static readonly TimeSpan RelistInterval = TimeSpan.FromHours(1);
 
+    private readonly ILogger _logger = logger;
     private readonly string _kind = typeof(T).Name.Replace("V1", string.Empty, StringComparison.Ordinal);
+    private readonly ItemGuard _handlers = new(logger, typeof(T).Name);
     private readonly ObjectCache<T> _cache = new();
     private readonly TaskCompletionSource _synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(15));
@@ -42,9 +45,10 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
     private string? _resourceVersion;
 
     /// <summary>Returns what to keep of an object, which it may change. See <see cref="Projections"/>.</summary>
+    /// <remarks>If it throws, the object counts as <see cref="Unreadable"/>.</remarks>
     public Func<T, T> Reduce { get; init; } = static entity => entity;
 
-    /// <summary>Told of each change in order, by one thread at a time. A handler must return at once, and may not throw.</summary>
+    /// <summary>Told of each change in order, by one thread at a time. A handler must return at once. Its exceptions are logged.</summary>
     public Action<ObjectChange<T>>? Changed { get; set; }
 
     /// <summary>Called like <see cref="Changed"/> when an entry of <see cref="Unreadable"/> is added, changed or removed.</summary>
@@ -68,7 +72,11 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
     /// <summary>Since the API server last said something. <see cref="TimeSpan.MaxValue"/>: it never did.</summary>
     public TimeSpan Silence => _synced.Task.IsCompleted ? time.GetElapsedTime(Interlocked.Read(ref _lastContact)) : TimeSpan.MaxValue;
 
+    /// <summary>Declares <see cref="RunAsync"/> for the program's <see cref="LoopOwner"/>.</summary>
+    public Loop Loop => new($"watch of {_kind}", RunAsync);
+
     /// <summary>Runs until it is cancelled; troubles with the API server are logged and tried again.</summary>
+    /// <remarks>After any other exception it may be called again, and then begins with a list.</remarks>
     public async Task RunAsync(CancellationToken stop)
     {
         CountAsFailing(isFailing: false);
@@ -76,8 +84,15 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
         {
             await FollowAsync(stop).ConfigureAwait(false);
         }
+        catch
+        {
+            _resourceVersion = null;
+            throw;
+        }
         finally
         {
+            _isCurrent = false;
+            _failure = $"{_kind}: the watch has ended";
             CountAsFailing(isFailing: false);
         }
     }
@@ -87,7 +102,9 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
     {
         (_resourceVersion, _listedAt) = (list.ResourceVersion, time.GetTimestamp());
         IEnumerable<T> lastReadable = list.Unreadable.Select(item => LastReadable(item.Stub)).OfType<T>();
-        Publish(_cache.Replace(list.Items.Concat(lastReadable)), list.Unreadable.ToImmutableDictionary(bad => ObjectKey.Of(bad.Stub)));
+        ImmutableDictionary<ObjectKey, UnreadableObject<T>> unreadable =
+            list.Unreadable.DistinctBy(static bad => ObjectKey.Of(bad.Stub)).ToImmutableDictionary(static bad => ObjectKey.Of(bad.Stub));
+        Publish(_cache.Replace(list.Items.Concat(lastReadable).DistinctBy(static item => ObjectKey.Of(item))), unreadable);
         _isCurrent = true;
         _synced.TrySetResult();
     }
@@ -177,7 +194,7 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
         {
             // A source may wait for as long as it is denied the list.
             _isCurrent = false;
-            Load(await source.ListAsync(KnownOrReduced, stop).ConfigureAwait(false));
+            Load(await ListAsync(stop).ConfigureAwait(false));
         }
 
         await foreach (WatchEvent<T> received in source.WatchAsync(_resourceVersion!, stop).ConfigureAwait(false))
@@ -189,11 +206,31 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
             }
 
             _resourceVersion = received.Object.Metadata.ResourceVersion;
-            Apply(received);
+            Apply(Reduced(received));
             _isCurrent = true;
         }
 
         RecordContact();
+    }
+
+    private async Task<ResourceList<T>> ListAsync(CancellationToken cancellationToken)
+    {
+        List<UnreadableObject<T>> failed = [];
+        ResourceList<T> list = await source.ListAsync(TryReduce, cancellationToken).ConfigureAwait(false);
+        return list with { Unreadable = [.. list.Unreadable, .. failed] };
+
+        T? TryReduce(T listed)
+        {
+            try
+            {
+                return KnownOrReduced(listed);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                failed.Add(new UnreadableObject<T>(listed, failure.Message));
+                return null;
+            }
+        }
     }
 
     /// <summary>An unchanged object is kept once, so a later list does not double the memory.</summary>
@@ -205,6 +242,23 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
 
     private T? LastReadable(T stub) =>
         _objects.TryGetValue(ObjectKey.Of(stub), out T? known) && known.Metadata.Uid == stub.Metadata.Uid ? known : null;
+
+    private WatchEvent<T> Reduced(WatchEvent<T> received)
+    {
+        if (received is not { Type: WatchEventType.Added or WatchEventType.Modified, Error: null })
+        {
+            return received;
+        }
+
+        try
+        {
+            return received with { Object = Reduce(received.Object) };
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return received with { Error = failure.Message };
+        }
+    }
 
     private void Apply(WatchEvent<T> received)
     {
@@ -218,9 +272,7 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
                 Publish([], _unreadable.SetItem(key, new UnreadableObject<T>(received.Object, error)));
                 break;
             default:
-                WatchEvent<T> kept =
-                    received.Type == WatchEventType.Deleted ? received : received with { Object = Reduce(received.Object) };
-                Publish(_cache.Apply(kept) is { } change ? [change] : [], _unreadable.Remove(key));
+                Publish(_cache.Apply(received) is { } change ? [change] : [], _unreadable.Remove(key));
                 break;
         }
     }
@@ -243,7 +295,7 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
         _unreadable = unreadable;
         foreach (ObjectChange<T> change in changes)
         {
-            Changed?.Invoke(change);
+            Tell(Changed, change, change.Key);
         }
 
         foreach (ObjectKey key in before.Keys.Union(unreadable.Keys))
@@ -257,7 +309,23 @@ public sealed partial class Informer<T>(IResourceSource<T> source, TimeProvider 
 
             if (current != previous)
             {
-                UnreadableChanged?.Invoke(key);
+                Tell(UnreadableChanged, key, key);
+            }
+        }
+    }
+
+    /// <summary>A handler that fails keeps neither the other handlers nor the other changes from being told.</summary>
+    private void Tell<TChange>(Action<TChange>? handlers, TChange change, ObjectKey key)
+    {
+        foreach (Action<TChange> handler in Delegate.EnumerateInvocationList(handlers))
+        {
+            try
+            {
+                handler(change);
+            }
+            catch (Exception failure) when (_handlers.Confines(failure, CancellationToken.None))
+            {
+                _handlers.Report(key.ToString(), failure);
             }
         }
     }

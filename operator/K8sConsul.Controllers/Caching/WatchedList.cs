@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Loops;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -15,8 +16,14 @@ namespace K8sConsul.Controllers.Caching;
 /// <param name="reduce">Returns what to keep of an object. That must include its deletion time.</param>
 /// <param name="changed">Is told of each change that the watch reports. It must return at once.</param>
 public sealed class WatchedList<T>(
-    KubeApi api, KubeResource<T> resource, string inNamespace, Func<T, T> reduce, Action changed, TimeProvider time, ILogger logger)
-    : IAsyncDisposable
+    KubeApi api,
+    KubeResource<T> resource,
+    string inNamespace,
+    Func<T, T> reduce,
+    Action changed,
+    LoopOwner loops,
+    TimeProvider time,
+    ILogger logger) : IAsyncDisposable
     where T : class, IKubernetesObject<V1ObjectMeta>
 {
     /// <summary>If the watch has not reported a deletion by then, the request has failed or the watch is far behind.</summary>
@@ -77,7 +84,7 @@ public sealed class WatchedList<T>(
         informer.Changed = _ => Report();
         informer.UnreadableChanged = _ => Report();
         var stop = new CancellationTokenSource();
-        _watch = new Watch(selection, revision, informer, stop, informer.RunAsync(stop.Token));
+        _watch = new Watch(selection, revision, informer, stop, loops.RunAsync(informer.Loop, stop.Token));
         api.DeletionSent += OnDeletionSent;
     }
 

@@ -103,8 +103,9 @@ public sealed partial class LeaderElection(KubeApi api, string inNamespace, stri
             // Another was faster: its lease is read at the next try.
             return false;
         }
-        catch (Exception trouble) when (trouble is KubeApiException or HttpRequestException or TimeoutException or IOException)
+        catch (Exception trouble) when (trouble is not OperationCanceledException)
         {
+            // Whatever the cause, the holder stops at its deadline unless a later attempt succeeds.
             LogTrouble(name, trouble.Message);
             return false;
         }
@@ -172,7 +173,7 @@ public sealed partial class LeaderElection(KubeApi api, string inNamespace, stri
                 await api.ReplaceAsync(KubeResources.Leases, free, limit.Token).ConfigureAwait(false);
             }
         }
-        catch (Exception trouble) when (trouble is KubeApiException or HttpRequestException or TimeoutException or IOException or OperationCanceledException)
+        catch (Exception trouble)
         {
             LogTrouble(name, trouble.Message);
         }

@@ -6,6 +6,7 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
 using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Queueing;
+using K8sConsul.Loops;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Controllers.Reconciliation;
@@ -45,7 +46,10 @@ public sealed partial class EntityHost<TEntity>(
     /// <summary>For parts that are numerous: the changes of a second share one reconcile.</summary>
     public void WakeSoon(ObjectKey key) => _queue.AddAfter(key, _batchDelay);
 
-    public async Task RunAsync(CancellationToken stop)
+    /// <summary>Declares <see cref="RunAsync"/> for the program's <see cref="LoopOwner"/>.</summary>
+    public Loop LoopFor(LoopOwner loops) => new($"controller of {resource.Kind}", token => RunAsync(loops, token));
+
+    public async Task RunAsync(LoopOwner loops, CancellationToken stop)
     {
         ReconcileMetrics.BeginAtZero(resource.Kind);
         entities.Changed += OnChanged;
@@ -58,7 +62,7 @@ public sealed partial class EntityHost<TEntity>(
                 _queue.Add(key);
             }
 
-            await Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => WorkAsync(stop))).ConfigureAwait(false);
+            await loops.RunAsync(WorkerLoops.Of(resource.Kind, Workers, WorkAsync), stop).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

@@ -36,7 +36,7 @@ public sealed partial class EventRecorder(KubeApi api, string component, TimePro
         {
             await WriteAsync(about, reason, message, isWarning, cancellation).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is KubeApiException or HttpRequestException or IOException or TimeoutException)
+        catch (Exception failure) when (failure is not OperationCanceledException)
         {
             // An Event informs people; what it tells about has happened with or without it.
             LogFailure(reason, message, failure.Message);

@@ -3,6 +3,7 @@ using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Queueing;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
+using K8sConsul.Loops;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 using Prometheus;
@@ -31,19 +32,19 @@ public sealed partial class ConfigEntryController(
     public Func<MeshClaims> Claims { get; init; } = () => MeshClaims.None;
 
     /// <summary>Runs while this replica holds the Lease.</summary>
-    public async Task RunAsync(CancellationToken stop)
+    public async Task RunAsync(LoopOwner loops, CancellationToken stop)
     {
         using var queue = new WorkQueue<ObjectKey>(time);
         using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>(), time);
         var cache = new ResourceCache(api, namespaces, changed => QueueClusterOf(queue, changed), time, loggers);
         var events = new EventRecorder(api, OperatorIdentity.Name, time, _logger);
         var reconciler = new ResourceReconciler(api, consul, cache, events, time, _logger);
-        Task caching = cache.RunAsync(stop);
+        Task caching = loops.RunAsync(cache.Watches, stop);
         try
         {
             await cache.Ready.WaitAsync(stop);
-            IEnumerable<Task> workers = Enumerable.Range(0, Workers).Select(_ => WorkAsync(queue, reconciler, stop));
-            await Task.WhenAll(workers.Append(ResyncAsync(queue, stop)));
+            IEnumerable<Loop> workers = WorkerLoops.Of("mesh resources", Workers, token => WorkAsync(queue, reconciler, token));
+            await loops.RunAsync(workers.Append(new Loop("resync of mesh resources", token => ResyncAsync(queue, token))), stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

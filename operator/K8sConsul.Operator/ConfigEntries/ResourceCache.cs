@@ -1,5 +1,6 @@
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Loops;
 
 namespace K8sConsul.Operator.ConfigEntries;
 
@@ -30,7 +31,7 @@ internal sealed class ResourceCache
     /// <summary>Completes when every kind is listed or known to be missing.</summary>
     public Task Ready { get; }
 
-    public Task RunAsync(CancellationToken stop) => Task.WhenAll(_informers.Select(one => one.Informer.RunAsync(stop)));
+    public IEnumerable<Loop> Watches => _informers.Select(one => new Loop($"watch of {one.Kind.Name}", one.Informer.RunAsync));
 
     /// <summary>Whether the absence of a resource from the cache means anything.</summary>
     public bool Covers(ResourceKind kind, string inNamespace) =>

@@ -13,7 +13,7 @@ internal sealed class StoreSync(
     Dictionary<Declaration, SyncResult> results,
     Func<OwnedObject, Task<bool>> isAbandonedAsync)
 {
-    /// <summary>Deletions that Consul refused, with its reasons.</summary>
+    /// <summary>Deletions that Consul refused or that failed, with the reasons.</summary>
     public Dictionary<OwnedObject, string> BlockedDeletions { get; } = [];
 
     /// <exception cref="ConsulException">Consul cannot be read, or does not respond.</exception>
@@ -86,6 +86,12 @@ internal sealed class StoreSync(
         {
             BlockedDeletions[undeclared] = refused.Body;
             return false;
+        }
+        catch (Exception failure) when (failure is not (ConsulException or OperationCanceledException))
+        {
+            // The object stays until a later reconcile, and the other steps go on.
+            BlockedDeletions[undeclared] = failure.Message;
+            return true;
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
+using K8sConsul.Loops;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Execution;
@@ -11,7 +12,7 @@ namespace K8sConsul.Operator.Execution;
 /// They are listed once after each change of what they are made from. Every later pod has the present settings, so a watch that is behind
 /// can delay a step, but cannot hide a pod that the step has to wait for. Only the reconcile of a cluster may use that cluster's entry.
 /// </remarks>
-internal sealed class AgentWatches(KubeApi api, TimeProvider time, ILogger logger) : IAsyncDisposable
+internal sealed class AgentWatches(KubeApi api, LoopOwner loops, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<ObjectKey, WatchedList<V1Pod>> _lists = [];
 
@@ -39,5 +40,5 @@ internal sealed class AgentWatches(KubeApi api, TimeProvider time, ILogger logge
     public ValueTask DisposeAsync() => new(Task.WhenAll(_lists.Keys.Select(ForgetAsync)));
 
     private WatchedList<V1Pod> ListOf(ObjectKey cluster) =>
-        new(api, KubeResources.Pods, cluster.Namespace, AgentPodProjection.Of, () => Changed?.Invoke(cluster), time, logger);
+        new(api, KubeResources.Pods, cluster.Namespace, AgentPodProjection.Of, () => Changed?.Invoke(cluster), loops, time, logger);
 }

@@ -4,6 +4,7 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Loops;
 using K8sConsul.Operator.GatewayApi.Core;
 
 namespace K8sConsul.Operator.GatewayApi;
@@ -15,7 +16,7 @@ internal sealed class GatewayApiCache
     private readonly Action _changed;
     private readonly TimeProvider _time;
     private readonly ILoggerFactory _loggers;
-    private readonly List<(Task Synced, Func<CancellationToken, Task> Run)> _informers = [];
+    private readonly List<(Task Synced, Loop Loop)> _informers = [];
     private readonly Informer<GatewayClass> _classes;
     private readonly Informer<KubeGateway> _gateways;
     private readonly Informer<ListenerSet> _listenerSets;
@@ -78,8 +79,7 @@ internal sealed class GatewayApiCache
     /// <summary>Null while the API server does not have the kind.</summary>
     public KubeResource<GatewayClass>? ClassResource => _classSource.Served;
 
-    public Task RunAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(_informers.Select(informer => informer.Run(cancellationToken)));
+    public IEnumerable<Loop> Watches => _informers.Select(informer => informer.Loop);
 
     /// <summary>Until the next call of <see cref="Focus"/>, every change is reported.</summary>
     public GatewayApiInput Snapshot(GatewayApiSettings settings)
@@ -145,7 +145,7 @@ internal sealed class GatewayApiCache
                 }
             },
         };
-        _informers.Add((informer.Synced, informer.RunAsync));
+        _informers.Add((informer.Synced, informer.Loop));
         return informer;
     }
 }

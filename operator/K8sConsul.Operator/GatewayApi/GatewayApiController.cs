@@ -6,6 +6,7 @@ using K8sConsul.Controllers.Queueing;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Loops;
 using K8sConsul.Mesh.Reviews;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.GatewayApi.Core;
@@ -65,7 +66,7 @@ public sealed partial class GatewayApiController(
     public Func<MeshClaims> Claims { get; init; } = () => MeshClaims.None;
 
     /// <summary>Runs while this replica holds the Lease.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    public async Task RunAsync(LoopOwner loops, CancellationToken cancellationToken)
     {
         using var classes = new WorkQueue<ObjectKey>(time);
         using var gateways = new WorkQueue<ObjectKey>(time);
@@ -79,23 +80,26 @@ public sealed partial class GatewayApiController(
         using var warnings = new WorkQueue<ObjectWarning>(time);
         var backlog = new RouteBacklog(route => _planner.Translate(route));
         var cache = new GatewayApiCache(api, Wake, time, loggers);
-        Task caching = cache.RunAsync(cancellationToken);
+        Task caching = loops.RunAsync(cache.Watches, cancellationToken);
         try
         {
             await cache.Synced.WaitAsync(cancellationToken);
-            await Task.WhenAll(
-                ResyncAsync(knownSecrets, knownAuthorities, warnings, cancellationToken),
-                PlanAsync(cache, backlog, QueueAll, cancellationToken),
-                WorkAsync(uncheckedRoutes, uid => CheckRouteAsync(backlog, uid, cancellationToken), cancellationToken),
-                WorkAsync(newSecrets, ReadNewSecretAsync, cancellationToken),
-                WorkAsync(knownSecrets, use => ReadSecretAsync(use, cancellationToken), cancellationToken),
-                WorkAsync(newAuthorities, ReadNewAuthorityAsync, cancellationToken),
-                WorkAsync(knownAuthorities, key => ReadAuthorityAsync(key, cancellationToken), cancellationToken),
-                WorkAsync(classes, key => ReconcileClassAsync(key, cache.ClassResource, cancellationToken), cancellationToken),
-                WorkAsync(gateways, key => ReconcileGatewayAsync(key, cancellationToken), cancellationToken),
-                WorkAsync(reviews, key => ReviewAsync(key, cancellationToken), cancellationToken),
-                WorkAsync(warnings, warning => WarnAsync(warning, cancellationToken), cancellationToken),
-                WorkAsync(statuses, key => WriteStatusAsync(key, cancellationToken), cancellationToken));
+            Loop[] parts =
+            [
+                new("resync of the Gateway API", token => ResyncAsync(knownSecrets, knownAuthorities, warnings, token)),
+                new("plan of the Gateway API", token => PlanAsync(cache, backlog, QueueAll, token)),
+                .. WorkersOf("new routes", uncheckedRoutes, (uid, token) => CheckRouteAsync(backlog, uid, token)),
+                .. WorkersOf("new Secrets", newSecrets, ReadNewSecretAsync),
+                .. WorkersOf("known Secrets", knownSecrets, ReadSecretAsync),
+                .. WorkersOf("new CA bundles", newAuthorities, ReadNewAuthorityAsync),
+                .. WorkersOf("known CA bundles", knownAuthorities, ReadAuthorityAsync),
+                .. WorkersOf("GatewayClasses", classes, (key, token) => ReconcileClassAsync(key, cache.ClassResource, token)),
+                .. WorkersOf("Gateways", gateways, ReconcileGatewayAsync),
+                .. WorkersOf("reviews of routes", reviews, ReviewAsync),
+                .. WorkersOf("warnings of the Gateway API", warnings, WarnAsync),
+                .. WorkersOf("statuses of the Gateway API", statuses, WriteStatusAsync),
+            ];
+            await loops.RunAsync(parts, cancellationToken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -104,10 +108,11 @@ public sealed partial class GatewayApiController(
 
         await caching;
 
-        Task ReadNewSecretAsync(SecretUse use) => _secrets.IsKnown(use) ? Task.CompletedTask : ReadSecretAsync(use, cancellationToken);
+        Task ReadNewSecretAsync(SecretUse use, CancellationToken token) =>
+            _secrets.IsKnown(use) ? Task.CompletedTask : ReadSecretAsync(use, token);
 
-        Task ReadNewAuthorityAsync(ObjectKey key) =>
-            _authorities.IsKnown(key) ? Task.CompletedTask : ReadAuthorityAsync(key, cancellationToken);
+        Task ReadNewAuthorityAsync(ObjectKey key, CancellationToken token) =>
+            _authorities.IsKnown(key) ? Task.CompletedTask : ReadAuthorityAsync(key, token);
 
         void QueueAll(GatewayApiInput input)
         {
@@ -248,46 +253,56 @@ public sealed partial class GatewayApiController(
         foreach (KubeRoute route in plan.Input.Routes)
         {
             var present = new KubeRouteStatus(route.Status?.Parents ?? []);
-            Compare(route, route.Kind.ToLowerInvariant() + "s", present, GatewayApiStatus.OfRoute(route, plan, now));
+            Compare(route, route.Kind.ToLowerInvariant() + "s", present, () => GatewayApiStatus.OfRoute(route, plan, now));
         }
 
         foreach (BackendTlsPolicy policy in plan.Input.TlsPolicies)
         {
             var present = new PolicyStatus(policy.Status?.Ancestors ?? []);
-            Compare(policy, "backendtlspolicies", present, GatewayApiStatus.OfPolicy(policy, plan, now));
+            Compare(policy, "backendtlspolicies", present, () => GatewayApiStatus.OfPolicy(policy, plan, now));
         }
 
         foreach (ListenerSet set in plan.Input.ListenerSets.Values)
         {
             if (set.Gateway() is { } key && plan.Gateways.GetValueOrDefault(key) is { IsIncomplete: false } parent)
             {
-                Compare(set, "listenersets", set.Status, GatewayApiStatus.OfListenerSet(set, parent, now));
+                Compare(set, "listenersets", set.Status, () => GatewayApiStatus.OfListenerSet(set, parent, now));
             }
         }
 
         _plan = plan;
         _statusWrites = writes;
 
-        void Compare<T, TStatus>(T entity, string plural, TStatus? present, TStatus wanted)
+        void Compare<T, TStatus>(T entity, string plural, TStatus? present, Func<TStatus> statusOf)
             where T : GatewayApiObject
             where TStatus : class
         {
-            if (StatusPatcher.Differs(present, wanted))
+            var key = ObjectKey.Of(entity);
+            try
             {
-                writes[(entity.Kind, ObjectKey.Of(entity))] = token => _statuses.PatchAsync(entity, plural, present, wanted, token);
+                TStatus wanted = statusOf();
+                if (StatusPatcher.Differs(present, wanted))
+                {
+                    writes[(entity.Kind, key)] = token => _statuses.PatchAsync(entity, plural, present, wanted, token);
+                }
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                // Only this object keeps its old status. The plan must still reach the gateways.
+                LogFailure((entity.Kind, key), failure.Message);
             }
         }
     }
 
-    private Task WorkAsync<TKey>(WorkQueue<TKey> queue, Func<TKey, Task> reconcile, CancellationToken cancellationToken)
-        where TKey : notnull => Task.WhenAll(Enumerable.Range(0, Workers).Select(async _ =>
+    private IEnumerable<Loop> WorkersOf<TKey>(string subject, WorkQueue<TKey> queue, Func<TKey, CancellationToken, Task> reconcile)
+        where TKey : notnull => WorkerLoops.Of(subject, Workers, async cancellationToken =>
         {
             while (true)
             {
                 TKey key = await queue.TakeAsync(cancellationToken);
                 try
                 {
-                    await reconcile(key);
+                    await reconcile(key, cancellationToken);
                     queue.Succeeded(key, again: null);
                 }
                 catch (Exception failure)
@@ -297,7 +312,7 @@ public sealed partial class GatewayApiController(
                     LogFailure(key, failure.Message);
                 }
             }
-        }));
+        });
 
     /// <summary>The operator creates the class, and not the chart, because the CRDs may be installed after the chart.</summary>
     private async Task ReconcileClassAsync(ObjectKey key, KubeResource<GatewayClass>? resource, CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Election;
 using K8sConsul.Controllers.Queueing;
 using K8sConsul.Entities;
+using K8sConsul.Loops;
 using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Execution;
 using Prometheus;
@@ -37,13 +38,13 @@ public sealed partial class SelfServiceController(
     public Func<IEnumerable<string?>> ListedScopes { get; init; } = () => [null];
 
     /// <summary>Runs while this replica holds the Lease.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    public async Task RunAsync(LoopOwner loops, CancellationToken cancellationToken)
     {
         using var queue = new WorkQueue<ObjectKey>(time);
         using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>(), time);
         IWatchedKind[] kinds = [.. namespaces.SelectMany(scope => KindsIn(scope, changed => EnqueueClusterOf(queue, changed)))];
         var reconciler = new SelfServiceReconciler(api, consul, kinds, time, _logger);
-        Task caching = Task.WhenAll(kinds.Select(kind => kind.RunAsync(cancellationToken)));
+        Task caching = loops.RunAsync(kinds.Select(kind => new Loop($"watch of {kind.Kind}", kind.RunAsync)), cancellationToken);
         try
         {
             await Task.WhenAll(kinds.Select(kind => kind.Ready)).WaitAsync(cancellationToken);
@@ -51,7 +52,8 @@ public sealed partial class SelfServiceController(
 
             // Not at once, because the clusters may not be listed yet.
             queue.AddAfter(Survey, ResyncInterval);
-            await Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => WorkAsync(queue, reconciler, cancellationToken)));
+            IEnumerable<Loop> workers = WorkerLoops.Of("ACLs, keys and queries", Workers, token => WorkAsync(queue, reconciler, token));
+            await loops.RunAsync(workers, cancellationToken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

@@ -3,6 +3,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
+using K8sConsul.Loops;
 using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
@@ -17,6 +18,7 @@ internal sealed class SelfServiceReconciler(
     private readonly ClusterReader _reader = new(api, consul, time) { ReadsAgentPods = false };
     private readonly ConcurrentDictionary<ObjectKey, ClusterMemory> _memories = [];
     private readonly EventRecorder _events = new(api, OperatorIdentity.Name, time, logger);
+    private readonly ItemGuard _deletions = new(logger, nameof(ConsulKeys));
 
     private StatusReporter Status => field ??= new StatusReporter(_events, time, logger);
 
@@ -68,7 +70,10 @@ internal sealed class SelfServiceReconciler(
             await Status.ReportAsync(declared, cluster: null, cancellationToken);
             if (declared is { IsDeleting: true, Resource: ConsulKeys })
             {
-                await declared.SetFinalizerAsync(KeySync.Finalizer, isWanted: false, cancellationToken);
+                await _deletions.TryAsync(
+                    declared.Key.ToString(),
+                    () => declared.SetFinalizerAsync(KeySync.Finalizer, isWanted: false, cancellationToken),
+                    cancellationToken);
             }
         }
     }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Docker.DotNet;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Registrator.Containers;
 using K8sConsul.Registrator.Reconciliation;
@@ -74,15 +75,17 @@ internal sealed partial class ContainerCommand(Surroundings surroundings)
                 return 1;
             }
 
+            LoopOwner loops = surroundings.Loops;
             string host = Dns.GetHostName();
             using var engine = new DockerEngine(docker, tags, surroundings.Time);
             var source = new DockerSource(engine, _options, host, limit => ResolveAsync(host, limit), surroundings.Time, logger);
-            var reporter = new OutcomeReporter(new PartReport(ControllerKinds.Registrator), Report, surroundings.Time, logger);
+            var reporter = new OutcomeReporter(new PartReport(ControllerKinds.Registrator), Report, loops, surroundings.Time, logger);
             var keeper = new ServiceReconciler(source, agent, surroundings.Time, logger) { Jobs = reporter.Jobs };
-            await StatusServer.RunBesideAsync(_listen, Work, static () => null, () => keeper.Trouble, logger, stop).ConfigureAwait(false);
+            await StatusServer.RunBesideAsync(_listen, Work, static () => null, () => keeper.Trouble, loops, logger, stop)
+                .ConfigureAwait(false);
             return 0;
 
-            Task Work(CancellationToken token) => reporter.RunBesideAsync(() => keeper.RunAsync(token), token);
+            Task Work(CancellationToken token) => reporter.RunBesideAsync(() => keeper.RunAsync(loops, token), token);
 
             Task Report(byte[] json, CancellationToken token) => agent.SendAsync(ControllerApi.ReportToAgent(json), token);
         }
@@ -145,6 +148,11 @@ internal sealed partial class ContainerCommand(Surroundings surroundings)
         var flags = new FlagTable();
         flags.Bool("cleanup", "Also remove services that another registrator has left under this host's name", value => _options = _options with { Cleanup = value });
         flags.Text("deregister", "Deregister exited services \"always\" or \"on-success\"", _deregister, value => _deregister = value);
+        flags.CheckedText("engine-id", "What tells this engine's services from another's (default: from the engine)", value =>
+        {
+            _options = _options with { EngineId = value };
+            return ContainerOwnership.IsValidEngineId(value) ? string.Empty : "too long";
+        });
         flags.Bool("explicit", "Only register containers which have SERVICE_NAME label set", value => _options = _options with { Explicit = value });
         flags.Bool("health", "Give each service a check that follows its container's HEALTHCHECK and state", value =>
             _options = _options with { Health = value });

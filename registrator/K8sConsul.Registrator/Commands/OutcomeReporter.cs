@@ -1,5 +1,6 @@
 using System.Text.Json;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -10,7 +11,7 @@ namespace K8sConsul.Registrator.Commands;
 /// <param name="identity">The kind and the name of the controller.</param>
 /// <param name="send">Sends the JSON of a report. It throws <see cref="ConsulException"/> if that fails.</param>
 internal sealed partial class OutcomeReporter(
-    PartReport identity, Func<byte[], CancellationToken, Task> send, TimeProvider time, ILogger logger)
+    PartReport identity, Func<byte[], CancellationToken, Task> send, LoopOwner loops, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(10);
@@ -30,7 +31,7 @@ internal sealed partial class OutcomeReporter(
     public async Task RunBesideAsync(Func<Task> work, CancellationToken stop)
     {
         using var end = new CancellationTokenSource();
-        Task reporting = RepeatAsync(end.Token);
+        Task reporting = loops.RunAsync(new Loop("reports to Consul", RepeatAsync), end.Token);
         try
         {
             await work().ConfigureAwait(false);

@@ -8,6 +8,7 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities.Injection;
 using K8sConsul.Go;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Registrator.Pods;
@@ -96,12 +97,13 @@ internal sealed partial class PodCommand(Surroundings surroundings)
     {
         ILogger logger = surroundings.Log.CreateLogger("registrator");
         var agent = new HttpAgent(client, surroundings.Time);
-        var reporter = new OutcomeReporter(new PartReport(ControllerKinds.Registrator), Report, surroundings.Time, logger);
+        var reporter =
+            new OutcomeReporter(new PartReport(ControllerKinds.Registrator), Report, surroundings.Loops, surroundings.Time, logger);
         reporter.Jobs.Probe(JobKinds.RegistratorSource, () => _waitingFor);
 
         // The alert on this gauge must also fire for a registrator that never completes a pass.
         ReconcilerMetrics.LastPass.Publish();
-        await StatusServer.RunBesideAsync(_listen, Work, Silence, Trouble, logger, stop).ConfigureAwait(false);
+        await StatusServer.RunBesideAsync(_listen, Work, Silence, Trouble, surroundings.Loops, logger, stop).ConfigureAwait(false);
         return 0;
 
         Task Work(CancellationToken token) =>
@@ -152,7 +154,8 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         Task Follow(string node, CancellationToken token)
         {
             PodSource pods = SourceOf(node, events: null, host: source);
-            return new ServiceReconciler(pods, new CatalogAgent(agent, node), time, logger) { IsStandIn = true }.RunAsync(token);
+            var reconciler = new ServiceReconciler(pods, new CatalogAgent(agent, node), time, logger) { IsStandIn = true };
+            return reconciler.RunAsync(surroundings.Loops, token);
         }
     }
 
@@ -161,10 +164,10 @@ internal sealed partial class PodCommand(Surroundings surroundings)
     {
         using var end = new CancellationTokenSource(Timeout.InfiniteTimeSpan, surroundings.Time);
         await using CancellationTokenRegistration delayed = stop.Register(() => end.CancelAfter(_shutdownDelay));
-        Task[] work = standIn is null ? [keeper.RunAsync(end.Token)] : [keeper.RunAsync(end.Token), standIn.RunAsync(end.Token)];
-        await FirstTask.WaitAsync(work, CancellationToken.None).ConfigureAwait(false);
-        await end.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(work).ConfigureAwait(false);
+        LoopOwner loops = surroundings.Loops;
+        Task keeping = keeper.RunAsync(loops, end.Token);
+        Task standingIn = standIn is null ? Task.CompletedTask : loops.RunAsync(new Loop("stand-in", standIn.RunAsync), end.Token);
+        await Task.WhenAll(keeping, standingIn).ConfigureAwait(false);
     }
 
     private string? Silence() => _source?.Silence is { } silence && silence > SilenceMax

@@ -1,5 +1,7 @@
 using System.Net;
+using K8sConsul.Controllers.Hosting;
 using K8sConsul.Listening;
+using K8sConsul.Loops;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -15,6 +17,7 @@ internal static class StatusServer
     /// <param name="work">What runs until it is cancelled.</param>
     /// <param name="live">Why it should be restarted; null when all is well.</param>
     /// <param name="ready">Why its services are not all registered yet; null when they are.</param>
+    /// <param name="loops">Both probes fail while one of its loops is down.</param>
     /// <param name="logger">For failed accepts.</param>
     /// <param name="stop">Ends both.</param>
     /// <exception cref="IOException">Somebody else listens there.</exception>
@@ -23,6 +26,7 @@ internal static class StatusServer
         Func<CancellationToken, Task> work,
         Func<string?> live,
         Func<string?> ready,
+        LoopOwner loops,
         ILogger logger,
         CancellationToken stop)
     {
@@ -49,8 +53,8 @@ internal static class StatusServer
         builder.Services.AddKestrelTransport(logger);
         await using WebApplication server = builder.Build();
         server.MapMetrics();
-        server.MapGet("/livez", context => AnswerAsync(context, live()));
-        server.MapGet("/readyz", context => AnswerAsync(context, ready()));
+        server.MapGet("/livez", context => AnswerAsync(context, LoopHealth.Down(loops) ?? live()));
+        server.MapGet("/readyz", context => AnswerAsync(context, LoopHealth.Down(loops) ?? ready()));
         await server.StartAsync(stop).ConfigureAwait(false);
         await work(stop).ConfigureAwait(false);
     }

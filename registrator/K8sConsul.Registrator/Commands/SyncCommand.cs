@@ -44,7 +44,8 @@ internal sealed class SyncCommand(Surroundings surroundings)
 
         using var reports = new ReloadableClient(consul, surroundings.Time);
         var identity = new PartReport(ControllerKinds.ServiceSync, _flags.Name);
-        var reporter = new OutcomeReporter(identity, ReportAsync, surroundings.Time, surroundings.Log.CreateLogger("sync"));
+        var reporter =
+            new OutcomeReporter(identity, ReportAsync, surroundings.Loops, surroundings.Time, surroundings.Log.CreateLogger("sync"));
         string? problem;
         try
         {
@@ -104,9 +105,11 @@ internal sealed class SyncCommand(Surroundings surroundings)
                 ? given
                 : surroundings.Variable(SyncFlags.ClusterVariable) ?? "",
         };
-        var context = new SyncContext(settings, kube, consul, surroundings.Time, surroundings.Log.CreateLogger("sync"), reporter.Jobs);
+        var context = new SyncContext(
+            settings, kube, consul, surroundings.Time, surroundings.Log.CreateLogger("sync"), reporter.Jobs, surroundings.Loops);
         string? problem = null;
-        await StatusServer.RunBesideAsync(_flags.Listen, WorkAsync, live: () => null, ready: () => null, context.Logger, stop)
+        await StatusServer
+            .RunBesideAsync(_flags.Listen, WorkAsync, live: () => null, ready: () => null, context.Loops, context.Logger, stop)
             .ConfigureAwait(false);
         return problem;
 
@@ -126,7 +129,7 @@ internal sealed class SyncCommand(Surroundings surroundings)
         return isComplete ? null : "not everything was removed";
 
         Task SyncAsync(CancellationToken leading) => reporter.RunBesideAsync(
-            () => SyncLoop.RunTogetherAsync(Directions(context).Select(one => (Func<CancellationToken, Task>)one.RunAsync), leading), stop);
+            () => Task.WhenAll(Directions(context).Select(one => one.RunAsync(leading))), stop);
 
         async Task PurgeAsync(CancellationToken leading)
         {

@@ -1,6 +1,6 @@
 namespace K8sConsul.Registrator.Containers;
 
-/// <summary>What gliderlabs/registrator takes as flags, under the same names, and <see cref="Health"/>.</summary>
+/// <summary>What gliderlabs/registrator takes as flags, under the same names, and our own.</summary>
 internal sealed record ContainerOptions
 {
     /// <summary><c>-internal</c>: the container's own address and port instead of the published ones.</summary>
@@ -11,6 +11,9 @@ internal sealed record ContainerOptions
 
     /// <summary><c>-health</c>: each service gets the check of <see cref="ContainerHealth"/>.</summary>
     public bool Health { get; init; }
+
+    /// <summary><c>-engine-id</c>: marks this engine's services; empty for what <see cref="EngineIdentity"/> finds.</summary>
+    public string EngineId { get; init; } = string.Empty;
 
     /// <summary><c>-ip</c>: the address of published ports; empty for what the engine says.</summary>
     public string HostAddress { get; init; } = string.Empty;
@@ -40,5 +43,5 @@ internal sealed record ContainerOptions
 /// <summary>The machine that the containers run on.</summary>
 /// <param name="Name">The first part of each service's ID.</param>
 /// <param name="Address">What the name resolves to; empty when it does not.</param>
-/// <param name="EngineId">Stays the same when the engine, this program or the machine is restarted, and when the machine gets another name.</param>
+/// <param name="EngineId">Stays the same when the engine, this program or the machine is restarted.</param>
 internal sealed record ContainerHost(string Name, string Address, string EngineId);

@@ -21,6 +21,8 @@ internal sealed partial class ContainerOwnership(ContainerHost host, bool withOr
         [ContainerId] = container.Id,
     };
 
+    public static bool IsValidEngineId(string id) => MetaLimits.Takes(Engine, id);
+
     public string? OwnerOf(AgentService service)
     {
         if (service.Meta?.GetValueOrDefault(ManagedBy) is { } manager)
@@ -38,7 +40,7 @@ internal sealed partial class ContainerOwnership(ContainerHost host, bool withOr
     /// so such an ID takes over only a service that already leads to this container.
     /// </summary>
     public bool MayTakeOver(AgentService service, DesiredService claim) =>
-        claim.HasGeneratedId
+        (claim.HasGeneratedId && !MayBelongToNeighbor(service, claim))
         || (service.Service == claim.Registration.Name
             && service.Address == claim.Registration.Address
             && service.Port == claim.Registration.Port);
@@ -46,6 +48,15 @@ internal sealed partial class ContainerOwnership(ContainerHost host, bool withOr
     /// <summary>An ID changes with the name of the host or of the container. A TCP and a UDP port can have the same name and number.</summary>
     public bool IsRenamed(AgentService service, DesiredService claim) =>
         service.Service == claim.Registration.Name && service.Port == claim.Registration.Port && IsUdp(service.ID) == IsUdp(claim.Registration.ID!);
+
+    /// <summary>
+    /// Podman runs beside Docker, and once for each user. Two engines of a host can thus generate the same ID, which stays with the first.
+    /// Between two IDs of Docker, the engine's data was most likely reset.
+    /// </summary>
+    private bool MayBelongToNeighbor(AgentService service, DesiredService claim) =>
+        service.Meta?.GetValueOrDefault(Engine) is { } other
+        && service.Meta.GetValueOrDefault(ContainerId) != claim.Owner
+        && (EngineIdentity.IsDerived(other) || EngineIdentity.IsDerived(host.EngineId));
 
     private static bool IsUdp(string id) => id.EndsWith(":udp", StringComparison.Ordinal);
 

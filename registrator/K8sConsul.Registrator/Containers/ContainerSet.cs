@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using K8sConsul.Loops;
 using K8sConsul.Registrator.Reconciliation;
 
 namespace K8sConsul.Registrator.Containers;
@@ -10,8 +11,9 @@ internal static class ContainerSet
     private const int SignalExitCode = 128;
 
     /// <param name="containers">By their IDs. Null for one that exists but has not been inspected: its services stay as they are.</param>
+    /// <param name="guard">Reports a container whose services cannot be made. They also stay as they are.</param>
     public static DesiredState Desired(
-        ImmutableSortedDictionary<string, Container?> containers, ContainerHost host, ContainerOptions options)
+        ImmutableSortedDictionary<string, Container?> containers, ContainerHost host, ContainerOptions options, ItemGuard guard)
     {
         var services = new ContainerServices(options, host);
         List<DesiredService> wanted = [];
@@ -33,7 +35,11 @@ internal static class ContainerSet
                     continue;
                 }
 
-                wanted.AddRange(ServicesOf(container, networkOwner, services, options));
+                // The list is complete before it is added, so that a failure adds none of them.
+                if (!guard.Try(container.Name, () => wanted.AddRange(ServicesOf(container, networkOwner, services, options).ToList())))
+                {
+                    kept.Add(id);
+                }
             }
             else if (KeepsServices(container, options))
             {

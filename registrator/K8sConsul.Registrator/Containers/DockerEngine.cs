@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Docker.DotNet;
 using Docker.DotNet.Models;
+using K8sConsul.Controllers.Api;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Registrator.Containers;
@@ -19,9 +20,10 @@ internal sealed class DockerEngine(IDockerClient docker, TagTemplate tags, TimeP
 
     public Task<EngineInfo> ReadInfoAsync(CancellationToken stop) => AskAsync("info", async limit =>
     {
+        SystemInfoResponse first = await docker.System.GetSystemInfoAsync(limit).ConfigureAwait(false);
         SystemInfoResponse info = await docker.System.GetSystemInfoAsync(limit).ConfigureAwait(false);
         return DateTimeOffset.TryParse(info.SystemTime, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset now)
-            ? new EngineInfo(info.ID, now)
+            ? new EngineInfo(EngineIdentity.Of(first, info), now)
             : throw new EngineException($"the Docker engine says that its time is \"{info.SystemTime}\"");
     }, stop);
 
@@ -50,10 +52,17 @@ internal sealed class DockerEngine(IDockerClient docker, TagTemplate tags, TimeP
             return null;
         }
 
+        Container container = Inspected.ToContainer(response);
+        if (container.Status != ContainerStatus.Running)
+        {
+            // It needs no tags, and a template that fails must not hide that it has stopped.
+            return container;
+        }
+
         await _templateTurn.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            return Inspected.ToContainer(response) with { ForcedTags = tags.Of(response) };
+            return container with { ForcedTags = tags.Of(response) };
         }
         finally
         {
@@ -111,7 +120,7 @@ internal sealed class DockerEngine(IDockerClient docker, TagTemplate tags, TimeP
         }
         catch (Exception failure) when (IsTrouble(failure) && !stop.IsCancellationRequested)
         {
-            throw new EngineException("the Docker engine's events: " + failure.Message, failure);
+            throw new EngineException("the Docker engine's events: " + FailureText.Of(failure), failure);
         }
     }
 
@@ -125,7 +134,7 @@ internal sealed class DockerEngine(IDockerClient docker, TagTemplate tags, TimeP
         }
         catch (Exception failure) when (IsTrouble(failure) && !stop.IsCancellationRequested)
         {
-            throw new EngineException($"the Docker engine ({what}): {failure.Message}", failure);
+            throw new EngineException($"the Docker engine ({what}): {FailureText.Of(failure)}", failure);
         }
     }
 

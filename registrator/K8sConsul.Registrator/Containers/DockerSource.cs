@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using K8sConsul.Controllers.Queueing;
+using K8sConsul.Go;
+using K8sConsul.Loops;
 using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -20,10 +22,17 @@ internal sealed partial class DockerSource(
     /// <summary>An inspection waits for the container's lock in the engine. With several, a container that hangs delays no other.</summary>
     private const int InspectionsMax = 8;
 
+    /// <summary>How much of an invalid port is logged.</summary>
+    private const int PortCharactersMax = 64;
+
     private static readonly TimeSpan _listAgeMax = TimeSpan.FromSeconds(5);
 
     private readonly ExponentialBackoff _backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(1));
-    private readonly KnownContainers _known = new(options);
+    private readonly KnownContainers _known = new(options, new ItemGuard(logger, "container"));
+    private readonly ILogger _logger = logger;
+
+    /// <summary>The IDs of the containers whose ignored ports have been logged.</summary>
+    private readonly ConcurrentDictionary<string, bool> _warned = new(StringComparer.Ordinal);
 
     /// <summary>The errors of the containers whose last inspection has failed, by ID.</summary>
     private readonly ConcurrentDictionary<string, string> _uninspected = new(StringComparer.Ordinal);
@@ -36,6 +45,8 @@ internal sealed partial class DockerSource(
     public string? Failure => _engineFailure ?? _uninspected.Select(static failed => failed.Value).Min(StringComparer.Ordinal);
 
     public DesiredState? Read(DateTimeOffset now) => _known.Read();
+
+    public IEnumerable<Loop> Follow(Action changed) => [new Loop("watch of containers", token => RunAsync(changed, token))];
 
     /// <remarks>While the engine cannot be reached what it said last holds: most often it is only being restarted.</remarks>
     public async Task RunAsync(Action changed, CancellationToken stop)
@@ -62,6 +73,11 @@ internal sealed partial class DockerSource(
                 LogTrouble(trouble.Message);
                 await PauseAsync(_backoff.Pause(_failures++), stop).ConfigureAwait(false);
             }
+            catch
+            {
+                _engineFailure = "the watch of containers has ended";
+                throw;
+            }
         }
     }
 
@@ -69,6 +85,11 @@ internal sealed partial class DockerSource(
     private async Task FollowAsync(Action changed, CancellationToken stop)
     {
         EngineInfo info = await engine.ReadInfoAsync(stop).ConfigureAwait(false);
+        if (options.EngineId.Length > 0)
+        {
+            info = info with { Id = options.EngineId };
+        }
+
         long connected = time.GetTimestamp();
         DateTimeOffset EngineNow() => info.Now + time.GetElapsedTime(connected);
 
@@ -158,13 +179,16 @@ internal sealed partial class DockerSource(
             {
                 Container? container = await engine.InspectAsync(id, cancellationToken).ConfigureAwait(false);
                 _uninspected.TryRemove(id, out _);
+                WarnOfIgnoredPorts(id, container);
                 isDue = _known.Inspected(id, container is null ? null : container with { InspectedAt = askedAt });
                 queue.Succeeded(id, again: null);
             }
-            catch (EngineException trouble)
+            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {
-                LogTrouble(trouble.Message);
-                _uninspected[id] = trouble.Message;
+                // Whatever one container's data causes, it keeps its services, and the others go on.
+                string trouble = failure is EngineException ? failure.Message : $"the container {id} cannot be read: {failure.Message}";
+                LogTrouble(trouble);
+                _uninspected[id] = trouble;
                 isDue = _known.Failed(id);
                 queue.Failed(id);
             }
@@ -173,6 +197,19 @@ internal sealed partial class DockerSource(
             {
                 changed();
             }
+        }
+    }
+
+    private void WarnOfIgnoredPorts(string id, Container? container)
+    {
+        if (container is null)
+        {
+            _warned.TryRemove(id, out _);
+        }
+        else if (container is { Status: ContainerStatus.Running, IgnoredPorts: [var first, ..] } && _warned.TryAdd(id, true))
+        {
+            string example = GoText.Quote(first[..Math.Min(first.Length, PortCharactersMax)]);
+            LogIgnoredPorts(container.Name, container.IgnoredPorts.Count, example, PortKeys.RangePortsMax);
         }
     }
 
@@ -190,4 +227,8 @@ internal sealed partial class DockerSource(
 
     [LoggerMessage(20, LogLevel.Warning, "{Trouble}; trying again")]
     private partial void LogTrouble(string trouble);
+
+    [LoggerMessage(21, LogLevel.Warning,
+        "the container {Name} has {Count} ports that are invalid, or ranges beyond {Max} ports, and get no service, such as {Example}")]
+    private partial void LogIgnoredPorts(string name, int count, string example, int max);
 }

@@ -1,6 +1,6 @@
 namespace K8sConsul.Registrator.Containers;
 
-/// <summary>A Docker engine, as far as it is needed here.</summary>
+/// <summary>A Docker or Podman engine, as far as it is needed here.</summary>
 internal interface IContainerEngine
 {
     Task<EngineInfo> ReadInfoAsync(CancellationToken stop);
@@ -21,7 +21,7 @@ internal interface IContainerEngine
 /// <param name="At">When it was sent, by the engine's clock.</param>
 internal sealed record ContainerEvent(string Id, int? Signal = null, DateTimeOffset At = default);
 
-/// <param name="Id">Made at the engine's first start, and kept with its data.</param>
+/// <param name="Id">See <see cref="EngineIdentity"/>.</param>
 /// <param name="Now">By the engine's clock.</param>
 internal sealed record EngineInfo(string Id, DateTimeOffset Now);
 

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using K8sConsul.Loops;
 using K8sConsul.Registrator.Reconciliation;
 
 namespace K8sConsul.Registrator.Containers;
 
 /// <summary>What lists, events and inspections have shown of an engine's containers. Thread-safe.</summary>
-internal sealed class KnownContainers(ContainerOptions options)
+internal sealed class KnownContainers(ContainerOptions options, ItemGuard guard)
 {
     private readonly Lock _lock = new();
 
@@ -27,7 +28,7 @@ internal sealed class KnownContainers(ContainerOptions options)
             {
                 ImmutableSortedDictionary<string, Container?> containers =
                     _entries.ToImmutableSortedDictionary(pair => pair.Key, pair => pair.Value.Current, StringComparer.Ordinal);
-                _desired = ContainerSet.Desired(containers, _host, options);
+                _desired = ContainerSet.Desired(containers, _host, options, guard);
                 _isChanged = false;
             }
 

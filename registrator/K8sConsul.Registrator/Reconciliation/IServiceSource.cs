@@ -1,3 +1,5 @@
+using K8sConsul.Loops;
+
 namespace K8sConsul.Registrator.Reconciliation;
 
 /// <summary>Where services come from: the containers of a Docker engine, or the pods of a Kubernetes node.</summary>
@@ -9,9 +11,9 @@ internal interface IServiceSource
     /// <summary>What is wanted at a time. Null before the first complete list, when an absent container or pod says nothing.</summary>
     DesiredState? Read(DateTimeOffset now);
 
-    /// <summary>Follows the source until it is cancelled.</summary>
+    /// <summary>The loops that follow the source.</summary>
     /// <param name="changed">Called after each change, from any thread; returns at once.</param>
-    Task RunAsync(Action changed, CancellationToken stop);
+    IEnumerable<Loop> Follow(Action changed);
 
     /// <summary>Tells an owner why one of its services is not registered, if the source has a way to. The caller logs it.</summary>
     /// <param name="reason">One word for programs.</param>

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Controllers.Hosting;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -40,15 +42,10 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
     public bool IsStandIn { get; init; }
 
     /// <summary>Runs until it is cancelled.</summary>
-    public async Task RunAsync(CancellationToken stop)
+    public Task RunAsync(LoopOwner loops, CancellationToken stop)
     {
-        Jobs.Probe(JobKinds.RegistratorSource, () => source.Failure);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task following = source.RunAsync(_wake.Wake, end.Token);
-        Task keeping = KeepAsync(end.Token);
-        await FirstTask.WaitAsync([following, keeping], CancellationToken.None).ConfigureAwait(false);
-        await end.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(following, keeping).ConfigureAwait(false);
+        Jobs.Probe(JobKinds.RegistratorSource, () => LoopHealth.Failing(loops) ?? source.Failure);
+        return loops.RunAsync([.. source.Follow(_wake.Wake), new Loop("registration", KeepAsync)], stop);
     }
 
     private async Task KeepAsync(CancellationToken stop)
@@ -185,22 +182,22 @@ internal sealed partial class ServiceReconciler(IServiceSource source, IAgent ag
             ReconcilerMetrics.Writes.WithLabels(kind).Inc();
             LogWritten(kind, write.ServiceId, write.Reason);
         }
-        catch (ConsulException failure)
+        catch (Exception failure) when (failure is ConsulException || !stop.IsCancellationRequested)
         {
             _retries.Failed(write, now, IsOwnersMistake(write, failure) ? null : $"{kind} {write.ServiceId}: {failure.Message}");
             span?.SetStatus(ActivityStatusCode.Error, failure.Message);
             ReconcilerMetrics.Failures.WithLabels(kind).Inc();
             LogFailed(kind, write.ServiceId, failure.Message);
-            if (write is Register register && failure.StatusCode != 0)
+            if (write is Register register && failure is ConsulException { StatusCode: not 0 } refusal)
             {
-                source.Warn(register.Owner, "RegistrationFailed", $"the agent refused {write.ServiceId}: {failure.Body}");
+                source.Warn(register.Owner, "RegistrationFailed", $"the agent refused {write.ServiceId}: {refusal.Body}");
             }
         }
     }
 
     /// <summary>Consul refuses some invalid registrations with 500. One such pod or container says nothing about the registrator.</summary>
-    private static bool IsOwnersMistake(AgentWrite write, ConsulException failure) =>
-        write is Register && failure.StatusCode is 400 or 413 or 500;
+    private static bool IsOwnersMistake(AgentWrite write, Exception failure) =>
+        write is Register && failure is ConsulException { StatusCode: 400 or 413 or 500 };
 
     private static TimeSpan Soonest(DateTimeOffset now, params ReadOnlySpan<DateTimeOffset?> times)
     {

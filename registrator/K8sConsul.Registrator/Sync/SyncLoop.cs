@@ -1,9 +1,12 @@
 using System.Net;
+using System.Text.Json;
 using k8s;
 using k8s.Models;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Caching;
+using K8sConsul.Controllers.Hosting;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -13,7 +16,7 @@ namespace K8sConsul.Registrator.Sync;
 
 /// <summary>What both directions need of their process.</summary>
 internal sealed record SyncContext(
-    SyncSettings Settings, KubeApi Kube, ConsulClientOptions Consul, TimeProvider Time, ILogger Logger, JobBoard Jobs);
+    SyncSettings Settings, KubeApi Kube, ConsulClientOptions Consul, TimeProvider Time, ILogger Logger, JobBoard Jobs, LoopOwner Loops);
 
 /// <summary>Runs the reconciles of one direction: after a change, with backoff after a failure, and at the resync interval.</summary>
 /// <param name="direction">For logs and metrics.</param>
@@ -35,7 +38,7 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
         .WithLabels(direction);
 
     private readonly WakeSignal _wake = new();
-    private readonly List<Func<CancellationToken, Task>> _watches = [];
+    private readonly List<Loop> _watches = [];
     private readonly List<Task> _firstLists = [];
     private readonly List<Func<string?>> _watchFailures = [];
 
@@ -52,23 +55,6 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
     public static Task ForEachAsync<T>(IEnumerable<T> items, Func<T, CancellationToken, ValueTask> request, CancellationToken stop) =>
         Parallel.ForEachAsync(
             items, new ParallelOptions { MaxDegreeOfParallelism = ConcurrentRequestsMax, CancellationToken = stop }, request);
-
-    /// <summary>Runs loops until one of them ends, so that an unexpected exception is seen at once.</summary>
-    public static async Task RunTogetherAsync(IEnumerable<Func<CancellationToken, Task>> loops, CancellationToken stop)
-    {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task[] running = [.. loops.Select(loop => loop(ending.Token))];
-        await FirstTask.WaitAsync(running, CancellationToken.None).ConfigureAwait(false);
-        await ending.CancelAsync().ConfigureAwait(false);
-        try
-        {
-            await Task.WhenAll(running).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (ending.IsCancellationRequested)
-        {
-            // The normal end of a loop. If one of them faulted, WhenAll throws that exception instead.
-        }
-    }
 
     /// <summary>Caches the objects of a kind, and reconciles when one changes. Call it before <see cref="RunAsync"/>.</summary>
     /// <param name="reduce">Returns what to keep of an object.</param>
@@ -87,19 +73,39 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
                     _wake.Wake();
                 }
             },
+            UnreadableChanged = _ => _wake.Wake(),
         };
-        _watches.Add(informer.RunAsync);
+        _watches.Add(informer.Loop);
         _firstLists.Add(informer.Synced);
         _watchFailures.Add(() => informer.Failure);
         return informer;
     }
 
     /// <summary>Reconciles when the index of a blocking query changes. Call it before <see cref="RunAsync"/>.</summary>
-    public void WatchConsul<T>(Func<QueryOptions, ConsulRequest<T>> query) => _watches.Add(stop => FollowAsync(query, stop));
+    public void WatchConsul<T>(Func<QueryOptions, ConsulRequest<T>> query) =>
+        _watches.Add(new Loop("watch of Consul", stop => FollowAsync(query, stop)));
 
     /// <param name="reconcile">Returns false if some of its writes failed.</param>
     public Task RunAsync(Func<ReloadableClient, CancellationToken, Task<bool>> reconcile, CancellationToken stop) =>
-        RunTogetherAsync([.. _watches, ending => RepeatAsync(reconcile, ending)], stop);
+        context.Loops.RunAsync([.. _watches, new Loop($"sync {direction}", token => RepeatAsync(reconcile, token))], stop);
+
+    /// <summary>Whether a failure concerns only one service or object. If a server does not respond, the others would fail too.</summary>
+    public static bool IsOfItem(Exception failure) => failure switch
+    {
+        ConsulException { StatusCode: not 0 } or KubeApiException => true,
+        ConsulException { InnerException: JsonException or InvalidDataException } => true,
+        _ => failure is not OperationCanceledException && !IsRequestFailure(failure),
+    };
+
+    /// <summary>Reports the failure of one service or object.</summary>
+    public void ReportItem(string action, Exception failure)
+    {
+        Report(action, failure);
+        if (!IsInvalid(failure))
+        {
+            _error = $"cannot {action}: {failure.Message}";
+        }
+    }
 
     /// <summary>Sends independent writes. One that is refused does not stop the others; a server that does not respond does.</summary>
     /// <returns>Whether all succeeded.</returns>
@@ -119,14 +125,10 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
                 _writes.Inc();
                 LogWritten(context.Logger, direction, verb, name);
             }
-            catch (Exception refusal) when (refusal is ConsulException { StatusCode: not 0 } or KubeApiException)
+            catch (Exception refusal) when (IsOfItem(refusal))
             {
                 isComplete = false;
-                Report($"{verb} {name}", refusal);
-                if (!IsInvalid(refusal))
-                {
-                    _error = $"cannot {verb} {name}: {refusal.Message}";
-                }
+                ReportItem($"{verb} {name}", refusal);
             }
         }
     }
@@ -136,7 +138,7 @@ internal sealed partial class SyncLoop(SyncContext context, string direction, Ti
 
     private async Task RepeatAsync(Func<ReloadableClient, CancellationToken, Task<bool>> reconcile, CancellationToken stop)
     {
-        context.Jobs.Probe(JobKinds.ServiceSyncSource, () => WatchFailure, direction);
+        context.Jobs.Probe(JobKinds.ServiceSyncSource, () => LoopHealth.Failing(context.Loops) ?? WatchFailure, direction);
         Job reconciles = context.Jobs.Job(JobKinds.ServiceSync, direction);
 
         // An incomplete cache would look like deleted objects, and a restart would deregister everything.

@@ -6,6 +6,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Loops;
 using K8sConsul.Mesh;
 using K8sConsul.Operator.GatewayApi;
 using K8sConsul.Operator.Objects;
@@ -165,7 +166,8 @@ public sealed class GatewayApiTests
         using var loggers = new LoggerFactory([new LogProvider(_log)]);
         using var stop = new CancellationTokenSource();
         var started = new TaskCompletionSource();
-        Task running = new GatewayApiController(limited, settings, "image", NoClusters, _time, loggers).RunAsync(stop.Token);
+        var loops = LoopOwner.Standalone(loggers.CreateLogger("loops"), _time);
+        Task running = new GatewayApiController(limited, settings, "image", NoClusters, _time, loggers).RunAsync(loops, stop.Token);
         try
         {
             await started.Task.InTimeAsync();

@@ -1,6 +1,7 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Loops;
 using K8sConsul.Operator.ConfigEntries;
 using Microsoft.Extensions.Logging;
 
@@ -55,7 +56,8 @@ public sealed class MeshInstallation : ControllerInstallation
     }
 
     protected override Task RunControllerAsync(KubeApi api, ILoggerFactory loggers, CancellationToken cancellationToken) =>
-        new ConfigEntryController(api, [null], () => [Cluster], Time, loggers).RunAsync(cancellationToken);
+        new ConfigEntryController(api, [null], () => [Cluster], Time, loggers)
+            .RunAsync(LoopOwner.Standalone(loggers.CreateLogger("loops"), Time), cancellationToken);
 
     private static KubeResource<MeshResource> ApiOf(string kind) => ResourceKind.All.Single(known => known.Name == kind).Api;
 }

@@ -1,5 +1,6 @@
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
+using K8sConsul.Controllers.Tests.Support;
 using K8sConsul.Operator.Execution;
 using Microsoft.Extensions.Logging;
 
@@ -91,7 +92,7 @@ internal sealed class SimulatedOperator(World world) : ILogger<ClusterController
         var notes = new NoteWriter(static () => [], static (_, _, _) => Task.CompletedTask, world.Time);
         return new ClusterController(_api, new SimulatedGateway(world), events, notes, "v0", world.Time, this)
         {
-            AgentWatches = WatchesAgents ? new AgentWatches(_api, world.Time, this) : null,
+            AgentWatches = WatchesAgents ? new AgentWatches(_api, TestLoops.Owner(), world.Time, this) : null,
         };
     }
 

@@ -28,6 +28,9 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
     /// <remarks>Null after any failure but a refused registration, which can repeat for ever.</remarks>
     private KnownCatalog? _known;
 
+    /// <summary>The Services that the last reconcile could not read or translate. They keep their instances.</summary>
+    private HashSet<ObjectKey> _failed = [];
+
     /// <summary>When all Services were last compared with the catalog, and with which mesh.</summary>
     private (long At, string? Mesh) _resync;
 
@@ -80,6 +83,9 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
         HashSet<ObjectKey> changed = _changed.Take(watches.Services.Objects.Values);
         IReadOnlyDictionary<ObjectKey, V1Service> services = watches.Services.Objects;
         changed.UnionWith(isResync ? services.Keys : known.Unsettled);
+        changed.UnionWith(_failed);
+        _failed = [.. UnreadServices(watches)];
+        changed.ExceptWith(_failed);
         var state = new KubeState(
             watches.Slices.Objects.Values.Where(slice => changed.Contains(KubeState.ServiceOf(slice))),
             watches.Nodes.Objects.Values,
@@ -89,8 +95,7 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
         };
 
         List<(V1Service Service, string Message)> warnings = [];
-        IEnumerable<(ObjectKey, CatalogPlan)> plans = changed.Select(key => (key, known.Plan(key, InstancesOf(key))));
-        bool hasRemoved = await ApplyAsync(consul, known, plans, isResync, stop).ConfigureAwait(false);
+        bool hasRemoved = await ApplyAsync(consul, known, Plans(known), isResync, mesh, stop).ConfigureAwait(false);
         await ReportAsync(changed, warnings, stop).ConfigureAwait(false);
         _known = hasRemoved ? known : null;
         if (isResync)
@@ -101,16 +106,81 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
 
         return hasRemoved && known.Unsettled.Count == 0;
 
-        List<CatalogInstance> InstancesOf(ObjectKey key) => services.TryGetValue(key, out V1Service? service)
-            ? new ServiceInstances(service, _settings, message => warnings.Add((service, message))).Translate(state)
-            : [];
+        IEnumerable<(ObjectKey, CatalogPlan)> Plans(KnownCatalog catalog)
+        {
+            foreach (ObjectKey key in changed)
+            {
+                List<CatalogInstance>? instances = services.TryGetValue(key, out V1Service? service) ? TryTranslate(service) : [];
+                if (instances is null)
+                {
+                    _failed.Add(key);
+                }
+                else
+                {
+                    yield return (key, catalog.Plan(key, instances));
+                }
+            }
+        }
+
+        List<CatalogInstance>? TryTranslate(V1Service service)
+        {
+            try
+            {
+                return new ServiceInstances(service, _settings, message => warnings.Add((service, message))).Translate(state);
+            }
+            catch (Exception failure) when (SyncLoop.IsOfItem(failure))
+            {
+                _loop.ReportItem($"translate the Service {ObjectKey.Of(service)}", failure);
+                return null;
+            }
+        }
+    }
+
+    /// <summary>The Services of which the Service itself or a slice has never been readable. The informers log them.</summary>
+    private static IEnumerable<ObjectKey> UnreadServices(Watches watches) =>
+    [
+        .. watches.Services.Unreadable.Keys.Where(key => !watches.Services.Objects.ContainsKey(key)),
+        .. watches.Slices.Unreadable
+            .Where(slice => !watches.Slices.Objects.ContainsKey(slice.Key))
+            .Select(slice => KubeState.ServiceOf(slice.Value.Stub))
+            .Where(watches.Services.Objects.ContainsKey),
+    ];
+
+    /// <summary>Finds the instances of the failed Services by their IDs. A name that the mesh has reserved is not kept.</summary>
+    private async Task KeepFailedAsync(ReloadableClient consul, KnownCatalog known, MeshIdentities? mesh, CancellationToken stop)
+    {
+        ILookup<string, ObjectKey> byNamespace = _failed.ToLookup(static key => key.Namespace, StringComparer.Ordinal);
+        List<(ObjectKey Service, string Id)> found = [];
+        await consul.VisitAsync("catalog/node/" + _settings.NodeName, "Services", ConsulJsonContext.Default.NodeService, Add, stop)
+            .ConfigureAwait(false);
+        foreach (IGrouping<ObjectKey, string> ids in found.GroupBy(static one => one.Service, static one => one.Id))
+        {
+            known.Keep(ids.Key, ids);
+        }
+
+        void Add(NodeService instance)
+        {
+            foreach (ObjectKey key in byNamespace[instance.Meta?.GetValueOrDefault(ServiceInstances.NamespaceKey) ?? string.Empty])
+            {
+                if (instance.ID == ServiceInstances.IdOf(_settings.Owner, key, instance.Service, instance.Address, instance.Port)
+                    && mesh?.GrantsOf(instance.Service).Any() != true)
+                {
+                    found.Add((key, instance.ID));
+                }
+            }
+        }
     }
 
     /// <summary>Removals come after the registrations of all Services, because two of them can have the same name in Consul.</summary>
     /// <param name="isResync">The plans are those of all Services, so every other own instance is removed.</param>
     /// <returns>Whether all removals have succeeded.</returns>
     private async Task<bool> ApplyAsync(
-        ReloadableClient consul, KnownCatalog known, IEnumerable<(ObjectKey, CatalogPlan)> plans, bool isResync, CancellationToken stop)
+        ReloadableClient consul,
+        KnownCatalog known,
+        IEnumerable<(ObjectKey, CatalogPlan)> plans,
+        bool isResync,
+        MeshIdentities? mesh,
+        CancellationToken stop)
     {
         List<(ObjectKey, CatalogInstance)> batch = [];
         List<string> checks = [];
@@ -129,6 +199,11 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
         }
 
         await RegisterAsync(consul, known, batch, stop).ConfigureAwait(false);
+        if (isResync && _failed.Count > 0)
+        {
+            await KeepFailedAsync(consul, known, mesh, stop).ConfigureAwait(false);
+        }
+
         instances.AddRange(isResync ? known.RemoveUnwanted() : []);
         return await RemoveAsync(consul, checks, instances, stop).ConfigureAwait(false);
     }

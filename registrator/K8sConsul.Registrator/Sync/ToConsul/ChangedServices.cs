@@ -43,7 +43,7 @@ internal sealed class ChangedServices
             HashSet<ObjectKey> changed = _services;
             if (_haveNodesChanged)
             {
-                changed.UnionWith(services.Where(static service => service.Spec.Type == "NodePort").Select(ObjectKey.Of));
+                changed.UnionWith(services.Where(static service => service.Spec?.Type == "NodePort").Select(ObjectKey.Of));
             }
 
             _services = [];

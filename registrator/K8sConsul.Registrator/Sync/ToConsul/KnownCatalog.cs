@@ -50,6 +50,9 @@ internal sealed class KnownCatalog(Dictionary<string, KnownInstance> instances, 
         _unsettled.Add(service);
     }
 
+    /// <summary>Keeps the instances of a Service that cannot be planned, until that Service is planned again.</summary>
+    public void Keep(ObjectKey service, IEnumerable<string> ids) => _idsByService[service] = [.. ids];
+
     /// <summary>Call it after every Service has been planned.</summary>
     /// <returns>The IDs of the own instances that no Service wants, which are to be deregistered.</returns>
     public List<string> RemoveUnwanted()

@@ -1,6 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Controllers.Api;
 using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Registrator.Pods;
 using static K8sConsul.Registrator.Pods.Annotations;
@@ -11,6 +12,8 @@ namespace K8sConsul.Registrator.Sync.ToConsul;
 /// <param name="warn">Receives each mistake in the Service's annotations.</param>
 internal sealed class ServiceInstances(V1Service service, SyncSettings settings, Action<string> warn)
 {
+    public const string NamespaceKey = "external-k8s-ns";
+
     private const string WeightAnnotation = Hashicorp.Group + "/service-weight";
     private const int NameLengthMax = 255;
     private const int TagsLengthMax = 4096;
@@ -41,7 +44,7 @@ internal sealed class ServiceInstances(V1Service service, SyncSettings settings,
         CatalogInstance Instance(Target target) => new(
             new NodeService
             {
-                ID = Id(name, target),
+                ID = IdOf(settings.Owner, ObjectKey.Of(service), name, target.Address, target.Port),
                 Service = name,
                 Address = target.Address,
                 Port = target.Port,
@@ -53,8 +56,8 @@ internal sealed class ServiceInstances(V1Service service, SyncSettings settings,
     }
 
     /// <summary>Unique although two Services, or two clusters, may register the same name and address.</summary>
-    private string Id(string name, Target target) =>
-        name + "-" + SyncSettings.Digest(settings.Owner, service.Namespace(), service.Name(), name, target.Address, $"{target.Port}");
+    public static string IdOf(string owner, ObjectKey source, string name, string address, int port) =>
+        name + "-" + SyncSettings.Digest(owner, source.Namespace, source.Name, name, address, $"{port}");
 
     private bool IsSelected()
     {
@@ -174,7 +177,7 @@ internal sealed class ServiceInstances(V1Service service, SyncSettings settings,
         [
             (CatalogInstance.OwnerKey, settings.Owner),
             ("external-source", "kubernetes"),
-            ("external-k8s-ns", service.Namespace()),
+            (NamespaceKey, service.Namespace()),
             ("external-k8s-ref-kind", endpoint?.TargetRef?.Kind),
             ("external-k8s-ref-name", endpoint?.TargetRef?.Name),
             ("external-k8s-node-name", endpoint?.NodeName),

@@ -54,8 +54,16 @@ internal sealed partial class KubeReconciler(SyncContext context) : ISyncDirecti
         ReloadableClient consul, Informer<V1Service> services, Informer<V1EndpointSlice> slices, CancellationToken stop)
     {
         ConcurrentQueue<string> warnings = [];
-        List<ServiceObjects> desired = await ReadAsync(consul, warnings.Enqueue, stop).ConfigureAwait(false);
-        var plan = KubePlan.For(desired, [.. services.Objects.Values], slices.Objects.Values, _settings.Owner);
+        ConcurrentQueue<string> failed = [];
+        List<ServiceObjects> desired = await ReadAsync(consul, warnings.Enqueue, failed.Enqueue, stop).ConfigureAwait(false);
+
+        // The plan does not see the objects of a service that could not be read, so they stay as they are.
+        var kept = failed.Select(name => _settings.KubePrefix + name).ToHashSet(StringComparer.Ordinal);
+        var plan = KubePlan.For(
+            desired,
+            [.. services.Objects.Values.Where(service => !kept.Contains(service.Name()))],
+            slices.Objects.Values.Where(slice => !kept.Contains(slice.GetLabel(SyncResources.ServiceNameLabel) ?? string.Empty)),
+            _settings.Owner);
         plan.Services.Conflicts.ForEach(name => warnings.Enqueue($"the Service {name} has another owner and is left alone"));
         plan.Slices.Conflicts.ForEach(name => warnings.Enqueue($"the EndpointSlice {name} has another owner and is left alone"));
         foreach (string warning in warnings.Except(_reported, StringComparer.Ordinal))
@@ -64,10 +72,12 @@ internal sealed partial class KubeReconciler(SyncContext context) : ISyncDirecti
         }
 
         _reported = [.. warnings];
-        return await ApplyAsync(plan, stop).ConfigureAwait(false);
+        return await ApplyAsync(plan, stop).ConfigureAwait(false) && kept.Count == 0;
     }
 
-    private async Task<List<ServiceObjects>> ReadAsync(ReloadableClient consul, Action<string> warn, CancellationToken stop)
+    /// <param name="fail">Gets the name of each service that cannot be read.</param>
+    private async Task<List<ServiceObjects>> ReadAsync(
+        ReloadableClient consul, Action<string> warn, Action<string> fail, CancellationToken stop)
     {
         // A sidecar accepts only connections from the mesh, so a Service for it would be of no use.
         var withoutProxies = new QueryOptions { Filter = "ServiceKind != \"connect-proxy\"" };
@@ -90,8 +100,16 @@ internal sealed partial class KubeReconciler(SyncContext context) : ISyncDirecti
 
         async ValueTask ReadInstancesAsync(string name, CancellationToken cancellation)
         {
-            List<ServiceEntry> instances = await consul.SendAsync(HealthApi.Service(name), cancellation).ConfigureAwait(false);
-            desired.Enqueue(ServiceObjects.Headless(name, instances, _settings, warn));
+            try
+            {
+                List<ServiceEntry> instances = await consul.SendAsync(HealthApi.Service(name), cancellation).ConfigureAwait(false);
+                desired.Enqueue(ServiceObjects.Headless(name, instances, _settings, warn));
+            }
+            catch (Exception failure) when (SyncLoop.IsOfItem(failure))
+            {
+                _loop.ReportItem($"read {name}", failure);
+                fail(name);
+            }
         }
     }
 

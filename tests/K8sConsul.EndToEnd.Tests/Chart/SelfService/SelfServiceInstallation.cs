@@ -5,6 +5,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Election;
 using K8sConsul.Entities;
+using K8sConsul.Loops;
 using K8sConsul.Operator.SelfService;
 using Microsoft.Extensions.Logging;
 using YamlDotNet.Serialization;
@@ -66,7 +67,8 @@ public sealed class SelfServiceInstallation : ControllerInstallation
     protected override async Task RunControllerAsync(KubeApi api, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         Requests.Attach();
-        await new SelfServiceController(OtherAccount ?? api, [null], () => [Cluster], Time, loggers).RunAsync(cancellationToken);
+        await new SelfServiceController(OtherAccount ?? api, [null], () => [Cluster], Time, loggers)
+            .RunAsync(LoopOwner.Standalone(loggers.CreateLogger("loops"), Time), cancellationToken);
     }
 }
 

@@ -174,7 +174,7 @@ public sealed class EntityHostTests : IAsyncLifetime
                 known.TrySetResult();
             }
         };
-        _running = Task.WhenAll(_informer.RunAsync(_stop.Token), _host.RunAsync(_stop.Token));
+        _running = Task.WhenAll(_informer.RunAsync(_stop.Token), _host.RunAsync(TestLoops.Owner(), _stop.Token));
         Assert.Equal("reconcile a", await _controller.NextCallAsync());
         await known.Task.WaitAsync(Eventually.Timeout);
     }

@@ -99,7 +99,7 @@ public sealed class OutcomeReporterTests : IAsyncLifetime
     }
 
     private OutcomeReporter Reporter(Func<byte[], CancellationToken, Task> send) =>
-        new(new PartReport(ControllerKinds.Registrator), send, _time, _log);
+        new(new PartReport(ControllerKinds.Registrator), send, TestLoops.Owner(), _time, _log);
 
     private async Task SendAsync(byte[] json, CancellationToken cancellationToken) =>
         await _agent.Client.SendAsync(ControllerApi.ReportToAgent(json), cancellationToken);

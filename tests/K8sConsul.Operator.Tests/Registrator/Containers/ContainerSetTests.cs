@@ -63,7 +63,8 @@ public sealed class ContainerSetTests
             .Add("c1", null)
             .Add("c2", sidecar);
 
-        Assert.Empty(AgentPlan.Make(ContainerSet.Desired(containers, Host, new ContainerOptions { Cleanup = true }), _agent.State));
+        DesiredState desired = ContainerSet.Desired(containers, Host, new ContainerOptions { Cleanup = true }, TestHost.Guard);
+        Assert.Empty(AgentPlan.Make(desired, _agent.State));
     }
 
     [Fact]
@@ -152,7 +153,8 @@ public sealed class ContainerSetTests
         DesiredState desired = ContainerSet.Desired(
             containers.ToImmutableSortedDictionary(container => container.Id, Container? (container) => container, StringComparer.Ordinal),
             Host,
-            options);
+            options,
+            TestHost.Guard);
         foreach (AgentWrite write in AgentPlan.Make(desired, _agent.State))
         {
             _agent.Apply(write);

@@ -48,6 +48,29 @@ public sealed class DockerSourceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_container_whose_inspection_throws_anything_keeps_its_services_and_the_others_go_on()
+    {
+        Start(_web, _db);
+        await AnnouncesAsync("web passing, db passing");
+        _engine.Faults["c1"] = Task.FromException(new FormatException("odd"));
+
+        _engine.Tell(new ContainerEvent("c1"));
+        await Eventually.TrueAsync(() => _source.Failure == "the container c1 cannot be read: odd", "the container is reported");
+        _engine.Change(_db with { IsPaused = true });
+
+        await AnnouncesAsync("web passing, db critical");
+    }
+
+    [Fact]
+    public async Task An_ignored_port_is_logged()
+    {
+        Start(_web with { IgnoredPorts = ["http/tcp"] });
+
+        await AnnouncesAsync("web passing");
+        Assert.True(Logged("such as \"http/tcp\""));
+    }
+
+    [Fact]
     public async Task SIGHUP_changes_nothing()
     {
         Start(_web, _db);

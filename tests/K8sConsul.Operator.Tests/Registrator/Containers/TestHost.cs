@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Loops;
 using K8sConsul.Registrator.Containers;
 using K8sConsul.Registrator.Reconciliation;
 using K8sConsul.Registrator.Tests.Reconciliation;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Registrator.Tests.Containers;
 
@@ -22,9 +24,13 @@ internal sealed class TestHost
         InspectedAt = Start,
     };
 
+    public static readonly ItemGuard Guard = new(NullLogger.Instance, "container");
+
     public FakeAgent Agent { get; } = new();
 
     public string Name { get; set; } = "host1";
+
+    public string Engine { get; set; } = "ENGINE";
 
     public ContainerOptions Options { get; set; } = new() { Health = true };
 
@@ -42,7 +48,7 @@ internal sealed class TestHost
     {
         ImmutableSortedDictionary<string, Container?> byId =
             containers.ToImmutableSortedDictionary(container => container.Id, Container? (container) => container, StringComparer.Ordinal);
-        return AgentPlan.Make(ContainerSet.Desired(byId, new ContainerHost(Name, "10.0.0.9", "ENGINE"), Options), Agent.State);
+        return AgentPlan.Make(ContainerSet.Desired(byId, new ContainerHost(Name, "10.0.0.9", Engine), Options, Guard), Agent.State);
     }
 
     /// <summary>Runs passes until one writes nothing.</summary>

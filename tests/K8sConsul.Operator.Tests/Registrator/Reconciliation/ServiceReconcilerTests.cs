@@ -1,5 +1,7 @@
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Controllers.Tests.Support;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Registrator.Reconciliation;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -60,6 +62,20 @@ public sealed class ServiceReconcilerTests
     }
 
     [Fact]
+    public async Task A_write_that_throws_anything_holds_up_no_other()
+    {
+        var agent = new FakeAgent { Fails = write => write.ServiceId == "a" ? throw new FormatException("odd") : null };
+        var source = new FakeSource();
+        source.Want("a", "b");
+        var keeper = new ServiceReconciler(source, agent, new FakeTimeProvider(), NullLogger.Instance);
+
+        await keeper.TryPassAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(["b"], agent.State.Services.Keys);
+        Assert.Equal("Register a: odd", Assert.Single(keeper.Jobs.Read().Jobs).Error);
+    }
+
+    [Fact]
     public async Task An_old_list_is_kept_and_reported_as_a_failure()
     {
         var agent = new FakeAgent();
@@ -67,7 +83,7 @@ public sealed class ServiceReconcilerTests
         source.Want("a");
         var keeper = new ServiceReconciler(source, agent, new FakeTimeProvider(), NullLogger.Instance);
         var stop = new CancellationTokenSource();
-        await using var running = new Running(stop, keeper.RunAsync(stop.Token));
+        await using var running = new Running(stop, keeper.RunAsync(TestLoops.Owner(), stop.Token));
         await agent.UntilAsync(() => agent.Written.Count == 1, WaitTimeout);
 
         JobReport failing = Assert.Single(keeper.Jobs.Read().Jobs);
@@ -155,7 +171,8 @@ public sealed class ServiceReconcilerTests
     private static Running Run(FakeSource source, FakeAgent agent)
     {
         var stop = new CancellationTokenSource();
-        return new Running(stop, new ServiceReconciler(source, agent, new FakeTimeProvider(), NullLogger.Instance).RunAsync(stop.Token));
+        var keeper = new ServiceReconciler(source, agent, new FakeTimeProvider(), NullLogger.Instance);
+        return new Running(stop, keeper.RunAsync(TestLoops.Owner(), stop.Token));
     }
 
     private static ServiceRegistration Registration(string id) =>
@@ -200,10 +217,10 @@ public sealed class ServiceReconcilerTests
             return _desired;
         }
 
-        public async Task RunAsync(Action changed, CancellationToken stop)
+        public IEnumerable<Loop> Follow(Action changed)
         {
             _changed = changed;
-            await Task.Delay(Timeout.Infinite, stop).ContinueWith(_ => { }, TaskScheduler.Default);
+            return [];
         }
 
         public string? OwnerOf(AgentService service) => service.Meta?.GetValueOrDefault("owner");

@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Controllers.Tests.Support;
 using K8sConsul.Operator.Tests.GatewayApi;
 using K8sConsul.Outcomes;
 using K8sConsul.Registrator.Sync;
@@ -27,7 +28,8 @@ public sealed class CatalogReconcilerTests
         server.Failures[Register] = HttpStatusCode.BadRequest;
         var settings = new SyncSettings { Owner = "me", ResyncInterval = TimeSpan.FromHours(1) };
         var consul = new ConsulClientOptions { Address = server.Address };
-        var context = new SyncContext(settings, server.Api, consul, TimeProvider.System, NullLogger.Instance, JobBoard.Unread());
+        var context =
+            new SyncContext(settings, server.Api, consul, TimeProvider.System, NullLogger.Instance, JobBoard.Unread(), TestLoops.Owner());
         using var stop = new CancellationTokenSource();
 
         Task running = new CatalogReconciler(context).RunAsync(stop.Token);

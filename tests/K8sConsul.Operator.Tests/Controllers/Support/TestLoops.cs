@@ -1,0 +1,43 @@
+using K8sConsul.Loops;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace K8sConsul.Controllers.Tests.Support;
+
+internal static class TestLoops
+{
+    /// <summary>Its clock stands still, so it restarts no loop, and a failure cannot go unnoticed by a test that needs the loop.</summary>
+    public static LoopOwner Owner() => LoopOwner.Standalone(NullLogger.Instance, new FakeTimeProvider());
+
+    /// <summary>Waits for the named loops, and then makes each running loop fail. It must be reported, and run again.</summary>
+    /// <param name="time">The owner's clock.</param>
+    /// <param name="whileDown">Gets the name of each loop while it waits for its restart.</param>
+    public static async Task FailEachAsync(LoopOwner owner, FakeTimeProvider time, string[] expected, Func<string, Task>? whileDown = null)
+    {
+        await RunAsync(owner, expected);
+        string[] names = [.. owner.Running.Where(static loop => !loop.EndsProcess).Select(static loop => loop.Name).Distinct()];
+        foreach (string name in names)
+        {
+            await RunAsync(owner, names);
+            Assert.True(owner.Fail(name, new InvalidOperationException()), name);
+            await Eventually.TrueAsync(() => owner.Down.Any(failure => failure.Name == name), $"{name} is reported");
+            await (whileDown?.Invoke(name) ?? Task.CompletedTask);
+            await Eventually.TrueAsync(() => HasRestarted(name), $"{name} is restarted");
+        }
+
+        await RunAsync(owner, names);
+        Assert.All(owner.Failures, static failure => Assert.IsType<InvalidOperationException>(failure.Cause));
+
+        bool HasRestarted(string name)
+        {
+            time.Advance(LoopOwner.Backoff.First);
+            return owner.Down.Count == 0 && owner.Running.Any(loop => loop.Name == name);
+        }
+    }
+
+    private static Task RunAsync(LoopOwner owner, string[] names)
+    {
+        return Eventually.TrueAsync("all loops run", () => Task.FromResult(!Missing().Any()), () => string.Join(", ", Missing()));
+
+        IEnumerable<string> Missing() => names.Except(owner.Running.Select(static loop => loop.Name));
+    }
+}

@@ -1,0 +1,87 @@
+using System.Net;
+using K8sConsul.Controllers.Tests.Support;
+using K8sConsul.Operator.Tests.GatewayApi;
+using K8sConsul.Registrator.Commands;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace K8sConsul.Registrator.Tests.Commands;
+
+/// <summary>Makes each loop of a command fail. One server stands for Kubernetes, Docker and Consul.</summary>
+public sealed class LoopTests : IDisposable
+{
+    private readonly string _kubeconfig = Path.GetTempFileName();
+    private readonly int _port = Ports.Take();
+    private readonly HttpClient _http = new();
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        File.Delete(_kubeconfig);
+    }
+
+    [Fact]
+    public async Task Each_loop_for_pods_fails_the_probes_until_it_is_restarted()
+    {
+        await using ObjectServer server = await ObjectServer.StartAsync();
+        await File.WriteAllTextAsync(
+            _kubeconfig,
+            $$"""
+            current-context: c
+            contexts: [{name: c, context: {cluster: c} }]
+            clusters: [{name: c, cluster: {server: "{{server.Address}}"} }]
+            """,
+            TestContext.Current.CancellationToken);
+
+        await FailEachAsync(
+            server,
+            ["pods", "-node=n1", "-cluster-id=test", "-kubeconfig=" + _kubeconfig, $"-listen=127.0.0.1:{_port}"],
+            [
+                "watch of Pod", "watch of Namespace", "watch of Node", "changes of namespaces and Services", "warnings of pods",
+                "readiness gates", "registration", "stand-in", "reports to Consul",
+            ]);
+    }
+
+    [Fact]
+    public async Task Each_loop_for_containers_fails_the_probes_until_it_is_restarted()
+    {
+        await using ObjectServer server = await ObjectServer.StartAsync();
+        server.Objects["/v1/status/leader"] = "\"127.0.0.1:8300\"";
+
+        await FailEachAsync(
+            server, [$"-listen=127.0.0.1:{_port}", "consul://"], ["watch of containers", "registration", "reports to Consul"]);
+    }
+
+    private async Task FailEachAsync(ObjectServer server, string[] arguments, string[] expected)
+    {
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["CONSUL_HTTP_ADDR"] = server.Address,
+            ["DOCKER_HOST"] = server.Address,
+            ["K8SCONSUL_REGISTRATOR_WAIT"] = "1s",
+        };
+        var time = new FakeTimeProvider();
+        var surroundings =
+            new Surroundings(variables.GetValueOrDefault, TextWriter.Null, TextWriter.Null, NullLoggerFactory.Instance, time);
+        using var stop = new CancellationTokenSource();
+        Task<int> running = RegistratorProgram.RunAsync(arguments, surroundings, stop.Token);
+
+        await TestLoops.FailEachAsync(surroundings.Loops, time, expected, async name =>
+        {
+            (HttpStatusCode, string) down =
+                (HttpStatusCode.ServiceUnavailable, $"the background task \"{name}\" has failed: InvalidOperationException\n");
+            Assert.Equal(down, await ProbeAsync("livez"));
+            Assert.Equal(down, await ProbeAsync("readyz"));
+        });
+
+        Assert.DoesNotContain("background task", (await ProbeAsync("livez")).Text, StringComparison.Ordinal);
+        await stop.CancelAsync();
+        Assert.Equal(0, await running.InTimeAsync());
+    }
+
+    private async Task<(HttpStatusCode Status, string Text)> ProbeAsync(string path)
+    {
+        CancellationToken cancellationToken = TestContext.Current.CancellationToken;
+        using HttpResponseMessage response = await _http.GetAsync($"http://127.0.0.1:{_port}/{path}", cancellationToken);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync(cancellationToken));
+    }
+}

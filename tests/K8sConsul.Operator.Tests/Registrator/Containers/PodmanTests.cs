@@ -1,0 +1,90 @@
+using Docker.DotNet.Models;
+using K8sConsul.Registrator.Containers;
+using K8sConsul.Registrator.Reconciliation;
+
+namespace K8sConsul.Registrator.Tests.Containers;
+
+/// <summary>Podman's <c>/info</c> has a new ID in each response, and several of its engines can run on one host.</summary>
+public sealed class PodmanTests
+{
+    private const string Rootful = "/var/lib/containers/storage";
+    private const string Rootless = "/home/app/.local/share/containers/storage";
+
+    private static readonly Container _shop = TestHost.Web with { Id = "c2", Name = "shop" };
+
+    private readonly TestHost _host = new();
+
+    [Fact]
+    public void Docker_keeps_the_mark_of_earlier_releases() =>
+        Assert.Equal("ENGINE", EngineIdentity.Of(Info("ENGINE", "host1", "/var/lib/docker"), Info("ENGINE", "host1", "/var/lib/docker")));
+
+    [Fact]
+    public void The_services_of_a_container_that_was_removed_while_the_registrator_was_down_go_away()
+    {
+        _host.Engine = Podman("host1", Rootful);
+        _host.Settle(TestHost.Web, _shop);
+
+        _host.Engine = Podman("host1", Rootful);
+        _host.Settle(_shop);
+
+        Assert.Equal("host1:shop:80", _host.InDns);
+    }
+
+    [Theory]
+    [InlineData("host1", Rootless)]
+    [InlineData("host2", Rootful)]
+    public void Two_engines_of_one_agent_leave_the_services_of_each_other_alone(string name, string storage)
+    {
+        _host.Options = new ContainerOptions { Cleanup = true };
+        _host.Engine = Podman("host1", Rootful);
+        _host.Settle(TestHost.Web);
+
+        _host.Engine = Podman(name, storage);
+        _host.Settle(_shop);
+
+        Assert.Equal("host1:shop:80 host1:web:80", _host.InDns);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_container_does_not_displace_one_of_the_same_name_in_another_engine(bool isPodmanFirst)
+    {
+        _host.Engine = isPodmanFirst ? Podman("host1", Rootful) : "DOCKER";
+        _host.Settle(TestHost.Web);
+
+        _host.Engine = isPodmanFirst ? "DOCKER" : Podman("host1", Rootful);
+
+        Assert.IsType<Refused>(Assert.Single(_host.Plan(TestHost.Web with { Id = "c2", Image = "httpd" })));
+    }
+
+    [Fact]
+    public void A_service_with_the_random_mark_of_an_earlier_release_is_taken_over()
+    {
+        _host.Engine = Guid.NewGuid().ToString();
+        _host.Settle(TestHost.Web);
+
+        _host.Engine = Podman("host1", Rootful);
+        _host.Settle(TestHost.Web);
+        _host.Settle();
+
+        Assert.Empty(_host.Agent.State.Services);
+    }
+
+    [Theory]
+    [InlineData("container", "remove")]
+    [InlineData("network", "disconnect")]
+    public void Its_own_events_cause_an_inspection(string type, string action)
+    {
+        var attributes = new Dictionary<string, string>(StringComparer.Ordinal) { ["network"] = "podman" };
+        var message = new Message { Type = type, Action = action, Actor = new Actor { ID = "c1", Attributes = attributes } };
+
+        Assert.Equal(new ContainerEvent("c1"), DockerEvents.ToEvent(message));
+    }
+
+    private static string Podman(string name, string storage) =>
+        EngineIdentity.Of(Info(Guid.NewGuid().ToString(), name, storage), Info(Guid.NewGuid().ToString(), name, storage));
+
+    private static SystemInfoResponse Info(string id, string name, string storage) =>
+        new() { ID = id, Name = name, DockerRootDir = storage };
+}
