@@ -61,11 +61,10 @@ public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<Cance
                     break;
                 case LockVerdict.Held:
                     // The rehearsal gives the errors that applying would give, such as that of an unknown session.
-                    return new ApplyOutcome(
-                        state.AppliedIndex,
-                        RehearsedLog.FindRefusal(state, command) ?? Failure(command, obstructed, ", lock is already held"));
+                    CommandResult? refusal = RehearsedLog.FindRefusal(state, WithoutValues(command));
+                    return Withheld(state, refusal ?? Failure(command, obstructed, ", lock is already held"));
                 default:
-                    return new ApplyOutcome(state.AppliedIndex, Failure(command, obstructed, " due to lock delay"));
+                    return Withheld(state, Failure(command, obstructed, " due to lock delay"));
             }
         }
     }
@@ -104,6 +103,20 @@ public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<Cance
             _attemptEnded.Set();
         }
     }
+
+    private static ApplyOutcome Withheld(StateSnapshot state, CommandResult result) =>
+        new(state.AppliedIndex, result) { IsWithheld = true };
+
+    /// <summary>No error depends on a value, and without the values a command is small enough for a rehearsal.</summary>
+    private static StateCommand WithoutValues(StateCommand command) => command switch
+    {
+        KvCommand write => write with { Entry = write.Entry with { Value = [] } },
+        TxnCommand transaction => transaction with { Operations = [.. transaction.Operations.Select(WithoutValue)] },
+        _ => command,
+    };
+
+    private static TxnOperation WithoutValue(TxnOperation operation) =>
+        operation is TxnKvOperation kv ? kv with { Entry = kv.Entry with { Value = [] } } : operation;
 
     /// <summary>A write of one key gets <c>false</c>, and a transaction gets Consul's error for each attempt.</summary>
     private static CommandResult Failure(StateCommand command, List<LockAttempt> attempts, string reason)

@@ -7,7 +7,11 @@ using K8sConsul.Storage;
 namespace K8sConsul.Server.Consensus;
 
 /// <summary>What a proposal gave: where it stands in the log, and the command's result.</summary>
-public readonly record struct ApplyOutcome(ulong Index, CommandResult Result);
+public readonly record struct ApplyOutcome(ulong Index, CommandResult Result)
+{
+    /// <summary>Whether a guard knew that the command would fail, so that it never entered the log.</summary>
+    public bool IsWithheld { get; init; }
+}
 
 /// <summary>
 /// A command on its way through the log. The caller awaits it, the Raft loop gives it a place, the applier completes it.

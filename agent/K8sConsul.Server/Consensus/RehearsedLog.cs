@@ -92,7 +92,7 @@ internal sealed class RehearsedLog(
     /// <param name="barrierIndex">The state was current at this index, so a refusal there is the command's result.</param>
     private ValueTask<ApplyOutcome> ProposeUnlessRefusedAsync(
         StateCommand command, byte[] entry, RehearsalResult result, long keptBytes, ulong barrierIndex) => result.Refusal is { } refusal
-        ? ValueTask.FromResult(new ApplyOutcome(barrierIndex, refusal))
+        ? ValueTask.FromResult(new ApplyOutcome(barrierIndex, refusal) { IsWithheld = true })
         : log.ApplyAsync(command, entry, keptBytes, result.EnlargementBytes);
 
     private async ValueTask<ApplyOutcome> ApplyLargeAsync(StateCommand command, byte[] entry)

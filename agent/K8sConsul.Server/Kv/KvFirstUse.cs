@@ -26,8 +26,9 @@ public sealed partial class KvFirstUse(
             return (failure, null);
         }
 
-        CommandResult result = (await log.ApplyAsync(command).ConfigureAwait(false)).Result;
-        if (!isFirst)
+        ApplyOutcome outcome = await log.ApplyAsync(command).ConfigureAwait(false);
+        CommandResult result = outcome.Result;
+        if (!isFirst || outcome.IsWithheld)
         {
             return (result, null);
         }
