@@ -8,13 +8,13 @@ using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Consensus;
 
-/// <summary>The log with the gate that enforces lock delays. It proposes only what <see cref="LockAdmission"/> admits.</summary>
+/// <summary>The guard of the log that enforces lock delays. It proposes only what <see cref="LockAdmission"/> admits.</summary>
 /// <param name="becomeFresh">Waits until the state has every write that any caller may have seen.</param>
 public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<CancellationToken, ValueTask> becomeFresh, TimeProvider time)
     : ICommandLog
 {
-    /// <summary>An attempt normally waits for one commit.</summary>
-    private static readonly TimeSpan _turnTimeout = TimeSpan.FromSeconds(60);
+    /// <summary>An attempt normally waits for one commit. After a long wait, it could get the lock for a caller that has left.</summary>
+    private static readonly TimeSpan _turnTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly LockAdmission _admission = new();
@@ -54,12 +54,12 @@ public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<Cance
                 case LockVerdict.Wait:
                     await FirstTask.WaitAsync([ended], deadline - Now, time, CancellationToken.None).ConfigureAwait(false);
                     break;
-                case LockVerdict.Held when !isFresh:
-                    // The caller may have seen the release at a follower. A write is not cancellable once it has reached the log's gates.
+                case LockVerdict.Fails when !isFresh:
+                    // The caller may have seen the release at a follower. The log takes no cancellation token.
                     await becomeFresh(CancellationToken.None).ConfigureAwait(false);
                     isFresh = true;
                     break;
-                case LockVerdict.Held:
+                case LockVerdict.Fails:
                     // The rehearsal gives the errors that applying would give, such as that of an unknown session.
                     CommandResult? refusal = RehearsedLog.FindRefusal(state, WithoutValues(command));
                     return Withheld(state, refusal ?? Failure(command, obstructed, ", lock is already held"));
@@ -83,7 +83,13 @@ public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<Cance
                 return (verdict, state, []);
             }
 
-            return (verdict, state, attempts.FindAll(attempt => _admission.Decide(attempt, state, now) == verdict));
+            List<LockAttempt> obstructed = attempts.FindAll(attempt => _admission.Decide(attempt, state, now) == verdict);
+            if (verdict == LockVerdict.Wait)
+            {
+                _admission.NoteWaiting(obstructed);
+            }
+
+            return (verdict, state, obstructed);
         }
     }
 

@@ -99,6 +99,7 @@ internal sealed partial class ServerAgent
         while ((verdict = DecideLock(attempts)) == LockVerdict.Wait)
         {
             Network.Coverage.Hit("attempt at a lock waits for another");
+            _locks.NoteWaiting(attempts);
             await Process.WaitAsync(_attemptEnded);
         }
 
@@ -117,7 +118,7 @@ internal sealed partial class ServerAgent
 
     private LockVerdict DecideLock(List<LockAttempt> attempts) => (_locks.Decide(attempts, Host.State, Process.Now), Network.Bug) switch
     {
-        (LockVerdict.Held or LockVerdict.Wait, Bug.ProposeEveryLockAttempt) => LockVerdict.Propose,
+        (LockVerdict.Fails or LockVerdict.Wait, Bug.ProposeEveryLockAttempt) => LockVerdict.Propose,
         (LockVerdict.Wait, Bug.OverlapLockAttempts) => LockVerdict.Propose,
         var (verdict, _) => verdict,
     };

@@ -11,8 +11,8 @@ public enum LockVerdict
     /// <summary>Another session's attempt at the same key is in the log. Ask again when it has ended.</summary>
     Wait,
 
-    /// <summary>Another session holds a key. That is the command's result only if the state is current.</summary>
-    Held,
+    /// <summary>Another session holds the key, or the session is unknown. That is the result only if the state is current.</summary>
+    Fails,
 
     /// <summary>A key is within its lock delay.</summary>
     Delayed,
@@ -25,6 +25,9 @@ public enum LockVerdict
 /// </remarks>
 public sealed class LockAdmission
 {
+    /// <summary>In place of a session, it makes every further attempt wait.</summary>
+    private const string NoSession = "";
+
     /// <summary>By key, the session whose attempts are proposed and not applied yet, and their number.</summary>
     private readonly Dictionary<string, (string Session, int Count)> _proposed = new(StringComparer.Ordinal);
 
@@ -51,10 +54,12 @@ public sealed class LockAdmission
             return LockVerdict.Delayed;
         }
 
-        if (!attempt.IsFreedFirst && state.KvGet(attempt.Key).Entry is { Session.Length: > 0 } entry
-            && !IsSameSession(entry.Session, attempt.Session))
+        bool isHeld = state.KvGet(attempt.Key).Entry is { Session.Length: > 0 } entry
+            && !IsSameSession(entry.Session, attempt.Session)
+            && !attempt.Frees(entry);
+        if (isHeld || attempt.Session.Length == 0 || state.SessionGet(attempt.Session).Session is null)
         {
-            return LockVerdict.Held;
+            return LockVerdict.Fails;
         }
 
         bool isContended = _proposed.TryGetValue(attempt.Key, out (string Session, int Count) proposed)
@@ -70,12 +75,24 @@ public sealed class LockAdmission
             if (_proposed.TryGetValue(attempt.Key, out (string Session, int Count) proposed))
             {
                 // A transaction that hands a key from one session to another counts as neither of them.
-                string session = IsSameSession(proposed.Session, attempt.Session) ? proposed.Session : string.Empty;
+                string session = IsSameSession(proposed.Session, attempt.Session) ? proposed.Session : NoSession;
                 _proposed[attempt.Key] = (session, proposed.Count + 1);
             }
             else
             {
                 _proposed.Add(attempt.Key, (attempt.Session, 1));
+            }
+        }
+    }
+
+    /// <summary>Notes attempts that wait. Otherwise one session could keep them waiting with attempts that overlap and fail.</summary>
+    public void NoteWaiting(List<LockAttempt> attempts)
+    {
+        foreach (LockAttempt attempt in attempts)
+        {
+            if (_proposed.TryGetValue(attempt.Key, out (string Session, int Count) proposed))
+            {
+                _proposed[attempt.Key] = (NoSession, proposed.Count);
             }
         }
     }

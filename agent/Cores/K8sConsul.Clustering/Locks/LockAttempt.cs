@@ -1,16 +1,22 @@
 using K8sConsul.State.Commands;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Clustering.Locks;
 
 /// <summary>An operation that tries to acquire a key.</summary>
 /// <param name="OpIndex">Its position in a transaction; zero for a write of one key.</param>
-/// <param name="IsFreedFirst">Whether an earlier operation of its transaction releases or deletes the key, or else fails.</param>
-public readonly record struct LockAttempt(int OpIndex, string Key, string Session, bool IsFreedFirst)
+/// <param name="FreedBy">The first operation before it in its transaction that releases or deletes the key, if there is one.</param>
+public readonly record struct LockAttempt(int OpIndex, string Key, string Session, TxnKvOperation? FreedBy)
 {
+    /// <summary>Whether its own transaction takes the key from the present holder first.</summary>
+    /// <remarks>A <c>delete-cas</c> with another index would succeed only after the holder's end has deleted the key.</remarks>
+    public bool Frees(KvRecord held) =>
+        FreedBy is not null && (FreedBy.Verb != KvVerb.DeleteCas || FreedBy.Entry.ModifyIndex == held.ModifyIndex);
+
     /// <returns>Null for a command that acquires no key, which is nearly every command.</returns>
     public static List<LockAttempt>? AllOf(StateCommand command) => command switch
     {
-        KvCommand { Verb: KvVerb.Lock, Entry: var entry } => [new LockAttempt(0, entry.Key, entry.Session, IsFreedFirst: false)],
+        KvCommand { Verb: KvVerb.Lock, Entry: var entry } => [new LockAttempt(0, entry.Key, entry.Session, FreedBy: null)],
         TxnCommand transaction => AllOf(transaction.Operations),
         _ => null,
     };
@@ -23,27 +29,27 @@ public readonly record struct LockAttempt(int OpIndex, string Key, string Sessio
             if (operations[i] is TxnKvOperation { Verb: KvVerb.Lock, Entry: var entry })
             {
                 attempts ??= [];
-                attempts.Add(new LockAttempt(i, entry.Key, entry.Session, IsFreedBefore(i, operations, entry.Key)));
+                attempts.Add(new LockAttempt(i, entry.Key, entry.Session, FindFreeing(i, operations, entry.Key)));
             }
         }
 
         return attempts;
     }
 
-    private static bool IsFreedBefore(int position, IReadOnlyList<TxnOperation> operations, string key)
+    private static TxnKvOperation? FindFreeing(int position, IReadOnlyList<TxnOperation> operations, string key)
     {
         for (int i = 0; i < position; i++)
         {
-            if (operations[i] is TxnKvOperation earlier && Frees(earlier, key))
+            if (operations[i] is TxnKvOperation earlier && ReleasesOrDeletes(earlier, key))
             {
-                return true;
+                return earlier;
             }
         }
 
-        return false;
+        return null;
     }
 
-    private static bool Frees(TxnKvOperation operation, string key) => operation.Verb switch
+    private static bool ReleasesOrDeletes(TxnKvOperation operation, string key) => operation.Verb switch
     {
         KvVerb.Unlock or KvVerb.Delete or KvVerb.DeleteCas => string.Equals(operation.Entry.Key, key, StringComparison.Ordinal),
         KvVerb.DeleteTree => key.StartsWith(operation.Entry.Key, StringComparison.Ordinal),

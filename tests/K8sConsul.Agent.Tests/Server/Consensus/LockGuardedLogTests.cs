@@ -88,7 +88,7 @@ public sealed class LockGuardedLogTests : ICommandLog
         Task<CommandResult> first = SendAsync(Acquire(Holder));
         Task<CommandResult> second = SendAsync(Acquire(Contender));
 
-        _time.Advance(TimeSpan.FromMinutes(1));
+        _time.Advance(TimeSpan.FromSeconds(10));
 
         Assert.Equal(429, (await Assert.ThrowsAsync<ApiRefusedException>(() => second)).Status);
         Assert.False(first.IsCompleted);
@@ -141,6 +141,40 @@ public sealed class LockGuardedLogTests : ICommandLog
 
         Assert.Empty((await handover).Errors);
         Assert.Equal(Contender, Owner);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_conditional_delete_frees_a_key_only_with_its_index(bool hasIndex)
+    {
+        ulong index = Apply(Acquire(Holder)).Index;
+        var delete = new TxnKvOperation(KvVerb.DeleteCas, new KvRecord { Key = Key, ModifyIndex = hasIndex ? index : 0 });
+
+        Task<CommandResult> attempt = SendAsync(new TxnCommand([delete, Operation(KvVerb.Lock, Key, Contender)]));
+
+        Assert.Equal(hasIndex ? 1 : 0, _proposed.Count);
+        Commit();
+        Assert.Equal(hasIndex, (await attempt).Succeeded);
+    }
+
+    [Fact]
+    public void A_session_cannot_pass_another_that_waits()
+    {
+        _ = SendAsync(Acquire(Holder));
+        _ = SendAsync(Acquire(Contender));
+        _ = SendAsync(Acquire(Holder));
+
+        Assert.Single(_proposed);
+    }
+
+    [Fact]
+    public async Task An_unknown_session_delays_nobody_and_gets_its_error_whatever_its_value()
+    {
+        var entry = new KvRecord { Key = Key, Session = "33333333-0000-4000-8000-000000000000", Value = new byte[500_000] };
+
+        Assert.StartsWith("invalid session", (await SendAsync(new KvCommand(KvVerb.Lock, entry))).Refused, StringComparison.Ordinal);
+        Assert.Empty(_proposed);
     }
 
     [Fact]
