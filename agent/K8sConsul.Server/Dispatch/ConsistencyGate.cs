@@ -22,7 +22,7 @@ public sealed class ConsistencyGate(
     /// <inheritdoc cref="ServingRule.MayUseState"/>
     public bool MayUseState(Demand demand) => ServingRule.MayUseState(raft.Fault, demand);
 
-    /// <summary>Waits until the rule says to serve, forward or refuse. A wait that ends without a leader counts as a refusal.</summary>
+    /// <summary>Waits until the rule says to serve, forward or refuse. A wait that fails, as without a leader, is a refusal.</summary>
     public async ValueTask<Verdict> TryEnterAsync(Demand demand, CancellationToken cancellationToken)
     {
         try

@@ -3,7 +3,7 @@ namespace K8sConsul.Clustering.Serving;
 /// <summary>What an operation needs of the server that handles it.</summary>
 public enum Need
 {
-    /// <summary>The operation reads no state. It reports on Raft or gossip, or acts on the agent.</summary>
+    /// <summary>The operation reads no state, except perhaps its token. It reports on Raft or gossip, or sends a gossip event.</summary>
     Nothing,
 
     /// <summary>Any server that is not quarantined. The handler may state a further need, as a transaction does.</summary>

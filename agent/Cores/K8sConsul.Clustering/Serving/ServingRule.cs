@@ -55,7 +55,8 @@ public static class ServingRule
     {
         StateFault.None => true,
         StateFault.Behind =>
-            !demand.ChecksToken && demand.Need is Need.Nothing or Need.AnyServer or Need.Inspection or Need.StaleSnapshot or Need.StaleRead,
+            !demand.ChecksToken
+            && demand.Need is (Need.Nothing or Need.AnyServer or Need.Inspection or Need.StaleSnapshot or Need.StaleRead),
         StateFault.Quarantined => demand.Need switch
         {
             Need.Nothing => !demand.ChecksToken,
@@ -77,7 +78,7 @@ public static class ServingRule
         return server.Fault == StateFault.Behind ? Elsewhere(server, demand) : Verdict.AwaitChange;
     }
 
-    /// <summary>A follower serves these reads too, with a read index from its leader.</summary>
+    /// <summary>A follower serves these reads too, with a read index from its leader. Without a leader, Raft says why it has none.</summary>
     private static Verdict DecideCurrentRead(in ServerCondition server, Demand demand, bool isConfirmed)
     {
         if (isConfirmed)
@@ -90,7 +91,7 @@ public static class ServingRule
             return server.Applied >= server.Committed ? Verdict.Serve : Verdict.AwaitApplied;
         }
 
-        return server.KnowsLeader ? Verdict.AwaitReadIndex : Verdict.AwaitChange;
+        return Verdict.AwaitReadIndex;
     }
 
     /// <summary>A replaced leader gets a read index too, from its successor. So a confirmation counts only within one term.</summary>
