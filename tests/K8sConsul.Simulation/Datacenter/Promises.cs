@@ -1,4 +1,3 @@
-using K8sConsul.Clustering.Serving;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Simulation.World;
