@@ -1,5 +1,8 @@
+using System.Net;
 using K8sConsul.Agent.Local;
+using K8sConsul.Clustering.Members;
 using K8sConsul.Clustering.Sync;
+using K8sConsul.Gossip;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -11,6 +14,7 @@ namespace K8sConsul.Agent.Tests.Local;
 public sealed class KnownHealthTests : IDisposable
 {
     private const string Absent = "absent";
+    private const string RunId = "present";
 
     private static readonly TimeSpan _grace = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(20);
@@ -38,6 +42,10 @@ public sealed class KnownHealthTests : IDisposable
         [false, true],
         ["agent", StoreCatalog.NodeOnly, StoreCatalog.Dead],
         ["own", StoreCatalog.ServiceOnly]);
+
+    /// <summary>The kind of check, the agent token, and whether the node is marked as alive before the first read.</summary>
+    public static MatrixTheoryData<string, string, bool> Returns =>
+        new(["http", "ttl", "remote alias", "node"], ["agent", StoreCatalog.NodeOnly, StoreCatalog.Dead], [false, true]);
 
     [Theory]
     [MemberData(nameof(Setups))]
@@ -96,6 +104,85 @@ public sealed class KnownHealthTests : IDisposable
 
         await ReportAsync("c", Passing);
         Assert.Equal([Critical, Passing], _seen["web"]);
+    }
+
+    /// <summary>The leader may mark the node as alive before or after the agent's first read.</summary>
+    [Theory]
+    [MemberData(nameof(Returns))]
+    public async Task A_node_that_has_failed_does_not_take_over_its_former_health(string kind, string agentToken, bool isMarkedAlive)
+    {
+        LocalCheck check = CheckOfKind(kind) with { Token = agentToken == StoreCatalog.NodeOnly ? StoreCatalog.ServiceOnly : "own" };
+        await RunBeforeAsync(Passing, check);
+        MarkFailed();
+        if (isMarkedAlive)
+        {
+            MarkAlive(RunId);
+        }
+
+        _tokens.Agent = agentToken;
+        Start(_grace);
+        Put("web", check.Token, check);
+        await SyncAsync();
+        MarkAlive(RunId);
+        Assert.Equal(Critical, HealthOf("web"));
+
+        await ReportAsync("c", Passing);
+        Assert.Equal(Passing, HealthOf("web"));
+    }
+
+    [Theory]
+    [InlineData("c", Passing, Warning, Warning)]
+    [InlineData("c", Passing, Passing, Passing)]
+    [InlineData("c", Critical, Passing, Critical)]
+    [InlineData("renamed", Passing, Critical, Critical)]
+    public async Task After_a_failure_a_check_has_the_worse_of_its_former_and_its_initial_status(
+        string id, string former, string initial, string expected)
+    {
+        await RunBeforeAsync(former, Check("c", _ttl));
+        MarkFailed();
+        MarkAlive(RunId);
+
+        Start(_grace);
+        Put("web", "own", Check(id, _ttl, status: initial));
+        await SyncAsync();
+
+        Assert.Equal(expected, HealthOf("web"));
+    }
+
+    [Theory]
+    [InlineData(-24)]
+    [InlineData(24)]
+    public async Task A_failure_counts_for_a_later_registration_whatever_the_clock_says(int stepHours)
+    {
+        await RunBeforeAsync(Passing, Check("c", _ttl));
+        MarkFailed();
+        _time.Suspend(TimeSpan.FromHours(stepHours));
+
+        // This token does not see the service, so the first sync leaves it in the catalog.
+        _tokens.Agent = StoreCatalog.NodeOnly;
+        Start(_grace);
+        await SyncAsync();
+        MarkAlive(RunId);
+        Put("web", "own", Check("c", _ttl));
+        await SyncAsync();
+
+        Assert.Equal(Critical, HealthOf("web"));
+    }
+
+    /// <summary>The restart may be a crash. What counts is that the instance has not left discovery.</summary>
+    [Fact]
+    public async Task A_failure_of_an_earlier_run_does_not_cause_a_gap_at_the_next_restart()
+    {
+        await RunBeforeAsync(Passing, Check("c", _ttl));
+        MarkFailed();
+        MarkAlive("earlier");
+
+        Start(_grace);
+        MarkAlive(RunId);
+        Put("web", "own", Check("c", _ttl));
+        await SyncAsync();
+
+        Assert.Equal([Passing], _seen["web"]);
     }
 
     [Fact]
@@ -361,7 +448,7 @@ public sealed class KnownHealthTests : IDisposable
     {
         _state?.Dispose();
         var options = new LocalStateOptions(Define.Node, TimeSpan.FromMinutes(5), discardsOutput);
-        _state = new LocalState(options, _time, static max => max / 2) { RestartGrace = grace };
+        _state = new LocalState(options, _time, static max => max / 2) { RestartGrace = grace, RunId = RunId };
         _state.SetNode(new NodeInfo { Id = "", Name = Define.Node, Address = "10.0.0.1" });
         _sync = new AgentSync(_state, _tokens, static _ => TimeSpan.Zero);
         _state.OnSyncNeeded(_sync.TriggerChanges);
@@ -371,6 +458,23 @@ public sealed class KnownHealthTests : IDisposable
         }
 
         NoteHealth();
+    }
+
+    private void MarkFailed() => _catalog.Apply(MemberRecords.ForFailed(Define.Node, _catalog.Current)!.Command);
+
+    private void MarkAlive(string runId)
+    {
+        var member = new Member
+        {
+            Name = Define.Node,
+            Address = new MemberAddress(IPAddress.Parse("10.0.0.1"), 8301),
+            Status = MemberStatus.Alive,
+            Tags = new ConsulTags { Datacenter = "dc1", NodeId = "", Build = "1.8.7:", RestartGrace = _grace, RunId = runId }.ForClient(),
+        };
+        if (MemberRecords.ForAlive(member, server: null, _catalog.Current) is { } write)
+        {
+            _catalog.Apply(write.Command);
+        }
     }
 
     private void Put(string service, string token, params LocalCheck[] checks)

@@ -16,6 +16,11 @@ public static class MemberRecords
     private const string AliveOutput = "Agent alive and reachable";
     private const string FailedOutput = "Agent not live or unreachable";
 
+    /// <summary>Whether the node is marked as failed, or was so when this run of its agent joined or at any time since.</summary>
+    /// <param name="runId">See <see cref="RestartTags.Run"/>.</param>
+    internal static bool ShowsFailure(CheckRecord serfHealth, string runId) =>
+        serfHealth.Status == CheckStatus.Critical || string.Equals(serfHealth.Output, ReturnedOutput(runId), StringComparison.Ordinal);
+
     /// <summary>The next write that a live member needs; null if the catalog is right.</summary>
     /// <param name="server">Null for a client agent.</param>
     internal static WriteNode? ForAlive(Member member, ServerParts? server, StateSnapshot state)
@@ -66,7 +71,7 @@ public static class MemberRecords
             return null;
         }
 
-        CheckRecord check = SerfHealth(member.Name, CheckStatus.Passing, AliveOutput, notes);
+        CheckRecord check = SerfHealth(member.Name, CheckStatus.Passing, OutputWhileAlive(member, state), notes);
         bool hasId = id.Length == 0 || string.Equals(node?.Id, id, StringComparison.OrdinalIgnoreCase);
         if (node is null || (isAtAddress && hasId))
         {
@@ -91,6 +96,19 @@ public static class MemberRecords
 
         return new TxnCommand(operations);
     }
+
+    /// <summary>
+    /// The leader usually marks a returning node as alive before its agent has read the catalog. The output keeps the fact that the node
+    /// had failed, so that an agent with a restart grace does not take over the health from before the failure.
+    /// </summary>
+    private static string OutputWhileAlive(Member member, StateSnapshot state)
+    {
+        string runId = member.Tag(RestartTags.Run);
+        bool hasFailed = runId.Length > 0 && state.Check(member.Name, CheckRecord.SerfHealthId) is { } check && ShowsFailure(check, runId);
+        return hasFailed ? ReturnedOutput(runId) : AliveOutput;
+    }
+
+    private static string ReturnedOutput(string runId) => $"{AliveOutput} (run {runId}, after a failure)";
 
     /// <summary>A transaction, because a registration would bring back a node that somebody removes at the same time.</summary>
     private static TxnCommand Failure(NodeRecord node, string notes) =>

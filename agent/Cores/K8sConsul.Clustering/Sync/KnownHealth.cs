@@ -72,6 +72,18 @@ public static class KnownHealth
     }
 
     /// <summary>
+    /// The status on a node that was marked as failed. Its instances have left discovery, so there is no gap to bridge, and what the
+    /// catalog has is from before the failure. That status is kept only if it is worse than the initial one.
+    /// </summary>
+    /// <param name="found">The result of <see cref="Find"/>.</param>
+    /// <returns>Null if a read with the check's own token may still show more.</returns>
+    internal static KnownStatus? AfterFailure(LocalCheck check, KnownStatus? found, bool isOwnRead)
+    {
+        bool isKept = found is { } known ? SeverityOf(known.Status) > SeverityOf(check.Status) : !isOwnRead;
+        return isKept ? found : new KnownStatus(check.Status, check.Record.Output, StatusOrigin.Initial);
+    }
+
+    /// <summary>
     /// The checks of proxies, of their destinations and of their node. Proxies serve through any restart of their agent. TTL checks are
     /// left out, because they cannot run at once.
     /// </summary>

@@ -1,3 +1,4 @@
+using K8sConsul.Clustering.Members;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Clustering.Sync;
@@ -9,8 +10,14 @@ public sealed partial class LocalState
     private volatile bool _wasHeld;
     private volatile bool _hasSynced;
 
+    /// <summary>Whether a read has shown that the node was marked as failed. Only one token may be able to see that.</summary>
+    private bool _hasNodeFailed;
+
     /// <summary>What this agent announces when it stops. With zero, checks begin with their initial status, as in Consul.</summary>
     public TimeSpan RestartGrace { get; init; }
+
+    /// <summary>What this agent announces as <see cref="Gossip.RestartTags.Run"/>.</summary>
+    public string RunId { get; init; } = string.Empty;
 
     /// <summary>
     /// Whether the catalog may have the previous run's result of a check that is registered now. The first full sync removes such results,
@@ -48,11 +55,15 @@ public sealed partial class LocalState
     {
         lock (_lock)
         {
+            _hasNodeFailed |= RestartGrace > TimeSpan.Zero
+                && remote.Checks.TryGetValue(CheckRecord.SerfHealthId, out CheckRecord? serfHealth)
+                && MemberRecords.ShowsFailure(serfHealth, RunId);
             LocalSnapshot next = _current;
             foreach (string id in _current.UnknownChecks)
             {
                 LocalCheck check = next.Checks[id];
-                if (KnownHealth.Find(next, check, remote, isOwnRead(check), isFirstSync: !_hasSynced) is { } known)
+                KnownStatus? found = KnownHealth.Find(next, check, remote, isOwnRead(check), isFirstSync: !_hasSynced);
+                if ((_hasNodeFailed ? KnownHealth.AfterFailure(check, found, isOwnRead(check)) : found) is { } known)
                 {
                     (next, _) = Update(next, check, known.Status, known.Output, known.Origin);
                     next = SettleAliases(next, check.ServiceId);

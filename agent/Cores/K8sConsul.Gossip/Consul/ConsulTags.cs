@@ -56,6 +56,9 @@ public sealed record ConsulTags
     /// <summary>See <see cref="RestartTags.AdvertisedGrace"/>. Zero omits the tag.</summary>
     public TimeSpan RestartGrace { get; init; }
 
+    /// <summary>See <see cref="RestartTags.Run"/>. Empty omits the tag.</summary>
+    public string RunId { get; init; } = string.Empty;
+
     /// <summary>The <see cref="ReconnectTimeout"/> that a member has announced; null without a valid one.</summary>
     public static TimeSpan? ReconnectTimeoutOf(Member member) =>
         GoDuration.TryParse(member.Tag(ReconnectTimeoutTag), out TimeSpan timeout, out _) && timeout > TimeSpan.Zero ? timeout : null;
@@ -72,6 +75,11 @@ public sealed record ConsulTags
         if (RestartGrace > TimeSpan.Zero)
         {
             tags[RestartTags.Grace] = GoDuration.Format(RestartGrace);
+        }
+
+        if (RunId.Length > 0)
+        {
+            tags[RestartTags.Run] = RunId;
         }
 
         return tags.ToImmutable();

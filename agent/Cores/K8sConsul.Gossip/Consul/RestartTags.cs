@@ -13,6 +13,9 @@ public static class RestartTags
     /// <summary>When the agent began to shut down. The value only tells one shutdown from the next: clocks may differ.</summary>
     public const string Stopping = "stopping";
 
+    /// <summary>Present on an agent with a grace. The value is random, and tells one run of the agent from the next.</summary>
+    public const string Run = "run";
+
     internal const string Grace = "restart_grace";
 
     /// <summary>The longest time for which the catalog keeps an absent agent's node healthy, whatever the agent asks for.</summary>

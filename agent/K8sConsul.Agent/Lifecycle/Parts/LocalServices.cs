@@ -27,7 +27,11 @@ internal sealed partial class LocalServices : IAgentPart
         _agent = agent;
         _logger = agent.Logger;
         RuntimeConfig config = agent.Config;
-        _state = new LocalState(LocalSettings.State(config), agent.Time, AgentContext.Stagger) { RestartGrace = agent.Restart.Grace };
+        _state = new LocalState(LocalSettings.State(config), agent.Time, AgentContext.Stagger)
+        {
+            RestartGrace = agent.Restart.Grace,
+            RunId = agent.Restart.RunId,
+        };
         _scheduler = new CheckScheduler(
             config.Identity.NodeName,
             LocalSettings.Checks(config),

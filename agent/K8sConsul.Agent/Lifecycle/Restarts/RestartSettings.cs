@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Go;
 using K8sConsul.Gossip;
@@ -20,6 +21,9 @@ internal sealed record RestartSettings(string NodeIdSeed, TimeSpan ShutdownDelay
 
     /// <summary>Leaves time for a last sync within the 15 seconds that a graceful shutdown may take.</summary>
     private static readonly TimeSpan ShutdownDelayMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>See <see cref="RestartTags.Run"/>. Empty without a grace.</summary>
+    public string RunId { get; } = Grace > TimeSpan.Zero ? RandomNumberGenerator.GetHexString(stringLength: 8, lowercase: true) : "";
 
     public bool Drains => ShutdownDelay > TimeSpan.Zero || Grace > TimeSpan.Zero;
 

@@ -87,6 +87,7 @@ internal static class GossipSettings
             Acls = config.Acl.Enabled ? "1" : "0",
             HasRegistrator = restart?.HasRegistrator ?? false,
             RestartGrace = restart?.Grace ?? TimeSpan.Zero,
+            RunId = restart?.RunId ?? string.Empty,
             ReconnectTimeout = config.Gossip.AdvertiseReconnectTimeout > TimeSpan.Zero ? config.Gossip.AdvertiseReconnectTimeout : null,
         };
         return config.Server.Enabled

@@ -50,6 +50,32 @@ public sealed class MemberReconciliationTests
     }
 
     [Fact]
+    public void The_run_of_an_agent_that_returns_after_a_failure_is_noted_for_that_run_only()
+    {
+        static Member Client(string run, string address = "10.0.1.1", MemberStatus status = MemberStatus.Alive)
+        {
+            Member member = Members.Client("c1", address, status);
+            return member with { Tags = member.Tags.SetItem(RestartTags.Run, run) };
+        }
+
+        bool ShowsFailure(string run) => MemberRecords.ShowsFailure(State.Check("c1", "serfHealth")!, run);
+
+        Reconcile(_self, Client("first"));
+        Reconcile(_self, Client("quick"));
+        Assert.False(ShowsFailure("quick"));
+
+        Reconcile(_self, Client("quick", status: MemberStatus.Failed));
+        Assert.True(ShowsFailure("late"));
+        Reconcile(_self, Client("late"));
+        Reconcile(_self, Client("late", address: "10.0.1.2"));
+        Assert.Equal("passing", State.Check("c1", "serfHealth")!.Status);
+        Assert.True(ShowsFailure("late"));
+
+        Reconcile(_self, Client("next", address: "10.0.1.2"));
+        Assert.False(ShowsFailure("next"));
+    }
+
+    [Fact]
     public void A_server_that_joined_is_an_instance_of_consul_with_what_it_announced()
     {
         Reconcile(_self, Members.Server("s2", "10.0.0.2", port: 9300));
