@@ -17,9 +17,11 @@ internal sealed class KeptSession
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _closed = new();
     private readonly Task _renewal;
+    private readonly Lock _lock = new();
 
     /// <summary>When the last successful renewal was sent. The servers count the TTL from a later moment.</summary>
     private long _renewed;
+    private volatile bool _hasEnded;
 
     private KeptSession(PatientClient client, TimeProvider time, string id, long created)
     {
@@ -31,6 +33,12 @@ internal sealed class KeptSession
     }
 
     public string Id { get; }
+
+    /// <summary>Whether a renewal has found that the servers no longer have the session.</summary>
+    public bool HasEnded => _hasEnded;
+
+    /// <summary>Whether a renewal is overdue, so that the session may have ended or may end soon.</summary>
+    public bool IsOverdue => _time.GetElapsedTime(Volatile.Read(ref _renewed)) > RenewalInterval + RenewalRetry;
 
     /// <param name="client">How the agent is reached.</param>
     /// <param name="request">All but the time to live.</param>
@@ -55,6 +63,27 @@ internal sealed class KeptSession
         }
     }
 
+    /// <summary>Renews the session now.</summary>
+    /// <returns>False if it has ended.</returns>
+    /// <exception cref="ConsulException">The agent refused, or did not answer.</exception>
+    public async Task<bool> TryRenewAsync(CancellationToken cancellationToken)
+    {
+        long sent = _time.GetTimestamp();
+        if ((await _client.SendAsync(SessionApi.Renew(Id), cancellationToken).ConfigureAwait(false)).Value is null)
+        {
+            _hasEnded = true;
+            return false;
+        }
+
+        // Two renewals can overlap, and the older one can finish last.
+        lock (_lock)
+        {
+            Volatile.Write(ref _renewed, Math.Max(_renewed, sent));
+        }
+
+        return true;
+    }
+
     /// <summary>Ends it on the servers, and with it whatever it still locks.</summary>
     /// <exception cref="ConsulException">It was not reached, and ends when its time to live is over.</exception>
     public async Task CloseAsync()
@@ -75,14 +104,12 @@ internal sealed class KeptSession
                 await Task.Delay(pause, _time, _closed.Token).ConfigureAwait(false);
                 try
                 {
-                    long sent = _time.GetTimestamp();
-                    if ((await _client.SendAsync(SessionApi.Renew(Id), _closed.Token).ConfigureAwait(false)).Value is null)
+                    if (!await TryRenewAsync(_closed.Token).ConfigureAwait(false))
                     {
                         // It has ended: whoever uses its keys sees that there.
                         return;
                     }
 
-                    Volatile.Write(ref _renewed, sent);
                     pause = RenewalInterval;
                 }
                 catch (ConsulException)

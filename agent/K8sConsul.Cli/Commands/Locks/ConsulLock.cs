@@ -9,7 +9,11 @@ namespace K8sConsul.Cli.Commands.Locks;
 /// <param name="SessionName">For people who list sessions.</param>
 /// <param name="Timeout">How long to try; null for ever.</param>
 /// <param name="MonitorRetries">How often in a row the lock may be unreadable while it is held.</param>
-internal sealed record LockSettings(string SessionName, TimeSpan? Timeout, long MonitorRetries);
+internal sealed record LockSettings(string SessionName, TimeSpan? Timeout, long MonitorRetries)
+{
+    /// <summary>Gets the first error of each outage that a waiting contender outlasts.</summary>
+    public Action<string>? OnRetry { get; init; }
+}
 
 /// <summary>
 /// A lock in the key/value store that is taken, watched and given back. The rules of its kind, <see cref="MutexRule"/> or
@@ -22,7 +26,26 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
 
     private static readonly TimeSpan MonitorRetryPause = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan _standbyRetryPause = TimeSpan.FromSeconds(1);
+
     private KeptSession? _session;
+    private bool _hasEntered;
+
+    /// <summary>
+    /// Whether the lock was found taken. From then on errors of the cluster are retried, because nobody else would take over the job.
+    /// Before that they end the command, since they may come from a wrong address or datacenter.
+    /// </summary>
+    private bool _isStandby;
+
+    /// <summary>Whether a request has failed since the lock was last found taken.</summary>
+    private bool _isRetrying;
+
+    private enum Outcome
+    {
+        Acquired,
+        TimedOut,
+        SessionEnded,
+    }
 
     protected string Session => _session?.Id ?? throw new InvalidOperationException("the lock was not acquired");
 
@@ -36,11 +59,9 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
     /// <exception cref="LockException">The keys are no such lock, or the agent could not be asked.</exception>
     public async Task<bool> AcquireAsync(CancellationToken stop)
     {
-        _session = await OpenSessionAsync().ConfigureAwait(false);
         bool isHeld = false;
         try
         {
-            await EnterAsync().ConfigureAwait(false);
             isHeld = await ContendAsync(stop).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -122,7 +143,7 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
     /// <exception cref="LockException">The key is no such lock any more, or the agent could not be asked.</exception>
     public abstract Task<bool> TryRemoveAsync();
 
-    /// <summary>Before the first look.</summary>
+    /// <summary>Before the first look with each session. It is repeated if it fails.</summary>
     protected abstract ValueTask EnterAsync();
 
     /// <summary>Reads the keys and judges them.</summary>
@@ -165,6 +186,58 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
     private async Task<bool> ContendAsync(CancellationToken stop)
     {
         long started = time.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                await PrepareSessionAsync(stop).ConfigureAwait(false);
+                Outcome outcome = await ContendWithSessionAsync(started, stop).ConfigureAwait(false);
+                if (outcome != Outcome.SessionEnded)
+                {
+                    return outcome == Outcome.Acquired;
+                }
+
+                await CloseSessionAsync().ConfigureAwait(false);
+            }
+            catch (LockException failure) when (_isStandby && (failure.MayPass || failure.IsOverload))
+            {
+                // A write with an unknown outcome may have taken the lock. The session is kept, so the next look shows that.
+                if (!_isRetrying)
+                {
+                    settings.OnRetry?.Invoke(failure.Message);
+                }
+
+                _isRetrying = true;
+            }
+
+            TimeSpan left = TimeLeft(started);
+            if (left <= TimeSpan.Zero)
+            {
+                return false;
+            }
+
+            await Task.Delay(Shorter(_standbyRetryPause, left), time, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Opens a session if there is none, or if the present one has ended during an outage.</summary>
+    private async Task PrepareSessionAsync(CancellationToken stop)
+    {
+        if (_session is not null && !await TryRenewAsync(stop).ConfigureAwait(false))
+        {
+            await CloseSessionAsync().ConfigureAwait(false);
+        }
+
+        _session ??= await OpenSessionAsync().ConfigureAwait(false);
+        if (!_hasEntered)
+        {
+            await EnterAsync().ConfigureAwait(false);
+            _hasEntered = true;
+        }
+    }
+
+    private async Task<Outcome> ContendWithSessionAsync(long started, CancellationToken stop)
+    {
         ulong index = 0;
         TimeSpan wait = ReadWait;
         bool wasRefused = false;
@@ -172,22 +245,26 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
         {
             stop.ThrowIfCancellationRequested();
             (LockView view, ulong seen) = await LookAsync(new QueryOptions { WaitIndex = index, WaitTime = wait }, stop).ConfigureAwait(false);
-            if (view.Step == LockStep.Hold)
+            if (view.Step == LockStep.ReplaceSession || _session!.HasEnded)
             {
-                return true;
+                return Outcome.SessionEnded;
             }
 
             bool isFree = view.Step == LockStep.Take;
             bool isDelayed = isFree && wasRefused && RefusalPause > TimeSpan.Zero;
-            if (isFree && !isDelayed && await TryTakeAsync(view.Write!).ConfigureAwait(false))
+            if (view.Step == LockStep.Hold || (isFree && !isDelayed && await TryTakeAsync(view.Write!).ConfigureAwait(false)))
             {
-                return true;
+                // The job must not start with a session that may have ended, or that counts as expired a moment later.
+                bool isAlive = !_session.IsOverdue || await TryRenewAsync(stop).ConfigureAwait(false);
+                return isAlive ? Outcome.Acquired : Outcome.SessionEnded;
             }
 
-            TimeSpan left = settings.Timeout is { } limit ? limit - time.GetElapsedTime(started) : TimeSpan.MaxValue;
+            _isStandby = true;
+            _isRetrying = false;
+            TimeSpan left = TimeLeft(started);
             if (left <= TimeSpan.Zero)
             {
-                return false;
+                return Outcome.TimedOut;
             }
 
             if (isDelayed)
@@ -200,6 +277,20 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
             index = isFree ? 0 : seen;
             wait = Shorter(ReadWait, left);
             wasRefused = isFree && !isDelayed;
+        }
+    }
+
+    private TimeSpan TimeLeft(long started) => settings.Timeout is { } limit ? limit - time.GetElapsedTime(started) : TimeSpan.MaxValue;
+
+    private async Task<bool> TryRenewAsync(CancellationToken stop)
+    {
+        try
+        {
+            return await _session!.TryRenewAsync(stop).ConfigureAwait(false);
+        }
+        catch (ConsulException failure)
+        {
+            throw new LockException("failed to renew session", failure);
         }
     }
 
@@ -229,6 +320,8 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
             return;
         }
 
+        _session = null;
+        _hasEntered = false;
         try
         {
             await session.CloseAsync().ConfigureAwait(false);

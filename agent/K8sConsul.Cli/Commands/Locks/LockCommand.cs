@@ -104,7 +104,10 @@ internal sealed class LockCommand : ClientCommand
         string prefix = arguments[0].StartsWith('/') ? arguments[0][1..] : arguments[0];
         string[] command = [.. arguments.Skip(1)];
         string name = _name.Value.Length > 0 ? _name.Value : $"Consul lock for '{string.Join(' ', command)}' at '{prefix}'";
-        var settings = new LockSettings(name, timeout == TimeSpan.Zero ? null : timeout, _monitorRetry.Value);
+        var settings = new LockSettings(name, timeout == TimeSpan.Zero ? null : timeout, _monitorRetry.Value)
+        {
+            OnRetry = error => Terminal.Error($"Still waiting for the lock after an error: {error}"),
+        };
         if (SetUp(prefix, settings, new PatientClient(client, Terminal.Clock) { Grace = AnswerGrace }) is not { } wanted)
         {
             return Fail("Lock setup failed: missing prefix");

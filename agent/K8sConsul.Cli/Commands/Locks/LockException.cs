@@ -17,8 +17,12 @@ internal sealed class LockException : Exception
     {
         // No answer, or the one that agents give without a leader.
         MayPass = failure.StatusCode is 0 or 500;
+        IsOverload = failure.StatusCode is 429 or 502 or 503 or 504;
     }
 
     /// <summary>The same may succeed in a moment.</summary>
     public bool MayPass { get; }
+
+    /// <summary>The agent, or a proxy in front of it, cannot serve the request at present.</summary>
+    public bool IsOverload { get; }
 }

@@ -13,6 +13,9 @@ internal enum LockStep
 
     /// <summary>It is held by our session.</summary>
     Hold,
+
+    /// <summary>There is room, but our session has ended and must be replaced first.</summary>
+    ReplaceSession,
 }
 
 /// <summary>What the keys of a lock tell.</summary>

@@ -52,7 +52,15 @@ internal sealed class SemaphoreLock(string key, long limit, PatientClient client
     protected override async ValueTask<(LockView View, ulong Index)> LookAsync(QueryOptions options, CancellationToken stop)
     {
         ConsulReply<List<KvPair>> found = await SendAsync(ReadFailed, KvApi.List(_prefix, options), options.WaitTime ?? TimeSpan.Zero, stop).ConfigureAwait(false);
-        return (SemaphoreRule.Judge(key, found.Value, Session, limit), found.Meta.LastIndex);
+        LockView view = SemaphoreRule.Judge(key, found.Value, Session, limit);
+
+        // The write that takes a slot does not depend on the session, and others do not count a holder without a contender entry.
+        if (view.Step == LockStep.Take && !found.Value.Exists(pair => string.Equals(pair.Session, Session, StringComparison.Ordinal)))
+        {
+            view = new LockView(LockStep.ReplaceSession);
+        }
+
+        return (view, found.Meta.LastIndex);
     }
 
     protected override async ValueTask<bool> TryTakeAsync(LockWrite write)
