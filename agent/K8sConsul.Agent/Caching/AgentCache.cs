@@ -177,10 +177,11 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
 
     private async ValueTask<CachedRead> ReadKeptAsync(ApiRequest request, ReadOptions options, CancellationToken cancellationToken)
     {
-        TimeSpan wait = _options.Limits.WaitOf(options);
+        request.BeginWait(_options.Limits, _time);
         while (true)
         {
             (CacheEntry entry, bool isNew) = await FindAuthorizedAsync(request, isKept: true, cancellationToken).ConfigureAwait(false);
+            TimeSpan wait = _options.Limits.WaitOf(request);
             if (await entry.ReadAsync(isNew, options.MinIndex, wait, cancellationToken).ConfigureAwait(false) is { } read)
             {
                 return read;

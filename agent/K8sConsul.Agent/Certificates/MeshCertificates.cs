@@ -79,6 +79,7 @@ internal sealed class MeshCertificates : IAgentPart
             return await _cluster.InvokeAsync(request, cancellationToken).ConfigureAwait(false);
         }
 
+        request.BeginWait(Limits(), _time);
         CaVersion? cached = _watch.Current;
         CaVersion ca;
         try
@@ -94,7 +95,7 @@ internal sealed class MeshCertificates : IAgentPart
         if (ca.Status.RootsIndex <= options.MinIndex)
         {
             // Any change ends the wait: a restore can lower the index.
-            using var deadline = new Deadline(WaitOf(options), _time, cancellationToken);
+            using var deadline = new Deadline(Limits().WaitOf(request), _time, cancellationToken);
             CaStatus first = ca.Status;
             while ((ca.Status.RootsIndex, ca.Status.ClusterId) == (first.RootsIndex, first.ClusterId)
                 && !deadline.Token.IsCancellationRequested)
@@ -122,7 +123,8 @@ internal sealed class MeshCertificates : IAgentPart
         }
 
         (Leaf leaf, bool isHit) = await _leaves
-            .GetAsync(request.Argument, request.Token, options.MinIndex, WaitOf(options), cancellationToken).ConfigureAwait(false);
+            .GetAsync(request.Argument, request.Token, options.MinIndex, Limits().WaitOf(request), cancellationToken)
+            .ConfigureAwait(false);
         ApiResponse response = ApiResponse.Json(request, leaf.Write)
             .WithHeader("X-Consul-Index", leaf.Index.ToString(CultureInfo.InvariantCulture));
         return WithCacheHeaders(response, isHit, _watch.Age);
@@ -131,8 +133,7 @@ internal sealed class MeshCertificates : IAgentPart
     private bool IsForOtherDatacenter(ApiRequest request) =>
         request.Query["dc"] is { Length: > 0 } name && name != _source.Datacenter;
 
-    private TimeSpan WaitOf(ReadOptions options) =>
-        new ReadLimits(_config().Queries.DefaultQueryTime, _config().Queries.MaxQueryTime).WaitOf(options);
+    private ReadLimits Limits() => new(_config().Queries.DefaultQueryTime, _config().Queries.MaxQueryTime);
 
     private static ApiResponse WithCacheHeaders(ApiResponse response, bool isHit, TimeSpan age) => isHit
         ? response.WithHeader("X-Cache", "HIT").WithHeader("Age", ((long)age.TotalSeconds).ToString(CultureInfo.InvariantCulture))

@@ -69,7 +69,7 @@ internal sealed class HealthViewApi(
         ApiRequest request, HealthRead read, View<HealthRecord> view, CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
-        TimeSpan wait = limits().WaitOf(read.Options);
+        TimeSpan wait = limits().WaitOf(request);
         wait += jitter(wait / JitterFraction);
         bool isHit = view.Current is not null;
         await views.WaitForSnapshotAsync(view, cancellationToken).ConfigureAwait(false);

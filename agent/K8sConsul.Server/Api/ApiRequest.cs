@@ -1,4 +1,5 @@
 using K8sConsul.Acl;
+using K8sConsul.Go;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
 
@@ -17,7 +18,11 @@ public sealed record ApiSource(string Node, string Datacenter, string ClientAddr
 /// </summary>
 public sealed class ApiRequest
 {
+    /// <summary>A query that is passed on within this time keeps its parameters, so that the receiver's default and limit apply.</summary>
+    private static readonly TimeSpan _negligibleWait = TimeSpan.FromMilliseconds(50);
+
     private Authorizer? _authorizer;
+    private WaitDeadline? _deadline;
     private ApiQuery _query = ApiQuery.Empty;
 
     public required string Method { get; init; }
@@ -100,6 +105,9 @@ public sealed class ApiRequest
 
     public bool MayBlock => Query.Has("index") || Query.Has("hash") || WaitsAtCursor;
 
+    /// <summary>The time since <see cref="BeginWait"/>; zero for a request without a deadline.</summary>
+    public TimeSpan Waited => _deadline?.Elapsed ?? TimeSpan.Zero;
+
     /// <summary>A request for changes needs its cursor also when it does not wait, so only <c>wait</c> makes it block.</summary>
     private bool WaitsAtCursor => Query.Has("wait") && Path.StartsWith(KvPaths.Changes, StringComparison.Ordinal);
 
@@ -112,12 +120,49 @@ public sealed class ApiRequest
     /// <exception cref="ApiRefusedException">400 with the text <paramref name="missing"/>: nothing follows the route's path.</exception>
     public string RequireArgument(string missing) => Argument.Length > 0 ? Argument : throw ApiRefusedException.BadRequest(missing);
 
+    /// <summary>
+    /// Fixes the deadline of a blocking query, unless it has one. Call it where a request arrives, before anything can delay it. Other
+    /// requests are left alone, and so is an invalid <c>wait</c>, which the handler refuses.
+    /// </summary>
+    public void BeginWait(ReadLimits limits, TimeProvider time)
+    {
+        if (_deadline is not null || Method is not ("GET" or "HEAD") || !MayBlock)
+        {
+            return;
+        }
+
+        TimeSpan wait = TimeSpan.Zero;
+        if (Query["wait"] is { Length: > 0 } text && !GoDuration.TryParse(text, out wait, out _))
+        {
+            return;
+        }
+
+        // At a cursor, a wait of zero does not mean the default.
+        if (wait > TimeSpan.Zero || !WaitsAtCursor)
+        {
+            _deadline = new WaitDeadline(limits.Bound(wait), time);
+        }
+    }
+
+    /// <summary>The parameters for another agent, whose <c>wait</c> is the time until the deadline.</summary>
+    public ApiQuery QueryToForward()
+    {
+        if (_deadline is null || _deadline.Elapsed < _negligibleWait)
+        {
+            return Query;
+        }
+
+        return ApiQuery.Of(
+            [.. Query.Parameters.Where(static parameter => parameter.Key != "wait"), new("wait", GoDuration.Format(_deadline.Remaining))]);
+    }
+
     /// <summary>A copy of this read that does not block.</summary>
     public ApiRequest WithoutBlocking()
     {
         var copy = (ApiRequest)MemberwiseClone();
         string[] blocking = WaitsAtCursor ? ["wait"] : ["index", "hash"];
         copy._query = ApiQuery.Of(Query.Parameters.Where(parameter => Array.IndexOf(blocking, parameter.Key) < 0));
+        copy._deadline = null;
         copy.Options = Options is { } options ? options with { MinIndex = 0 } : null;
         return copy;
     }
@@ -137,6 +182,7 @@ public sealed class ApiRequest
         Source = Source,
         Headers = Headers,
         Hops = Hops + 1,
+        _deadline = _deadline,
     };
 
     private static readonly IReadOnlyDictionary<string, string> NoHeaders = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -16,4 +16,10 @@ public sealed record ServerApiOptions(string Datacenter, TimeSpan RpcHoldTimeout
     public bool HasPeering { get; init; } = true;
 
     public RequestThrottle? Throttle { get; init; }
+
+    /// <summary>For the deadlines of blocking queries.</summary>
+    public ReadLimits ReadLimits { get; init; } = ReadLimits.Default;
+
+    /// <inheritdoc cref="ReadLimits"/>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 }

@@ -29,7 +29,7 @@ internal sealed class KvChangeEndpoints(
         var query = new KvChangeQuery(request.Argument, scope, since, PageLimit.Parse(request), request.Pretty);
         if (since is { Position: null } complete && request.MayBlock && options.Wait > TimeSpan.Zero)
         {
-            KvFeedResult result = await WaitAsync(request, query, rights, reader.WaitOf(options), cancellationToken).ConfigureAwait(false);
+            KvFeedResult result = await WaitAsync(request, query, rights, reader.WaitOf(request), cancellationToken).ConfigureAwait(false);
             return feed.Respond(request, result, options with { MinIndex = complete.Index });
         }
 
@@ -49,7 +49,7 @@ internal sealed class KvChangeEndpoints(
         {
             var since = new KvCursor(options.MinIndex, Position: null);
             var query = new KvChangeQuery(prefix, scopes.Of(rights, prefix), since, Limit: 1, Pretty: false);
-            await WaitAsync(request, query, rights, reader.WaitOf(options), cancellationToken).ConfigureAwait(false);
+            await WaitAsync(request, query, rights, reader.WaitOf(request), cancellationToken).ConfigureAwait(false);
         }
 
         return await reader.ScanAsync(request, ReadPage, cancellationToken).ConfigureAwait(false);

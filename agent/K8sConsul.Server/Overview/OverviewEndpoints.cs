@@ -49,7 +49,7 @@ public sealed class OverviewEndpoints(
     internal async ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         ReadOptions options = ReadOptions.Parse(request);
-        TimeSpan wait = options.MinIndex == 0 ? TimeSpan.Zero : limits.WaitOf(options);
+        TimeSpan wait = options.MinIndex == 0 ? TimeSpan.Zero : limits.WaitOf(request);
         TimeSpan timeout = _reportTimeout;
         if (request.Query.Has(Patient))
         {

@@ -53,7 +53,7 @@ internal sealed class PeerReads(StateReader reader, PeerLinks links, ReadLimits 
         }
 
         ReadOptions reading = ReadOptions.Parse(request);
-        ConsulReply<PeerAnswer> reply = await AskAsync(peer, request, reading.MinIndex == 0 ? TimeSpan.Zero : limits.WaitOf(reading), cancellationToken).ConfigureAwait(false);
+        ConsulReply<PeerAnswer> reply = await AskAsync(peer, request, reading.MinIndex == 0 ? TimeSpan.Zero : limits.WaitOf(request), cancellationToken).ConfigureAwait(false);
         var meta = new ReadMeta(reply.Meta.LastIndex, reply.Meta.KnownLeader, reply.Meta.LastContact, Consistency: null);
         if (request.Path != AllServices || request.Authorizer.MayAll(AclAccess.Read, AclResource.Service))
         {
@@ -127,7 +127,8 @@ internal sealed class PeerReads(StateReader reader, PeerLinks links, ReadLimits 
 
     private static IEnumerable<KeyValuePair<string, string>> ParametersOf(ApiRequest request)
     {
-        IEnumerable<KeyValuePair<string, string>> parameters = request.Query.Parameters.Where(static parameter => !IsForHere(parameter.Key));
+        IEnumerable<KeyValuePair<string, string>> parameters =
+            request.QueryToForward().Parameters.Where(static parameter => !IsForHere(parameter.Key));
         return request.Pretty ? parameters.Append(new("pretty", string.Empty)) : parameters;
     }
 

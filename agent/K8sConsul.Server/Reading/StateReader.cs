@@ -83,10 +83,10 @@ public sealed class StateReader(
     internal ValueTask<T> ScanAsync<T>(ApiRequest request, Func<T> read, CancellationToken cancellationToken) =>
         _scans.RunAsync(request, read, cancellationToken);
 
-    /// <summary>How long a blocking query waits, including its jitter.</summary>
-    internal TimeSpan WaitOf(in ReadOptions options)
+    /// <summary>How much longer a blocking query waits, including its jitter.</summary>
+    internal TimeSpan WaitOf(ApiRequest request)
     {
-        TimeSpan wait = limits.WaitOf(options);
+        TimeSpan wait = limits.WaitOf(request);
         return wait + jitter(wait / JitterFraction);
     }
 
@@ -107,7 +107,7 @@ public sealed class StateReader(
     private async ValueTask<ApiResponse> BlockAsync<T>(
         ApiRequest request, ReadOptions options, StateRead<T> read, CancellationToken cancellationToken)
     {
-        TimeSpan deadlineIn = WaitOf(options);
+        TimeSpan deadlineIn = WaitOf(request);
         long started = time.GetTimestamp();
 
         // A peer's rights come from the state, so they are not known before the query runs.

@@ -28,7 +28,7 @@ public static class ApiWire
             Hops = request.Hops,
             TranslateAddresses = request.Source.TranslatesAddresses,
         };
-        call.Query.AddRange(request.Query.Parameters.Select(p => new Pair { Name = p.Key, Value = p.Value }));
+        call.Query.AddRange(request.QueryToForward().Parameters.Select(p => new Pair { Name = p.Key, Value = p.Value }));
         call.Headers.AddRange(request.Headers.Select(h => new Pair { Name = h.Key, Value = h.Value }));
         return call;
     }
