@@ -51,7 +51,7 @@ public sealed class ProxyHost : IAsyncDisposable
             Output = options.Output,
             ErrorOutput = options.ErrorOutput,
             TlsDirectories = options.TlsDirectories,
-            Windows = WindowBudget.Within(options.Memory?.LimitBytes ?? long.MaxValue),
+            Windows = WindowBudget.Within(() => options.Memory?.LimitBytes ?? long.MaxValue),
             SharedSockets = options.HandoverSocket is { } path ? new SharedSockets(new UnixDomainSocketEndPoint(path)) : null,
         };
         _handover = _runtime.SharedSockets is { } sockets ? new Handover(sockets, _runtime) : null;

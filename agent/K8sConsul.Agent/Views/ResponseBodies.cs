@@ -83,7 +83,7 @@ internal sealed class ResponseBodies
 }
 
 /// <summary>Bounds the rendered responses that the snapshots of all views keep. Thread-safe.</summary>
-internal sealed class BodyAllowance(long bytesMax)
+internal sealed class BodyAllowance(Func<long> bytesMax)
 {
     private long _usedBytes;
 
@@ -91,7 +91,7 @@ internal sealed class BodyAllowance(long bytesMax)
 
     public bool TryTake(long bytes)
     {
-        if (Interlocked.Add(ref _usedBytes, bytes) <= bytesMax)
+        if (Interlocked.Add(ref _usedBytes, bytes) <= bytesMax())
         {
             return true;
         }

@@ -11,7 +11,7 @@ internal sealed record ViewOptions
     public int EmptyViewsMax { get; init; } = 256;
 
     /// <summary>The memory of all views and their records. Rendered responses may take a quarter as much in addition.</summary>
-    public long SizeBytesMax { get; init; } = 32 * 1024 * 1024;
+    public Func<long> SizeBytesMax { get; init; } = static () => 32 * 1024 * 1024;
 
     /// <summary>A view that was not read for this long is dropped, but not while no server is reachable.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromHours(1);

@@ -39,13 +39,13 @@ internal sealed partial class ViewStore
         if (!Fits() && (_searchedForIdle is null || Now - _searchedForIdle >= SubscriptionLimits.HeartbeatInterval))
         {
             _searchedForIdle = Now;
-            DropIdleUntil(() => _byId.Count < ViewsMax - (ViewsMax / 8) && SizeBytes <= _options.SizeBytesMax / 8 * 7);
+            DropIdleUntil(() => _byId.Count < ViewsMax - (ViewsMax / 8) && SizeBytes <= _options.SizeBytesMax() / 8 * 7);
         }
 
         return Fits();
 
         bool Fits() =>
-            _byId.Count < ViewsMax && (view.Key.Topic.IsCostlyToForward || SizeBytes + view.SizeBytes <= _options.SizeBytesMax);
+            _byId.Count < ViewsMax && (view.Key.Topic.IsCostlyToForward || SizeBytes + view.SizeBytes <= _options.SizeBytesMax());
     }
 
     private void EnforceLimits()
@@ -55,9 +55,9 @@ internal sealed partial class ViewStore
             DropUsersOf(_copies.Empty.MinBy(static copy => copy.Views.Max(static view => (long?)view.LastUsed))!);
         }
 
-        if (SizeBytes > _options.SizeBytesMax)
+        if (SizeBytes > _options.SizeBytesMax())
         {
-            DropIdleUntil(() => SizeBytes <= _options.SizeBytesMax / 8 * 7);
+            DropIdleUntil(() => SizeBytes <= _options.SizeBytesMax() / 8 * 7);
             RefuseCheapestCopies();
         }
 
@@ -95,7 +95,7 @@ internal sealed partial class ViewStore
             .Where(copy => !_copies.UsersOf(copy).Any(view => view == _pinned))
             .OrderBy(CostOfLosing)
             .ThenByDescending(copy => _copies.UsersOf(copy).Min(static view => (ulong?)view.Id) ?? ulong.MaxValue);
-        foreach (ViewCopy copy in cheapest.TakeWhile(_ => SizeBytes > _options.SizeBytesMax))
+        foreach (ViewCopy copy in cheapest.TakeWhile(_ => SizeBytes > _options.SizeBytesMax()))
         {
             foreach (View view in _copies.UsersOf(copy))
             {
@@ -108,7 +108,7 @@ internal sealed partial class ViewStore
 
     /// <summary>A copy that may never fit is not preferred, or it would displace all others before it is refused.</summary>
     private int CostOfLosing(ViewCopy copy) =>
-        copy.Source.Topic.IsCostlyToForward && copy.MeasureRecords() <= _options.SizeBytesMax / 2 ? _copies.UsersOf(copy).Count() : 0;
+        copy.Source.Topic.IsCostlyToForward && copy.MeasureRecords() <= _options.SizeBytesMax() / 2 ? _copies.UsersOf(copy).Count() : 0;
 
     private void DropUsersOf(ViewCopy copy)
     {

@@ -47,7 +47,7 @@ internal sealed partial class ViewStore
         _created = time.GetTimestamp();
         _copies = new ViewCopies(_byId);
         _contact = new ServerContact(time);
-        Bodies = new BodyAllowance(options.SizeBytesMax / 4);
+        Bodies = new BodyAllowance(() => options.SizeBytesMax() / 4);
     }
 
     public int Count => _byKey.Count;

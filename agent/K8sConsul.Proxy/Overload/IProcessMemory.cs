@@ -3,7 +3,7 @@ namespace K8sConsul.Proxy.Overload;
 /// <summary>The memory of the process: its managed heap, and what the TLS library allocates.</summary>
 public interface IProcessMemory
 {
-    /// <summary>The runtime's limit for the heap, which is three quarters of a container's limit.</summary>
+    /// <summary>The runtime's limit for the heap, which is three quarters of a container's limit. It can change.</summary>
     long LimitBytes { get; }
 
     /// <summary>All that was ever allocated on the managed heap. It is a counter, which may be read for each request.</summary>

@@ -65,6 +65,7 @@ public sealed partial class RaftHost
             await using ITimer timer = _time.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             do
             {
+                _core.Node.LimitBuffers(_options.BufferBytesMax());
                 _core.RunRound();
                 while (_bootstrap is not null)
                 {

@@ -33,6 +33,9 @@ public sealed record RaftHostOptions
     /// </summary>
     public Action<StoppedEntry?>? OnOutOfMemory { get; init; }
 
+    /// <summary>The present value for <see cref="RaftNode.LimitBuffers"/>.</summary>
+    public Func<long> BufferBytesMax { get; init; } = static () => long.MaxValue;
+
     /// <summary>Returns the memory that is free for applying entries. Those that release 2.3 cannot replay in it cause a snapshot.</summary>
     public Func<long> RoomForEntries { get; init; } = static () => long.MaxValue;
 

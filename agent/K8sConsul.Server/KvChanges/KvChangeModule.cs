@@ -17,7 +17,8 @@ internal sealed class KvChangeModule : IServerModule<KvChangeModule>
     {
         long started = server.Time.GetTimestamp();
         server.Store.KvJournal.Clock = () => server.Time.GetElapsedTime(started);
-        server.Store.KvJournal.BytesMax = Math.Min(KvJournalWriter.DefaultBytesMax, server.Options.Memory.Shares.HeapBytes / HeapFraction);
+        server.Store.KvJournal.BytesMax =
+            () => Math.Min(KvJournalWriter.DefaultBytesMax, server.Options.Memory.Shares.HeapBytes / HeapFraction);
         _endpoints = new KvChangeEndpoints(
             server.Reader,
             new KvFeed(server.Store, server.Reader, server.Time, server.Metrics.Rpc),

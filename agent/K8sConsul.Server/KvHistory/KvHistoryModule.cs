@@ -20,7 +20,7 @@ internal sealed class KvHistoryModule : IServerModule<KvHistoryModule>
     public KvHistoryModule(ServerContext server, KvModule keys)
     {
         bool requiresListPermission = server.Options.Acl.EnableKeyListPolicy;
-        long historyBytesMax = server.Options.Memory.Shares.KeyHistoryBytesMax;
+        Func<long> historyBytesMax = () => server.Options.Memory.Shares.KeyHistoryBytesMax;
         _rules = new RetentionEndpoints(server.Reader, server.Log, keys.FirstUse, historyBytesMax);
         _history = new HistoryEndpoints(server.Reader, server.Log, keys.Stamps, requiresListPermission);
         _deadlines = new TtlEndpoints(server.Reader, keys.Stamps, keys.FirstUse, server.Clock, requiresListPermission);

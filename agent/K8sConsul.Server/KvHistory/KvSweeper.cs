@@ -18,7 +18,7 @@ internal sealed class KvSweeper(StateStore store, ICommandLog log, ClockGuard cl
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc cref="KvSweepCommand.HistoryBytesMax"/>
-    public long HistoryBytesMax { get; init; } = long.MaxValue;
+    public Func<long> HistoryBytesMax { get; init; } = static () => long.MaxValue;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -74,10 +74,10 @@ internal sealed class KvSweeper(StateStore store, ICommandLog log, ClockGuard cl
         while (!isDone && store.Current.Restores == restores && IsDue(now))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var sweep = new KvSweepCommand(now, StepsMax) { HistoryBytesMax = HistoryBytesMax };
+            var sweep = new KvSweepCommand(now, StepsMax) { HistoryBytesMax = HistoryBytesMax() };
             isDone = (await log.ApplyAsync(sweep).ConfigureAwait(false)).Result.Succeeded;
         }
     }
 
-    private bool IsDue(DateTimeOffset now) => store.Current.IsKvSweepDue(now) || store.Current.KvHistoryBytes() > HistoryBytesMax;
+    private bool IsDue(DateTimeOffset now) => store.Current.IsKvSweepDue(now) || store.Current.KvHistoryBytes() > HistoryBytesMax();
 }

@@ -14,7 +14,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.KvHistory;
 
 /// <summary><c>/v1/kv-retention/:prefix</c></summary>
-internal sealed class RetentionEndpoints(StateReader reader, ICommandLog log, KvFirstUse firstUse, long historyBytesMax)
+internal sealed class RetentionEndpoints(StateReader reader, ICommandLog log, KvFirstUse firstUse, Func<long> historyBytesMax)
 {
     private const int PrefixBytesMax = 1024;
     private const int DescriptionBytesMax = 1024;
@@ -93,10 +93,10 @@ internal sealed class RetentionEndpoints(StateReader reader, ICommandLog log, Kv
     private string? FindExcess(StateSnapshot state)
     {
         long wanted = state.KvRetentionsFor(string.Empty).Where(static rule => rule.KeepsHistory).Sum(static rule => (long)rule.MaxBytes);
-        return wanted <= historyBytesMax
+        return wanted <= historyBytesMax()
             ? null
             : $"The rules allow {MemoryText.Mebibytes(wanted)} of history, but the leader has memory for "
-                + $"{MemoryText.Mebibytes(historyBytesMax)}. Beyond that, the rules that keep the most lose their oldest versions.";
+                + $"{MemoryText.Mebibytes(historyBytesMax())}. Beyond that, the rules that keep the most lose their oldest versions.";
     }
 
     private static KvRetentionRecord? Find(StateSnapshot state, string prefix) =>

@@ -87,6 +87,7 @@ public record ServerVitals
             Memory = Memory is null ? null : new ReportedMemory
             {
                 LimitBytes = Memory.LimitBytes,
+                ChangedLimitBytes = Memory.ChangedLimitBytes,
                 DataBytes = Memory.DataBytes,
                 DataBytesMax = Memory.DataBytesMax,
                 RefusedWrites = Memory.RefusedWrites,
@@ -116,7 +117,10 @@ public record ServerVitals
         return new ServerVitals
         {
             Disk = wire.Disk is { } disk ? new DiskUsage(disk.TotalBytes, disk.FreeBytes, disk.Full, disk.Stalled) : null,
-            Memory = new MemoryUsage(memory.LimitBytes, memory.DataBytes, memory.DataBytesMax, memory.RefusedWrites, lastRefusal),
+            Memory = new MemoryUsage(memory.LimitBytes, memory.DataBytes, memory.DataBytesMax, memory.RefusedWrites, lastRefusal)
+            {
+                ChangedLimitBytes = memory.ChangedLimitBytes,
+            },
             Certificates = [.. wire.Certificates.Select(Certificate)],
             ReplicationErrors = [.. wire.ReplicationErrors],
             VaultProblem = wire.VaultProblem,

@@ -281,7 +281,7 @@ public sealed class DnsReserveTests : IDisposable
     [Fact]
     public async Task Neither_time_nor_other_views_displace_the_reserve()
     {
-        Start(views: new ViewOptions { ViewsMax = 2, SizeBytesMax = 1, IdleTimeout = _second });
+        Start(views: new ViewOptions { ViewsMax = 2, SizeBytesMax = static () => 1, IdleTimeout = _second });
         foreach (string name in (string[])["n1.node.consul", "a.service.consul", "n1.node.consul"])
         {
             await AskAsync(name);

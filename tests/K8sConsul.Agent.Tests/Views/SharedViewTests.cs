@@ -220,7 +220,7 @@ public sealed class SharedViewTests
     [InlineData(1, false)]
     public async Task Tokens_that_share_a_copy_share_its_response(int megabytes, bool isKept)
     {
-        _views = new ViewStore(new ViewOptions { SizeBytesMax = megabytes * 1024 * 1024 }, _time);
+        _views = new ViewStore(new ViewOptions { SizeBytesMax = () => megabytes * 1024 * 1024 }, _time);
         var limits = new ReadLimits(TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(10));
         var api = new HealthViewApi(_views, new ScriptedCluster(), useCache: true, () => limits, _time, static _ => TimeSpan.Zero);
         OpenAs("a");

@@ -107,7 +107,8 @@ public sealed class ViewStoreTests
     [Fact]
     public void What_does_not_fit_is_refused_until_another_view_is_idle()
     {
-        var options = new ViewOptions { SizeBytesMax = SizeOfOneService() * 3 / 2 };
+        long sizeBytesMax = SizeOfOneService() * 3 / 2;
+        var options = new ViewOptions { SizeBytesMax = () => sizeBytesMax };
         _views = new ViewStore(options, _time);
         using var link = new TestLink(_views, _server);
         View<HealthRecord> web = Open("web");
@@ -116,7 +117,7 @@ public sealed class ViewStoreTests
         foreach (SubscribeResponse response in link.Poll())
         {
             _views.Apply(response);
-            Assert.InRange(_views.Held.SizeBytes, 1, options.SizeBytesMax);
+            Assert.InRange(_views.Held.SizeBytes, 1, sizeBytesMax);
         }
 
         Assert.Equal((false, true), (web.IsClosed, dba.IsClosed));
@@ -133,7 +134,8 @@ public sealed class ViewStoreTests
     [Fact]
     public void The_directory_of_the_mesh_displaces_an_older_view_that_is_cheap_to_forward()
     {
-        _views = new ViewStore(new ViewOptions { SizeBytesMax = SizeOfOneService() + 16_384 }, _time);
+        long sizeBytesMax = SizeOfOneService() + 16_384;
+        _views = new ViewStore(new ViewOptions { SizeBytesMax = () => sizeBytesMax }, _time);
 
         // Services get virtual IPs, and so a place in the directory, from the first config entry of the mesh on.
         _server.Apply(new ConfigEntryCommand([new(new ServiceDefaultsEntry { Name = "native-0" })]));

@@ -248,6 +248,22 @@ public sealed class RaftReplicationPaperTests
         Assert.Equal(1, other.Take<AppendEntries>().Count(append => append.To == A));
     }
 
+    [Fact]
+    public void The_window_follows_a_limit_that_changes()
+    {
+        Lone node = new Lone(options: Options with { InflightBytesMax = 2000, AppendEntriesMax = 1 }).LeadAndCommit();
+        node.Node.LimitBuffers(1000);
+        for (int i = 0; i < 8; i++)
+        {
+            node.Node.Propose(new byte[600]);
+        }
+
+        Assert.Equal(2, node.Take<AppendEntries>().Count(append => append.To == A));
+        node.Node.LimitBuffers(long.MaxValue);
+        node.Node.Propose(new byte[600]);
+        Assert.Equal(2, node.Take<AppendEntries>().Count(append => append.To == A));
+    }
+
     /// <summary>Proposals between two Readys share one message and one save.</summary>
     [Fact]
     public void Proposals_are_batched()

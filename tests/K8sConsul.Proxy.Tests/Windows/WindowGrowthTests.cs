@@ -68,7 +68,7 @@ public sealed class WindowGrowthTests
     [Fact]
     public void Streams_that_pause_with_grown_windows_never_hold_more_than_the_budget()
     {
-        WindowBudget budget = WindowBudget.Within(memoryBytes: 96 * Mebibyte);
+        WindowBudget budget = WindowBudget.Within(memoryBytes: static () => 96 * Mebibyte);
         List<Transfer> paused = [];
 
         for (int i = 0; i < 50; i++)

@@ -99,12 +99,15 @@ internal sealed partial class RaftLog
         return entries;
     }
 
+    /// <summary>Keeps the cache below this size too. It shrinks when the next entry is saved or applied.</summary>
+    public void LimitCache(long bytesMax) => _cacheBytesMax = Math.Min(_options.CacheBytes, bytesMax);
+
     /// <summary>Bounds the memory: entries that are saved and applied stay only within the cache options.</summary>
     private void Evict()
     {
         LogIndex evictable = LogIndex.Min(Stable, Applied);
         while (_tail.Count > 0 && _tail.First <= evictable
-            && ((evictable - _tail.First) + 1 > (ulong)_options.CacheEntries || _tail.SizeBytes > _options.CacheBytes))
+            && ((evictable - _tail.First) + 1 > (ulong)_options.CacheEntries || _tail.SizeBytes > _cacheBytesMax))
         {
             _tail.DropFirst();
         }

@@ -15,11 +15,13 @@ internal sealed partial class RaftLog
     /// </summary>
     private readonly EntryRing _tail = new();
     private readonly List<RaftEntry> _scratch = [];
+    private long _cacheBytesMax;
 
     public RaftLog(IRaftLogReader reader, RaftOptions options, RaftInitialState state)
     {
         _reader = reader;
         _options = options;
+        _cacheBytesMax = options.CacheBytes;
         Start = reader.Start;
         Last = reader.Last;
         Stable = Handed = Last.Index;

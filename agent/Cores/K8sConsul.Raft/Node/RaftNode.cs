@@ -198,6 +198,19 @@ public sealed partial class RaftNode
         }
     }
 
+    /// <summary>
+    /// Limits the log cache and the window of each current follower to this size, where the options allow more. Call it in every round,
+    /// because the limit can change, and because the window of a new follower starts with the size in the options.
+    /// </summary>
+    public void LimitBuffers(long bytesMax)
+    {
+        _log.LimitCache(bytesMax);
+        foreach (PeerProgress peer in _peers)
+        {
+            peer.Inflights.BytesMax = Math.Clamp(bytesMax, 1, _options.InflightBytesMax);
+        }
+    }
+
     /// <summary>One unit of logical time has passed.</summary>
     public void Tick()
     {

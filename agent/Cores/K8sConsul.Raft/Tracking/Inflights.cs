@@ -8,8 +8,10 @@ internal sealed class Inflights(int messagesMax, long bytesMax)
 
     public int Count => _messages.Count;
 
+    public long BytesMax { get; set; } = bytesMax;
+
     /// <summary>One message may overrun the bytes, or an entry larger than the window would never go.</summary>
-    public bool IsFull => _messages.Count >= messagesMax || _bytes >= bytesMax;
+    public bool IsFull => _messages.Count >= messagesMax || _bytes >= BytesMax;
 
     public void Add(LogIndex last, long bytes)
     {

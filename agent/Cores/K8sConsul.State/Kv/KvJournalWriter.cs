@@ -28,8 +28,8 @@ public sealed class KvJournalWriter
 
     public static TimeSpan AgeMax => TimeSpan.FromMinutes(15);
 
-    /// <summary>Set it before the first command is applied.</summary>
-    public long BytesMax { get; set; } = DefaultBytesMax;
+    /// <summary>The present limit. It decides only how long names are kept. Set it before the first command is applied.</summary>
+    public Func<long> BytesMax { get; set; } = static () => DefaultBytesMax;
 
     /// <summary>A monotonic time. It decides only how long names are kept. Set it before the first command is applied.</summary>
     public Func<TimeSpan> Clock { get; set; } = static () => TimeSpan.Zero;
@@ -57,16 +57,17 @@ public sealed class KvJournalWriter
             return;
         }
 
+        long bytesMax = BytesMax();
         foreach (string name in Pending)
         {
-            if (_chunks.Count == 0 || _chunks[^1].IsFull || _chunks[^1].Bytes > BytesMax / ChunksMin)
+            if (_chunks.Count == 0 || _chunks[^1].IsFull || _chunks[^1].Bytes > bytesMax / ChunksMin)
             {
                 _chunks.Add(new KvJournalChunk());
                 _published = null;
             }
 
             _bytes += _chunks[^1].Append(index, name);
-            while (_bytes > BytesMax)
+            while (_bytes > bytesMax)
             {
                 DropOldest();
             }

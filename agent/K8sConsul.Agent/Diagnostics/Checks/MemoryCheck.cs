@@ -6,7 +6,10 @@ namespace K8sConsul.Agent.Diagnostics.Checks;
 /// <summary>Whether the data fits into the servers' memory.</summary>
 internal static class MemoryCheck
 {
-    private const string NextStep = "Delete keys or services, or raise the memory limit of all servers and restart them one at a time.";
+    private const string NextStep = "Delete keys or services, or raise the memory limit of all servers.";
+
+    /// <summary>A server computes its limit from the size of its heap, which was rounded.</summary>
+    private const long RoundingBytes = 1024;
 
     /// <summary>How long a refusal stays on the screen.</summary>
     private static readonly TimeSpan _refusalAgeMax = TimeSpan.FromMinutes(10);
@@ -38,13 +41,35 @@ internal static class MemoryCheck
             .OfType<Problem>()
             .MaxBy(static problem => problem.Severity);
         string summary = $"at most {Phrases.Percent(servers[0].Usage.DataBytes, servers[0].Usage.DataBytesMax)} used";
-        return new PartStatus(summary, worst is null ? [] : [worst], gap);
+        if (servers[0].Usage.ChangedLimitBytes > 0)
+        {
+            summary += $"; the limit of {servers[0].Name} was changed to {Phrases.Size(servers[0].Usage.ChangedLimitBytes)}";
+        }
+
+        List<Problem> problems = worst is null ? [] : [worst];
+        problems.AddRange(servers
+            .Where(static server => server.Usage.ChangedLimitBytes > server.Usage.LimitBytes + RoundingBytes)
+            .Select(static server => NeedsRestart(server.Name, server.Usage)));
+        return new PartStatus(summary, [.. problems], gap);
     }
+
+    private static Problem NeedsRestart(string server, MemoryUsage usage) => new(
+        "memory-limit-raised",
+        Severity.Notice,
+        $"Server {server} uses only {Phrases.Size(usage.LimitBytes)} of its new memory limit of {Phrases.Size(usage.ChangedLimitBytes)}.",
+        "The limit was raised by more than a running process can use.",
+        "Restart the server.");
 
     private static Problem? Judge(string server, MemoryUsage usage, DateTimeOffset now)
     {
         string cause = $"The data takes {Phrases.Size(usage.DataBytes)} of the {Phrases.Size(usage.DataBytesMax)} "
             + $"that a memory limit of {Phrases.Size(usage.LimitBytes)} allows.";
+        if (usage.ChangedLimitBytes > 0 && usage.DataBytes > usage.DataBytesMax)
+        {
+            string symptom = $"Server {server} has more data than its new memory limit allows.";
+            return new Problem("memory-limit", Severity.Degraded, symptom, cause, NextStep);
+        }
+
         if (usage.LastRefusal is not { } last || now - last > _refusalAgeMax)
         {
             return usage.IsNearLimit

@@ -20,7 +20,7 @@ internal sealed class ClientViews
         TimeSpan aclTimeout = acl.DownPolicy == "deny" ? acl.TokenTtl : TimeSpan.MaxValue;
         var options = new ViewOptions
         {
-            SizeBytesMax = agent.Memory.Shares.ViewBytesMax,
+            SizeBytesMax = () => agent.Memory.Shares.ViewBytesMax,
             AclTimeout = aclTimeout,
             MaySubscribe = client.TryStartCall,
             OnRefused = () => agent.Memory.Subscriptions.OnRefused?.Invoke(),

@@ -40,7 +40,7 @@ internal static class ServerSettings
             RpcBind = config.Addresses.RpcBind.ToEndPoint(),
             RpcAdvertise = config.Addresses.RpcAdvertise.ToEndPoint(),
             DataDirectory = config.DevMode ? null : config.Identity.DataDirectory,
-            Raft = WithinMemory(Raft(config.Raft, agent.NodeId), agent.Memory.Shares),
+            Raft = WithinMemory(Raft(config.Raft, agent.NodeId), agent.Memory),
             Memory = agent.Memory,
             Jobs = agent.Jobs,
             Bootstrap = config.Server.Bootstrap || config.DevMode,
@@ -141,13 +141,9 @@ internal static class ServerSettings
     }
 
     /// <summary>Fits Raft's buffers into the reserve of the memory budget, and has the process exit if that is not enough.</summary>
-    private static RaftHostOptions WithinMemory(RaftHostOptions options, MemoryShares shares) => options with
+    private static RaftHostOptions WithinMemory(RaftHostOptions options, MemoryBudget memory) => options with
     {
-        Raft = options.Raft with
-        {
-            CacheBytes = Math.Min(options.Raft.CacheBytes, shares.RaftBufferBytesMax),
-            InflightBytesMax = Math.Min(options.Raft.InflightBytesMax, shares.RaftBufferBytesMax),
-        },
+        BufferBytesMax = () => memory.Shares.RaftBufferBytesMax,
         OnOutOfMemory = PrepareOutOfMemoryExit(),
     };
 

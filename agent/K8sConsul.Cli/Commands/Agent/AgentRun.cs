@@ -2,6 +2,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Api.Memory;
+using K8sConsul.Cli.Memory;
 using K8sConsul.Go;
 using K8sConsul.Logging;
 using K8sConsul.Timing;
@@ -61,6 +62,7 @@ internal sealed class AgentRun
         }
 
         _log.Output.Open();
+        using MemoryLimitWatch? limit = MemoryLimitWatch.StartForProcess(_logger, TimeProvider.System);
         foreach (string warning in warnings.Concat(await CertificateSelfTest.RunAsync(_config.Tls, _terminal.Clock)))
         {
             _logger.ConfigWarning(warning);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using K8sConsul.Api.Memory;
 using K8sConsul.Posix;
 using K8sConsul.Proxy.Overload;
 
@@ -14,6 +15,8 @@ internal sealed partial class ProcessMemory : IProcessMemory
     private static readonly bool _hasMallocInfo = HostSystem.UsesLinuxCalls
         && NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "mallinfo2", out _);
 
+    private readonly RuntimeHeap _heap = new();
+
     /// <summary>Guards <see cref="_isCheckDue"/> and <see cref="_hasStarted"/>, and wakes the thread.</summary>
     private readonly object _gate = new();
     private bool _isCheckDue;
@@ -22,7 +25,7 @@ internal sealed partial class ProcessMemory : IProcessMemory
     /// <summary>The number of the collection that <see cref="Collect"/> has caused last. It must not cause another check.</summary>
     private volatile int _ownCollection;
 
-    public long LimitBytes { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    public long LimitBytes => _heap.LimitBytes;
 
     public long TotalAllocatedBytes => GC.GetTotalAllocatedBytes(precise: false);
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using K8sConsul.Cli.Memory;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
 using K8sConsul.Logging;
@@ -59,6 +60,7 @@ internal sealed class ProxyRunner(Terminal terminal)
         FatalExit.Register(hub);
         output.WriteRaw(LogsJson ? string.Empty : $"{_banner}\n==> Log data will now stream in as it occurs:\n\n");
         output.Open();
+        using MemoryLimitWatch? limit = MemoryLimitWatch.StartForProcess(hub.CreateLogger("proxy"), terminal.Clock);
         await using (var host = new ProxyHost(options, hub.CreateLogger("proxy"), terminal.Clock))
         {
             signals.OnReload(host.Reload);

@@ -30,7 +30,6 @@ public sealed class DataGauge
 
     private readonly Lock _lock = new();
     private readonly IHeap _heap;
-    private readonly MemoryShares _shares;
     private readonly Func<long> _requestBytes;
     private readonly TimeProvider _time;
 
@@ -55,10 +54,9 @@ public sealed class DataGauge
     private (long Count, DateTimeOffset? Last) _refusals;
 
     /// <param name="requestBytes">Returns the part of the heap that requests hold.</param>
-    internal DataGauge(IHeap heap, MemoryShares shares, Func<long> requestBytes, TimeProvider time)
+    internal DataGauge(IHeap heap, Func<long> requestBytes, TimeProvider time)
     {
         _heap = heap;
-        _shares = shares;
         _requestBytes = requestBytes;
         _time = time;
     }
@@ -75,10 +73,12 @@ public sealed class DataGauge
     /// <summary>The size after the last full collection that was asked for, however old that is. Zero before the first.</summary>
     public long ConfirmedBytes => Volatile.Read(ref _confirmedBytes);
 
+    private MemoryShares Shares => new(_heap.LimitBytes);
+
     private long ConnectionsBytes => (long)Volatile.Read(ref _connections) * ConnectionBytes;
 
     /// <summary>Less garbage is not worth a collection. So a heap that is full of live objects does not stop all large bodies.</summary>
-    private long GarbageBytesMin => _shares.HeapBytes / 50;
+    private long GarbageBytesMin => Shares.HeapBytes / 50;
 
     /// <summary>Takes over the result of the last garbage collection, if there was one since the last call.</summary>
     /// <returns>The size.</returns>
@@ -107,7 +107,10 @@ public sealed class DataGauge
             bool isMeasured = _full is { IsCompletedSuccessfully: true, Result: var last }
                 && _time.GetElapsedTime(last.Ended) < ReportPauseMin;
             var usage = new MemoryUsage(
-                MemoryShares.ContainerForHeap(_shares.HeapBytes), bytes, _shares.DataBytesMax, _refusals.Count, _refusals.Last);
+                MemoryShares.ContainerForHeap(Shares.HeapBytes), bytes, Shares.DataBytesMax, _refusals.Count, _refusals.Last)
+            {
+                ChangedLimitBytes = _heap.ChangedLimitBytes,
+            };
             if (usage.IsNearLimit && !isMeasured)
             {
                 _ = CollectAsync();
@@ -140,8 +143,8 @@ public sealed class DataGauge
     /// <returns>Null if its connection fits; otherwise the cause.</returns>
     public async ValueTask<string?> AdmitConnectionAsync()
     {
-        long limit = _shares.DataBytesMaxForConnection;
-        if (ConnectionsBytes < _shares.ConnectionBytesMin || TryGrow(ConnectionBytes, limit))
+        long limit = Shares.DataBytesMaxForConnection;
+        if (ConnectionsBytes < Shares.ConnectionBytesMin || TryGrow(ConnectionBytes, limit))
         {
             return null;
         }
@@ -156,24 +159,24 @@ public sealed class DataGauge
     }
 
     /// <summary>Counts the growth if it surely fits. This is the path of every write, so it takes no lock.</summary>
-    public bool TryGrow(long bytes) => TryGrow(bytes, _shares.DataBytesMaxFor(bytes));
+    public bool TryGrow(long bytes) => TryGrow(bytes, Shares.DataBytesMaxFor(bytes));
 
     /// <summary>Counts growth that must not be refused.</summary>
     public void Grow(long bytes) => Interlocked.Add(ref _bytes, bytes);
 
     /// <summary>Counts the growth, if necessary after a full collection has shown that it fits.</summary>
     /// <exception cref="ApiRefusedException">503: it does not fit.</exception>
-    public ValueTask GrowAsync(long bytes, string remedy = UsualRemedy) => GrowAsync(bytes, _shares.DataBytesMaxFor(bytes), remedy);
+    public ValueTask GrowAsync(long bytes, string remedy = UsualRemedy) => GrowAsync(bytes, Shares.DataBytesMaxFor(bytes), remedy);
 
     /// <summary>Counts growth that may exceed the data's share, but not <see cref="MemoryShares.EssentialDataBytesMax"/>.</summary>
     /// <exception cref="ApiRefusedException">503: it does not fit.</exception>
     public ValueTask GrowEssentialAsync(long bytes) =>
-        GrowAsync(bytes, _shares.EssentialDataBytesMax, "delete unused sessions, tokens or other data");
+        GrowAsync(bytes, Shares.EssentialDataBytesMax, "delete unused sessions, tokens or other data");
 
     /// <summary>Counts a record that becomes a little larger. That is the last growth to be refused.</summary>
     /// <exception cref="ApiRefusedException">503: it does not fit.</exception>
     public ValueTask EnlargeAsync(long bytes) =>
-        GrowAsync(bytes, _shares.EnlargedDataBytesMax, "shorten the outputs of checks, or delete data");
+        GrowAsync(bytes, Shares.EnlargedDataBytesMax, "shorten the outputs of checks, or delete data");
 
     private async ValueTask GrowAsync(long bytes, long limit, string remedy)
     {
@@ -188,10 +191,10 @@ public sealed class DataGauge
 
     private string DescribeFull(long limit, string remedy)
     {
-        string container = MemoryText.Mebibytes(MemoryShares.ContainerForHeap(_shares.HeapBytes));
+        string container = MemoryText.Mebibytes(MemoryShares.ContainerForHeap(Shares.HeapBytes));
         string text = $"Not enough memory: the data has reached the {MemoryText.Mebibytes(limit)} that it may take with a memory limit of "
             + $"{container}; {remedy}, or raise the limit of all servers";
-        return ConnectionsBytes < _shares.ConnectionBytesMin
+        return ConnectionsBytes < Shares.ConnectionBytesMin
             ? text
             : $"{text}. About {MemoryText.Mebibytes(ConnectionsBytes)} of the data are the connections of agents";
     }
@@ -200,7 +203,7 @@ public sealed class DataGauge
     /// <exception cref="ApiRefusedException">429: it does not fit now.</exception>
     public async ValueTask ReplaceAsync(long bytes)
     {
-        if (!await TryGrowAsync(bytes, _shares.ReplacementBytesMax).ConfigureAwait(false))
+        if (!await TryGrowAsync(bytes, Shares.ReplacementBytesMax).ConfigureAwait(false))
         {
             CountRefusal();
             throw new ApiRefusedException(429, "Not enough memory: a snapshot or a reader still uses the values that were replaced; try again");
@@ -216,7 +219,7 @@ public sealed class DataGauge
     public Task MakeRoomAsync()
     {
         long allocated = _heap.AllocatedBytes;
-        bool isCollectionDue = allocated > _shares.AllocatedBytesMax && allocated > Volatile.Read(ref _allocatedAfterFull) + GarbageBytesMin;
+        bool isCollectionDue = allocated > Shares.AllocatedBytesMax && allocated > Volatile.Read(ref _allocatedAfterFull) + GarbageBytesMin;
         return isCollectionDue ? CollectAsync() : Task.CompletedTask;
     }
 
@@ -224,13 +227,13 @@ public sealed class DataGauge
     /// <exception cref="ApiRefusedException">503: it does not fit. The text states the memory limit with which it would.</exception>
     public async ValueTask RequireRoomForRestoreAsync(long stateBytes)
     {
-        if (Refresh() + stateBytes <= _shares.RestoreBytesMax)
+        if (Refresh() + stateBytes <= Shares.RestoreBytesMax)
         {
             return;
         }
 
         long present = (await CollectAsync().ConfigureAwait(false)).DataBytes;
-        if (present + stateBytes <= _shares.RestoreBytesMax)
+        if (present + stateBytes <= Shares.RestoreBytesMax)
         {
             return;
         }
@@ -240,12 +243,12 @@ public sealed class DataGauge
         throw new ApiRefusedException(
             503,
             $"Not enough memory: the restore needs a memory limit of {MemoryText.Mebibytes(needed)} on all servers, and the leader has "
-            + $"{MemoryText.Mebibytes(MemoryShares.ContainerForHeap(_shares.HeapBytes))}. The snapshot takes about "
+            + $"{MemoryText.Mebibytes(MemoryShares.ContainerForHeap(Shares.HeapBytes))}. The snapshot takes about "
             + $"{MemoryText.Mebibytes(stateBytes)} beside the {MemoryText.Mebibytes(present)} of the present data. Nothing was changed");
     }
 
     /// <summary>The memory that applying one log entry may take. It errs on the low side, because garbage counts as data.</summary>
-    public long RoomForEntry() => _shares.EntryBytesMax(Math.Max(Refresh() - ReservedBytes(), 0) + _requestBytes());
+    public long RoomForEntry() => Shares.EntryBytesMax(Math.Max(Refresh() - ReservedBytes(), 0) + _requestBytes());
 
     /// <summary>The same after a full collection.</summary>
     public async Task<long> ConfirmRoomForEntryAsync()

@@ -3,7 +3,11 @@ namespace K8sConsul.Api.Memory;
 /// <summary>The heap of the process, as far as the budget needs to know it.</summary>
 public interface IHeap
 {
+    /// <summary>It can change at any time, so read it at each use, and keep nothing that is derived from it.</summary>
     long LimitBytes { get; }
+
+    /// <summary>The memory limit of the whole process if that has changed since the start, and otherwise zero.</summary>
+    long ChangedLimitBytes { get; }
 
     /// <summary>How many collections have begun. It is cheap to read.</summary>
     int Collections { get; }

@@ -19,13 +19,14 @@ public sealed class MemoryBudget
     private static readonly string[] EssentialPaths =
         ["/v1/agent/check/update/", "/v1/catalog/register", "/v1/catalog/deregister", "/v1/session/", "/v1/acl/login"];
 
+    private readonly IHeap _heap;
     private readonly RequestPool _essentialWrites;
 
     public MemoryBudget(IHeap heap, TimeProvider time)
     {
-        Shares = new MemoryShares(heap.LimitBytes);
-        Data = new DataGauge(heap, Shares, BytesOfRequests, time);
-        Subscriptions = new SubscriptionMemory(Shares, Data);
+        _heap = heap;
+        Data = new DataGauge(heap, BytesOfRequests, time);
+        Subscriptions = new SubscriptionMemory(heap, Data);
         Reads = new RequestPool("large responses", RequestBytesMax, time);
         Writes = new RequestPool("large request bodies", RequestBytesMax, time);
         ProxyWatches = new RequestPool("watches of proxies", () => Shares.ProxyWatchBytesMax, time);
@@ -33,7 +34,8 @@ public sealed class MemoryBudget
         _essentialWrites = new RequestPool("essential writes", () => Shares.EssentialWriteBytesMax, time);
     }
 
-    public MemoryShares Shares { get; }
+    /// <summary>The shares of the present limit. The limit can change, so read them at each use.</summary>
+    public MemoryShares Shares => new(_heap.LimitBytes);
 
     public DataGauge Data { get; }
 

@@ -6,7 +6,13 @@ public sealed class RuntimeHeap : IHeap
     /// <summary>The runtime does not signal the end of a background collection.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    public long LimitBytes { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    // A process has one heap, so all instances share its limits.
+    private static long _limitBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    private static long _changedLimitBytes;
+
+    public long LimitBytes => Volatile.Read(ref _limitBytes);
+
+    public long ChangedLimitBytes => Volatile.Read(ref _changedLimitBytes);
 
     public int Collections => GC.CollectionCount(0);
 
@@ -23,6 +29,13 @@ public sealed class RuntimeHeap : IHeap
 
     private static long LastFullCollection =>
         Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
+
+    /// <summary>Takes over a limit that was changed while the process runs. The caller adjusts the runtime's own limit.</summary>
+    public static void ChangeLimit(long heapBytes, long processBytes)
+    {
+        Volatile.Write(ref _limitBytes, heapBytes);
+        Volatile.Write(ref _changedLimitBytes, processBytes);
+    }
 
     /// <summary>Collects in the background, because a blocking collection of a large state would delay Raft's heartbeats.</summary>
     public async Task CollectAsync()

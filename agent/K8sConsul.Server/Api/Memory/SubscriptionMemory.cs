@@ -6,15 +6,15 @@ namespace K8sConsul.Api.Memory;
 /// </summary>
 public sealed class SubscriptionMemory
 {
-    private readonly MemoryShares _shares;
+    private readonly IHeap _heap;
     private readonly DataGauge _data;
     private long _heldBytes;
     private long _sendingBytes;
     private int _restores;
 
-    internal SubscriptionMemory(MemoryShares shares, DataGauge data)
+    internal SubscriptionMemory(IHeap heap, DataGauge data)
     {
-        _shares = shares;
+        _heap = heap;
         _data = data;
     }
 
@@ -26,10 +26,12 @@ public sealed class SubscriptionMemory
 
     public long UsedBytes => HeldBytes + Volatile.Read(ref _sendingBytes);
 
-    public long CapacityBytes => HeldBytesMax(_data.Bytes) + _shares.SubscriptionSendBytesMax;
+    public long CapacityBytes => HeldBytesMax(_data.Bytes) + Shares.SubscriptionSendBytesMax;
 
     /// <summary>Otherwise streams send small responses. They never wait for memory, because that would delay a revocation.</summary>
-    public bool HasRoomForLargeResponses => Volatile.Read(ref _sendingBytes) < _shares.SubscriptionSendBytesMax;
+    public bool HasRoomForLargeResponses => Volatile.Read(ref _sendingBytes) < Shares.SubscriptionSendBytesMax;
+
+    private MemoryShares Shares => new(_heap.LimitBytes);
 
     private long HeldBytes => Volatile.Read(ref _heldBytes);
 
@@ -60,7 +62,7 @@ public sealed class SubscriptionMemory
 
         // Garbage looks like data. So the last full collection decides, for as long as the heap has room even if there is no garbage.
         _data.Confirm();
-        return needed <= HeldBytesMax(_data.ConfirmedBytes) && measured + held <= _shares.RestoreBytesMax;
+        return needed <= HeldBytesMax(_data.ConfirmedBytes) && measured + held <= Shares.RestoreBytesMax;
     }
 
     /// <summary>How much must be given back. Garbage looks like data, so growth counts once a full collection has confirmed it.</summary>
@@ -89,5 +91,5 @@ public sealed class SubscriptionMemory
 
     public void EndRestore() => Interlocked.Decrement(ref _restores);
 
-    private long HeldBytesMax(long dataBytes) => _shares.SubscriptionBytesMax(IsRestoring ? _shares.DataBytesMax : dataBytes);
+    private long HeldBytesMax(long dataBytes) => Shares.SubscriptionBytesMax(IsRestoring ? Shares.DataBytesMax : dataBytes);
 }

@@ -30,7 +30,7 @@ internal sealed class KvReplica : ITokenResolver
     {
         _log = log;
         long started = Time.GetTimestamp();
-        Store.KvJournal.BytesMax = journalBytes;
+        Store.KvJournal.BytesMax = () => journalBytes;
         Store.KvJournal.Clock = () => Time.GetElapsedTime(started);
         var reader = new StateReader(
             Store,

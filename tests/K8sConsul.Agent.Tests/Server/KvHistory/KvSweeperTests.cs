@@ -100,7 +100,7 @@ public sealed class KvSweeperTests
         }
 
         using var term = new CancellationTokenSource();
-        var sweeper = new KvSweeper(_log.Store, _log, TestClocks.Guard(_time, []), _time) { HistoryBytesMax = 10_000 };
+        var sweeper = new KvSweeper(_log.Store, _log, TestClocks.Guard(_time, []), _time) { HistoryBytesMax = () => 10_000 };
         Task running = sweeper.RunAsync(term.Token);
         await Eventually.TrueAsync(() => _log.Store.Current.KvHistoryBytes() <= 10_000, "the history fits");
         await term.EndAsync(running);

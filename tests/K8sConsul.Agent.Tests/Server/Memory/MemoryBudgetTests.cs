@@ -32,6 +32,27 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
+    public async Task All_shares_follow_a_limit_that_changes()
+    {
+        _heap.Set(liveBytes: 40 * MiB);
+        using MemoryLease held = _budget.Reads.Acquire(10 * MiB);
+        long subscriptionBytes = _budget.Subscriptions.CapacityBytes;
+
+        _heap.LimitBytes = 30 * MiB;
+        _heap.ChangedLimitBytes = 40 * MiB;
+        ApiRefusedException refused = await Assert.ThrowsAsync<ApiRefusedException>(() => _budget.Data.GrowAsync(MiB).AsTask());
+        Assert.Contains("a memory limit of 40 MiB", refused.Message, StringComparison.Ordinal);
+        Assert.Equal((40 * MiB, 40 * MiB), (_budget.Data.Report().LimitBytes, _budget.Data.Report().ChangedLimitBytes));
+        Assert.Throws<ApiRefusedException>(() => _budget.Reads.Acquire(MiB));
+        Assert.True(_budget.Subscriptions.CapacityBytes < subscriptionBytes);
+
+        _heap.LimitBytes = 1000 * MiB;
+        Assert.True(_budget.Data.TryGrow(100 * MiB));
+        using MemoryLease large = _budget.Reads.Acquire(100 * MiB);
+        Assert.True(_budget.Subscriptions.CapacityBytes > subscriptionBytes);
+    }
+
+    [Fact]
     public void A_request_that_can_never_fit_is_told_so()
     {
         ApiRefusedException refused = Assert.Throws<ApiRefusedException>(() => _budget.Writes.Acquire(30 * MiB));

@@ -5,7 +5,9 @@ namespace K8sConsul.Server.Tests.Support;
 /// <summary>A heap whose content the test sets.</summary>
 internal sealed class FakeHeap(long limitBytes) : IHeap
 {
-    public long LimitBytes => limitBytes;
+    public long LimitBytes { get; set; } = limitBytes;
+
+    public long ChangedLimitBytes { get; set; }
 
     public int Collections { get; private set; }
 
