@@ -138,8 +138,8 @@ public sealed class OperationRunner(
     private async ValueTask<ReadAttempt> ReadAsync(
         ApiRequest request, ApiOperation operation, Demand demand, CancellationToken outdated, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource? wait =
-            IsBlocking(request, operation) ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, outdated) : null;
+        bool blocks = IsBlocking(request, operation);
+        using CancellationTokenSource? wait = blocks ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, outdated) : null;
         ApiResponse response;
         try
         {
