@@ -12,11 +12,13 @@ public sealed class ApiRouter
     private readonly FrozenDictionary<string, ApiRoute>.AlternateLookup<ReadOnlySpan<char>> _lookup;
     private readonly FrozenSet<string> _folders;
     private readonly (string Folder, string End, ApiRoute Route)[] _byEnd;
+    private readonly int _pathLengthMax;
 
     public ApiRouter(IEnumerable<ApiRoute> routes)
     {
         _exact = routes.ToFrozenDictionary(route => route.Path, StringComparer.Ordinal);
         _lookup = _exact.GetAlternateLookup<ReadOnlySpan<char>>();
+        _pathLengthMax = _exact.Keys.Select(static path => path.Length).DefaultIfEmpty().Max();
         _byEnd = [.. _exact.Values
             .Where(route => route.Path.Contains('*', StringComparison.Ordinal))
             .Select(route => (route.Path[..route.Path.IndexOf('*', StringComparison.Ordinal)], route.Path[(route.Path.IndexOf('*', StringComparison.Ordinal) + 1)..], route))];
@@ -40,7 +42,9 @@ public sealed class ApiRouter
             return route;
         }
 
-        for (int slash = path.LastIndexOf('/'); slash > 0; slash = path.LastIndexOf('/', slash - 1))
+        // Longer prefixes are no routes, and looking up each of them would take quadratic time.
+        int last = path.AsSpan(0, Math.Min(path.Length, _pathLengthMax)).LastIndexOf('/');
+        for (int slash = last; slash > 0; slash = path.LastIndexOf('/', slash - 1))
         {
             if (_lookup.TryGetValue(path.AsSpan(0, slash + 1), out route))
             {

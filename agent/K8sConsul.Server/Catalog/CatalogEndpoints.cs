@@ -211,6 +211,7 @@ public sealed class CatalogEndpoints(
         Predicate<CatalogRow>? keep = FilterSchemas.Bind(FilterSchemas.Catalog, request);
         IReadOnlyList<(string, string)> meta = NodeMetaFilter.Parse(request);
         string? near = NearSorting.Source(request);
+        string[] wanted = Tags.Distinct(tags);
         var read = new StateRead<IReadOnlyList<CatalogRow>>(
             (state, watches) =>
             {
@@ -221,7 +222,7 @@ public sealed class CatalogEndpoints(
                 {
                     NodeRecord node = state.Whole.Node(service.Node)!;
                     var row = new CatalogRow(node, central?.Merge(service) ?? service);
-                    if (Tags.All(service, tags) && NodeMetaFilter.Matches(node, meta) && (keep is null || keep(row)))
+                    if (Tags.All(service, wanted) && NodeMetaFilter.Matches(node, meta) && (keep is null || keep(row)))
                     {
                         rows.Add(row);
                     }

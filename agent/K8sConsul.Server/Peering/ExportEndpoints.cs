@@ -15,35 +15,20 @@ internal sealed class ExportEndpoints(StateReader reader, PeerGrants grants, str
         (view, watches) =>
         {
             (ulong index, ExportedServicesEntry? exports) = view.Whole.ExportedServices(watches);
-            var peersOf = new SortedDictionary<string, List<string>>(StringComparer.Ordinal);
-            IEnumerable<string> peers = (exports?.Services ?? [])
-                .SelectMany(static service => service.Consumers, static (_, consumer) => consumer.Peer)
-                .Where(static peer => peer.Length > 0)
-                .Distinct(StringComparer.OrdinalIgnoreCase);
-            foreach (string peer in peers.Order(StringComparer.Ordinal))
-            {
-                foreach (string service in grants.ServicesFor(peer, view.Whole))
-                {
-                    if (!peersOf.TryGetValue(service, out List<string>? known))
-                    {
-                        peersOf[service] = known = [];
-                    }
-
-                    known.Add(peer);
-                }
-            }
-
-            return (Math.Max(index, view.Whole.ServiceList(watches).Index), peersOf.ToArray());
+            var consumers = new ExportConsumers(exports);
+            IEnumerable<string> names = view.Whole.ServiceNames.Select(static service => service.Value);
+            string[] exported = [.. names.Where(consumers.IsExported).Order(StringComparer.Ordinal)];
+            return (Math.Max(index, view.Whole.ServiceList(watches).Index), (Services: exported, Consumers: consumers));
         },
-        resolved => ApiResponse.Json(request, json => RecordJson.WriteList(json, resolved, static (json, export) =>
+        resolved => ApiResponse.Json(request, json => RecordJson.WriteList(json, resolved.Services, (json, service) =>
         {
             json.BeginObject();
             json.Name("Service"u8);
-            json.String(export.Key);
+            json.String(service);
             json.Name("Consumers"u8);
             json.BeginObject();
             json.Name("Peers"u8);
-            RecordJson.WriteTexts(json, export.Value);
+            RecordJson.WriteTexts(json, resolved.Consumers.PeersOf(service));
             json.EndObject();
             json.EndObject();
         })),

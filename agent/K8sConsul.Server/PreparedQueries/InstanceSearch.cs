@@ -1,3 +1,4 @@
+using K8sConsul.Api.Filtering;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
@@ -79,14 +80,17 @@ internal static class InstanceSearch
 
     private static bool HasTags(ServiceRecord service, IReadOnlyList<string> wanted)
     {
+        HashSet<string>? own = wanted.Count > Tags.SearchedCountMax ? Tags.SetOf(service) : null;
         foreach (string tag in wanted)
         {
-            if (tag.StartsWith('!') ? service.HasTag(tag[1..]) : !service.HasTag(tag))
+            if (tag.StartsWith('!') ? Has(tag[1..]) : !Has(tag))
             {
                 return false;
             }
         }
 
         return true;
+
+        bool Has(string tag) => own?.Contains(tag) ?? service.HasTag(tag);
     }
 }

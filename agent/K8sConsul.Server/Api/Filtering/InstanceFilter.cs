@@ -16,7 +16,7 @@ public sealed class InstanceFilter
     /// <exception cref="ApiRefusedException"><c>?filter</c> or <c>?passing</c> is invalid.</exception>
     public InstanceFilter(ApiRequest request, string[] tags)
     {
-        _tags = tags;
+        _tags = Tags.Distinct(tags);
         _expression = FilterSchemas.Bind(FilterSchemas.Health, request);
         _nodeMeta = NodeMetaFilter.Parse(request);
         _passingOnly = PassingOnly(request);

@@ -10,16 +10,15 @@ public static class NodeMetaFilter
 {
     public static IReadOnlyList<(string Key, string Value)> Parse(ApiRequest request)
     {
-        List<(string Key, string Value)>? filters = null;
+        Dictionary<string, string>? filters = null;
         foreach (string text in request.Query.All("node-meta"))
         {
             int colon = text.IndexOf(':', StringComparison.Ordinal);
             (string Key, string Value) filter = colon < 0 ? (text, string.Empty) : (text[..colon], text[(colon + 1)..]);
-            (filters ??= []).RemoveAll(f => string.Equals(f.Key, filter.Key, StringComparison.Ordinal));
-            filters.Add(filter);
+            (filters ??= new(StringComparer.Ordinal))[filter.Key] = filter.Value;
         }
 
-        return filters ?? (IReadOnlyList<(string, string)>)[];
+        return filters is null ? [] : [.. filters.Select(static filter => (filter.Key, filter.Value))];
     }
 
     public static bool Matches(NodeRecord node, IReadOnlyList<(string Key, string Value)> filters)

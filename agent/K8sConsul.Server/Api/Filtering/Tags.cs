@@ -7,11 +7,19 @@ namespace K8sConsul.Api.Filtering;
 /// </summary>
 public static class Tags
 {
+    /// <summary>Up to this many tags are searched in a service's list. For more, a set is cheaper.</summary>
+    public const int SearchedCountMax = 8;
+
+    /// <summary>Removes repeated tags, which <see cref="All"/> would check again for each instance.</summary>
+    public static string[] Distinct(string[] tags) => tags.Length < 2 ? tags : [.. tags.Distinct(StringComparer.OrdinalIgnoreCase)];
+
+    /// <param name="wanted">Without repetitions, so that the time depends only on the number of the service's tags.</param>
     public static bool All(ServiceRecord service, ReadOnlySpan<string> wanted)
     {
+        HashSet<string>? own = wanted.Length > SearchedCountMax ? SetOf(service) : null;
         foreach (string tag in wanted)
         {
-            if (!service.HasTag(tag))
+            if (!(own?.Contains(tag) ?? service.HasTag(tag)))
             {
                 return false;
             }
@@ -19,4 +27,6 @@ public static class Tags
 
         return true;
     }
+
+    public static HashSet<string> SetOf(ServiceRecord service) => new(service.Tags, StringComparer.OrdinalIgnoreCase);
 }
