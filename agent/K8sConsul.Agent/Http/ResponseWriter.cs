@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.GoJson;
@@ -61,7 +62,7 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
             // HTTP/2 has no Connection header; there the client ends its stream.
             if (!isHttp2 || name != "Connection")
             {
-                response.Headers[name] = value;
+                response.Headers[name] = Printable(value);
             }
         }
 
@@ -76,6 +77,13 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
             response.Headers.ContentType = type;
         }
     }
+
+    /// <summary>Percent-encodes all but printable ASCII, which Kestrel would refuse. A header may quote a name from the request.</summary>
+    private static string Printable(string value) => value.AsSpan().ContainsAnyExceptInRange(' ', '~')
+        ? string.Concat(value.EnumerateRunes().Select(Printable))
+        : value;
+
+    private static string Printable(Rune rune) => rune.Value is >= ' ' and <= '~' ? rune.ToString() : Uri.EscapeDataString(rune.ToString());
 
     private static async ValueTask WriteSmallAsync(IFeatureCollection context, ApiResponse response)
     {
