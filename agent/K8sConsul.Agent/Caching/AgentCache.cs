@@ -2,6 +2,7 @@ using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Timing;
@@ -18,6 +19,10 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
 {
     private const string Datacenters = "/v1/catalog/datacenters";
     private const int Forbidden = 403;
+
+    /// <summary>Up to this <see cref="HeadSize"/>, only the number of entries limits the memory of their questions.</summary>
+    private const int ShortQuestionBytesMax = 4 * 1024;
+
     private static readonly string[] _kept =
     [
         "/v1/catalog/service/", "/v1/catalog/connect/", "/v1/health/service/", "/v1/health/connect/", "/v1/health/ingress/",
@@ -103,7 +108,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         }
 
         bool isKept = IsKept(request.Path);
-        return isKept || request.Path == Datacenters || IsExecution(request.Path)
+        return (isKept || request.Path == Datacenters || IsExecution(request.Path)) && HasRoomForQuestion(request)
             ? ReadAsync(request, isKept, cancellationToken)
             : _cluster.InvokeAsync(request, cancellationToken);
     }
@@ -135,6 +140,24 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         lock (_gate)
         {
             return _entries.Values.FirstOrDefault()?.Question.Source;
+        }
+    }
+
+    /// <summary>An entry keeps its question after the request has ended, so the share of heads does not count it.</summary>
+    private bool HasRoomForQuestion(ApiRequest request)
+    {
+        long bytes = HeadSize.Of(request);
+        if (bytes <= ShortQuestionBytesMax)
+        {
+            return true;
+        }
+
+        string key = CacheKey.Of(request);
+        lock (_gate)
+        {
+            return _entries.ContainsKey(key)
+                || bytes + _entries.Values.Sum(static entry => entry.QuestionBytes > ShortQuestionBytesMax ? entry.QuestionBytes : 0)
+                    <= _options.LongQuestionBytesMax;
         }
     }
 

@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Timing;
 
@@ -27,6 +28,7 @@ internal sealed class CacheEntry
     public CacheEntry(ApiRequest question, TimeProvider time, CancellationToken stop)
     {
         Question = question;
+        QuestionBytes = HeadSize.Of(question);
         _time = time;
         _stop = stop;
         _read = time.GetTimestamp();
@@ -35,6 +37,9 @@ internal sealed class CacheEntry
     }
 
     public ApiRequest Question { get; }
+
+    /// <summary>The <see cref="HeadSize"/> of <see cref="Question"/>.</summary>
+    public long QuestionBytes { get; }
 
     /// <summary>The token, and its rights before the first fetch.</summary>
     public (TrackedToken Token, Authorizer? Authorizer) Rights { get; init; }

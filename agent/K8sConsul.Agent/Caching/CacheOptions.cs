@@ -22,6 +22,9 @@ internal sealed record CacheOptions
     /// <summary>Of all results together. The newest result, and those that callers wait on, are kept even beyond it.</summary>
     public long SizeBytesMax { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>The memory of all entries' long URLs. Beyond it, a further request with a long URL is forwarded and not cached.</summary>
+    public long LongQuestionBytesMax { get; init; } = 4 * 1024 * 1024;
+
     /// <summary>Of entries with an empty result, and separately of unread ones. See <see cref="SpareEntries"/>.</summary>
     public int SpareEntriesMax { get; init; } = 256;
 

@@ -135,6 +135,8 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                     listen.Protocols = HttpProtocols.Http1;
                     listen.Use(new GrpcRefusal(_time).Guard);
                 }
+
+                listen.Use(ArrivingHeads.Guard(_budget, _time));
             };
             if (listener.EndPoint is UnixDomainSocketEndPoint unix)
             {
@@ -278,6 +280,15 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
     {
         HttpApiOptions options = Options;
         var request = context.GetRequiredFeature<IHttpRequestFeature>();
+        using var memory = new RequestMemory(_budget);
+        if (await AdmitHeadAsync(context, request, memory).ConfigureAwait(false) is { } unadmitted)
+        {
+            using ApiResponse noMemory = unadmitted.ToResponse();
+            Refusals?.CountUnrouted(unadmitted);
+            await _responses.WriteAsync(context, noMemory, options, wrapped: true).ConfigureAwait(false);
+            return;
+        }
+
         (string rawPath, string rawQuery) = SplitTarget(request.RawTarget);
         if (RefuseUnsupported(request, rawPath) is { } refusal)
         {
@@ -328,7 +339,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
         long started = _time.GetTimestamp();
         using Activity? span = Spans.Http(route.Find(request.Method)?.Method ?? "HTTP", route.Path, request.Headers.TraceParent);
-        using ApiResponse apiResponse = await DispatchAsync(context, request, route, path, argument, rawQuery, options)
+        using ApiResponse apiResponse = await DispatchAsync(context, request, route, path, argument, rawQuery, memory, options)
             .ConfigureAwait(false);
         Refusals?.Count(route, apiResponse);
         int status = await _responses.WriteAsync(context, apiResponse, options, wrapped: true).ConfigureAwait(false);
@@ -343,8 +354,41 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         }
     }
 
+    /// <summary>Admits the URL and the headers, before anything is parsed or copied.</summary>
+    /// <returns>Null if they are admitted.</returns>
+    private static async ValueTask<ApiRefusedException?> AdmitHeadAsync(
+        IFeatureCollection context, IHttpRequestFeature request, RequestMemory memory)
+    {
+        ArrivingHeads? http1 = context.Get<ArrivingHeads>();
+        http1?.EndHead(request);
+        long bytes = RequestReader.HeadBytes(request);
+        if (bytes > HeadMemory.LargeBytes && http1 is not null)
+        {
+            // An idle connection would keep the strings of its last head, because Kestrel reuses them.
+            context.GetRequiredFeature<IHttpResponseFeature>().Headers.Connection = "close";
+        }
+
+        try
+        {
+            // The wait is short, so it need not end when the caller disconnects.
+            await memory.AdmitHeadAsync(bytes, CancellationToken.None).ConfigureAwait(false);
+            return null;
+        }
+        catch (ApiRefusedException refused)
+        {
+            return refused;
+        }
+    }
+
     private async ValueTask<ApiResponse> DispatchAsync(
-        IFeatureCollection context, IHttpRequestFeature request, ApiRoute route, string path, string argument, string rawQuery, HttpApiOptions options)
+        IFeatureCollection context,
+        IHttpRequestFeature request,
+        ApiRoute route,
+        string path,
+        string argument,
+        string rawQuery,
+        RequestMemory memory,
+        HttpApiOptions options)
     {
         foreach (string blocked in options.BlockEndpoints)
         {
@@ -424,8 +468,14 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
                 Source = _source() with { ClientAddress = RequestReader.ClientAddress(context), TranslatesAddresses = options.TranslatesAddresses },
                 Headers = RequestReader.Headers(request, path, query),
                 IsAudited = audited is not null,
+                Memory = memory,
             };
             audited?.Targets = RequestTargets.Of(apiRequest);
+            if (AdmitIfBlocking(apiRequest, memory, body) is { } noMemory)
+            {
+                return noMemory;
+            }
+
             if (IsFromProxy(path, rawQuery))
             {
                 ClaimAllowance(context, apiRequest.Token);
@@ -465,6 +515,24 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
             // Kestrel discards the rest of the body, and keeps the connection. A sender that stalls would not deliver that rest.
             ApiResponse refusal = unadmitted.ToResponse();
             return unadmitted.Status == StatusCodes.Status408RequestTimeout ? refusal.WithHeader("Connection", "close") : refusal;
+        }
+    }
+
+    /// <returns>The refusal, or null if the request may go on.</returns>
+    private static ApiResponse? AdmitIfBlocking(ApiRequest request, RequestMemory memory, RequestBody? body)
+    {
+        try
+        {
+            if (memory.AdmitIfBlocking(request))
+            {
+                body?.ReleaseLease();
+            }
+
+            return null;
+        }
+        catch (ApiRefusedException refused)
+        {
+            return refused.ToResponse();
         }
     }
 

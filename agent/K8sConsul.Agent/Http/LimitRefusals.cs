@@ -31,6 +31,9 @@ internal sealed class LimitRefusals(JobBoard jobs)
         }
     }
 
+    /// <summary>Counts a request that was refused before its route was looked up.</summary>
+    public void CountUnrouted(ApiRefusedException refused) => _job.Failed(refused.Message);
+
     private static bool IsAboutHealth(ApiRoute route) =>
         Array.Exists(_healthRoutes, prefix => route.Path.StartsWith(prefix, StringComparison.Ordinal));
 }

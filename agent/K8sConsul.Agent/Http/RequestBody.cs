@@ -80,6 +80,9 @@ internal sealed class RequestBody(MemoryBudget budget, string path, long announc
         }
     }
 
+    /// <summary>Gives the memory of a blocking query's body back to the writes. Its <see cref="RequestMemory"/> counts it.</summary>
+    public void ReleaseLease() => _lease?.Dispose();
+
     public void Dispose()
     {
         _buffer?.Dispose();

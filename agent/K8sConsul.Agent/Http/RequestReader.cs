@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 
@@ -41,6 +42,24 @@ internal static class RequestReader
         }
 
         return found ?? None;
+    }
+
+    /// <summary>The memory that the URL and the headers will take while the request is handled.</summary>
+    public static long HeadBytes(IHttpRequestFeature request)
+    {
+        long count = 0;
+        long length = 0;
+        foreach ((string name, StringValues values) in request.Headers)
+        {
+            count += values.Count;
+            length += name.Length;
+            foreach (string? value in values)
+            {
+                length += value?.Length ?? 0;
+            }
+        }
+
+        return HeadSize.OfUrl(request.RawTarget) + HeadSize.OfHeaders(count, length);
     }
 
     public static bool AcceptsGzip(IHttpRequestFeature request) =>

@@ -49,29 +49,36 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         // Only a proxy that sends the hashes of its lists gets changes.
         string[]? hashes = ForEachTarget(request, "hashes", targets.Length);
         RequestPool watches = ProxyRights.AreGrantedBy(request.Authorizer) ? memory.ProxyWatches : memory.OtherWatches;
-        using MemoryLease lease = await watches
-            .AcquireAsync(targets.Length * TargetBytes, targets.Length * ParsedTargetBytes, cancellationToken).ConfigureAwait(false);
+        long bytes = Math.Max(targets.Length * TargetBytes, (request.Memory?.Bytes ?? 0) - HeadMemory.FreeBytes);
+        using MemoryLease lease =
+            await watches.AcquireAsync(bytes, targets.Length * ParsedTargetBytes, cancellationToken).ConfigureAwait(false);
+
+        // The lease covers the URL, so that the watches of proxies do not fill the share of all other long URLs.
+        request.Memory?.Release();
+        var room = new ListRoom(memory.Reads.CapacityBytes / 4);
         using var deadline = new Deadline(LongPoll.WaitOf(request, config().Queries), time, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
         Task<Outcome?>[] reads =
-            [.. targets.Select((target, at) => WatchAsync(request, target, at, absences?[at], hashes?[at], stop.Token))];
+            [.. targets.Select((target, at) => WatchAsync(request, target, at, absences?[at], hashes?[at], room, stop.Token))];
         await FirstTask.WaitAsync(reads, CancellationToken.None).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         Outcome?[] outcomes = await Task.WhenAll(reads).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
-        return ApiResponse.Json(request, json =>
+        ApiResponse response = ApiResponse.Json(request, json =>
         {
             json.BeginArray();
             json.Items(outcomes.OfType<Outcome>().SelectMany(static outcome => outcome.Pieces()), static (output, write) => write(output));
             json.EndArray();
         });
+        response.Borrowed = response.IsComplete ? null : [.. outcomes.OfType<Outcome>().Select(static outcome => outcome.Body)];
+        return response;
     }
 
     /// <param name="knownAbsence">Null if the proxy does not ask for reasons.</param>
     /// <param name="knownHash">Null if the proxy does not ask for changes.</param>
-    /// <returns>Null if it had no result yet.</returns>
+    /// <returns>Null if it had no result yet, or the response has no room for it. The proxy then asks for it again.</returns>
     private async Task<Outcome?> WatchAsync(
-        ApiRequest request, ApiQuery target, int position, string? knownAbsence, string? knownHash, CancellationToken stop)
+        ApiRequest request, ApiQuery target, int position, string? knownAbsence, string? knownHash, ListRoom room, CancellationToken stop)
     {
         bool listsGateways = target.Has("mesh-gateways");
         HealthRead instances = listsGateways
@@ -82,10 +89,15 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         {
             for (bool hasWaited = false; ; hasWaited = true)
             {
+                if (room.IsFull)
+                {
+                    return null;
+                }
+
                 List<HealthRead> reads = [];
                 if (await ReadNewsAsync(reads, hasWaited).ConfigureAwait(false) is { } outcome)
                 {
-                    return outcome;
+                    return room.TryTake(outcome.Body.Length) ? outcome : null;
                 }
 
                 await WaitForChangeAsync(request, reads, stop).ConfigureAwait(false);
@@ -214,6 +226,20 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
             : throw ApiRefusedException.BadRequest(
                 "A target must be a query string with service or mesh-gateways, and optionally dc, peer, filter, index and plain");
 
+    /// <summary>Bounds the lists of one response, since each target may have another filter. The first list always fits.</summary>
+    private sealed class ListRoom(long bytesMax)
+    {
+        private long _usedBytes;
+
+        public bool IsFull => Volatile.Read(ref _usedBytes) > bytesMax;
+
+        public bool TryTake(int bytes)
+        {
+            long used = Interlocked.Add(ref _usedBytes, bytes);
+            return used <= bytesMax || used == bytes;
+        }
+    }
+
     /// <param name="Index">The read waits for a later index. With zero it returns at once.</param>
     private sealed record HealthRead(string Route, string Service, string Datacenter, string Filter = "", ulong Index = 0)
     {
@@ -234,6 +260,7 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
                 Query = ApiQuery.Of([.. optional.Where(static pair => pair.Value.Length > 0), new("cached", ""), new("stale", "")]),
                 Token = caller.Token,
                 Source = caller.Source,
+                Memory = caller.Memory,
             };
         }
     }

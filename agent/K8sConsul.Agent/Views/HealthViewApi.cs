@@ -151,6 +151,7 @@ internal sealed class HealthViewApi(
         Pretty = request.Pretty,
         Source = request.Source,
         Headers = request.Headers,
+        Memory = request.Memory,
     };
 
     private sealed record HealthRead(Topic<HealthRecord> Topic, string Service, InstanceFilter Filter, ReadOptions Options, bool IsCached);

@@ -12,6 +12,12 @@ internal sealed class ResponseBodies
     /// <summary>Different filters; further ones are rendered for each request.</summary>
     private const int BodiesMax = 16;
 
+    /// <summary>A key outlives its request. A longer one is taken from the allowance, like a body.</summary>
+    private const int FreeKeyLengthMax = 256;
+
+    /// <summary>A response with a longer key is rendered for each request.</summary>
+    private const int KeyLengthMax = 16 * 1024;
+
     private const long Released = -1;
 
     /// <summary>It is locked while a body is rendered, so that other readers wait for that body.</summary>
@@ -32,7 +38,7 @@ internal sealed class ResponseBodies
                 return body;
             }
 
-            if (known is not null || bodies.Count < BodiesMax)
+            if (known is not null || (bodies.Count < BodiesMax && TryHoldKey(allowance, key)))
             {
                 body = BodyOf(render);
                 bodies[key] = new Body(new WeakReference<byte[]>(body), TryHold(allowance, body.Length) ? body : null);
@@ -57,6 +63,9 @@ internal sealed class ResponseBodies
         using ApiResponse response = render();
         return response.Body.ToArray();
     }
+
+    private bool TryHoldKey(BodyAllowance allowance, string key) =>
+        key.Length <= FreeKeyLengthMax || (key.Length <= KeyLengthMax && TryHold(allowance, key.Length * sizeof(char)));
 
     private bool TryHold(BodyAllowance allowance, long bytes)
     {

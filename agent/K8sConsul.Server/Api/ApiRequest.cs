@@ -1,4 +1,5 @@
 using K8sConsul.Acl;
+using K8sConsul.Api.Memory;
 using K8sConsul.Go;
 using K8sConsul.State;
 using K8sConsul.State.Watching;
@@ -73,6 +74,9 @@ public sealed class ApiRequest
     /// complete <see cref="ApiResponse.Body"/>.
     /// </summary>
     public bool AcceptsStream { get; init; }
+
+    /// <summary>Counts what the request holds. It is null for the requests that an agent makes for itself.</summary>
+    public RequestMemory? Memory { get; set; }
 
     /// <summary>Whether to indent the JSON of the response.</summary>
     public bool Pretty { get; init; }

@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
@@ -68,6 +69,12 @@ public sealed class ResponseCache
         // Distances between nodes and config entries change without the service's index.
         if (response.Meta is not { } meta || response.TryGetBody(BodyBytesMin - 1, out _)
             || request.Query.Has("near") || request.Query.Has(CentralConfig.Parameter))
+        {
+            return;
+        }
+
+        // The key would keep a long URL alive after its request has ended.
+        if (HeadSize.Of(request) > HeadMemory.FreeBytes)
         {
             return;
         }

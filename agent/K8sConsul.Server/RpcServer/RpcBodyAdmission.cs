@@ -26,6 +26,9 @@ internal sealed class RpcBodyAdmission(MemoryBudget budget)
     public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
         context.Request.Path.Value.AsSpan().EndsWith("Call", StringComparison.OrdinalIgnoreCase) ? AdmitAsync(context, next) : next(context);
 
+    /// <summary>Gives the memory of a blocking query's message back to the writes. Its <see cref="RequestMemory"/> counts it.</summary>
+    public static void Release(HttpContext context) => context.Features.Get<MemoryLease>()?.Dispose();
+
     private static long LengthOf(ReadOnlySequence<byte> message)
     {
         Span<byte> prefix = stackalloc byte[PrefixBytes];
@@ -119,6 +122,11 @@ internal sealed class RpcBodyAdmission(MemoryBudget budget)
 
         using (lease)
         {
+            if (lease is not null)
+            {
+                context.Features.Set(lease);
+            }
+
             await next(context).ConfigureAwait(false);
         }
     }

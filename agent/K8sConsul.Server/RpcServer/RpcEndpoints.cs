@@ -119,7 +119,8 @@ public sealed partial class RpcEndpoints(
     {
         metrics.Request.Increment();
         using Activity? span = Spans.RpcReceived("Internal/Call", context);
-        using ApiResponse response = await InvokeAsync(request, body: null, context).ConfigureAwait(false);
+        using var memory = new RequestMemory(budget);
+        using ApiResponse response = await InvokeAsync(request, body: null, memory, context).ConfigureAwait(false);
         CountIfFailed(response);
         return await _responses.WholeAsync(response, request.Method, context).ConfigureAwait(false);
     }
@@ -128,7 +129,8 @@ public sealed partial class RpcEndpoints(
     {
         metrics.Request.Increment();
         using Activity? span = Spans.RpcReceived("Internal/Call", context);
-        using ApiResponse response = await InvokeAsync(request, body: null, context).ConfigureAwait(false);
+        using var memory = new RequestMemory(budget);
+        using ApiResponse response = await InvokeAsync(request, body: null, memory, context).ConfigureAwait(false);
         CountIfFailed(response);
         await _responses.SendAsync(
             response,
@@ -194,7 +196,8 @@ public sealed partial class RpcEndpoints(
 
         metrics.Request.Increment();
         await using var body = new PieceStream(requestStream);
-        using ApiResponse response = await InvokeAsync(call, body, context).ConfigureAwait(false);
+        using var memory = new RequestMemory(budget);
+        using ApiResponse response = await InvokeAsync(call, body, memory, context).ConfigureAwait(false);
         CountIfFailed(response);
         await _responses.SendAsync(
             response,
@@ -205,10 +208,29 @@ public sealed partial class RpcEndpoints(
             context.CancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>In each datacenter, the first server on a request's way whose audit log takes the request writes it.</summary>
-    private ValueTask<ApiResponse> InvokeAsync(ApiCall call, Stream? body, ServerCallContext context)
+    private async ValueTask<ApiResponse> InvokeAsync(ApiCall call, Stream? body, RequestMemory memory, ServerCallContext context)
     {
         ApiRequest request = ApiWire.FromCall(call, body);
+        request.Memory = memory;
+        try
+        {
+            await memory.AdmitHeadAsync(HeadSize.Of(request), context.CancellationToken).ConfigureAwait(false);
+            if (memory.AdmitIfBlocking(request))
+            {
+                RpcBodyAdmission.Release(context.GetHttpContext());
+            }
+        }
+        catch (ApiRefusedException refused)
+        {
+            return refused.ToResponse();
+        }
+
+        return await InvokeAuditedAsync(request, call, context).ConfigureAwait(false);
+    }
+
+    /// <summary>In each datacenter, the first server on a request's way whose audit log takes the request writes it.</summary>
+    private ValueTask<ApiResponse> InvokeAuditedAsync(ApiRequest request, ApiCall call, ServerCallContext context)
+    {
         if (Audit is not { } audit || !audit.Takes(request))
         {
             return api.InvokeAsync(request, context.CancellationToken);

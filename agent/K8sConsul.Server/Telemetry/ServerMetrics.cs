@@ -243,6 +243,9 @@ public sealed class LeaderMetrics(MetricsRegistry registry)
 /// <summary>Counts queries for the instances of a service, by service name, on the server that handles them.</summary>
 public sealed class ServiceQueryMetrics(MetricsRegistry registry, string name)
 {
+    /// <summary>Labels outlive their request, so longer ones are cut.</summary>
+    private const int LabelLengthMax = 256;
+
     private readonly CounterFamily<string> _queries =
         registry.Counters<string>(name + ".query", static service => [new MetricLabel("service", service)]);
 
@@ -258,15 +261,26 @@ public sealed class ServiceQueryMetrics(MetricsRegistry registry, string name)
     /// <param name="isFound">Whether any instance was found.</param>
     public void Answered(string service, IReadOnlyList<string> tags, bool isFound)
     {
+        service = Cut(service);
         _queries.Increment(service);
         if (tags.Count > 0)
         {
-            _queriesWithTags.Increment((service, tags.Count == 1 ? tags[0] : string.Join(',', tags.Order(StringComparer.Ordinal))));
+            _queriesWithTags.Increment((service, Cut(tags.Count == 1 ? tags[0] : string.Join(',', tags.Order(StringComparer.Ordinal)))));
         }
 
         if (!isFound)
         {
             _notFound.Increment(service);
         }
+    }
+
+    private static string Cut(string label)
+    {
+        if (label.Length <= LabelLengthMax)
+        {
+            return label;
+        }
+
+        return label[..(char.IsLowSurrogate(label[LabelLengthMax]) ? LabelLengthMax - 1 : LabelLengthMax)];
     }
 }

@@ -11,6 +11,9 @@ public readonly record struct CatalogRow(NodeRecord Node, ServiceRecord Service)
 /// <summary>What <c>?filter</c> may select on each kind of row.</summary>
 public static class FilterSchemas
 {
+    /// <summary>What the predicates of the shortest terms take.</summary>
+    private const int BytesPerFilterChar = 24;
+
     public static readonly FilterSchema<NodeRecord> Node = new FilterSchema<NodeRecord>().WithNodeRecord(n => n, name => name);
 
     public static readonly FilterSchema<CheckRecord> Check = new FilterSchema<CheckRecord>().WithCheckRecord(c => c, name => name);
@@ -28,7 +31,7 @@ public static class FilterSchemas
         .Objects("Checks", h => h.Checks, Check);
 
     /// <summary>The predicate of the request's <c>?filter</c>; null when there is none.</summary>
-    /// <exception cref="ApiRefusedException">500 with go-bexpr's error text, as in Consul 1.8.7.</exception>
+    /// <exception cref="ApiRefusedException">500 with go-bexpr's error text, as in Consul 1.8.7. 429 or 503: no memory.</exception>
     public static Predicate<T>? Bind<T>(FilterSchema<T> schema, ApiRequest request)
     {
         string text = request.Query["filter"];
@@ -43,6 +46,7 @@ public static class FilterSchemas
             throw new ApiRefusedException(500, FilterExpression.ErrorPrefix + error, withReadMeta: true);
         }
 
+        request.Memory?.AdmitFilter(request.Path, text, (long)text.Length * BytesPerFilterChar);
         return keep;
     }
 }

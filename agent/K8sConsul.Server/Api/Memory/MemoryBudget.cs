@@ -1,8 +1,9 @@
 namespace K8sConsul.Api.Memory;
 
 /// <summary>
-/// The one memory budget of an agent. Request bodies are admitted against <see cref="Writes"/>, responses against <see cref="Reads"/>, and
-/// proposals against <see cref="Data"/>. These and <see cref="Subscriptions"/> are separate, so that readers cannot take what writes need.
+/// The one memory budget of an agent. URLs, headers and filters are admitted against <see cref="Heads"/>, request bodies against
+/// <see cref="Writes"/>, responses against <see cref="Reads"/>, and proposals against <see cref="Data"/>. These and
+/// <see cref="Subscriptions"/> are separate, so that readers cannot take what writes need.
 /// </summary>
 public sealed class MemoryBudget
 {
@@ -28,6 +29,8 @@ public sealed class MemoryBudget
         Data = new DataGauge(heap, BytesOfRequests, time);
         Subscriptions = new SubscriptionMemory(heap, Data);
         Reads = new RequestPool("large responses", RequestBytesMax, time);
+        Borrowed = new BorrowedBodies(Reads);
+        Heads = new HeadMemory(() => Shares.HeadBytesMax(Data.Bytes), time);
         Writes = new RequestPool("large request bodies", RequestBytesMax, time);
         ProxyWatches = new RequestPool("watches of proxies", () => Shares.ProxyWatchBytesMax, time);
         OtherWatches = new RequestPool("watches without the token of a service", () => Shares.OtherWatchBytesMax, time);
@@ -43,6 +46,8 @@ public sealed class MemoryBudget
 
     public RequestPool Writes { get; }
 
+    public HeadMemory Heads { get; }
+
     /// <summary>One request can watch thousands of services, so the limits on connections do not bound their sum.</summary>
     public RequestPool ProxyWatches { get; }
 
@@ -53,6 +58,9 @@ public sealed class MemoryBudget
 
     /// <summary>What all large request bodies hold, including those of essential writes.</summary>
     public long BodyBytes => Writes.UsedBytes + _essentialWrites.UsedBytes;
+
+    /// <summary>The part of <see cref="Reads"/> for the bodies that responses do not own.</summary>
+    internal BorrowedBodies Borrowed { get; }
 
     /// <summary>A budget for the heap of this process.</summary>
     public static MemoryBudget OfProcess(TimeProvider time) => new(new RuntimeHeap(), time);
@@ -68,5 +76,5 @@ public sealed class MemoryBudget
     /// Leases are upper bounds, and subtracting too much hides data. Those of reads count in full all the same, so that readers never
     /// cause a write to be refused. Those of writes count half, because a part of a write remains as data.
     /// </summary>
-    private long BytesOfRequests() => Reads.UsedBytes + Subscriptions.UsedBytes + (BodyBytes / 2);
+    private long BytesOfRequests() => Reads.UsedBytes + Heads.Pool.UsedBytes + Subscriptions.UsedBytes + (BodyBytes / 2);
 }

@@ -1,9 +1,20 @@
 namespace K8sConsul.Api.Memory;
 
-/// <summary>How an agent divides its heap: 72 % for data, 7 % each for writes and reads in progress, and a reserve of 14 %.</summary>
+/// <summary>
+/// How an agent divides its heap: 72 % for data, 7 % each for writes and reads in progress, and a reserve of 14 %. The shares are limits,
+/// not reservations. If all are full at once, they add up to 116 % of the heap on a leader with two followers, and to 112 % on a client
+/// agent with 256 MiB. Requests that wait in the queues of the shares raise these sums to 148 % and 121 %.
+/// </summary>
 /// <remarks>
+/// <para>
 /// Consensus uses the reserve for its log cache and its messages, and the garbage collector needs room to work. Of all requests, only
-/// essential writes and subscriptions get a part of it.
+/// essential writes, the heads of requests and subscriptions get a part of it. The data stops at thresholds between 68 and 80 %, which
+/// depend on what makes it grow, and requests and subscriptions may borrow what it leaves.
+/// </para>
+/// <para>
+/// So no single kind of load exhausts the heap, but all kinds at their limits together can. A leader's sum is highest without data. A
+/// client's is highest with full views, watches and cache, and falls with a higher limit, because the cache has a fixed size.
+/// </para>
 /// </remarks>
 /// <param name="HeapBytes">The runtime's limit for the heap. In a container, that is three quarters of the container's limit.</param>
 public readonly record struct MemoryShares(long HeapBytes)
@@ -83,8 +94,11 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <param name="usedBytes">What the data and the requests take.</param>
     public long EntryBytesMax(long usedBytes) => Math.Max(Percent(ApplyPercent) - usedBytes, HeapBytes / 16);
 
-    /// <summary>What the reads in progress may hold, and the writes separately. Each may borrow a quarter of what the data leaves.</summary>
+    /// <summary>What reads in progress may hold, and writes separately. Each may borrow a quarter of what the data leaves.</summary>
     public long RequestBytesMax(long dataBytes) => Percent(RequestsPercent) + (Math.Max(DataBytesMax - dataBytes, 0) / 4);
+
+    /// <summary>What long URLs, headers and filters may hold: a part of the reserve, and an eighth of what the data leaves.</summary>
+    public long HeadBytesMax(long dataBytes) => (HeapBytes / 24) + (Math.Max(DataBytesMax - dataBytes, 0) / 8);
 
     /// <summary>What a server may hold for subscriptions: a part of the reserve, and half of what the data leaves.</summary>
     public long SubscriptionBytesMax(long dataBytes) => (HeapBytes / 32) + (Math.Max(DataBytesMax - dataBytes, 0) / 2);

@@ -1,6 +1,6 @@
 namespace K8sConsul.Api.Memory;
 
-/// <summary>The memory of the large reads, or of the large writes, that are in progress. Any thread may call it.</summary>
+/// <summary>The memory of one kind of request in progress, such as large reads. Any thread may call it.</summary>
 public sealed class RequestPool
 {
     /// <summary>How long a request waits for memory. It exceeds the time after which <see cref="StallWatch"/> frees some.</summary>
@@ -148,14 +148,26 @@ public sealed class RequestPool
         }
     }
 
+    /// <summary>Like <see cref="Force"/>, but the claim may also shrink.</summary>
+    internal void Resize(MemoryClaim claim, long bytes)
+    {
+        lock (_lock)
+        {
+            _account.Force(claim, bytes);
+            GrantWaiting();
+        }
+    }
+
     internal void Release(MemoryClaim claim)
     {
         lock (_lock)
         {
             _account.Release(claim);
-            _account.GrantWaiting(_capacity(), static granted => ((Waiter)granted).Granted.SetResult());
+            GrantWaiting();
         }
     }
+
+    private void GrantWaiting() => _account.GrantWaiting(_capacity(), static granted => ((Waiter)granted).Granted.SetResult());
 
     private ClaimState Request(Waiter claim)
     {
@@ -219,4 +231,7 @@ public sealed class MemoryLease : IDisposable
     }
 
     public void Dispose() => _pool.Release(_claim);
+
+    /// <summary>Gives back a part that is counted elsewhere now.</summary>
+    internal void LowerBy(long bytes) => _pool.Resize(_claim, _claim.Bytes - bytes);
 }

@@ -28,16 +28,21 @@ public sealed class ResponseTransfer : IDisposable
     private readonly ApiResponse _response;
     private readonly RequestPool _pool;
     private readonly MemoryLease _lease;
+    private readonly BorrowedBodies _borrowedBodies;
     private readonly bool _compresses;
+
+    /// <summary>The arrays that this transfer has joined in <see cref="_borrowedBodies"/>.</summary>
+    private byte[][] _borrowed = [];
 
     /// <summary>Null if this transfer encodes and compresses the body itself.</summary>
     private SharedBody? _shared;
 
-    private ResponseTransfer(ApiResponse response, RequestPool pool, MemoryLease lease, bool compresses, SharedBody? shared)
+    private ResponseTransfer(ApiResponse response, MemoryBudget budget, MemoryLease lease, bool compresses, SharedBody? shared)
     {
         _shared = shared;
         _response = response;
-        _pool = pool;
+        _pool = budget.Reads;
+        _borrowedBodies = budget.Borrowed;
         _lease = lease;
         _compresses = compresses;
     }
@@ -59,12 +64,20 @@ public sealed class ResponseTransfer : IDisposable
         SharedBody? shared = response.Shared is { } equal ? await equal.TryJoinAsync(budget.Reads, compresses).ConfigureAwait(false) : null;
         try
         {
-            long bytes = shared is null ? BytesFor(response, compresses) : TransportBytes;
-            long heldBytes = shared is null ? response.HeldBytes : 0;
+            byte[][] borrowed = BorrowedBodies.Of(response);
+            long borrowedBytes = borrowed.Length > 0 ? budget.Borrowed.UncountedBytes(borrowed) : 0;
+            long bytes = borrowedBytes + (shared is null ? BytesFor(response, compresses) : TransportBytes);
+            long heldBytes = borrowedBytes + (shared is null ? response.HeldBytes : 0);
             MemoryLease lease = IsRead(method)
                 ? await budget.Reads.AcquireAsync(bytes, heldBytes, cancellationToken).ConfigureAwait(false)
                 : budget.Reads.Charge(bytes);
-            return new ResponseTransfer(response, budget.Reads, lease, compresses, shared);
+            if (borrowed.Length > 0)
+            {
+                budget.Borrowed.Join(borrowed);
+                lease.LowerBy(borrowedBytes);
+            }
+
+            return new ResponseTransfer(response, budget, lease, compresses, shared) { _borrowed = borrowed };
         }
         catch
         {
@@ -163,6 +176,12 @@ public sealed class ResponseTransfer : IDisposable
     {
         _shared?.Leave();
         _shared = null;
+        if (_borrowed.Length > 0)
+        {
+            _borrowedBodies.Leave(_borrowed);
+            _borrowed = [];
+        }
+
         _lease.Dispose();
     }
 

@@ -1,0 +1,159 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+using System.Text;
+using K8sConsul.Api;
+using K8sConsul.Api.Memory;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace K8sConsul.Agent.Http;
+
+/// <summary>
+/// The input of an HTTP/1 connection. It admits the head of a request while that arrives, because Kestrel collects megabytes of it before
+/// any handler runs. A head that arrives in one piece is not looked at.
+/// </summary>
+internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, TimeProvider time) : PipeReader, IDuplexPipe
+{
+    /// <summary>Closing a connection with unread bytes resets it, and the caller would lose the refusal. So it may go on sending.</summary>
+    private static readonly TimeSpan _discardTime = TimeSpan.FromSeconds(2);
+
+    private readonly PipeReader _input = transport.Input;
+
+    /// <summary>The request whose body is being read. Kestrel clears its target before it reads the next head.</summary>
+    private IHttpRequestFeature? _served;
+
+    /// <summary>The part of a head that Kestrel is parsing; empty at all other times.</summary>
+    private ReadOnlySequence<byte> _parsing;
+
+    private long _parsedLines;
+    private long _parsedLength;
+    private long _unparsedLength;
+    private MemoryLease? _lease;
+    private long _admittedBytes = HeadMemory.FreeBytes;
+
+    public PipeReader Input => this;
+
+    public PipeWriter Output => transport.Output;
+
+    public static Func<ConnectionDelegate, ConnectionDelegate> Guard(MemoryBudget budget, TimeProvider time) => next => async connection =>
+    {
+        if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual("h2"u8) == true)
+        {
+            await next(connection).ConfigureAwait(false);
+            return;
+        }
+
+        IDuplexPipe plain = connection.Transport;
+        var heads = new ArrivingHeads(plain, budget, time);
+        connection.Features.Set(heads);
+        connection.Transport = heads;
+        try
+        {
+            await next(connection).ConfigureAwait(false);
+        }
+        finally
+        {
+            connection.Transport = plain;
+            heads._lease?.Dispose();
+        }
+    };
+
+    /// <summary>The head is complete. From here on, a <see cref="RequestMemory"/> counts it.</summary>
+    public void EndHead(IHttpRequestFeature request)
+    {
+        _served = request;
+        _parsedLines = 0;
+        _parsedLength = 0;
+        _unparsedLength = 0;
+        _admittedBytes = HeadMemory.FreeBytes;
+        _lease?.Dispose();
+        _lease = null;
+    }
+
+    public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        if (_served?.RawTarget is not null)
+        {
+            return _input.ReadAsync(cancellationToken);
+        }
+
+        _served = null;
+        return ReadHeadAsync(cancellationToken);
+    }
+
+    public override bool TryRead(out ReadResult result) => _input.TryRead(out result);
+
+    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
+
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+    {
+        if (!_parsing.IsEmpty)
+        {
+            ReadOnlySequence<byte> parsed = _parsing.Slice(0, consumed);
+            foreach (ReadOnlyMemory<byte> segment in parsed)
+            {
+                _parsedLines += segment.Span.Count((byte)'\n');
+            }
+
+            _parsedLength += parsed.Length;
+            _unparsedLength = _parsing.Length - parsed.Length;
+            _parsing = default;
+        }
+
+        _input.AdvanceTo(consumed, examined);
+    }
+
+    public override void CancelPendingRead() => _input.CancelPendingRead();
+
+    public override void Complete(Exception? exception = null) => _input.Complete(exception);
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<ReadResult> ReadHeadAsync(CancellationToken cancellationToken)
+    {
+        long bytes = HeadSize.OfIncomplete(_parsedLines, _parsedLength + _unparsedLength);
+        if (bytes > _admittedBytes)
+        {
+            await AdmitAsync(bytes, cancellationToken).ConfigureAwait(false);
+        }
+
+        ReadResult read = await _input.ReadAsync(cancellationToken).ConfigureAwait(false);
+        _parsing = read.Buffer;
+        return read;
+    }
+
+    /// <exception cref="ConnectionAbortedException">The request was refused. Kestrel then closes the connection.</exception>
+    private async Task AdmitAsync(long bytes, CancellationToken cancellationToken)
+    {
+        budget.Data.Refresh();
+        _lease?.Dispose();
+        _admittedBytes = bytes + (bytes / 2);
+        try
+        {
+            _lease = await budget.Heads.Pool.AcquireAsync(_admittedBytes, heldBytes: bytes, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApiRefusedException refused)
+        {
+            await RefuseAsync(refused).ConfigureAwait(false);
+            throw new ConnectionAbortedException(refused.Message, refused);
+        }
+    }
+
+    private async Task RefuseAsync(ApiRefusedException refused)
+    {
+        string reason = refused.Status == 429 ? "Too Many Requests" : "Service Unavailable";
+        string response = FormattableString.Invariant($"HTTP/1.1 {refused.Status} {reason}\r\nContent-Type: {ApiResponse.TextType}\r\n")
+            + FormattableString.Invariant($"Content-Length: {refused.Message.Length}\r\nConnection: close\r\n\r\n{refused.Message}");
+        using var limit = new CancellationTokenSource(_discardTime, time);
+        try
+        {
+            await Output.WriteAsync(Encoding.ASCII.GetBytes(response), limit.Token).ConfigureAwait(false);
+            await _input.CopyToAsync(Stream.Null, limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // The caller has had its time to read the refusal, or Kestrel has given up the connection.
+        }
+    }
+}
