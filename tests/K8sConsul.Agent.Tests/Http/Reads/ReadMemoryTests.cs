@@ -1,0 +1,115 @@
+using System.Net.Sockets;
+using K8sConsul.Api.Memory;
+
+namespace K8sConsul.Agent.Tests.Http.Reads;
+
+/// <summary>
+/// Goal: what a read holds is admitted against a share, and nothing large outlives it. Method: generated reads are sent to every route,
+/// and the live heap of the process is compared with what the budgets count. No other test runs meanwhile.
+/// </summary>
+[Collection(nameof(ReadCostTests))]
+public sealed class ReadMemoryTests
+{
+    private const string Blocking = "index=99999999&wait=10m&";
+
+    /// <summary>For buffers that pools keep, for the connections, and for the caches' own limits on long URLs.</summary>
+    private const long SlackBytes = 12 * 1024 * 1024;
+
+    [Fact]
+    public Task What_waiting_reads_hold_at_a_client_agent_and_its_server_is_counted() => CheckWaitingAsync(usesClient: true);
+
+    [Fact]
+    [FullTier(Part.Faults)]
+    public Task What_waiting_reads_hold_at_a_server_is_counted() => CheckWaitingAsync(usesClient: false);
+
+    [Fact]
+    public Task No_long_URL_outlives_its_read_at_a_client_agent_or_its_server() => CheckEndedAsync(usesClient: true);
+
+    [Fact]
+    [FullTier(Part.Faults)]
+    public Task No_long_URL_outlives_its_read_at_a_server() => CheckEndedAsync(usesClient: false);
+
+    private static async Task CheckWaitingAsync(bool usesClient)
+    {
+        await using ReadAgent server = await ReadAgent.StartServerAsync();
+        await using ReadAgent client = await server.StartClientAsync();
+        ReadAgent agent = usesClient ? client : server;
+        var data = new ReadData(server);
+        await data.GrowAsync(3);
+        ReadTarget[] targets = [.. ReadTargets.Of(agent, data).Where(target => !ReadTargets.IsEndless(target.ToString()))];
+        string header = $"X-Long: {new string('a', 200_000)}\r\n";
+        (string Name, Func<ReadTarget, string> UrlOf, string Headers)[] kinds =
+        [
+            ("a long value", target => Shape(target, "a long tag").UrlOf(10_000), ""),
+            ("many tags", target => Shape(target, "many tag").UrlOf(5_000), ""),
+            ("a long header", target => target.With(Blocking), header),
+            ("a long filter", target => ReadShapes.Filters(target, "==", Blocking).First().UrlOf(30_000), ""),
+            ("many patterns", target => ReadShapes.Filters(target, "matches", Blocking).First().UrlOf(20_000), ""),
+        ];
+
+        foreach ((string name, Func<ReadTarget, string> urlOf, string headers) in kinds)
+        {
+            long before = LiveBytes();
+            List<(Socket Socket, long BytesMin)> reads = [];
+            foreach (ReadTarget target in targets)
+            {
+                string url = urlOf(target);
+                long bytesMin = HeadSize.OfUrl(url) + HeadSize.OfHeaders(count: 0, headers.Length) - HeadMemory.FreeBytes;
+                reads.Add((await agent.BeginAsync(url, headers), bytesMin));
+                await Eventually.TrueAsync(
+                    () => CountedBytes(agent) >= reads.Where(read => read.Socket.Available == 0).Sum(read => read.BytesMin),
+                    $"{target} with {name} is answered or counted");
+            }
+
+            // This read follows the others on their way to the server.
+            await agent.GetAsync("/v1/catalog/nodes");
+
+            // Reads may still begin or end during the collection.
+            long admitted = CountedBytes(server) + CountedBytes(client);
+            long held = LiveBytes() - before;
+            admitted = Math.Max(admitted, CountedBytes(server) + CountedBytes(client));
+            int waiting = reads.Count(read => read.Socket.Available == 0);
+            TestContext.Current.TestOutputHelper?.WriteLine($"{name}: {waiting} reads hold {held >> 10} KiB of {admitted >> 10} KiB");
+            Assert.True(waiting >= 30, $"only {waiting} reads with {name} are waiting");
+            Assert.True(held <= admitted + SlackBytes, $"reads with {name} hold {held} bytes, and {admitted} are counted");
+            reads.ForEach(read => read.Socket.Dispose());
+            await Eventually.TrueAsync(() => CountedBytes(client) == 0 && CountedBytes(server) < SlackBytes, "the memory is given back");
+        }
+
+        static ReadShape Shape(ReadTarget target, string end) =>
+            ReadShapes.Usual(target, Blocking).Single(shape => shape.Name.EndsWith(end, StringComparison.Ordinal));
+    }
+
+    /// <summary>Caches, metrics and idle connections could keep a URL. All URLs differ, so each would be kept separately.</summary>
+    private static async Task CheckEndedAsync(bool usesClient)
+    {
+        await using ReadAgent server = await ReadAgent.StartServerAsync();
+        await using ReadAgent client = await server.StartClientAsync();
+        ReadAgent agent = usesClient ? client : server;
+        var data = new ReadData(server);
+        await data.GrowAsync(3);
+        string text = new('a', 250_000);
+
+        long before = LiveBytes();
+        foreach (ReadTarget target in ReadTargets.Of(agent, data))
+        {
+            // The routes that look up a service have most of the caches and metrics.
+            int count = target.Route.Path.Contains("/service/", StringComparison.Ordinal) ? 30 : 1;
+            for (int i = 0; i < count; i++)
+            {
+                await agent.GetAsync(target.With($"tag={i}{text}"));
+                await agent.GetAsync((target.HasArgument ? target with { Argument = i + text } : target).ToString());
+            }
+        }
+
+        Assert.InRange(LiveBytes() - before, long.MinValue, SlackBytes);
+    }
+
+    private static long LiveBytes() => GC.GetTotalMemory(forceFullCollection: true);
+
+    private static long CountedBytes(ReadAgent agent)
+    {
+        MemoryBudget budget = agent.Budget;
+        return budget.Heads.Pool.UsedBytes + budget.Reads.UsedBytes + budget.ProxyWatches.UsedBytes + budget.OtherWatches.UsedBytes;
+    }
+}
