@@ -40,13 +40,19 @@ public static class FilterSchemas
             return null;
         }
 
-        if (!FilterExpression.TryParse(text, out FilterExpression? expression, out string? error)
-            || !expression.TryBind(schema, out Predicate<T>? keep, out error))
+        if (!FilterExpression.TryParse(text, out FilterExpression? expression, out string? error))
         {
-            throw new ApiRefusedException(500, FilterExpression.ErrorPrefix + error, withReadMeta: true);
+            throw Invalid(error);
         }
 
-        request.Memory?.AdmitFilter(request.Path, text, (long)text.Length * BytesPerFilterChar);
-        return keep;
+        Admit(expression, text, request);
+        return expression.TryBind(schema, out Predicate<T>? keep, out error) ? keep : throw Invalid(error);
     }
+
+    /// <summary>Admits the memory of a filter. Call it before the filter is bound, which compiles its patterns.</summary>
+    /// <exception cref="ApiRefusedException">429 or 503: there is no memory for it.</exception>
+    public static void Admit(FilterExpression expression, string text, ApiRequest request) =>
+        request.Memory?.AdmitFilter(request.Path, text, ((long)text.Length * BytesPerFilterChar) + expression.PatternSizeBytes);
+
+    private static ApiRefusedException Invalid(string error) => new(500, FilterExpression.ErrorPrefix + error, withReadMeta: true);
 }
