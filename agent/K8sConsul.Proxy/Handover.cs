@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using K8sConsul.Listening;
+using K8sConsul.Loops;
 using K8sConsul.Posix;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Http;
@@ -85,11 +86,16 @@ internal sealed class Handover(SharedSockets sockets, ProxyRuntime runtime) : IA
     private Socket Bind() => ListenSocket.Open(sockets.HandoverAddress, OwnerOnly, keepsFile: true);
 
     /// <summary>One request at a time, so that only one successor takes over. A second one's request waits for the first.</summary>
-    private async Task ServeAsync(Socket listener)
+    private Task ServeAsync(Socket listener)
     {
         _listener = listener;
+        return runtime.Loops.RunAsync(new Loop("handover", stop => AcceptAsync(listener, stop)) { MayFinish = true }, _stop.Token);
+    }
+
+    private async Task AcceptAsync(Socket listener, CancellationToken stop)
+    {
         var acceptor = new SocketAcceptor(listener, runtime.Time, runtime.Logger);
-        while (!Replaced.IsCompleted && await acceptor.AcceptAsync(_stop.Token) is { } successor)
+        while (!Replaced.IsCompleted && await acceptor.AcceptAsync(stop) is { } successor)
         {
             using (successor)
             {

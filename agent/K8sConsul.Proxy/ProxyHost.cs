@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Loops;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Configuration;
@@ -71,6 +72,8 @@ public sealed class ProxyHost : IAsyncDisposable
         }
     }
 
+    internal LoopOwner Loops => _runtime.Loops;
+
     /// <summary>Serves until it is stopped or replaced, and then drains.</summary>
     /// <exception cref="IOException">The address of an endpoint cannot be bound, or the proxy cannot replace its predecessor.</exception>
     /// <exception cref="Contracts.Client.ConsulException">The first read of a registration failed, and the proxy does not wait.</exception>
@@ -85,18 +88,27 @@ public sealed class ProxyHost : IAsyncDisposable
         using var watching = new CancellationTokenSource();
         using var serving = new CancellationTokenSource();
         Task[] watchers = [.. _services.Select(service => service.Watcher.RunAsync(watching.Token))];
-        Task announcing = AnnounceAsync(serving.Token);
+
+        // The announcement tells systemd and takes over from a predecessor, and neither can be repeated.
+        var announcement = new Loop("announcement", AnnounceAsync) { MayFinish = true, EndsProcess = true };
+        Task announcing = _runtime.Loops.RunAsync(announcement, serving.Token);
         Task reporting = ReportAsync(serving.Token);
         try
         {
             Task[] handover = _handover is null ? [] : [_handover.Replaced, _gaveUp.Task];
             Task<string?>[] cutOff = _options.ExitsWhenCutOff ? [WaitUntilCutOffAsync(serving.Token)] : [];
-            Task? first = await FirstUnlessStoppedAsync([.. watchers, .. handover, .. cutOff, _applicationEnded.Task], stop);
+            Task[] ends = [.. watchers, .. handover, .. cutOff, _applicationEnded.Task, _runtime.Failed];
+            Task? first = await FirstUnlessStoppedAsync(ends, stop);
             await serving.CancelAsync();
             await announcing;
             if (first == _gaveUp.Task)
             {
                 throw new IOException($"the running proxy is not replaced: {await _gaveUp.Task}");
+            }
+
+            if (first == _runtime.Failed)
+            {
+                throw new IOException("a background task has failed; the log has the details");
             }
 
             if (first is not { IsFaulted: true })
@@ -179,7 +191,7 @@ public sealed class ProxyHost : IAsyncDisposable
             HasPredecessor = () => _handover is { HasPredecessor: true },
             IsDraining = () => _isDraining,
         }
-        select reporter.RunAsync(stop));
+        select _runtime.Loops.RunAsync(new Loop("reports", reporter.RunAsync) { MayFinish = true }, stop));
 
     private void OpenEndpoints()
     {
@@ -373,9 +385,12 @@ public sealed class ProxyHost : IAsyncDisposable
                 _runtime.Logger.NotifyFailed(error);
             }
 
-            Task takingOver = _handover?.TakeOverAsync(stop) ?? Task.CompletedTask;
-            await Task.WhenAll([takingOver, .. _options.Sources.Select(source => source.AnnounceAsync(_session, Health, stop))]);
+            await LinkedTasks.RunAsync([TakeOverAsync, .. _options.Sources.Select(AnnouncerOf)], stop);
         }
+
+        Task TakeOverAsync(CancellationToken token) => _handover?.TakeOverAsync(token) ?? Task.CompletedTask;
+
+        Func<CancellationToken, Task> AnnouncerOf(ProxySource source) => token => source.AnnounceAsync(_session, Health, token);
     }
 
     private async Task ShutDownAsync()

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Loops;
 using K8sConsul.Mesh;
 using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Admin;
@@ -48,6 +49,40 @@ public sealed class ProxyHostTests : MeshTest
 
         await open.DisposeAsync();
         Assert.Single(Log.Lines, line => line.Contains("The drain timeout has passed"));
+    }
+
+    [Fact]
+    public async Task Every_loop_that_fails_is_reported_and_restarted() => await RunAsync(await OptionsAsync(), async host =>
+    {
+        await ReadyAsync();
+        Assert.Equal("200 db GET /", await CallAsync());
+        LoopOwner loops = host.Loops;
+        string[] names = ["certificates", "instance health", "instances", "listener", "mesh gateway host names", "reports"];
+        await UntilAsync(() => Running().SequenceEqual(names));
+
+        foreach (string name in names)
+        {
+            await UntilAsync(() => loops.Fail(name, new InvalidDataException()));
+            await UntilAsync(() => loops.Failures.Any(failure => failure.Name == name) && Running().SequenceEqual(names));
+        }
+
+        await UntilAsync(() => _reports.Any(report => report.Jobs.Any(job => job is { Name: "agent-task", Subject: "certificates" })));
+        Assert.Equal("200 db GET /", await CallAsync());
+
+        IEnumerable<string> Running() => loops.Running.Select(loop => loop.Name).Distinct().Order(StringComparer.Ordinal);
+    });
+
+    [Fact]
+    public async Task A_failure_of_the_announcement_ends_the_proxy()
+    {
+        ProxyOptions options = await OptionsAsync() with { ReportReady = static () => throw new InvalidDataException() };
+        await using var host = new ProxyHost(options, Log, Time);
+
+        Task running = host.RunAsync(CancellationToken.None);
+        await UntilAsync(() => running.IsCompleted);
+
+        await Assert.ThrowsAsync<IOException>(() => running);
+        Assert.Contains(Log.Lines, line => line.Contains("task=announcement cause=InvalidDataException"));
     }
 
     [Fact]
@@ -500,14 +535,16 @@ public sealed class ProxyHostTests : MeshTest
         };
     }
 
-    private async Task RunAsync(ProxyOptions options, Func<Task> test)
+    private Task RunAsync(ProxyOptions options, Func<Task> test) => RunAsync(options, _ => test());
+
+    private async Task RunAsync(ProxyOptions options, Func<ProxyHost, Task> test)
     {
         using var stop = new CancellationTokenSource();
         await using var host = new ProxyHost(options, Log, Time);
         Task running = host.RunAsync(stop.Token);
         try
         {
-            await test();
+            await test(host);
         }
         finally
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Overload;
 using K8sConsul.Proxy.Telemetry;
@@ -13,6 +14,7 @@ namespace K8sConsul.Proxy.Context;
 internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
 {
     private readonly Lazy<AccessLog> _accessLog;
+    private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public ProxyRuntime(ILogger logger, TimeProvider time)
     {
@@ -20,6 +22,7 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
         Time = time;
         Metrics = new ProxyMetrics(time);
         Jobs = new JobBoard(time);
+        Loops = new LoopOwner(logger, time, () => _failed.TrySetResult()) { Jobs = Jobs };
         Links = new LinkMonitor(time);
         Alarms = new AlarmPool(time);
         Failures = new FailureLog(logger, time);
@@ -74,6 +77,11 @@ internal sealed class ProxyRuntime : IDiagnostics, IAsyncDisposable
     public ProxyMetrics Metrics { get; }
 
     public JobBoard Jobs { get; }
+
+    public LoopOwner Loops { get; }
+
+    /// <summary>Completes when a loop has failed that cannot be restarted. The proxy must then exit.</summary>
+    public Task Failed => _failed.Task;
 
     /// <summary>Those of the service that was configured last.</summary>
     public StatsTags StatsTags { get; set; } = StatsTags.None;

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Loops;
 using K8sConsul.Mesh;
 using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
@@ -39,8 +40,8 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         _session = session;
         _jobs = jobs;
         _publish = publish;
-        _health = new(WatchHealthAsync);
-        _preparedQueries = new(PollAsync);
+        _health = new(session.Runtime.Loops, "instance health", WatchHealthAsync);
+        _preparedQueries = new(session.Runtime.Loops, "prepared query", PollAsync);
     }
 
     /// <param name="added">Queries that are not watched.</param>
@@ -133,7 +134,9 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                 request = ProxyApi.WithHashes(request, due.Select(static target => target.Hash));
                 using var results = JsonDocument.Parse((await client.SendAsync(request, cancellationToken)).Value);
                 InstanceUpdate[] updates =
-                    [.. results.RootElement.EnumerateArray().Select(result => Apply(due[result.GetProperty("Target").GetInt32()], result))];
+                [
+                    .. results.RootElement.EnumerateArray().Select(one => ApplyAlone(due[one.GetProperty("Target").GetInt32()], one)),
+                ];
                 if (updates.Length > 0)
                 {
                     _publish(updates);
@@ -143,6 +146,23 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         if (watch.Error is not null)
         {
             Array.ForEach(all, static target => target.Reset());
+        }
+    }
+
+    /// <summary>An unreadable result is a failure of its target. The other targets of the request get their instances.</summary>
+    private InstanceUpdate ApplyAlone(Target target, JsonElement result)
+    {
+        // Changes that do not fit the last list fail the request instead, which is then repeated for whole lists.
+        bool isWholeList = target.Hash.Length == 0;
+        try
+        {
+            return Apply(target, result);
+        }
+        catch (Exception failure) when (isWholeList)
+        {
+            new ItemGuard(_session.Runtime.Logger, "upstream").Report(target.Query.Name, failure);
+            target.Reset();
+            return Fail(target, $"its instances cannot be read: {failure.GetType().Name}");
         }
     }
 
@@ -158,7 +178,12 @@ internal sealed class InstanceWatcher : IAsyncDisposable
             return new InstanceUpdate(query, instances, NoInstanceReason.OfAbsence(target.Absence, query));
         }
 
-        string error = result.Text("Error") ?? string.Empty;
+        return Fail(target, result.Text("Error") ?? string.Empty);
+    }
+
+    private InstanceUpdate Fail(Target target, string error)
+    {
+        InstanceQuery query = target.Query;
         if (error != target.Error)
         {
             string place = query.Peer.Length > 0 ? $"the peer {query.Peer}" : query.Datacenter;

@@ -1,7 +1,10 @@
+using K8sConsul.Loops;
+
 namespace K8sConsul.Proxy.Control;
 
-/// <summary>Runs one task for each key of a changing set. For one caller at a time.</summary>
-internal sealed class KeyedTasks<TKey>(Func<TKey, CancellationToken, Task> run) : IAsyncDisposable
+/// <summary>Runs one loop for each key of a changing set. For one caller at a time.</summary>
+/// <param name="name">See <see cref="Loop.Name"/>.</param>
+internal sealed class KeyedTasks<TKey>(LoopOwner loops, string name, Func<TKey, CancellationToken, Task> run) : IAsyncDisposable
     where TKey : notnull
 {
     private readonly Dictionary<TKey, (CancellationTokenSource Stop, Task Task)> _running = [];
@@ -20,7 +23,8 @@ internal sealed class KeyedTasks<TKey>(Func<TKey, CancellationToken, Task> run) 
         foreach (TKey key in keys.Where(key => !_running.ContainsKey(key)))
         {
             var stop = new CancellationTokenSource();
-            _running.Add(key, (stop, run(key, stop.Token)));
+            var loop = new Loop(name, cancellationToken => run(key, cancellationToken)) { Subject = key as string };
+            _running.Add(key, (stop, loops.RunAsync(loop, stop.Token)));
         }
     }
 

@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Loops;
 using K8sConsul.Mesh;
 using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
@@ -75,11 +76,12 @@ internal sealed class ServiceWatcher : IProxyWatcher
 
     public async Task RunAsync(CancellationToken stop)
     {
-        await using var certificates = new KeyedTasks<string>(WatchCertificatesAsync);
-        await using var links = new KeyedTasks<string>((_, cancellationToken) => _links.RunAsync(cancellationToken));
+        LoopOwner loops = _session.Runtime.Loops;
+        await using var certificates = new KeyedTasks<string>(loops, "certificates", WatchCertificatesAsync);
+        await using var links = new KeyedTasks<string>(loops, "linked services", (_, token) => _links.RunAsync(token));
         using var resolving = new CancellationTokenSource();
         Task gatewayHosts = _gatewayHosts.RunAsync(resolving.Token);
-        Task instances = WatchInstancesAsync();
+        Task instances = loops.RunAsync(new Loop("instances", WatchInstancesAsync), resolving.Token);
         string? hash = null;
         try
         {
@@ -87,7 +89,6 @@ internal sealed class ServiceWatcher : IProxyWatcher
         }
         finally
         {
-            _queriesChanged.Writer.Complete();
             await resolving.CancelAsync();
             await Task.WhenAll(instances, gatewayHosts);
         }
@@ -119,10 +120,13 @@ internal sealed class ServiceWatcher : IProxyWatcher
         return config;
     }
 
-    private async Task WatchInstancesAsync()
+    private async Task WatchInstancesAsync(CancellationToken stop)
     {
         await using var watcher = new InstanceWatcher(_session, _jobs, SetInstances);
-        while (await _queriesChanged.Reader.WaitToReadAsync() && _queriesChanged.Reader.TryRead(out _))
+
+        // After a restart, the queries of the former watcher go on. Only this loop changes the set.
+        await watcher.ChangeAsync([.. _watched], []);
+        while (await _queriesChanged.Reader.WaitToReadAsync(stop) && _queriesChanged.Reader.TryRead(out _))
         {
             (List<InstanceQuery> added, List<InstanceQuery> removed) = UpdateWatched();
             await watcher.ChangeAsync(added, removed);
@@ -157,9 +161,12 @@ internal sealed class ServiceWatcher : IProxyWatcher
         _queriesChanged.Writer.TryWrite(true);
     }
 
-    private Task WatchCertificatesAsync(string service, CancellationToken stop) => Task.WhenAll(
-        WatchAsync(_rootsWatch, ConnectApi.Roots, roots => SetCertificates(roots, _leaf), stop),
-        WatchAsync(_leafWatch, options => ConnectApi.Leaf(service, options), leaf => SetCertificates(_roots, leaf), stop));
+    private Task WatchCertificatesAsync(string service, CancellationToken stop) => LinkedTasks.RunAsync(
+        [
+            token => WatchAsync(_rootsWatch, ConnectApi.Roots, roots => SetCertificates(roots, _leaf), token),
+            token => WatchAsync(_leafWatch, options => ConnectApi.Leaf(service, options), leaf => SetCertificates(_roots, leaf), token),
+        ],
+        stop);
 
     private Task WatchAsync<T>(AgentWatch watch, Func<QueryOptions, ConsulRequest<T>> request, Action<T> apply, CancellationToken stop)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
@@ -214,6 +215,17 @@ internal sealed class ListenerSet(ProxyRuntime runtime, JobBoard jobs) : IAsyncD
             }
 
             return failure.Message;
+        }
+        catch (Exception failure)
+        {
+            // The other listeners must still open.
+            string error = $"cannot listen on {config.Address}: {failure.GetType().Name}";
+            if (_reported.Add(error))
+            {
+                new ItemGuard(runtime.Logger, "listener").Report(config.Address.ToString()!, failure);
+            }
+
+            return error;
         }
     }
 }

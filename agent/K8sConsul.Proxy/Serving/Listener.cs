@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Listening;
+using K8sConsul.Loops;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Transport;
@@ -40,7 +41,7 @@ internal sealed class Listener : IAsyncDisposable
         _socket = socket;
         runtime.OwnPorts.Add(this, address, () => _handler.ServesMetrics);
         var acceptor = new SocketAcceptor(_socket, runtime.Time, runtime.Logger);
-        _accepting = Task.Run(() => AcceptAsync(acceptor, mayAccept));
+        _accepting = Task.Run(() => RunAsync(acceptor, mayAccept));
     }
 
     public ProxyRuntime Runtime => _runtime;
@@ -163,20 +164,27 @@ internal sealed class Listener : IAsyncDisposable
         }
     }
 
-    private async Task AcceptAsync(SocketAcceptor acceptor, Task mayAccept)
+    private async Task RunAsync(SocketAcceptor acceptor, Task mayAccept)
     {
         CancellationToken stop = _stopSharing?.Token ?? CancellationToken.None;
         await mayAccept.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        while (await acceptor.AcceptAsync(stop) is { } socket)
-        {
-            // Drained waits for these tasks.
-            _ = ServeAsync(socket, () => new Link(socket), connection => _handler.ServeAsync(connection));
-        }
 
+        // It finishes when the socket is closed.
+        var loop = new Loop("listener", token => AcceptAsync(acceptor, token)) { Subject = _address.ToString(), MayFinish = true };
+        await _runtime.Loops.RunAsync(loop, stop);
         if (_runtime.SharedSockets is { } shared)
         {
             shared.Close(_address);
             DrainConnections();
+        }
+    }
+
+    private async Task AcceptAsync(SocketAcceptor acceptor, CancellationToken stop)
+    {
+        while (await acceptor.AcceptAsync(stop) is { } socket)
+        {
+            // Drained waits for these tasks.
+            _ = ServeAsync(socket, () => new Link(socket), connection => _handler.ServeAsync(connection));
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using K8sConsul.Loops;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Gateways;
@@ -16,6 +17,7 @@ internal sealed class GatewayHostWatcher
     private readonly ProxyRuntime _runtime;
     private readonly Action<ProxySnapshot> _publish;
     private readonly HostResolver _hosts;
+    private readonly LoopOwner _loops;
 
     // Guards the fields below, and keeps snapshots in order.
     private readonly Lock _lock = new();
@@ -39,19 +41,10 @@ internal sealed class GatewayHostWatcher
         _runtime = runtime;
         _publish = publish;
         _hosts = new HostResolver(runtime, Publish);
+        _loops = runtime.Loops;
     }
 
-    public async Task RunAsync(CancellationToken stop)
-    {
-        try
-        {
-            await _hosts.RunAsync(stop);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // This is how the loop ends.
-        }
-    }
+    public Task RunAsync(CancellationToken stop) => _loops.RunAsync(new Loop("mesh gateway host names", _hosts.RunAsync), stop);
 
     public void Update(ProxySnapshot snapshot)
     {

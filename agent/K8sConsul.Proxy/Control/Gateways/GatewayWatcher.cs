@@ -74,7 +74,7 @@ internal sealed class GatewayWatcher : IProxyWatcher
 
     private async Task CombineAsync(CancellationToken stop)
     {
-        await using var agentWatch = new KeyedTasks<string>((_, cancellationToken) => _agent.RunAsync(cancellationToken));
+        await using var agentWatch = new KeyedTasks<string>(_runtime.Loops, "gateway backends", (_, token) => _agent.RunAsync(token));
         var composer = new SnapshotComposer(_backends.EmptyFeed, _runtime.Time);
         while (true)
         {

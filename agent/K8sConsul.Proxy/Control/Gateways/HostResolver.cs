@@ -40,7 +40,7 @@ internal sealed class HostResolver(ProxyRuntime runtime, Action changed)
 
     public async Task RunAsync(CancellationToken stop)
     {
-        await using var hosts = new KeyedTasks<string>(FollowAsync);
+        await using var hosts = new KeyedTasks<string>(runtime.Loops, "host name", FollowAsync);
         while (true)
         {
             await hosts.SetAsync(_wanted);

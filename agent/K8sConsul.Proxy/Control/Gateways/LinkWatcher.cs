@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Loops;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Gateways;
 using K8sConsul.Proxy.Gateways.Terminating;
@@ -39,17 +40,9 @@ internal sealed class LinkWatcher
     }
 
     /// <summary>Must run while the proxy is a terminating gateway.</summary>
-    public async Task RunAsync(CancellationToken stop)
-    {
-        try
-        {
-            await Task.WhenAll(_leaves.RunAsync(stop), _files.RunAsync(stop), _hosts.RunAsync(stop));
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // This is how the loops end.
-        }
-    }
+    public Task RunAsync(CancellationToken stop) => _runtime.Loops.RunAsync(
+        [new Loop("linked leaves", _leaves.RunAsync), new("linked TLS files", _files.RunAsync), new("linked host names", _hosts.RunAsync)],
+        stop);
 
     public void Update(ProxySnapshot snapshot, ConnectRoots roots)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Loops;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Identity;
@@ -108,6 +109,11 @@ internal sealed class CertificateStore(ProxyRuntime runtime) : IDisposable
         catch (Exception failure) when (failure is IOException or CryptographicException)
         {
             return new(previous, failure.Message);
+        }
+        catch (Exception failure)
+        {
+            new ItemGuard(runtime.Logger, "certificate").Report(source.Name, failure);
+            return new(previous, $"Certificate {source.CertificateFile} cannot be loaded: {failure.GetType().Name}");
         }
     }
 
