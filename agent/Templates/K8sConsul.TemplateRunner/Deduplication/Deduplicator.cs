@@ -2,6 +2,7 @@ using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
+using K8sConsul.Loops;
 using K8sConsul.TemplateRunner.Configuration;
 using K8sConsul.TemplateRunner.Data;
 using K8sConsul.TemplateRunner.Dependencies;
@@ -54,12 +55,15 @@ internal sealed partial class Deduplicator : IAsyncDisposable
 
     public void Start()
     {
-        _running.Add(Task.Run(KeepSessionAsync));
+        var loops = LoopOwner.Standalone(_logger, _time);
+        Run(new Loop("de-duplication session", _ => KeepSessionAsync()));
         foreach (Lane lane in _lanes.Values)
         {
-            _running.Add(Task.Run(() => FollowAsync(lane)));
-            _running.Add(Task.Run(() => PublishAsync(lane)));
+            Run(new Loop("de-duplication lock", _ => FollowAsync(lane)) { Subject = lane.Key });
+            Run(new Loop("de-duplication data", _ => PublishAsync(lane)) { Subject = lane.Key });
         }
+
+        void Run(Loop loop) => _running.Add(Task.Run(() => loops.RunAsync(loop, _stop.Token)));
     }
 
     /// <summary>Hands over what the leader of a template knows. Returns at once; of several the latest is written, and equal data is not.</summary>

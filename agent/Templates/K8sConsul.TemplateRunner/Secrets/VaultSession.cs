@@ -1,4 +1,5 @@
 using K8sConsul.Go;
+using K8sConsul.Loops;
 using K8sConsul.Outside;
 using K8sConsul.TemplateRunner.Configuration;
 using K8sConsul.Timing;
@@ -42,7 +43,8 @@ internal sealed partial class VaultSession : IAsyncDisposable
         try
         {
             _client = new VaultClient(_options, CredentialsOf(config), time);
-            _keepingToken = _client.KeepTokenAsync(OnTokenChecked, _stop.Token);
+            var loop = new Loop("Vault token", stop => Client.KeepTokenAsync(OnTokenChecked, stop));
+            _keepingToken = LoopOwner.Standalone(logger, time).RunAsync(loop, _stop.Token);
         }
         catch (VaultException invalid)
         {
@@ -74,15 +76,7 @@ internal sealed partial class VaultSession : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        try
-        {
-            await _keepingToken.ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            // This is how the task ends.
-        }
-
+        await _keepingToken.ConfigureAwait(false);
         _client?.Dispose();
         _stop.Dispose();
     }
