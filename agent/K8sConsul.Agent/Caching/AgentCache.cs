@@ -4,6 +4,7 @@ using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Api.Tokens;
+using K8sConsul.Loops;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -75,7 +76,10 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         _jitter = jitter;
         _logger = logger;
         _contact = new LeaderContact(cluster, time);
+        Loops = LoopOwner.Standalone(logger, time);
     }
+
+    public LoopOwner Loops { get; init; }
 
     public string Name => "cache";
 
@@ -116,7 +120,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     /// <summary>Entries are made by the first questions.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _checkingContact = _contact.RunAsync(SourceOfAnyEntry, _stopping.Token);
+        _checkingContact = Loops.RunAsync(new Loop("cache contact", stop => _contact.RunAsync(SourceOfAnyEntry, stop)), _stopping.Token);
         return Task.CompletedTask;
     }
 
@@ -418,6 +422,11 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         catch (OperationCanceledException) when (entry.Ended.IsCancellationRequested)
         {
             // Another took its place, or the agent stops.
+        }
+        catch (Exception failure)
+        {
+            // The entry must not stay without its refresh. The next request for it creates a new one.
+            new ItemGuard(_logger, "cache entry").Report(entry.Question.Path, failure);
         }
 
         Forget(key, entry);

@@ -3,6 +3,7 @@ using K8sConsul.Acl;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
+using K8sConsul.Loops;
 using K8sConsul.Metrics;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Certificates;
@@ -28,6 +29,7 @@ internal sealed class MeshCertificates : IAgentPart
         Func<RuntimeConfig> config,
         MetricsRegistry metrics,
         JobBoard jobs,
+        LoopOwner loops,
         TimeProvider time,
         ILogger logger)
     {
@@ -39,7 +41,7 @@ internal sealed class MeshCertificates : IAgentPart
         {
             Job = jobs.Job(JobKinds.Leaf, "CA roots"),
         };
-        _watching = new LoopPart(Name, _watch.RunAsync);
+        _watching = new LoopPart(loops, new Loop("CA roots", _watch.RunAsync));
         _leaves = new LeafCache(_watch, cluster.InvokeAsync, source, time, Random.Shared.NextDouble, logger)
         {
             RotationSpread = config().Mesh.RotationSpread,
@@ -49,8 +51,6 @@ internal sealed class MeshCertificates : IAgentPart
     }
 
     public string Name => "mesh certificates";
-
-    public Exception? Failure => _watching.Failure;
 
     public IEnumerable<ApiRoute> Routes()
     {

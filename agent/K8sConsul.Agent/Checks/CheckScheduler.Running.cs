@@ -56,7 +56,7 @@ public sealed partial class CheckScheduler
 
             if (check.Definition.KindToRun() == CheckKind.Ttl)
             {
-                Expire(check, now);
+                ExpireAlone(check, now);
             }
             else if (LaneOf(check.Definition.KindToRun()).TryEnter(check))
             {
@@ -68,6 +68,8 @@ public sealed partial class CheckScheduler
         _armedFor = null;
         return null;
     }
+
+    private void ExpireAlone(ScheduledCheck check, TimeSpan now) => _guard.Try(check.Id, () => Expire(check, now));
 
     private void Expire(ScheduledCheck check, TimeSpan now)
     {
@@ -96,7 +98,7 @@ public sealed partial class CheckScheduler
                 {
                     if (result is { } found)
                     {
-                        Judge(check, Veto?.Invoke(check.Id) is { } reason ? CheckResult.Critical(reason) : found);
+                        JudgeAlone(check, found);
                     }
 
                     Enqueue(check, Now + check.Definition.Interval);
@@ -169,7 +171,7 @@ public sealed partial class CheckScheduler
             {
                 if (!check.Stop.IsCancellationRequested)
                 {
-                    Publish(check, result.Status, CheckOutput.Cut(result.Output, check.OutputMax));
+                    _guard.Try(check.Id, () => Publish(check, result.Status, CheckOutput.Cut(result.Output, check.OutputMax)));
                 }
             }
         }
@@ -183,6 +185,10 @@ public sealed partial class CheckScheduler
             _drained.TrySetResult();
         }
     }
+
+    /// <summary>An exception must neither keep the check's place in its lane, nor prevent its next run.</summary>
+    private void JudgeAlone(ScheduledCheck check, CheckResult found) =>
+        _guard.Try(check.Id, () => Judge(check, Veto?.Invoke(check.Id) is { } reason ? CheckResult.Critical(reason) : found));
 
     private void Judge(ScheduledCheck check, CheckResult result)
     {

@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Checks.Probes;
 using K8sConsul.Agent.Local;
 using K8sConsul.Clustering.Sync;
+using K8sConsul.Loops;
 using K8sConsul.State.Records;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -25,6 +26,7 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
     private readonly Func<TimeSpan, TimeSpan> _firstRunDelay;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly ItemGuard _guard;
     private readonly long _start;
     private readonly WakeSignal _wake = new();
     private readonly CancellationTokenSource _stop = new();
@@ -69,7 +71,11 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
         _time = time;
         _logger = logger;
         _start = time.GetTimestamp();
+        _guard = new ItemGuard(logger, "check");
+        Loops = LoopOwner.Standalone(logger, time);
     }
+
+    public LoopOwner Loops { get; init; }
 
     public string NodeName { get; }
 
@@ -90,7 +96,7 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
     };
 
     /// <summary>Begins to run what is due. Call once; <see cref="DisposeAsync"/> ends it.</summary>
-    public void Start() => _loop = RunAsync(_stop.Token);
+    public void Start() => _loop = Loops.RunAsync(new Loop("check scheduler", RunAsync), _stop.Token);
 
     public void Reconfigure(CheckSchedulerOptions options) => _options = options;
 

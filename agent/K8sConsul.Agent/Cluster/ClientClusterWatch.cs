@@ -1,5 +1,6 @@
 using K8sConsul.Clustering.Choice;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Raft;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -21,23 +22,24 @@ internal sealed partial class ClientClusterWatch(
 {
     private static readonly TimeSpan _storeRetryInterval = TimeSpan.FromSeconds(30);
 
-    public Task RunAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(FollowAsync(cancellationToken), AskAsync(cancellationToken), StoreAsync(cancellationToken));
+    /// <summary>The last choice that was acted on. A restarted loop must neither miss a move nor repeat one.</summary>
+    private ClientChoice _handled = new([], [], cluster.Stored, cluster.Stored.Cluster, [], WhyNoServers: null);
+
+    public Loop[] Loops() => [new("cluster choice", FollowAsync), new("cluster questions", AskAsync), new("cluster memory", StoreAsync)];
 
     private async Task FollowAsync(CancellationToken cancellationToken)
     {
-        var before = new ClientChoice([], [], cluster.Stored, cluster.Stored.Cluster, [], WhyNoServers: null);
         while (true)
         {
             Task[] changes = [nextMembersAsync(), cluster.NextChoice];
             ClientChoice now = cluster.Current;
-            LogChanges(before, now);
-            if (before.InUse is { } from && now.InUse is { } to && from != to)
+            LogChanges(_handled, now);
+            if (_handled.InUse is { } from && now.InUse is { } to && from != to)
             {
                 await movedAsync(from, to).ConfigureAwait(false);
             }
 
-            before = now;
+            _handled = now;
             await FirstTask.WaitAsync(changes, cancellationToken).ConfigureAwait(false);
         }
     }

@@ -7,6 +7,7 @@ using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Grpc;
+using K8sConsul.Loops;
 using K8sConsul.Metrics;
 using K8sConsul.Outcomes;
 using K8sConsul.Server;
@@ -224,28 +225,20 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// <summary>The connection to one of <see cref="Servers"/>.</summary>
     public ChannelBase Channel(string server) => _pool.Channel(server);
 
+    public required LoopOwner Loops { get; init; }
+
     /// <summary>Starts the rebalancing. A connection is opened by the first request that needs it.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _rebalancing = RebalanceAsync(_stopping.Token);
+        _rebalancing = Loops.RunAsync(new Loop("rebalancing", RebalanceAsync), _stopping.Token);
         return Task.CompletedTask;
     }
 
     public async Task StopAsync()
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
-        try
-        {
-            await _rebalancing.ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            // That is how the loop ends.
-        }
-        finally
-        {
-            _pool.Dispose();
-        }
+        await _rebalancing.ConfigureAwait(false);
+        _pool.Dispose();
     }
 
     private void NoteReached(in JobWork work)

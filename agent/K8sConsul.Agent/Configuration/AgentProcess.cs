@@ -1,5 +1,6 @@
 using K8sConsul.Go;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 
 namespace K8sConsul.Agent.Configuration;
 
@@ -18,6 +19,9 @@ public interface IAgentProcess
     /// It never fails.
     /// </summary>
     Task<AgentEnd> Completed { get; }
+
+    /// <summary>Also runs the loops that the command adds, such as the watch of the configuration files.</summary>
+    LoopOwner Loops { get; }
 
     /// <summary>Ends when everything listens. A cancelled start leaves nothing listening.</summary>
     /// <exception cref="AgentFailedException">The reason in Consul's words; the log shows it.</exception>

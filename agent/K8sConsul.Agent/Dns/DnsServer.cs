@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Loops;
 using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
 
@@ -18,11 +19,10 @@ internal sealed class DnsServer : IAsyncDisposable
     private readonly List<UdpListener> _udp = [];
     private readonly List<TcpListenerLoop> _tcp = [];
     private readonly List<IPEndPoint> _addresses = [];
+    private readonly LoopGroup _watches;
     private bool _isStopped;
 
-    private DnsServer()
-    {
-    }
+    private DnsServer(LoopOwner loops) => _watches = new LoopGroup(loops);
 
     /// <summary>What is listened on; a port given as 0 has become a free one.</summary>
     public IReadOnlyList<IPEndPoint> Addresses => _addresses;
@@ -41,9 +41,11 @@ internal sealed class DnsServer : IAsyncDisposable
         DnsServerLimits limits,
         TimeProvider time,
         ulong seed,
-        ILogger logger)
+        ILogger logger,
+        LoopOwner? loops = null)
     {
-        var server = new DnsServer();
+        loops ??= LoopOwner.Standalone(logger, time);
+        var server = new DnsServer(loops);
         var pendings = new PendingReplyPool(limits.PendingMax, seed);
         try
         {
@@ -67,7 +69,10 @@ internal sealed class DnsServer : IAsyncDisposable
         }
 
         server._udp.ForEach(listener => listener.Start());
-        server._tcp.ForEach(listener => listener.Start());
+        server._tcp.ForEach(listener => listener.Start(loops));
+
+        // A UDP listener ends by itself only if its socket is broken for good.
+        server._udp.ForEach(listener => server._watches.Start(new Loop("DNS over UDP", listener.Ended.WaitAsync) { EndsProcess = true }));
         return server;
     }
 
@@ -80,6 +85,7 @@ internal sealed class DnsServer : IAsyncDisposable
         }
 
         _isStopped = true;
+        await _watches.StopAsync().ConfigureAwait(false);
         await Task.WhenAll([.. _udp.Select(listener => listener.StopAsync()), .. _tcp.Select(listener => listener.StopAsync())]).ConfigureAwait(false);
         _udp.ForEach(listener => listener.Dispose());
         _tcp.ForEach(listener => listener.Dispose());

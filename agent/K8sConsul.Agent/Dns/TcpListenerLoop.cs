@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Dns;
 using K8sConsul.Listening;
+using K8sConsul.Loops;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -39,7 +40,7 @@ internal sealed partial class TcpListenerLoop : IDisposable
         _logger = logger;
     }
 
-    public void Start() => _ = AcceptAsync();
+    public void Start(LoopOwner loops) => _ = RunAsync(loops);
 
     /// <summary>Stops accepting, closes connections after the query they are at, and waits for them.</summary>
     public async Task StopAsync()
@@ -55,28 +56,27 @@ internal sealed partial class TcpListenerLoop : IDisposable
     }
 
     // Owned through _running, as are the connections.
-    private async Task AcceptAsync()
+    private async Task RunAsync(LoopOwner loops)
     {
-        try
-        {
-            var acceptor = new SocketAcceptor(_socket, _time, _logger);
-            while (await acceptor.AcceptAsync(_stopping.Token).ConfigureAwait(false) is { } connection)
-            {
-                if (Interlocked.Increment(ref _running) - 1 > _limits.TcpConnectionsMax)
-                {
-                    // Clients that do come through matter more than those that pile up.
-                    LogTooManyConnections(_logger, _limits.TcpConnectionsMax);
-                    connection.Dispose();
-                    Leave();
-                    continue;
-                }
+        await loops.RunAsync(new Loop("DNS over TCP", AcceptAsync), _stopping.Token).ConfigureAwait(false);
+        Leave();
+    }
 
-                _ = ServeAsync(connection);
-            }
-        }
-        finally
+    private async Task AcceptAsync(CancellationToken cancellationToken)
+    {
+        var acceptor = new SocketAcceptor(_socket, _time, _logger);
+        while (await acceptor.AcceptAsync(cancellationToken).ConfigureAwait(false) is { } connection)
         {
-            Leave();
+            if (Interlocked.Increment(ref _running) - 1 > _limits.TcpConnectionsMax)
+            {
+                // Clients that do come through matter more than those that pile up.
+                LogTooManyConnections(_logger, _limits.TcpConnectionsMax);
+                connection.Dispose();
+                Leave();
+                continue;
+            }
+
+            _ = ServeAsync(connection);
         }
     }
 

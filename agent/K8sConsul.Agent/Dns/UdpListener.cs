@@ -26,6 +26,9 @@ internal abstract partial class UdpListener : IDisposable
         Scratch = new DnsScratch(seed);
     }
 
+    /// <summary>Completes when the loop has ended, and no query is pending.</summary>
+    public Task Ended => _drained.Task;
+
     protected Socket Socket { get; }
 
     protected DnsResponder Responder { get; }

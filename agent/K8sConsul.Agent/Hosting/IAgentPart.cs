@@ -8,9 +8,6 @@ internal interface IAgentPart
     /// <summary>For the log.</summary>
     string Name { get; }
 
-    /// <summary>What has ended the part's work before its time, or null.</summary>
-    Exception? Failure => null;
-
     /// <summary>Ends when the part does its work.</summary>
     /// <exception cref="AgentFailedException">It cannot; the text is for the operator.</exception>
     Task StartAsync(CancellationToken cancellationToken);

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Reporting;
@@ -9,6 +10,7 @@ using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Go;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
@@ -20,8 +22,9 @@ internal sealed partial class AgentContext
 {
     private volatile RuntimeConfig _config;
 
+    /// <param name="fail">Ends the agent with an error, after the failure of a loop that cannot be restarted.</param>
     /// <exception cref="AgentFailedException">The node has no ID and cannot get one, or its certificates or kept tokens cannot be used.</exception>
-    public AgentContext(AgentSetup setup)
+    public AgentContext(AgentSetup setup, Action fail)
     {
         _config = setup.Config;
         Logs = setup.Log;
@@ -31,9 +34,10 @@ internal sealed partial class AgentContext
         Output = setup.Output;
         Jobs = new JobBoard(Time);
         Logs.ObserveProblems(new LoggedFailures(Jobs).Observe);
+        Loops = new LoopOwner(Logger, Time, fail) { Jobs = Jobs };
         Restart = RestartSettings.Read(setup.Environment, _config.Server.Enabled);
         Tls = Load(_config.Tls);
-        Telemetry = new AgentTelemetry(_config.Telemetry, Time, Logs.CreateLogger("agent.telemetry"));
+        Telemetry = new AgentTelemetry(_config.Telemetry, Loops, Time, Logs.CreateLogger("agent.telemetry"));
         Memory = MemoryBudget.OfProcess(Time);
         MemoryMetrics.Register(Telemetry.Registry, Memory);
         Telemetry.Registry.Gauge("log.dropped_lines", () => Logs.LostLines is > 0 and long lost ? lost : null);
@@ -75,12 +79,22 @@ internal sealed partial class AgentContext
     /// <summary>Where all parts count the outcomes of their work.</summary>
     public JobBoard Jobs { get; }
 
+    public LoopOwner Loops { get; }
+
     public LogHub Logs { get; }
 
     /// <summary>For lines about the agent as a whole.</summary>
     public ILogger Logger { get; }
 
     public TimeProvider Time { get; }
+
+    public LoopPart Loop(Loop loop) => new(Loops, loop);
+
+    /// <summary>Creates a part for a loop that runs until the agent stops.</summary>
+    public LoopPart Loop(string name, Func<CancellationToken, Task> runAsync) => Loop(new Loop(name, runAsync));
+
+    /// <summary>Creates a part for a loop whose work can be complete.</summary>
+    public LoopPart FiniteLoop(string name, Func<CancellationToken, Task> runAsync) => Loop(new Loop(name, runAsync) { MayFinish = true });
 
     /// <summary>Takes a reloaded configuration, but for what other agents and clients know this one by.</summary>
     public void Reconfigure(RuntimeConfig config)

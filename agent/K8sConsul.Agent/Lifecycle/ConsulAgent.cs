@@ -5,6 +5,7 @@ using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Agent.Watches;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Server;
 using Microsoft.Extensions.Logging;
 
@@ -23,7 +24,7 @@ public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
     /// <exception cref="AgentFailedException">The node has no ID and cannot get one, or its certificates cannot be used.</exception>
     public ConsulAgent(AgentSetup setup)
     {
-        _agent = new AgentContext(setup);
+        _agent = new AgentContext(setup, () => _completed.TrySetResult(AgentEnd.Failed));
         _requests = new AgentRequests(end => _completed.TrySetResult(end), setup.RequestReload, setup.ReloadWarnings);
     }
 
@@ -31,8 +32,10 @@ public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
 
     public Task<AgentEnd> Completed => _completed.Task;
 
+    public LoopOwner Loops => _agent.Loops;
+
     /// <summary>Null on clients.</summary>
-    internal ConsulServer? Server => Parts.Server;
+    internal ConsulServer? Server => (Parts.Role as ServerAgentParts)?.Server;
 
     private AgentParts Parts => _parts ?? throw new InvalidOperationException("the agent has not been started");
 
@@ -80,11 +83,11 @@ public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
             : Task.CompletedTask;
     }
 
-    public Task LeaveAsync() => Parts.Departure.LeaveAsync();
+    public Task LeaveAsync() => Parts.Role.Departure.LeaveAsync();
 
     public bool DrainsOnTerminate => _agent.Restart.Drains;
 
-    public Task DrainAsync() => Parts.Departure.DrainAsync();
+    public Task DrainAsync() => Parts.Role.Departure.DrainAsync();
 
     public Task ShutdownAsync() => _parts?.StopAsync() ?? Task.CompletedTask;
 

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.Clustering.Sync;
+using K8sConsul.Loops;
 
 namespace K8sConsul.Agent.Local;
 
@@ -38,7 +39,7 @@ public sealed partial class LocalRegistry
                     && !KnownHealth.IsWithheld(local, check)
                     && reaped.Add(check.ServiceId))
                 {
-                    Reap(check.ServiceId);
+                    new ItemGuard(_logger, "critical service").Try(check.ServiceId, () => Reap(check.ServiceId));
                 }
             }
         }

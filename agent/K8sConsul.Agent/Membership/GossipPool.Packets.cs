@@ -8,7 +8,7 @@ public sealed partial class GossipPool
 {
     private const int PacketBytesMax = 65_536;
 
-    private async Task ReceivePacketsAsync()
+    private async Task ReceivePacketsAsync(CancellationToken stop)
     {
         var buffer = new byte[PacketBytesMax];
         EndPoint any = new IPEndPoint(_sockets.Udp.AddressFamily == AddressFamily.InterNetworkV6 ? IPAddress.IPv6Any : IPAddress.Any, 0);
@@ -16,7 +16,7 @@ public sealed partial class GossipPool
         {
             try
             {
-                SocketReceiveFromResult received = await _sockets.Udp.ReceiveFromAsync(buffer, SocketFlags.None, any, _stop.Token);
+                SocketReceiveFromResult received = await _sockets.Udp.ReceiveFromAsync(buffer, SocketFlags.None, any, stop);
                 TimeSpan receivedAt = Now;
                 _metrics.UdpReceived.Add(received.ReceivedBytes);
                 var packet = new PacketArrived(

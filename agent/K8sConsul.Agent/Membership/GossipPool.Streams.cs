@@ -29,9 +29,9 @@ public sealed partial class GossipPool
     private readonly ConcurrentDictionary<StreamId, CancellationTokenSource> _outgoing = new();
     private long _incomingSequence;
 
-    private async Task AcceptStreamsAsync(SocketAcceptor acceptor)
+    private async Task AcceptStreamsAsync(SocketAcceptor acceptor, CancellationToken cancellationToken)
     {
-        while (await acceptor.AcceptAsync(_stop.Token) is { } socket)
+        while (await acceptor.AcceptAsync(cancellationToken) is { } socket)
         {
             _metrics.TcpAccepted.Increment();
             if (_incoming.Count >= IncomingStreamCountMax)
@@ -44,7 +44,7 @@ public sealed partial class GossipPool
             var stream = new StreamId(Interlocked.Increment(ref _incomingSequence), Incoming: true);
             var answer = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
             _incoming[stream] = answer;
-            _streamTasks.Add(Task.Run(() => ServeStreamAsync(socket, stream, answer.Task)));
+            _streamTasks.Add(Task.Run(() => ServeStreamAsync(socket, stream, answer.Task), CancellationToken.None));
         }
     }
 

@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using K8sConsul.Gossip;
 using K8sConsul.Gossip.Wire;
 using K8sConsul.Listening;
+using K8sConsul.Loops;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -65,7 +66,11 @@ public sealed partial class GossipPool : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(loggers);
         (_options, _time, _loggers, _logger, _metrics) = (options, time, loggers, loggers.Memberlist, metrics);
+        Loops = LoopOwner.Standalone(_logger, time);
     }
+
+    /// <summary>Runs the loops of the sockets and of the snapshot file. A failure of the owner loop ends the process at once.</summary>
+    public LoopOwner Loops { get; init; }
 
     /// <summary>The members as of now. Taking it never waits; it does not change in the reader's hand.</summary>
     public MemberList Members => _view.Members;
@@ -178,7 +183,7 @@ public sealed partial class GossipPool : IAsyncDisposable
             _sockets = GossipSockets.Bind(_options.BindAddress, _options.BindPort);
             if (_options.SnapshotFile is { } path)
             {
-                _snapshot = SnapshotFile.Open(path, _options.RejoinAfterLeave, _time, _logger, out previous);
+                _snapshot = SnapshotFile.Open(path, _options.RejoinAfterLeave, _time, _logger, out previous, Loops);
             }
         }
         catch (GossipStartException)
@@ -221,9 +226,12 @@ public sealed partial class GossipPool : IAsyncDisposable
         _loops =
         [
             Task.Run(OwnAsync, CancellationToken.None),
-            Task.Run(ReceivePacketsAsync, CancellationToken.None),
-            Task.Run(() => AcceptStreamsAsync(acceptor), CancellationToken.None),
+            Loops.RunAsync(new Loop($"{_options.Pool} gossip packets", ReceiveOnThreadPoolAsync), _stop.Token),
+            Loops.RunAsync(new Loop($"{_options.Pool} gossip streams", stop => AcceptStreamsAsync(acceptor, stop)), _stop.Token),
         ];
+
+        // Under a flood of packets every receive completes at once, so the loop might never return to its caller.
+        Task ReceiveOnThreadPoolAsync(CancellationToken stop) => Task.Run(() => ReceivePacketsAsync(stop), stop);
     }
 
     private TimeSpan Now => _time.GetElapsedTime(_startTimestamp);

@@ -2,6 +2,7 @@ using System.Text;
 using System.Threading.Channels;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Posix;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -45,10 +46,13 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
     private SnapshotState _state;
     private long _brokenSince;
 
-    private SnapshotFile(string path, bool rejoinAfterLeave, SnapshotState state, FileStream file, TimeProvider time, ILogger logger)
+    private SnapshotFile(
+        string path, bool rejoinAfterLeave, SnapshotState state, FileStream file, TimeProvider time, ILogger logger, LoopOwner loops)
     {
         (_path, _rejoinAfterLeave, _state, _file, _time, _logger) = (path, rejoinAfterLeave, state, file, time, logger);
-        _writing = Task.Run(WriteAsync);
+
+        // It ends when it has written the last line.
+        _writing = loops.RunAsync(new Loop("gossip snapshot", WriteAsync) { MayFinish = true }, CancellationToken.None);
     }
 
     /// <summary>Reads what is there and gets ready to append.</summary>
@@ -58,7 +62,8 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
     /// <param name="logger">For trouble with the disk.</param>
     /// <param name="previous">What the file remembers.</param>
     /// <exception cref="GossipStartException">The file cannot be read or written.</exception>
-    public static SnapshotFile Open(string path, bool rejoinAfterLeave, TimeProvider time, ILogger logger, out SnapshotState previous)
+    public static SnapshotFile Open(
+        string path, bool rejoinAfterLeave, TimeProvider time, ILogger logger, out SnapshotState previous, LoopOwner? loops = null)
     {
         try
         {
@@ -73,7 +78,7 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
             // A line that was cut off by a crash would spoil the next one.
             file.SetLength(completeBytes);
             file.Position = completeBytes;
-            return new SnapshotFile(path, rejoinAfterLeave, previous, file, time, logger);
+            return new SnapshotFile(path, rejoinAfterLeave, previous, file, time, logger, loops ?? LoopOwner.Standalone(logger, time));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -128,9 +133,9 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
         return SnapshotState.Replay(text.Split('\n', StringSplitOptions.RemoveEmptyEntries), rejoinAfterLeave, out unreadable);
     }
 
-    private async Task WriteAsync()
+    private async Task WriteAsync(CancellationToken cancellationToken)
     {
-        while (await _lines.Reader.WaitToReadAsync())
+        while (await _lines.Reader.WaitToReadAsync(cancellationToken))
         {
             bool flush = Gather(out byte[] bytes);
             await _disk.QueueAsync(() => Write(bytes, flush), CancellationToken.None);

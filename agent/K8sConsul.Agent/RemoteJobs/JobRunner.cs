@@ -5,6 +5,7 @@ using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Posix;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -95,6 +96,10 @@ internal sealed partial class JobRunner(
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // The agent ends.
+        }
+        catch (Exception failure)
+        {
+            new ItemGuard(_logger, "remote job").Report(fired.Id, failure);
         }
     }
 

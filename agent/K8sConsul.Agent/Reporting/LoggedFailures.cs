@@ -18,10 +18,7 @@ internal sealed class LoggedFailures(JobBoard jobs)
         (JobKinds.Accept, [LogEvents.AcceptFailed]),
         (JobKinds.Snapshot, [LogEvents.SnapshotFailed, LogEvents.SnapshotSendFailed, LogEvents.SnapshotReceiveFailed]),
         (JobKinds.LeaderDuty,
-        [
-            LogEvents.SessionExpiryFailed, LogEvents.MemberReconcileFailed, LogEvents.LeaderDutyFailed, LogEvents.LeaderDutyBroken,
-            LogEvents.AclSetupFailed,
-        ]),
+            [LogEvents.SessionExpiryFailed, LogEvents.MemberReconcileFailed, LogEvents.LeaderDutyFailed, LogEvents.AclSetupFailed]),
         (JobKinds.Login, [LogEvents.IdentityProviderFailed]),
         (JobKinds.Http, [LogEvents.HttpRequestFailed]),
         (JobKinds.Telemetry, [LogEvents.MetricsPushFailed]),
@@ -31,12 +28,12 @@ internal sealed class LoggedFailures(JobBoard jobs)
         (JobKinds.RateLimit, [LogEvents.ConnectionLimitExceeded, LogEvents.DnsQueryLimitExceeded, LogEvents.DnsConnectionLimitExceeded]),
         (JobKinds.Dns, [LogEvents.DnsUdpLookupFailed, LogEvents.DnsReceiveFailed, LogEvents.DnsQueryDropped, LogEvents.DnsTcpLookupFailed]),
 
-        // These have counters of their own: other datacenters, coordinates (as reports), syncs, watches and recursors.
+        // These have counters of their own: other datacenters, coordinates (as reports), syncs, watches, recursors and loops.
         (null,
         [
             LogEvents.DatacenterCallFailed, LogEvents.CoordinateUpdateFailed, LogEvents.FullSyncFailed, LogEvents.PartialSyncFailed,
             LogEvents.SyncBroken, LogEvents.WatchNotRun, LogEvents.WatchReadFailed, LogEvents.AllRecursorsFailed,
-            LogEvents.RecursorFailed, LogEvents.RecursorTimedOut,
+            LogEvents.RecursorFailed, LogEvents.RecursorTimedOut, LogEvents.LoopFailed,
         ]),
 
         // These are caused by other agents or by users' jobs, and must not count against this agent.
@@ -73,11 +70,11 @@ internal sealed class LoggedFailures(JobBoard jobs)
         return line.Level >= LogLevel.Error && !isGossip ? JobKinds.LoggedError : null;
     }
 
-    /// <summary>Findings have more readers than the log. So sessions, and paths, which may name keys, are left out.</summary>
+    /// <summary>Findings have more readers than the log. So sessions, items, and paths, which may name keys, are left out.</summary>
     private static string TextOf(LogLine line)
     {
         IEnumerable<string> pairs = line.Pairs
-            .Where(static pair => pair.Key is not ("url" or "path" or "session"))
+            .Where(static pair => pair.Key is not ("url" or "path" or "session" or "item"))
             .Select(static pair => $"{pair.Key}={TextOf(pair.Value)}");
         return $"{line.Message}: {string.Join(' ', pairs)}".TrimEnd(':', ' ');
     }

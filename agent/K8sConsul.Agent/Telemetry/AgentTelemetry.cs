@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Contracts;
+using K8sConsul.Loops;
 using K8sConsul.Metrics;
 using Microsoft.Extensions.Logging;
 
@@ -9,18 +10,20 @@ namespace K8sConsul.Agent.Telemetry;
 /// <summary>The agent's metrics as its configuration wants them: the registry, the runtime's own figures, and who is told.</summary>
 internal sealed class AgentTelemetry : IAgentPart
 {
+    private readonly LoopOwner _loops;
     private readonly TimeProvider _time;
     private readonly IReadOnlyList<MetricsPusher> _pushers;
     private readonly LoopPart? _host;
     private RuntimeMetrics? _runtime;
 
-    public AgentTelemetry(TelemetryConfig config, TimeProvider time, ILogger logger)
+    public AgentTelemetry(TelemetryConfig config, LoopOwner loops, TimeProvider time, ILogger logger)
     {
+        _loops = loops;
         _time = time;
         Registry = new MetricsRegistry(Options(config), time);
         Registry.Gauge("version", static () => 1, new MetricLabel("version", ConsulVersion.Number), new MetricLabel("pre_release", ""));
         _host = config.HostMetricsPath is { } path
-            ? new LoopPart("host metrics", new HostMetrics(Registry, path, time, logger).RunAsync)
+            ? new LoopPart(loops, new Loop("host metrics", new HostMetrics(Registry, path, time, logger).RunAsync))
             : null;
         _pushers = [.. Pushers(config, time, logger)];
         if (_pushers.Count > 0)
@@ -39,7 +42,7 @@ internal sealed class AgentTelemetry : IAgentPart
         Registry.Start();
         foreach (MetricsPusher pusher in _pushers)
         {
-            pusher.Start();
+            pusher.Start(_loops);
         }
 
         return _host?.StartAsync(cancellationToken) ?? Task.CompletedTask;

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Threading.Channels;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Metrics;
 using Microsoft.Extensions.Logging;
 
@@ -26,7 +27,8 @@ internal sealed partial class MetricsPusher(ILineFormat format, ILineTransport t
     private readonly CancellationTokenSource _stopping = new();
     private Task _pump = Task.CompletedTask;
 
-    public void Start() => _pump = Task.Run(PumpAsync);
+    public void Start(LoopOwner loops) =>
+        _pump = loops.RunAsync(new Loop("metrics push", PumpAsync) { Subject = transport.Address }, _stopping.Token);
 
     public void Observed(Instrument instrument, float value) => _queue.Writer.TryWrite((instrument, value));
 
@@ -38,38 +40,31 @@ internal sealed partial class MetricsPusher(ILineFormat format, ILineTransport t
         _stopping.Dispose();
     }
 
-    private async Task PumpAsync()
+    private async Task PumpAsync(CancellationToken cancellationToken)
     {
         var lines = new List<string>();
-        try
+        while (await _queue.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
         {
-            while (await _queue.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false))
+            await Task.Delay(FlushInterval, time, cancellationToken).ConfigureAwait(false);
+            lines.Clear();
+            while (lines.Count < QueueMax && _queue.Reader.TryRead(out (Instrument Instrument, float Value) observed))
             {
-                await Task.Delay(FlushInterval, time, _stopping.Token).ConfigureAwait(false);
-                lines.Clear();
-                while (lines.Count < QueueMax && _queue.Reader.TryRead(out (Instrument Instrument, float Value) observed))
-                {
-                    lines.Add(format.Line(observed.Instrument, observed.Value));
-                }
+                lines.Add(format.Line(observed.Instrument, observed.Value));
+            }
 
-                try
+            try
+            {
+                await transport.SendAsync(lines, cancellationToken).ConfigureAwait(false);
+            }
+            catch (SocketException failure)
+            {
+                LogFailed(transport.Address, failure.Message);
+                await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
+                while (_queue.Reader.TryRead(out _))
                 {
-                    await transport.SendAsync(lines, _stopping.Token).ConfigureAwait(false);
-                }
-                catch (SocketException failure)
-                {
-                    LogFailed(transport.Address, failure.Message);
-                    await Task.Delay(RetryInterval, time, _stopping.Token).ConfigureAwait(false);
-                    while (_queue.Reader.TryRead(out _))
-                    {
-                        // What waited for a daemon that is not there is stale.
-                    }
+                    // What waited for a daemon that is not there is stale.
                 }
             }
-        }
-        catch (OperationCanceledException)
-        {
-            // Stopping was asked for.
         }
     }
 

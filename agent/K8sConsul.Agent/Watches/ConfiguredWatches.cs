@@ -4,6 +4,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Watches;
 using K8sConsul.Go;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Posix;
 using Microsoft.Extensions.Logging;
@@ -11,7 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Agent.Watches;
 
 /// <summary>Runs the watches of the configuration. They ask the agent's own HTTP API, as any client would.</summary>
-internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobBoard jobs, TimeProvider time, ILogger logger) : IAgentPart
+internal sealed partial class ConfiguredWatches(
+    Func<RuntimeConfig> config, JobBoard jobs, LoopOwner loops, TimeProvider time, ILogger logger) : IAgentPart
 {
     private readonly ILogger _logger = logger;
     private readonly CancellationTokenSource _stopping = new();
@@ -54,7 +56,8 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
                     jobs.Probe(JobKinds.Watch, () => trouble.Error, subject);
                     IWatchHandler handler = HandlerOf(watch, subject);
                     Job calls = jobs.Job(JobKinds.WatchHandler, subject);
-                    _running.Add(Task.Run(() => FollowAsync(watch, handler, trouble, calls, replaced), CancellationToken.None));
+                    var loop = new Loop(subject, stop => FollowAsync(watch, handler, trouble, calls, stop)) { MayFinish = true };
+                    _running.Add(Task.Run(() => loops.RunAsync(loop, replaced), CancellationToken.None));
                 }
             }
         }
@@ -110,11 +113,6 @@ internal sealed partial class ConfiguredWatches(Func<RuntimeConfig> config, JobB
         catch (OperationCanceledException) when (replaced.IsCancellationRequested || _stopping.IsCancellationRequested)
         {
             // Another configuration has come, or the agent ends.
-        }
-        catch (Exception failure)
-        {
-            LogNotRun(failure.Message);
-            trouble.Failed(failure.Message, pause: null);
         }
 
         void NoteFailure(Exception failure, TimeSpan pause)

@@ -5,6 +5,7 @@ using K8sConsul.Server.Acl.Endpoints;
 using K8sConsul.Server.Acl.Login;
 using K8sConsul.Server.Acl.Replication;
 using K8sConsul.Server.Authorization;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
 using Microsoft.Extensions.Logging;
@@ -77,7 +78,7 @@ internal sealed class AclModule : IServerModule<AclModule>
     /// <summary>Why the replication from the primary datacenter fails. Only a leader has errors.</summary>
     public IEnumerable<string> ReplicationErrors() => _replication.Now.Errors.Select(static error => $"ACL {error.Key}: {error.Value}");
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties()
+    public IEnumerable<LeaderDuty> LeaderDuties()
     {
         AclOptions options = _server.Options.Acl;
         var reconciler = new AclReconciler(
@@ -91,7 +92,13 @@ internal sealed class AclModule : IServerModule<AclModule>
             _replication,
             _server.Time,
             _server.Loggers.CreateLogger<AclReplicator>());
-        return [reconciler.RunAsync, replicator.RunAsync];
+
+        // A restart of the reconciler would add the initial management token to a restored state that has its own tokens.
+        return
+        [
+            new("ACL reconciler", reconciler.RunAsync) { MayFinish = true, OutlivesRestore = true },
+            new("ACL replication", replicator.RunAsync) { MayFinish = true },
+        ];
     }
 
     private static ApiRoute[] SystemRoutes(RouteBinder<AclModule> bind) =>

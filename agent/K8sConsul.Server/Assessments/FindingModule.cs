@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Clustering.Serving;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 
 namespace K8sConsul.Server.Assessments;
@@ -36,5 +37,5 @@ internal sealed class FindingModule(ServerContext server, ClusterParts cluster) 
         ];
     }
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [_endpoints.RunAsync];
+    public IEnumerable<LeaderDuty> LeaderDuties() => [new("report store", _endpoints.RunAsync) { OutlivesRestore = true }];
 }

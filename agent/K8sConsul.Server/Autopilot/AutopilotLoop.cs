@@ -1,5 +1,6 @@
 using K8sConsul.Clustering.Autopilot;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
@@ -33,6 +34,7 @@ public sealed partial class AutopilotLoop(
 
     private static readonly TimeSpan CleanUpInterval = TimeSpan.FromSeconds(10);
 
+    private readonly ItemGuard _servers = new(logger, "failed server");
     private volatile ClusterHealth _health = ClusterHealth.Unknown;
     private int _serverAdded;
     private string? _lastDenial;
@@ -121,7 +123,7 @@ public sealed partial class AutopilotLoop(
         foreach (string name in removals.ForceLeaves)
         {
             LogRemovingFailed(name);
-            await forceLeave(name, cancellationToken).ConfigureAwait(false);
+            await _servers.TryAsync(name, () => forceLeave(name, cancellationToken), cancellationToken).ConfigureAwait(false);
         }
 
         foreach (ServerId peer in removals.Peers)

@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Clustering.Serving;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Rpc;
 using Microsoft.Extensions.Logging;
@@ -59,5 +60,5 @@ internal sealed class AutopilotModule : IServerModule<AutopilotModule>
         static ApiRoute Report(string path, ApiOperation operation) => new(path, operation.Needing(Need.LeaderReport));
     }
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [Loop.RunAsync];
+    public IEnumerable<LeaderDuty> LeaderDuties() => [new("autopilot", Loop.RunAsync) { OutlivesRestore = true }];
 }

@@ -3,6 +3,7 @@ using K8sConsul.Api;
 using K8sConsul.Gossip;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Certificates.Vault;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
 using Microsoft.Extensions.Logging;
@@ -107,8 +108,10 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
         ];
     }
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() =>
-        _options.Mesh.IsEnabled || _options.SignsForClients ? [Manager.RunAsync, _vaultMonitor.RunAsync] : [];
+    /// <summary>The manager remembers the CA from before a restore, and puts back what running agents still need.</summary>
+    public IEnumerable<LeaderDuty> LeaderDuties() => _options.Mesh.IsEnabled || _options.SignsForClients
+        ? [new("CA manager", Manager.RunAsync) { OutlivesRestore = true }, new("Vault monitor", _vaultMonitor.RunAsync)]
+        : [];
 
     public void Dispose()
     {

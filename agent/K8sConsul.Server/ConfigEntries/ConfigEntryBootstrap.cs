@@ -1,5 +1,7 @@
 using K8sConsul.Api;
+using K8sConsul.Loops;
 using K8sConsul.Mesh;
+using K8sConsul.Server.Consensus;
 using K8sConsul.State.Commands;
 using Microsoft.Extensions.Logging;
 
@@ -10,6 +12,8 @@ internal sealed partial class ConfigEntryBootstrap(
     Func<IReadOnlyList<ConfigEntry>> configured, bool isPrimary, ConfigEntryWriter writer, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    private readonly ItemGuard _entries = new(logger, "config entry", ConsensusException.EndsDuty);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -56,6 +60,11 @@ internal sealed partial class ConfigEntryBootstrap(
             catch (ApiRefusedException refusal)
             {
                 refused.Add((entry, refusal.Message));
+            }
+            catch (Exception failure) when (_entries.Confines(failure, cancellationToken))
+            {
+                _entries.Report($"{entry.Kind}/{entry.Name}", failure);
+                refused.Add((entry, failure.GetType().Name));
             }
         }
 

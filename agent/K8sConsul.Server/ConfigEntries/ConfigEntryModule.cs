@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using Microsoft.Extensions.Logging;
 
@@ -36,21 +37,24 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
     /// <summary>Why the replication from the primary datacenter fails. Only a leader has errors.</summary>
     public IEnumerable<string> ReplicationErrors() => _replicator?.Error is { } error ? [$"config entries: {error}"] : [];
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties()
+    public IEnumerable<LeaderDuty> LeaderDuties()
     {
         ILogger logger = _server.Loggers.CreateLogger<ConfigEntryModule>();
         bool isPrimary = !_server.Options.Acl.HasPrimaryElsewhere;
         var bootstrap = new ConfigEntryBootstrap(_server.Options.BootstrapEntries, isPrimary, _writer, _server.Time, logger);
+
+        // A restart would add the configured entries to a restored state.
+        var creation = new LeaderDuty("config entry bootstrap", bootstrap.RunAsync) { OutlivesRestore = true };
         if (isPrimary)
         {
-            return [bootstrap.RunAsync];
+            return [creation];
         }
 
         var replicator = new ConfigEntryReplicator(ReadReplicaPageAsync, _server.Store, _server.Log, _server.Time, logger);
         _replicator = replicator;
         _server.Metrics.Registry.Gauge("leader.replication.config-entries.status", () => replicator.Index > 0 ? 1 : 0);
         _server.Metrics.Registry.Gauge("leader.replication.config-entries.index", () => replicator.Index);
-        return [bootstrap.RunAsync, replicator.RunAsync];
+        return [creation, new("config entry replication", replicator.RunAsync)];
     }
 
     private static ApiRoute[] EntryRoutes(RouteBinder<ConfigEntryModule> bind)

@@ -20,7 +20,7 @@ internal sealed partial class ConfigEntryReplicator(
     TimeProvider time,
     ILogger logger)
 {
-    /// <summary>Bounds how long a local restore goes unnoticed.</summary>
+    /// <summary>Bounds how long an upgrade of the local servers, which allows newer entries, goes unnoticed.</summary>
     private const string Wait = "60s";
 
     /// <summary>The first pause also follows a success, so that changes that follow each other closely are copied together.</summary>

@@ -40,29 +40,6 @@ public sealed class Quarantine
         {
             await WaitAsync(isActive: false, cancellationToken).ConfigureAwait(false);
         }
-        while (!await TryFinishAsync(duty, cancellationToken).ConfigureAwait(false));
+        while (!await Interruptions.TryFinishAsync(duty, stop => WaitAsync(isActive: true, stop), cancellationToken).ConfigureAwait(false));
     };
-
-    /// <returns>False if a quarantine has interrupted the duty.</returns>
-    private async Task<bool> TryFinishAsync(Func<CancellationToken, Task> duty, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task running = duty(stop.Token);
-        Task begun = WaitAsync(isActive: true, stop.Token);
-        bool isInterrupted = await FirstTask.WaitAsync([running, begun], CancellationToken.None).ConfigureAwait(false) == begun
-            && begun.IsCompletedSuccessfully;
-        await stop.CancelAsync().ConfigureAwait(false);
-        await begun.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        try
-        {
-            await running.ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (isInterrupted)
-        {
-            // The caller starts the duty again.
-        }
-
-        return !isInterrupted;
-    }
 }

@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Datacenters;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 
 namespace K8sConsul.Server.Coordinates;
@@ -42,5 +43,5 @@ internal sealed class CoordinateModule : IServerModule<CoordinateModule>
         };
     }
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [_batcher.RunAsync];
+    public IEnumerable<LeaderDuty> LeaderDuties() => [new("coordinate batches", _batcher.RunAsync)];
 }

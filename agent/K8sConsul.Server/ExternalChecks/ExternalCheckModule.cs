@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using K8sConsul.State.Commands;
 using Microsoft.Extensions.Logging;
@@ -10,12 +11,14 @@ internal sealed class ExternalCheckModule(ServerContext server) : IServerModule<
 {
     public static IEnumerable<ApiRoute> Routes(RouteBinder<ExternalCheckModule> bind) => [];
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties()
+    public IEnumerable<LeaderDuty> LeaderDuties()
     {
         if (server.Options.ExternalChecks is { } options)
         {
             ILogger logger = server.Loggers.CreateLogger<ExternalCheckRunner>();
-            yield return term => new ExternalCheckRunner(server.Store, server.Log, options, server.Time, logger).RunAsync(term);
+            yield return new("external checks", term =>
+                new ExternalCheckRunner(server.Store, server.Log, options, server.Time, logger) { Loops = server.Options.Loops }
+                    .RunAsync(term));
         }
     }
 

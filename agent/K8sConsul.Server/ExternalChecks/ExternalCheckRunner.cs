@@ -1,4 +1,5 @@
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Settings;
 using K8sConsul.State;
@@ -21,6 +22,8 @@ internal sealed partial class ExternalCheckRunner(
     private readonly Dictionary<(string Node, string CheckId), Running> _running = [];
     private bool _hasOtherMonitor;
     private int _skipped;
+
+    public LoopOwner Loops { get; init; } = LoopOwner.Standalone(logger, time);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -54,7 +57,8 @@ internal sealed partial class ExternalCheckRunner(
         foreach (ExternalCheck check in wanted.Values.Where(check => !_running.ContainsKey(check.Key)))
         {
             var stop = new CancellationTokenSource();
-            _running[check.Key] = new Running(check, stop, RepeatAsync(check, probes, stop.Token));
+            var loop = new Loop("external check", token => RepeatAsync(check, probes, token)) { Subject = $"{check.Node}/{check.CheckId}" };
+            _running[check.Key] = new Running(check, stop, Loops.RunAsync(loop, stop.Token));
         }
 
         if (!_hasOtherMonitor)
@@ -92,8 +96,7 @@ internal sealed partial class ExternalCheckRunner(
         await Task.WhenAll(checks.Select(one => one.Stop.CancelAsync())).ConfigureAwait(false);
         foreach (Running one in checks)
         {
-            // A loop ends only by its cancellation.
-            await one.Loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await one.Loop.ConfigureAwait(false);
             one.Stop.Dispose();
             _running.Remove(one.Check.Key);
         }

@@ -2,6 +2,7 @@ using K8sConsul.Clustering.Choice;
 using K8sConsul.Clustering.Identity;
 using K8sConsul.Gossip;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Raft;
 using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Membership;
@@ -22,6 +23,7 @@ public sealed partial class DatacenterWatch(
     ILogger<DatacenterWatch> logger)
 {
     private readonly long _started = time.GetTimestamp();
+    private readonly ItemGuard _datacenters = new(logger, "datacenter");
     private Dictionary<string, RemoteDatacenter> _logged = new(StringComparer.Ordinal);
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -46,7 +48,9 @@ public sealed partial class DatacenterWatch(
     public async Task<bool> ReviewAsync(CancellationToken cancellationToken)
     {
         IEnumerable<RemoteDatacenter> undecided = area.Review().Where(static datacenter => datacenter.Questions.Count > 0);
-        await Task.WhenAll(undecided.Select(datacenter => AskAsync(datacenter, cancellationToken))).ConfigureAwait(false);
+        await Task.WhenAll(undecided.Select(
+            datacenter => _datacenters.TryAsync(datacenter.Name, () => AskAsync(datacenter, cancellationToken), cancellationToken)))
+            .ConfigureAwait(false);
 
         IReadOnlyList<RemoteDatacenter> datacenters = area.Review();
         _logged = datacenters.Select(LogChanges).ToDictionary(static datacenter => datacenter.Name, StringComparer.Ordinal);

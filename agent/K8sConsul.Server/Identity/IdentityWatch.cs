@@ -1,6 +1,7 @@
 using K8sConsul.Clustering.Identity;
 using K8sConsul.Gossip;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
@@ -24,7 +25,8 @@ public sealed partial class IdentityWatch(
         try
         {
             ClusterId id = await history.Identified.WaitAsync(cancellationToken).ConfigureAwait(false);
-            await Task.WhenAll(StoreAsync(id, cancellationToken), ReportStrangersAsync(id, cancellationToken)).ConfigureAwait(false);
+            await LinkedTasks.RunAsync([stop => StoreAsync(id, stop), stop => ReportStrangersAsync(id, stop)], cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
 using Microsoft.Extensions.Logging;
@@ -50,5 +51,5 @@ internal sealed class KvModule : IServerModule<KvModule>
         ];
     }
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [_tombstones.RunAsync];
+    public IEnumerable<LeaderDuty> LeaderDuties() => [new("tombstones", _tombstones.RunAsync)];
 }

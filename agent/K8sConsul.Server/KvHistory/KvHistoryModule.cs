@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Kv;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
 
@@ -77,5 +78,5 @@ internal sealed class KvHistoryModule : IServerModule<KvHistoryModule>
         ];
     }
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [_sweeper.RunAsync];
+    public IEnumerable<LeaderDuty> LeaderDuties() => [new("key sweeper", _sweeper.RunAsync)];
 }

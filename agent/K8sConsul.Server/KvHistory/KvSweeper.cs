@@ -22,46 +22,39 @@ internal sealed class KvSweeper(StateStore store, ICommandLog log, ClockGuard cl
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        int restores = store.Current.Restores;
+        if (store.Current.HasKvDeadlines)
+        {
+            await Task.Delay(Grace, time, cancellationToken).ConfigureAwait(false);
+        }
+
         while (true)
         {
-            int restores = store.Current.Restores;
-            if (store.Current.HasKvDeadlines)
-            {
-                await Task.Delay(Grace, time, cancellationToken).ConfigureAwait(false);
-            }
+            await WaitForUseAsync(cancellationToken).ConfigureAwait(false);
 
-            while (await WaitForUseAsync(restores, cancellationToken).ConfigureAwait(false))
-            {
-                // The interval runs during the sweep, which waits for a second if a voter is silent.
-                Task interval = Task.Delay(Interval, time, cancellationToken);
-                await SweepAsync(restores, cancellationToken).ConfigureAwait(false);
-                await interval.ConfigureAwait(false);
-            }
+            // The interval runs during the sweep, which waits for a second if a voter is silent.
+            Task interval = Task.Delay(Interval, time, cancellationToken);
+            await SweepAsync(restores, cancellationToken).ConfigureAwait(false);
+            await interval.ConfigureAwait(false);
         }
     }
 
     /// <summary>Waits, without a timer, for as long as there is neither a rule nor a deadline.</summary>
-    /// <returns>False once the state was restored.</returns>
-    private async Task<bool> WaitForUseAsync(int restores, CancellationToken cancellationToken)
+    private async Task WaitForUseAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
             using var watches = new WatchSet();
-            store.Current.WatchRestore(watches);
-            if (store.Current.Restores != restores)
-            {
-                return false;
-            }
-
             if (store.Current.NeedsKvSweeps(watches))
             {
-                return true;
+                return;
             }
 
             await watches.Signalled.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
+    /// <param name="restores">The duty is restarted only shortly after a restore, and restored keys must get their grace first.</param>
     private async Task SweepAsync(int restores, CancellationToken cancellationToken)
     {
         if (!IsDue(time.GetUtcNow()))

@@ -19,15 +19,12 @@ public sealed partial class Bootstrapper(
     GossipServerDirectory directory,
     PeerQuery ask,
     TimeProvider time,
-    ILogger<Bootstrapper> logger) : IAsyncDisposable
+    ILogger<Bootstrapper> logger)
 {
     private static readonly ExponentialBackoff PeerBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(32));
 
     /// <summary>Makes a decision and a report exclude each other, as <see cref="BootstrapRule"/> requires.</summary>
     private readonly Lock _lock = new();
-    private readonly CancellationTokenSource _stopping = new();
-
-    private Task _running = Task.CompletedTask;
 
     /// <summary>The first change of the members after the last decision.</summary>
     private volatile Task _undecided = Task.CompletedTask;
@@ -35,20 +32,8 @@ public sealed partial class Bootstrapper(
     /// <summary>The configuration that this server has decided to write.</summary>
     private RaftConfiguration? _forming;
 
-    /// <summary>There is nothing left to do: a cluster was formed or found, or the server stops.</summary>
-    internal bool HasEnded => _running.IsCompleted;
-
     /// <summary>Whether all changes so far have been processed.</summary>
     internal bool IsIdle => !_undecided.IsCompleted;
-
-    /// <param name="nextMembersAsync">Completes when the LAN pool changes next.</param>
-    public void Start(Func<Task> nextMembersAsync)
-    {
-        if (options.BootstrapExpect > 0)
-        {
-            _running = RunAsync(nextMembersAsync, _stopping.Token);
-        }
-    }
 
     /// <summary>Adds the decided configuration to a response that says that the log is still empty.</summary>
     public void AddReport(PeersReply reply)
@@ -62,19 +47,14 @@ public sealed partial class Bootstrapper(
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(false);
-        _stopping.Dispose();
-    }
-
-    private async Task RunAsync(Func<Task> nextMembersAsync, CancellationToken cancellationToken)
+    /// <summary>Returns when a cluster was formed or found, and at once without <c>bootstrap_expect</c>.</summary>
+    /// <param name="nextMembersAsync">Completes when the LAN pool changes next.</param>
+    public async Task RunAsync(Func<Task> nextMembersAsync, CancellationToken cancellationToken)
     {
         try
         {
             int failures = 0;
-            while (raft.Applied.Last.Index.Value == 0 && raft.View.Configuration.IsEmpty)
+            while (options.BootstrapExpect > 0 && raft.Applied.Last.Index.Value == 0 && raft.View.Configuration.IsEmpty)
             {
                 Task changed = nextMembersAsync();
                 BootstrapStep step = await TryAsync(cancellationToken).ConfigureAwait(false);
@@ -88,10 +68,6 @@ public sealed partial class Bootstrapper(
                 TimeSpan pause = failures > 0 ? PeerBackoff.Pause(failures - 1) : Timeout.InfiniteTimeSpan;
                 await FirstTask.WaitAsync([changed], pause, time, cancellationToken).ConfigureAwait(false);
             }
-        }
-        catch (OperationCanceledException)
-        {
-            // The server is stopping.
         }
         catch (ConsensusException)
         {

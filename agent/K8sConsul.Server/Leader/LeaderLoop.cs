@@ -1,4 +1,5 @@
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Server.Consensus;
 using Microsoft.Extensions.Logging;
 
@@ -11,13 +12,11 @@ namespace K8sConsul.Server.Leader;
 public sealed partial class LeaderLoop(
     RaftHost raft,
     MemberReconciler reconciler,
-    IReadOnlyList<Func<CancellationToken, Task>> duties,
+    IReadOnlyList<LeaderDuty> duties,
     LeaderLoopOptions options,
-    TimeProvider time,
+    LoopOwner loops,
     ILogger<LeaderLoop> logger)
 {
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
-
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         Task leading = Task.CompletedTask;
@@ -78,57 +77,42 @@ public sealed partial class LeaderLoop(
     {
         // Agents of every release respond to the announcement with a full sync. The reconciler repeats it after a restore.
         int announced = raft.State.Restores;
-        await KeepAsync(options.OnElectedAsync, cancellationToken).ConfigureAwait(false);
+        await KeepAsync("leader announcement", options.OnElectedAsync, mayFinish: true, cancellationToken).ConfigureAwait(false);
 
         // Duties start once everything that earlier leaders committed is applied here.
-        await KeepAsync(_ => raft.BarrierAsync().AsTask(), cancellationToken).ConfigureAwait(false);
-        if (!cancellationToken.IsCancellationRequested)
-        {
-            // The reconciler begins anew after a failure or a quarantine, and must not miss a restore in between.
-            int restores = raft.State.Restores;
-            Func<CancellationToken, Task> reconcile = raft.Quarantine.Suspending(token => reconciler.RunAsync(announced, restores, token));
-            Func<CancellationToken, Task>[] all = [raft.DropOrphanedRestoreAsync, .. duties, reconcile];
-            await Task.WhenAll(all.Select(duty => KeepAsync(duty, cancellationToken))).ConfigureAwait(false);
-        }
+        await KeepAsync("leader barrier", _ => raft.BarrierAsync().AsTask(), mayFinish: true, cancellationToken).ConfigureAwait(false);
+
+        // The reconciler begins anew after a failure or a quarantine, and must not miss a restore in between.
+        int restores = raft.State.Restores;
+        LeaderDuty[] all =
+        [
+            new("orphaned restore", raft.DropOrphanedRestoreAsync) { MayFinish = true, OutlivesRestore = true, RunsInQuarantine = true },
+            .. duties,
+            new("member reconciler", token => reconciler.RunAsync(announced, restores, token)) { OutlivesRestore = true },
+        ];
+        await Task.WhenAll(all.Select(duty => KeepAsync(duty.Name, WorkOf(duty), duty.MayFinish, cancellationToken))).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// A duty that fails is begun again after a while, as long as leadership lasts. Whatever the failure: were the server to
-    /// end for it, its successor would meet the same state and end as well.
-    /// </summary>
-    private async Task KeepAsync(Func<CancellationToken, Task> duty, CancellationToken cancellationToken)
+    private Func<CancellationToken, Task> WorkOf(LeaderDuty duty)
     {
-        while (!cancellationToken.IsCancellationRequested)
+        Func<CancellationToken, Task> work =
+            duty.OutlivesRestore ? duty.RunAsync : Interruptions.RestartingAfterRestore(() => raft.State, duty.RunAsync);
+        return duty.RunsInQuarantine ? work : raft.Quarantine.Suspending(work);
+    }
+
+    /// <summary>No failure of a duty ends the process, because the next leader would meet the same state and end as well.</summary>
+    private Task KeepAsync(string name, Func<CancellationToken, Task> work, bool mayFinish, CancellationToken cancellationToken)
+    {
+        return loops.RunAsync(new Loop(name, work) { MayFinish = mayFinish, Tolerates = IsRefusalOfLog }, cancellationToken);
+
+        bool IsRefusalOfLog(Exception failure)
         {
-            try
+            if (failure is ConsensusException refusal && !IsEndOfTerm(refusal, cancellationToken))
             {
-                await duty(cancellationToken).ConfigureAwait(false);
-                return;
-            }
-            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (ConsensusException failure)
-            {
-                if (!IsEndOfTerm(failure, cancellationToken))
-                {
-                    LogDutyFailed(failure.Message);
-                }
-            }
-            catch (Exception failure)
-            {
-                LogDutyBroken(failure);
+                LogDutyFailed(refusal.Message);
             }
 
-            try
-            {
-                await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
+            return failure is ConsensusException;
         }
     }
 
@@ -147,9 +131,6 @@ public sealed partial class LeaderLoop(
 
     [LoggerMessage(LogEvents.LeaderDutyFailed, LogLevel.Error, "leader duty failed: error={Error}")]
     private partial void LogDutyFailed(string error);
-
-    [LoggerMessage(LogEvents.LeaderDutyBroken, LogLevel.Error, "leader duty broke and is begun again")]
-    private partial void LogDutyBroken(Exception error);
 }
 
 /// <summary>What the loop tells the agent around it.</summary>

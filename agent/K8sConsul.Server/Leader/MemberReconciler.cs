@@ -3,6 +3,7 @@ using System.Diagnostics;
 using K8sConsul.Clustering.Identity;
 using K8sConsul.Clustering.Members;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Telemetry;
@@ -30,6 +31,7 @@ public sealed partial class MemberReconciler(
     private readonly RestartTracker _restarts = new();
     private readonly ConcurrentQueue<Member> _forgotten = new();
     private readonly ChangeSignal _hasForgotten = new();
+    private readonly ItemGuard _members = new(logger, "member", ConsensusException.EndsDuty);
 
     /// <summary>Tells the core, on its own loop, how a step has ended.</summary>
     private delegate void Report(MemberReconciliation core);
@@ -161,6 +163,12 @@ public sealed partial class MemberReconciler(
         catch (ConsensusException failure) when (failure.IsLackOfResources)
         {
             LogRefused(step.Name, failure.Message);
+            return core => core.Refused(step, Now);
+        }
+        catch (Exception failure) when (step is not AnnounceLeader && _members.Confines(failure, cancellationToken))
+        {
+            // A server whose examination has failed gets no verdict, and so is not added.
+            _members.Report(step.Name, failure);
             return core => core.Refused(step, Now);
         }
         finally

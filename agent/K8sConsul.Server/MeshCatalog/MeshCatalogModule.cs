@@ -2,6 +2,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.State.Records;
@@ -28,8 +29,8 @@ internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<Me
         ];
     }
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() =>
-        [new LinkedAddressActivator(server.Store, server.Log, server.Time).RunAsync];
+    public IEnumerable<LeaderDuty> LeaderDuties() =>
+        [new("linked addresses", new LinkedAddressActivator(server.Store, server.Log, server.Time).RunAsync)];
 
     private ValueTask<ApiResponse> GatewayServicesAsync(ApiRequest request, CancellationToken cancellationToken)
     {

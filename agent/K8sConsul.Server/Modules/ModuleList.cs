@@ -1,5 +1,6 @@
 using K8sConsul.Api;
-using K8sConsul.Server.Consensus;
+using K8sConsul.Loops;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Settings;
 
 namespace K8sConsul.Server.Modules;
@@ -32,9 +33,9 @@ internal sealed class ModuleList(RouteSettings settings, (ServerContext Server, 
         where T : class, IServerModule =>
         _modules.OfType<T>().FirstOrDefault() ?? throw new InvalidOperationException($"{typeof(T).Name} must be added before its users");
 
-    public IReadOnlyList<Func<CancellationToken, Task>> LeaderDuties() => parts is var (_, cluster)
-        ? [.. _modules.SelectMany(module => DutiesOf(module, cluster.Raft.Quarantine))]
-        : [];
+    public IEnumerable<Loop> ServerLoops() => _modules.SelectMany(static module => module.ServerLoops());
+
+    public IEnumerable<LeaderDuty> LeaderDuties() => _modules.SelectMany(static module => module.LeaderDuties());
 
     public void Dispose()
     {
@@ -43,7 +44,4 @@ internal sealed class ModuleList(RouteSettings settings, (ServerContext Server, 
             module.Dispose();
         }
     }
-
-    private static IEnumerable<Func<CancellationToken, Task>> DutiesOf(IServerModule module, Quarantine quarantine) =>
-        module.LeadsInQuarantine ? module.LeaderDuties() : module.LeaderDuties().Select(quarantine.Suspending);
 }

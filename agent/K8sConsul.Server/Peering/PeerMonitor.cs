@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Loops;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Reports;
-using K8sConsul.State;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;
 using K8sConsul.Timing;
@@ -20,6 +20,7 @@ internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads,
     private static readonly TimeSpan SettleDelay = TimeSpan.FromSeconds(1);
 
     private readonly ILogger _logger = server.Loggers.CreateLogger<PeerMonitor>();
+    private readonly ItemGuard _peers = new(server.Loggers.CreateLogger<PeerMonitor>(), "peering");
 
     /// <summary>The error of the last query of each peer; null after a success.</summary>
     private readonly ConcurrentDictionary<(string Id, string PeerId), string?> _errors = new();
@@ -69,6 +70,11 @@ internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads,
         {
             error = failure.Message;
         }
+        catch (Exception failure) when (_peers.Confines(failure, cancellationToken))
+        {
+            _peers.Report(peer.Name, failure);
+            error = "the query failed; the leader's log has the details";
+        }
 
         if (error != _errors.GetValueOrDefault(KeyOf(peer)))
         {
@@ -102,16 +108,7 @@ internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads,
     /// <summary>One of the two changes whenever a peering is established again.</summary>
     private static (string Id, string PeerId) KeyOf(PeeringRecord peering) => (peering.Id, peering.PeerId);
 
-    private PeeringRecord[] Read(WatchSet? watches)
-    {
-        StateSnapshot state = server.Store.Current;
-        if (watches is not null)
-        {
-            state.WatchRestore(watches);
-        }
-
-        return [.. state.Peerings(watches).Peerings.Where(CanBeQueried)];
-    }
+    private PeeringRecord[] Read(WatchSet? watches) => [.. server.Store.Current.Peerings(watches).Peerings.Where(CanBeQueried)];
 
     [LoggerMessage(1162, LogLevel.Warning, "a peer cannot be asked: peer={Peer} error={Error}")]
     private partial void LogFailing(string peer, string error);

@@ -2,6 +2,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Reports;
 using K8sConsul.Server.Settings;
@@ -57,7 +58,8 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<PeeringModule> bind) => [.. UserRoutes(bind), .. PeerRoutes(bind)];
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => _isEnabled ? [_trustSync.RunAsync, _monitor.RunAsync] : [];
+    public IEnumerable<LeaderDuty> LeaderDuties() =>
+        _isEnabled ? [new("peer trust", _trustSync.RunAsync), new("peer monitor", _monitor.RunAsync)] : [];
 
     /// <summary>On the leader: what is wrong with the peerings and the exports. It waits for no peer.</summary>
     public FeatureReport Report(StateSnapshot state)

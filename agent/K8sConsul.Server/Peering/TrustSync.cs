@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Loops;
 using K8sConsul.Mesh;
+using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Reports;
 using K8sConsul.State;
@@ -24,6 +26,7 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
     private static readonly TimeSpan ExchangeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = server.Loggers.CreateLogger<TrustSync>();
+    private readonly ItemGuard _peers = new(server.Loggers.CreateLogger<TrustSync>(), "peering", ConsensusException.EndsDuty);
 
     /// <summary>The last exchange with each peer, by its name.</summary>
     private readonly ConcurrentDictionary<string, Attempt> _attempts = new(StringComparer.Ordinal);
@@ -55,7 +58,6 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
     private (PeeringRecord[] Peers, TrustBundle Own) Read(WatchSet watches)
     {
         StateSnapshot state = server.Store.Current;
-        state.WatchRestore(watches);
         PeeringRecord[] peers = [.. state.Peerings(watches).Peerings.Where(PeerMonitor.CanBeQueried)];
         TrustBundle own = peers.Length == 0 ? new() : keeper.Own(state, watches);
         return (own.TrustDomain.Length == 0 ? [] : peers, own);
@@ -106,6 +108,11 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
         catch (Exception failure) when (failure is ConsulException or MeshFormatException or ApiRefusedException)
         {
             return new Finding(Finding.PeerUntrusted, peer.Name, failure.Message);
+        }
+        catch (Exception failure) when (_peers.Confines(failure, cancellationToken))
+        {
+            _peers.Report(peer.Name, failure);
+            return new Finding(Finding.PeerUntrusted, peer.Name, "the exchange failed; the leader's log has the details");
         }
     }
 

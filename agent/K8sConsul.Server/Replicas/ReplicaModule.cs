@@ -1,5 +1,7 @@
 using K8sConsul.Api;
+using K8sConsul.Loops;
 using K8sConsul.Raft;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Rpc;
 using Microsoft.Extensions.Logging;
@@ -41,10 +43,14 @@ internal sealed class ReplicaModule : IServerModule<ReplicaModule>
 
     public ReplicaMonitor Monitor { get; }
 
-    /// <summary>A comparison can end the quarantine of a leader that has no successor.</summary>
-    public bool LeadsInQuarantine => true;
-
     public static IEnumerable<ApiRoute> Routes(RouteBinder<ReplicaModule> bind) => [];
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [Monitor.RunAsync, _handOver.RunAsync];
+    public IEnumerable<Loop> ServerLoops() => [new("quarantine keeper", Keeper.RunAsync)];
+
+    /// <summary>A comparison can end the quarantine of a leader that has no successor. A restore does not postpone the next one.</summary>
+    public IEnumerable<LeaderDuty> LeaderDuties() =>
+    [
+        new("replica comparison", Monitor.RunAsync) { RunsInQuarantine = true, OutlivesRestore = true },
+        new("quarantine handover", _handOver.RunAsync) { RunsInQuarantine = true },
+    ];
 }

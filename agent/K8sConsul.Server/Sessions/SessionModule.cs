@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using Microsoft.Extensions.Logging;
 
@@ -38,5 +39,5 @@ internal sealed class SessionModule : IServerModule<SessionModule>
         ];
     }
 
-    public IEnumerable<Func<CancellationToken, Task>> LeaderDuties() => [_timers.RunAsync];
+    public IEnumerable<LeaderDuty> LeaderDuties() => [new("session timers", _timers.RunAsync)];
 }

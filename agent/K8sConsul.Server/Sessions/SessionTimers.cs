@@ -1,11 +1,11 @@
 using K8sConsul.Go;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
-using K8sConsul.State.Watching;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -91,41 +91,30 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
         }
     }
 
-    /// <summary>Runs the timers of all sessions until leadership ends.</summary>
+    /// <summary>Runs the timers of all sessions until leadership ends, or a restore replaces the sessions.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         try
         {
+            Begin();
             while (true)
             {
-                // A restore brings sessions that were not created on this server, so all timers restart after one.
-                using var restore = new WatchSet();
-                store.Current.WatchRestore(restore);
-                Begin();
-                await RunUntilAsync(restore.Signalled, cancellationToken).ConfigureAwait(false);
+                cancellationToken.ThrowIfCancellationRequested();
+                List<string> expired = Next(out TimeSpan wait, out Task changed);
+                if (expired.Count > 0)
+                {
+                    await Task.WhenAll(expired.Select(DestroyAsync)).ConfigureAwait(false);
+                    continue;
+                }
+
+                Task waiting = FirstTask.WaitAsync([changed], wait, time, cancellationToken);
+                _waitsFor = changed;
+                await waiting.ConfigureAwait(false);
             }
         }
         finally
         {
             Clear(leading: false);
-        }
-    }
-
-    private async Task RunUntilAsync(Task restored, CancellationToken cancellationToken)
-    {
-        while (!restored.IsCompleted)
-        {
-            List<string> expired = Next(out TimeSpan wait, out Task changed);
-            if (expired.Count > 0)
-            {
-                await Task.WhenAll(expired.Select(DestroyAsync)).ConfigureAwait(false);
-                cancellationToken.ThrowIfCancellationRequested();
-                continue;
-            }
-
-            Task waiting = FirstTask.WaitAsync([changed, restored], wait, time, cancellationToken);
-            _waitsFor = changed;
-            await waiting.ConfigureAwait(false);
         }
     }
 
@@ -243,11 +232,20 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
             metrics.SessionInvalidate.Since(started);
             LogExpired(id);
         }
-        catch (ConsensusException failure)
+        catch (Exception failure)
         {
             // If leadership has ended, the next leader restarts the TTL. But this server may remain the leader, for example after a failed
-            // transfer, so it retries.
-            LogDestroyFailed(id, failure.Message);
+            // transfer, so it retries. Ending the duty instead would give all other sessions their full TTL again.
+            if (failure is ConsensusException)
+            {
+                LogDestroyFailed(id, failure.Message);
+            }
+            else
+            {
+                new ItemGuard(logger, "session").Report(id, failure);
+            }
+
+
             lock (_gate)
             {
                 int failures = _failures.GetValueOrDefault(id);

@@ -2,6 +2,7 @@ using System.Net;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Go;
+using K8sConsul.Loops;
 using K8sConsul.Mesh;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Authorization;
@@ -9,6 +10,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Rpc;
 using K8sConsul.State.Records;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Settings;
 
@@ -37,6 +39,9 @@ public sealed record ConsulServerOptions
 
     /// <summary>The board on which the whole agent counts the outcomes of its jobs.</summary>
     public JobBoard Jobs { get; init; } = JobBoard.Unread();
+
+    /// <summary>The owner of all background loops of the agent.</summary>
+    public LoopOwner Loops { get; init; } = LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System);
 
     /// <summary>Become a cluster of one when there is no log yet.</summary>
     public bool Bootstrap { get; init; }

@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Loops;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Timelines;
 
@@ -37,9 +38,8 @@ internal sealed class SummaryModule(ServerContext server, FailureTimes failures,
         ];
     }
 
-    /// <summary>Notes the times that the state lacks. It runs on every server, whether it leads or not.</summary>
-    public Task RunAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(_failures.RunAsync(cancellationToken), _starting.RunAsync(cancellationToken));
+    /// <summary>They note the times that the state lacks.</summary>
+    public IEnumerable<Loop> ServerLoops() => [new("failure times", _failures.RunAsync), new("starting services", _starting.RunAsync)];
 
     private ValueTask<ApiResponse> ServicesAsync(ApiRequest request, CancellationToken cancellationToken) =>
         request.Query.Has(ServiceFeedEndpoint.Since)

@@ -52,6 +52,21 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_check_whose_result_cannot_be_judged_delays_no_other_and_runs_again()
+    {
+        _scheduler.Veto = id => id == "bad" ? throw new InvalidDataException() : null;
+        _scheduler.Start("bad", Tcp, token: "");
+        _scheduler.RunNow("bad");
+        (await _probe.NextRun()).End(CheckResult.Passing("well"));
+        await Eventually.TrueAsync(() => _time.NextDue == Tcp.Interval, "its next run is planned");
+
+        _scheduler.Start("good", Tcp, token: "");
+        _scheduler.RunNow("good");
+        (await _probe.NextRun()).End(CheckResult.Passing("well"));
+        Assert.Equal(("good", CheckStatus.Passing, "well"), await NextResult());
+    }
+
+    [Fact]
     public async Task A_remote_alias_whose_watch_breaks_becomes_critical()
     {
         _scheduler.Start("c", new CheckDefinitionRecord { AliasNode = "n2" }, token: "");

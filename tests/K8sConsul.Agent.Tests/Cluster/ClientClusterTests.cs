@@ -147,6 +147,6 @@ public sealed class ClientClusterTests : IDisposable
             },
             TimeProvider.System,
             NullLogger.Instance);
-        return (cluster, watch.RunAsync(cancellationToken));
+        return (cluster, Task.WhenAll(watch.Loops().Select(loop => loop.RunAsync(cancellationToken))));
     }
 }

@@ -2,6 +2,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Tests.Local;
+using K8sConsul.Loops;
 
 namespace K8sConsul.Agent.Tests.Lifecycle;
 
@@ -78,7 +79,7 @@ public sealed class PartListTests
     public async Task A_loop_runs_until_its_stop_cancels_it()
     {
         bool isOver = false;
-        var loop = new LoopPart("loop", async stop =>
+        var loop = new LoopPart(LoopOwner.Standalone(_log, TimeProvider.System), new Loop("loop", async stop =>
         {
             try
             {
@@ -88,20 +89,11 @@ public sealed class PartListTests
             {
                 isOver = true;
             }
-        });
+        }));
         await loop.StartAsync(CancellationToken.None);
         Assert.False(isOver);
         await loop.StopAsync();
         Assert.True(isOver);
-    }
-
-    [Fact]
-    public async Task A_loop_that_broke_says_so_when_it_is_stopped()
-    {
-        PartList parts = new([new LoopPart("loop", static _ => Task.FromException(new InvalidDataException("broken")))], _log);
-        await parts.StartAsync(CancellationToken.None);
-        await parts.StopAsync();
-        Assert.Equal(["[Error] a part of the agent did not end as it should: part=loop"], _log.Lines);
     }
 
     /// <param name="failing">Of all parts, such as <c>+a -b</c>: a cannot start, and b cannot stop.</param>

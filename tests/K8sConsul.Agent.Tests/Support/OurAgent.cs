@@ -4,6 +4,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Server;
 using Microsoft.Extensions.Logging;
 
@@ -26,6 +27,10 @@ internal sealed class OurAgent : IAsyncDisposable
     }
 
     public HttpClient Http { get; }
+
+    public LoopOwner Loops => _agent.Loops;
+
+    public Task<AgentEnd> Completed => _agent.Completed;
 
     public IPEndPoint DnsEndPoint { get; }
 

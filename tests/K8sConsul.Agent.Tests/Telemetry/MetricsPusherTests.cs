@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Agent.Telemetry;
+using K8sConsul.Loops;
 using K8sConsul.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -64,7 +65,7 @@ public sealed class MetricsPusherTests : IDisposable
             pusher.Observed(counter, i);
         }
 
-        pusher.Start();
+        pusher.Start(LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System));
         var lines = new List<string>();
         byte[] buffer = new byte[65_536];
         using var limit = new CancellationTokenSource(WaitTimeout);
@@ -89,7 +90,7 @@ public sealed class MetricsPusherTests : IDisposable
             new DogStatsdLines("consul", "vm", []), new UdpLineTransport(daemon.LocalEndPoint!.ToString()!, packsLines: false), TimeProvider.System, NullLogger.Instance);
         pusher.Observed(_registry.Counter("a"), 1);
         pusher.Observed(_registry.Counter("b"), 2);
-        pusher.Start();
+        pusher.Start(LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System));
         byte[] buffer = new byte[65_536];
         using var limit = new CancellationTokenSource(WaitTimeout);
         Assert.Equal("consul.a:1|c", Encoding.UTF8.GetString(buffer, 0, await daemon.ReceiveAsync(buffer, limit.Token)));

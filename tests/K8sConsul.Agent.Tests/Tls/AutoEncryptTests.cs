@@ -54,7 +54,7 @@ public sealed class AutoEncryptTests : IDisposable
         await Assert.ThrowsAsync<RpcException>(() => CallAsync(pool));
 
         var isFirst = new TaskCompletionSource();
-        var part = new LoopPart("certificate", new CertificateRenewal(client, () => [Address], isFirst.SetResult).RunAsync);
+        LoopPart part = client.Loop("certificate", new CertificateRenewal(client, () => [Address], isFirst.SetResult).RunAsync);
         await part.StartAsync(CancellationToken.None);
         await isFirst.Task.WaitAsync(Eventually.Timeout);
         Assert.False(client.Tls.AwaitsCertificate);
@@ -105,7 +105,7 @@ public sealed class AutoEncryptTests : IDisposable
             Candidates = () => [Address],
             NextChanges = () => [found.Next],
         };
-        var part = new LoopPart("certificate", renewal.RunAsync);
+        LoopPart part = client.Loop("certificate", renewal.RunAsync);
 
         await part.StartAsync(CancellationToken.None);
         await Eventually.TrueAsync(() => CertificateOf(client).Thumbprint != foreign.Thumbprint, "the candidate has signed");
@@ -162,8 +162,9 @@ public sealed class AutoEncryptTests : IDisposable
         await using OurAgent server = await StartServerAsync("auto_encrypt { allow_tls = true }");
         using var other = new TestAuthority("Another CA");
         string settings = $"auto_encrypt {{ tls = true }} verify_outgoing = true ca_file = \"{other.PathOf("ca.pem")}\"";
-        var client = new AgentContext(new AgentSetup(Config(settings), _log, TimeProvider.System, _ => Task.FromResult<string?>(null)));
-        var part = new LoopPart("certificate", new CertificateRenewal(client, () => [Address], static () => { }).RunAsync);
+        var setup = new AgentSetup(Config(settings), _log, TimeProvider.System, _ => Task.FromResult<string?>(null));
+        var client = new AgentContext(setup, static () => { });
+        LoopPart part = client.Loop("certificate", new CertificateRenewal(client, () => [Address], static () => { }).RunAsync);
         await part.StartAsync(CancellationToken.None);
         await Eventually.TrueAsync(() => client.Tls.SignerError.Length > 0, "the request has failed");
         await part.StopAsync();
@@ -209,8 +210,9 @@ public sealed class AutoEncryptTests : IDisposable
         return await SigningProtocol.AskAsync(Address, tls.RpcClient("dc1"), request, CancellationToken.None).WaitAsync(Eventually.Timeout);
     }
 
-    private AgentContext Client(string autoEncrypt, TimeProvider time) =>
-        new(new AgentSetup(Config($"auto_encrypt {{ tls = true {autoEncrypt} }}"), _log, time, _ => Task.FromResult<string?>(null)));
+    private AgentContext Client(string autoEncrypt, TimeProvider time) => new(
+        new AgentSetup(Config($"auto_encrypt {{ tls = true {autoEncrypt} }}"), _log, time, _ => Task.FromResult<string?>(null)),
+        static () => { });
 
     private RuntimeConfig Config(string settings)
     {

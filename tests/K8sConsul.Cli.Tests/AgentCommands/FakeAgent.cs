@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Cli.Commands.Agent;
+using K8sConsul.Loops;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Cli.Tests.AgentCommands;
 
@@ -22,6 +24,8 @@ internal sealed class FakeAgent : IAgentProcess, IAgentProcessFactory
     public string NodeId => "49f0dab9-7784-f993-4a9a-f20cc001760e";
 
     public Task<AgentEnd> Completed => _completed.Task;
+
+    public LoopOwner Loops { get; } = LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System);
 
     public bool TryCreate(AgentSetup setup, out IAgentProcess? process, out string error)
     {

@@ -37,16 +37,16 @@ internal sealed class ClientViews
         {
             Job = agent.Jobs.Job(JobKinds.Views),
         };
-        Part = new LoopPart("views", stream.RunAsync);
+        Part = agent.Loop("views", stream.RunAsync);
     }
 
     public ViewStore Store { get; }
 
     public IAgentPart Part { get; }
 
-    /// <returns>Null on servers, and with <c>use_streaming_backend = false</c>.</returns>
-    public static ClientViews? Create(AgentContext agent, RpcClusterApi? client) =>
-        client is null || !agent.Config.UseStreamingBackend ? null : new ClientViews(agent, client);
+    /// <returns>Null with <c>use_streaming_backend = false</c>.</returns>
+    public static ClientViews? Create(AgentContext agent, RpcClusterApi client) =>
+        agent.Config.UseStreamingBackend ? new ClientViews(agent, client) : null;
 
     /// <summary>The cluster API with health reads served from the views.</summary>
     public IClusterApi InFrontOf(IClusterApi cluster) => new HealthViewApi(

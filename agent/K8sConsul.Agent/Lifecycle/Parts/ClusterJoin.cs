@@ -5,6 +5,7 @@ using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Membership.AutoJoin;
 using K8sConsul.Clustering.Joining;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Server;
 using Microsoft.Extensions.Logging;
 
@@ -21,6 +22,7 @@ internal sealed partial class ClusterJoin(
     private static readonly TimeSpan _rejoinIntervalMax = TimeSpan.FromDays(1);
 
     private readonly ILogger _logger = agent.Logger;
+    private readonly ItemGuard _guard = new(agent.Logger, "join");
 
     /// <summary>Why the last attempt to join the LAN pool failed; empty if it succeeded, or none was made.</summary>
     public string LanError { get; private set; } = string.Empty;
@@ -41,8 +43,9 @@ internal sealed partial class ClusterJoin(
 
         plans.RemoveAll(static plan => plan.Addresses.Count == 0);
         List<Task<string?>> firstAttempts = plans.ConvertAll(plan => AttemptAsync(plan, _logger, cancellationToken));
-        return Task.WhenAll(
-            plans.Zip(firstAttempts, (plan, first) => FollowAsync(plan, first, cancellationToken)).Append(ReportTriedAsync(firstAttempts)));
+        return LinkedTasks.RunAsync([.. plans.Zip(firstAttempts, Follow), _ => ReportTriedAsync(firstAttempts)], cancellationToken);
+
+        Func<CancellationToken, Task> Follow(JoinPlan plan, Task<string?> first) => stop => FollowAsync(plan, first, stop);
     }
 
     private async Task ReportTriedAsync(List<Task<string?>> firstAttempts)
@@ -126,6 +129,16 @@ internal sealed partial class ClusterJoin(
     /// <returns>Why the attempt failed, or null.</returns>
     private async Task<string?> AttemptAsync(JoinPlan plan, ILogger logger, CancellationToken cancellationToken)
     {
+        string? failure = "the attempt broke off; the log says why";
+        await _guard.TryAsync(plan.Cluster, JoinAsync, cancellationToken).ConfigureAwait(false);
+        NoteOutcome(plan, failure);
+        return failure;
+
+        async Task JoinAsync() => failure = await FindAndJoinAsync(plan, logger, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<string?> FindAndJoinAsync(JoinPlan plan, ILogger logger, CancellationToken cancellationToken)
+    {
         LogJoining(logger, plan.Cluster);
         (IReadOnlyList<string> targets, IReadOnlyList<string> errors) =
             await new JoinTargets(agent.Time, logger).FindAsync(plan.Cluster, plan.Addresses, cancellationToken).ConfigureAwait(false);
@@ -139,7 +152,6 @@ internal sealed partial class ClusterJoin(
             failure = string.Join("; ", errors.Append(unreachable));
         }
 
-        NoteOutcome(plan, failure);
         return failure;
     }
 

@@ -51,7 +51,8 @@ internal sealed partial class DnsPort : IAgentPart
         ILogger logger = _agent.Logs.CreateLogger(LogNames.Dns);
         try
         {
-            _listening = DnsServer.Start(addresses, _responder, new DnsServerLimits(), _agent.Time, (ulong)Random.Shared.NextInt64(), logger);
+            _listening = DnsServer.Start(
+                addresses, _responder, new DnsServerLimits(), _agent.Time, (ulong)Random.Shared.NextInt64(), logger, _agent.Loops);
         }
         catch (DnsListenException failure)
         {

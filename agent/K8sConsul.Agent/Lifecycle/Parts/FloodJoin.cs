@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Membership;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -14,6 +15,7 @@ internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, Goss
     private static readonly TimeSpan _interval = TimeSpan.FromMinutes(1);
 
     private readonly ILogger _logger = agent.Logger;
+    private readonly ItemGuard _guard = new(agent.Logger, "flood join");
     private readonly WakeSignal _joined = new();
 
     /// <summary>A server joined the LAN pool.</summary>
@@ -25,11 +27,7 @@ internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, Goss
         {
             foreach (string address in Missing(lan.Members, wan.Members, agent.Source.Datacenter))
             {
-                JoinResult result = await wan.JoinAsync([address], ignoreOldEvents: true, cancellationToken).ConfigureAwait(false);
-                if (!result.Succeeded)
-                {
-                    LogFailed(address, result.ErrorText.Trim());
-                }
+                await _guard.TryAsync(address, () => JoinAsync(address, cancellationToken), cancellationToken).ConfigureAwait(false);
             }
 
             await _joined.WaitAsync(_interval, agent.Time, cancellationToken).ConfigureAwait(false);
@@ -49,6 +47,15 @@ internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, Goss
                     yield return $"{name}/{new MemberAddress(member.Ip, (ushort)server.WanJoinPort)}";
                 }
             }
+        }
+    }
+
+    private async Task JoinAsync(string address, CancellationToken cancellationToken)
+    {
+        JoinResult result = await wan.JoinAsync([address], ignoreOldEvents: true, cancellationToken).ConfigureAwait(false);
+        if (!result.Succeeded)
+        {
+            LogFailed(address, result.ErrorText.Trim());
         }
     }
 

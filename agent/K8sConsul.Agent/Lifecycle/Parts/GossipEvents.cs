@@ -1,75 +1,74 @@
 using System.Text;
-using K8sConsul.Agent.Cluster;
 using K8sConsul.Agent.Events;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Gossip;
-using K8sConsul.Server;
+using K8sConsul.Loops;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
 
 /// <summary>Passes what gossip learns on to whom it concerns.</summary>
-/// <param name="server">Null on clients.</param>
-/// <param name="silent">Null on servers.</param>
-/// <param name="flood">Null where there is no WAN pool.</param>
-internal sealed partial class GossipEvents(
-    GossipPools gossip,
-    AntiEntropy sync,
-    UserEvents events,
-    ConsulServer? server,
-    SilentServerWatch? silent,
-    FloodJoin? flood,
-    ILogger logger)
+internal sealed partial class GossipEvents(GossipPools gossip, AntiEntropy sync, UserEvents events, GossipListeners role, ILogger logger)
 {
-    public Task RunAsync(CancellationToken cancellationToken) => Task.WhenAll(
-        FollowAsync(gossip.Lan, cancellationToken),
-        gossip.Foreign.WatchAsync(gossip.Lan, cancellationToken),
-        silent?.RunAsync(cancellationToken) ?? Task.CompletedTask,
-        gossip.Wan is { } wan
-            ? Task.WhenAll(DrainAsync(wan, cancellationToken), gossip.Foreign.WatchAsync(wan, cancellationToken))
-            : Task.CompletedTask);
+    private readonly ItemGuard _guard = new(logger, "gossip event");
 
-    private async Task FollowAsync(GossipPool pool, CancellationToken cancellationToken)
+    public IEnumerable<Loop> Loops()
     {
-        await foreach (GossipEvent happened in pool.Events.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+        yield return new("LAN events", FollowAsync);
+        yield return new("LAN server probes", stop => gossip.Foreign.WatchAsync(gossip.Lan, stop));
+        if (gossip.Wan is { } wan)
         {
-            switch (happened)
-            {
-                case MemberChanged { Kind: var kind, Member: var member }:
-                    sync.SetClusterSize(pool.Members.Count);
-                    if (kind == MemberEventKind.Join && ServerParts.TryParse(member, out _))
-                    {
-                        sync.ServerJoined();
-                        flood?.ServerJoined();
-                    }
-                    else if (kind == MemberEventKind.Failed)
-                    {
-                        silent?.NoteFailed(member);
-                    }
-                    else if (kind == MemberEventKind.Reap)
-                    {
-                        server?.NoteForgotten(member);
-                    }
+            yield return new("WAN events", stop => DrainAsync(wan, stop));
+            yield return new("WAN server probes", stop => gossip.Foreign.WatchAsync(wan, stop));
+        }
+    }
 
-                    break;
-                case IdentityFreed:
-                    sync.Resync();
-                    break;
-                case UserEventReceived { Name: GossipPools.NewLeaderEvent } leader:
-                    string name = Encoding.UTF8.GetString(leader.Payload.AsSpan());
-                    LogNewLeader(name);
-                    silent?.NoteLeader(name);
+    private async Task FollowAsync(CancellationToken cancellationToken)
+    {
+        await foreach (GossipEvent happened in gossip.Lan.Events.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+        {
+            _guard.Try(happened is MemberChanged changed ? changed.Member.Name : "user event", () => Handle(happened));
+        }
+    }
 
-                    // A leader also announces itself after it has restored a snapshot.
-                    sync.Resync();
-                    break;
-                case UserEventReceived received when received.Name.StartsWith(UserEvent.GossipPrefix, StringComparison.Ordinal):
-                    events.Receive(received);
-                    break;
-                default:
-                    break;
-            }
+    private void Handle(GossipEvent happened)
+    {
+        switch (happened)
+        {
+            case MemberChanged { Kind: var kind, Member: var member }:
+                sync.SetClusterSize(gossip.Lan.Members.Count);
+                if (kind == MemberEventKind.Join && ServerParts.TryParse(member, out _))
+                {
+                    sync.ServerJoined();
+                    role.ServerJoined();
+                }
+                else if (kind == MemberEventKind.Failed)
+                {
+                    role.MemberFailed(member);
+                }
+                else if (kind == MemberEventKind.Reap)
+                {
+                    role.MemberReaped(member);
+                }
+
+                break;
+            case IdentityFreed:
+                sync.Resync();
+                break;
+            case UserEventReceived { Name: GossipPools.NewLeaderEvent } leader:
+                string name = Encoding.UTF8.GetString(leader.Payload.AsSpan());
+                LogNewLeader(name);
+                role.LeaderElected(name);
+
+                // A leader also announces itself after it has restored a snapshot.
+                sync.Resync();
+                break;
+            case UserEventReceived received when received.Name.StartsWith(UserEvent.GossipPrefix, StringComparison.Ordinal):
+                events.Receive(received);
+                break;
+            default:
+                break;
         }
     }
 

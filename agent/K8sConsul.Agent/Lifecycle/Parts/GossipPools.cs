@@ -141,7 +141,10 @@ internal sealed partial class GossipPools : IAgentPart
             new GossipLoggers(
                 _agent.Logs.CreateLogger(LogNames.Serf(isServer, options.Pool)),
                 _agent.Logs.CreateLogger(LogNames.Memberlist(isServer, options.Pool))),
-            new GossipMetrics(_agent.Telemetry.Registry));
+            new GossipMetrics(_agent.Telemetry.Registry))
+        {
+            Loops = _agent.Loops,
+        };
     }
 
     [LoggerMessage(3014, LogLevel.Warning, "failed to remove a failed server from gossip, will retry: name={Name} error={Error}")]

@@ -40,24 +40,26 @@ internal sealed partial class LocalServices : IAgentPart
             new RemoteAliasRunner(new RemoteNodeHealthReader(cluster, agent.Source), agent.Time),
             _state.FirstRunDelay,
             agent.Time,
-            _logger);
+            _logger)
+        {
+            Loops = agent.Loops,
+        };
         ProxyReadiness = new ProxyReadiness(() => _state.Current, _scheduler.RunNow, agent.Time);
         _scheduler.Veto = ProxyReadiness.WhyCheckFails;
         var catalog = new CatalogSync(cluster, () => agent.Source, _logger) { FindRefusalAsync = gossip.Lan.FindIdentityRefusalAsync };
         Sync = new AntiEntropy(_state, catalog, agent.Tokens, AgentContext.Stagger, agent.Time, _logger)
         {
             Job = agent.Jobs.Job(JobKinds.Sync),
+            Loops = agent.Loops,
         };
         RegistrationStore? store = config.Identity.DataDirectory.Length == 0
             ? null
             : new RegistrationStore(config.Identity.DataDirectory, _logger) { Job = agent.Jobs.Job(JobKinds.Disk) };
         Registry = new LocalRegistry(_state, _scheduler, Sync, store, LocalSettings.Registry(config), agent.Time, _logger);
-        _reaper = new LoopPart("reaper", Registry.ReapAsync);
+        _reaper = agent.Loop("reaper", Registry.ReapAsync);
     }
 
     public string Name => "local services";
-
-    public Exception? Failure => _reaper.Failure;
 
     public LocalRegistry Registry { get; }
 

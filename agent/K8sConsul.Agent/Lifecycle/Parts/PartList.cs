@@ -40,11 +40,6 @@ internal sealed partial class PartList(IEnumerable<IAgentPart?> parts, ILogger l
         }
     }
 
-    /// <summary>Names the first part whose work has ended with an exception; null if there is none.</summary>
-    public string? FindFailure() => _parts.Find(static part => part.Failure is not null) is { } failed
-        ? $"{failed.Name}: {failed.Failure!.GetType().Name}"
-        : null;
-
     [LoggerMessage(3015, LogLevel.Error, "a part of the agent did not end as it should: part={Part}")]
     private partial void LogBadEnd(string part, Exception failure);
 }

@@ -26,7 +26,7 @@ internal static class SelfChecks
         }
 
         var watch = new TokenWatch(agent.Tokens, resolver, () => dns?.NotFound ?? default, agent.Jobs);
-        return Probe("tokens", watch.CheckAsync, agent.Time);
+        return Probe("tokens", watch.CheckAsync, agent);
     }
 
     public static LoopPart Restart(AgentContext agent)
@@ -36,26 +36,27 @@ internal static class SelfChecks
             Job = agent.Jobs.Job(JobKinds.Configuration),
         };
         check.ReportTo(agent.Jobs);
-        return new LoopPart("restart check", check.RunAsync);
+        return agent.Loop("restart check", check.RunAsync);
     }
 
     public static LoopPart Ports(AgentContext agent)
     {
         AddressConfig addresses = agent.Config.Addresses;
         IPEndPoint[] api = [.. addresses.Http.Select(static listener => listener.Address).OfType<IPEndPoint>()];
-        return Probe("port probes", new PortProbes(addresses.Dns, api, agent.Jobs, agent.Time).CheckAsync, agent.Time);
+        return Probe("port probes", new PortProbes(addresses.Dns, api, agent.Jobs, agent.Time).CheckAsync, agent);
     }
 
-    /// <returns>Null without a data directory, and on servers, whose Raft log tells of their disk.</returns>
+    /// <summary>For clients. The Raft log of a server tells of its disk.</summary>
+    /// <returns>Null without a data directory.</returns>
     public static LoopPart? DataDirectory(AgentContext agent)
     {
-        if (agent.Config.Server.Enabled || agent.Config.Identity.DataDirectory is not { Length: > 0 } directory)
+        if (agent.Config.Identity.DataDirectory is not { Length: > 0 } directory)
         {
             return null;
         }
 
         var probe = new DataDirectoryProbe(directory, agent.Jobs.Job(JobKinds.DataDirectory));
-        return Probe("data directory probe", probe.CheckAsync, agent.Time);
+        return Probe("data directory probe", probe.CheckAsync, agent);
     }
 
     /// <returns>Null if nobody collects the metrics, because the checks then are not worth their cost.</returns>
@@ -70,15 +71,15 @@ internal static class SelfChecks
         }
 
         var monitor = new StatusMonitor(observer.ObserveAsync, new StatusMetrics(registry), agent.Time, agent.Logger);
-        return new LoopPart("status metrics", monitor.RunAsync);
+        return agent.Loop("status metrics", monitor.RunAsync);
     }
 
     /// <summary>Each probe has its own loop, so one that hangs delays no other.</summary>
-    private static LoopPart Probe(string name, Func<CancellationToken, Task> check, TimeProvider time) => new(name, async stop =>
+    private static LoopPart Probe(string name, Func<CancellationToken, Task> check, AgentContext agent) => agent.Loop(name, async stop =>
     {
         while (true)
         {
-            await Task.Delay(_probeInterval, time, stop).ConfigureAwait(false);
+            await Task.Delay(_probeInterval, agent.Time, stop).ConfigureAwait(false);
             await check(stop).ConfigureAwait(false);
         }
     });

@@ -22,6 +22,7 @@ internal sealed partial class RegistratorLink(AgentContext agent, GossipPool lan
     // Guards the tracker against concurrent requests.
     private readonly Lock _lock = new();
     private readonly RestartTracker _restarts = new();
+    private bool _hasHeld;
 
     /// <summary>Whether the registrator has completed a pass since this agent started.</summary>
     public bool HasSynced => _registered.Task.IsCompleted;
@@ -37,7 +38,13 @@ internal sealed partial class RegistratorLink(AgentContext agent, GossipPool lan
     /// <remarks>Time without a leader does not count, because with ACLs the registrator cannot register anything then.</remarks>
     public async Task HoldSyncAsync(CancellationToken cancellationToken)
     {
-        sync.Hold();
+        // Holds are counted, and this method runs again after a failure.
+        if (!_hasHeld)
+        {
+            _hasHeld = true;
+            sync.Hold();
+        }
+
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task limit = cluster.DelayWithLeaderAsync(agent.Source, agent.Restart.RegistratorWait, agent.Time, stop.Token);
         await FirstTask.WaitAsync([_registered.Task, limit], CancellationToken.None).ConfigureAwait(false);

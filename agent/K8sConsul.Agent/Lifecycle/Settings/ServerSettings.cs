@@ -43,6 +43,7 @@ internal static class ServerSettings
             Raft = WithinMemory(Raft(config.Raft, agent.NodeId), agent.Memory),
             Memory = agent.Memory,
             Jobs = agent.Jobs,
+            Loops = agent.Loops,
             Bootstrap = config.Server.Bootstrap || config.DevMode,
             HasJoinAddresses = config.Join.StartLan.Count + config.Join.RetryLan.Count > 0,
             BootstrapExpect = config.Server.ReadReplica ? 0 : config.Server.BootstrapExpect,

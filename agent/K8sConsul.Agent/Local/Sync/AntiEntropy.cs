@@ -1,4 +1,5 @@
 using K8sConsul.Clustering.Sync;
+using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -50,8 +51,11 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
         _log = new SyncLog(logger);
         _start = time.GetTimestamp();
         _sync = new AgentSync(state, tokens, stagger);
+        Loops = LoopOwner.Standalone(logger, time);
         state.OnSyncNeeded(TriggerChanges);
     }
+
+    public LoopOwner Loops { get; init; }
 
     /// <summary>Completes once the servers have responded to all of a full sync, also if ACLs denied it.</summary>
     public Task FirstFullSync => _firstFullSync.Task;
@@ -63,7 +67,7 @@ public sealed partial class AntiEntropy : ISyncGate, IAsyncDisposable
     public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Sync);
 
     /// <summary>Begins with a full sync. Call once; <see cref="DisposeAsync"/> ends it.</summary>
-    public void Start() => _loop = RunAsync(_stop.Token);
+    public void Start() => _loop = Loops.RunAsync(new Loop("anti-entropy", RunAsync), _stop.Token);
 
     /// <summary>Something local has changed.</summary>
     public void TriggerChanges() => Tell(static sync => sync.TriggerChanges());

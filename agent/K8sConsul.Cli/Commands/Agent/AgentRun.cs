@@ -5,6 +5,7 @@ using K8sConsul.Api.Memory;
 using K8sConsul.Cli.Memory;
 using K8sConsul.Go;
 using K8sConsul.Logging;
+using K8sConsul.Loops;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -81,12 +82,16 @@ internal sealed class AgentRun
             // The start leaves garbage that an idle agent would keep for hours: it allocates too little for a collection to come.
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
             using var stopWatching = new CancellationTokenSource();
-            Task watching = _reloader.WatchAsync(stopWatching.Token);
-            Task trimming = HeapTrimmer.RunAsync(TimeProvider.System, stopWatching.Token);
+            Loop[] loops =
+            [
+                new("configuration watch", _reloader.WatchAsync) { MayFinish = true },
+                new("heap trimmer", static stop => HeapTrimmer.RunAsync(TimeProvider.System, stop)) { MayFinish = true },
+            ];
+            Task watching = _process.Loops.RunAsync(loops, stopWatching.Token);
             Task reloading = ReloadOnHangupsAsync(stopWatching.Token);
             code = await ServeAsync(reloading);
             await stopWatching.CancelAsync();
-            _unfinished = Task.WhenAll(watching, trimming, reloading);
+            _unfinished = Task.WhenAll(watching, reloading);
         }
 
         WarnIfUntold(_manager.TryTellStopping());

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using K8sConsul.Api;
+using K8sConsul.Loops;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
@@ -85,14 +86,22 @@ public sealed partial class AclReplicator(
                 status.Copied(kind, index);
                 await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
             }
-            catch (Exception failure) when (failure is ApiRefusedException or ConsensusException or MsgPackFormatException)
+            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {
-                status.Failed(kind, failure.Message);
+                // The other kinds go on. Within one kind no record is skipped, because it may be the one that denies.
+                bool isExpected = failure is ApiRefusedException or ConsensusException or MsgPackFormatException;
+                string error = isExpected ? failure.Message : failure.GetType().Name;
+                if (!isExpected)
+                {
+                    new ItemGuard(logger, "ACL replication").Report(kind.Name, failure);
+                }
+
+                status.Failed(kind, error);
 
                 // The next read must not block, or the error would be reported until the primary's next change.
                 index = 0;
                 TimeSpan retry = Backoff.Pause(failures++);
-                LogFailed(kind.Name, options.PrimaryDatacenter, retry, failure.Message);
+                LogFailed(kind.Name, options.PrimaryDatacenter, retry, error);
                 await Task.Delay(retry, time, cancellationToken).ConfigureAwait(false);
             }
         }

@@ -92,7 +92,6 @@ internal sealed partial class VaultMonitor(ServerContext server, CaStateCache st
         while (true)
         {
             using var watches = new WatchSet();
-            server.Store.Current.WatchRestore(watches);
             _ = server.Store.Current.CaIndex(watches);
             if (StoredSettings() != known)
             {

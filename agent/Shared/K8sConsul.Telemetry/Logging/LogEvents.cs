@@ -17,7 +17,6 @@ public static class LogEvents
     public const int SessionExpiryFailed = 1202;
     public const int MemberReconcileFailed = 1218;
     public const int LeaderDutyFailed = 1233;
-    public const int LeaderDutyBroken = 1234;
     public const int AclSetupFailed = 1241;
     public const int IdentityProviderFailed = 1245;
     public const int ExternalCheckFailed = 1353;

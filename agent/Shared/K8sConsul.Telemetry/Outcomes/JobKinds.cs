@@ -184,8 +184,8 @@ public static class JobKinds
     public static readonly JobKind AgentTask = new(
         "agent-task",
         "agents",
-        "A background task of an agent has stopped.",
-        "Read the agent's log, and restart the agent.")
+        "A background task has failed. It is restarted, and this finding ends when it has run for a minute.",
+        "Read the log of that agent or proxy, and report the error. Restart the process if the task keeps failing.")
     { IsLasting = true };
 
     public static readonly JobKind Watch = new(

@@ -307,7 +307,7 @@ public sealed class VaultCaTests : IAsyncLifetime
         CaDatacenter dc = Start();
         await dc.ConfigureAsync(Config("a", $$""" ,"Token":"{{token}}" """), provider: "vault");
         using var stop = new CancellationTokenSource();
-        Task duties = Task.WhenAll(dc.Module.LeaderDuties().Select(duty => duty(stop.Token)));
+        Task duties = Task.WhenAll(dc.Module.LeaderDuties().Select(duty => duty.RunAsync(stop.Token)));
 
         await _vault.WriteAsync("auth/token/revoke", new { token });
 
@@ -329,7 +329,7 @@ public sealed class VaultCaTests : IAsyncLifetime
         using var stop = new CancellationTokenSource();
 
         // Only the monitor runs, so that no reconcile finds the problem first.
-        Task monitoring = dc.Module.LeaderDuties().Last()(stop.Token);
+        Task monitoring = dc.Module.LeaderDuties().Last().RunAsync(stop.Token);
         await _vault.DeleteAsync("sys/policies/acl/" + policy);
         await Assert.ThrowsAsync<ApiRefusedException>(() => dc.LeafAsync());
         Assert.Contains("refuses to sign", dc.Module.VaultProblem);

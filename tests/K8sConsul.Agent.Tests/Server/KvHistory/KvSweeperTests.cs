@@ -123,8 +123,9 @@ public sealed class KvSweeperTests
             _time.Advance(TimeSpan.FromSeconds(random.Next(15)));
             var clock = new ShiftedTime(_time) { Shift = random.Next(3) == 0 ? TimeSpan.FromHours(2) : TimeSpan.Zero };
             ClockGuard guard = TestClocks.Guard(clock, bug == Bug.TrustsOwnClock ? [] : [_time, _time]);
-            using var term = new CancellationTokenSource();
-            Task running = new KvSweeper(_log.Store, _log, guard, clock).RunAsync(term.Token);
+            var sweeper = new KvSweeper(_log.Store, _log, guard, clock);
+            var term = new CancellationTokenSource();
+            Task running = sweeper.RunAsync(term.Token);
             DateTimeOffset graceEnds = EndOfGrace();
             DateTimeOffset began = _time.GetUtcNow();
             for (int left = random.Next(400); left > 0; left--)
@@ -139,6 +140,12 @@ public sealed class KvSweeperTests
                         _promised = new(backup.Promised);
                         graceEnds = EndOfGrace();
                         began = _time.GetUtcNow();
+
+                        // The leader restarts the duty, and a sweep may be due before it has done so.
+                        _time.Advance(_step);
+                        await term.EndAsync(running);
+                        term = new CancellationTokenSource();
+                        running = sweeper.RunAsync(term.Token);
                         break;
                     case < 60:
                         Write($"k{random.Next(10)}", random.Next(6) == 0 ? null : TimeSpan.FromSeconds(random.Next(1, 20)), bug);

@@ -20,6 +20,8 @@ public sealed class BootstrapperTests : IAsyncLifetime
     private readonly List<TestServer> _servers = [];
     private readonly List<Bootstrapper> _bootstrappers = [];
     private readonly Dictionary<Bootstrapper, ChangeSignal> _changes = [];
+    private readonly Dictionary<Bootstrapper, Task> _running = [];
+    private readonly CancellationTokenSource _stop = new();
     private MemberList _members = MemberList.Empty;
 
     public async ValueTask InitializeAsync()
@@ -33,10 +35,8 @@ public sealed class BootstrapperTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        foreach (Bootstrapper bootstrapper in _bootstrappers)
-        {
-            await bootstrapper.DisposeAsync();
-        }
+        await _stop.EndAsync(Task.WhenAll(_running.Values));
+        _stop.Dispose();
 
         foreach (TestServer server in _servers)
         {
@@ -112,7 +112,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
         await _servers[1].Raft.BootstrapAsync(new RaftConfiguration([.. _servers.Skip(1).Select(s => new RaftServer(s.Id, s.Address))]));
         Bootstrapper first = Start(_servers[0]);
         See([.. _servers]);
-        await Eventually.TrueAsync(() => first.HasEnded, "it waits to be added");
+        await Eventually.TrueAsync(() => HasEnded(first), "it waits to be added");
         Assert.True(_servers[0].Raft.Configuration.IsEmpty);
     }
 
@@ -122,7 +122,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
         await _servers[1].Raft.BootstrapAsync(new RaftConfiguration([new RaftServer(_servers[1].Id, _servers[1].Address)]));
         Bootstrapper first = Start(_servers[0]);
         See([.. _servers]);
-        await Eventually.TrueAsync(() => first.HasEnded, "it waits to be added");
+        await Eventually.TrueAsync(() => HasEnded(first), "it waits to be added");
         Assert.True(_servers[0].Raft.Configuration.IsEmpty);
     }
 
@@ -161,8 +161,8 @@ public sealed class BootstrapperTests : IAsyncLifetime
         });
         _changes[first].Set();
 
-        await Eventually.TrueAsync(() => first.IsIdle || first.HasEnded, "the members were looked at");
-        Assert.False(first.HasEnded);
+        await Eventually.TrueAsync(() => first.IsIdle || HasEnded(first), "the members were looked at");
+        Assert.False(HasEnded(first));
         Assert.True(_servers[0].Raft.Configuration.IsEmpty);
     }
 
@@ -171,23 +171,13 @@ public sealed class BootstrapperTests : IAsyncLifetime
     {
         Bootstrapper first = Start(_servers[0]);
         See([.. _servers]);
-        await Eventually.TrueAsync(() => first.HasEnded, "the cluster is formed");
+        await Eventually.TrueAsync(() => HasEnded(first), "the cluster is formed");
 
         var reply = new PeersReply();
         first.AddReport(reply);
 
         Assert.Equal(["s1", "s2", "s3"], reply.Ids);
         Assert.False(reply.Forming.IsEmpty);
-    }
-
-    [Fact]
-    public async Task News_after_the_end_are_ignored()
-    {
-        Bootstrapper first = Start(_servers[0]);
-        await first.DisposeAsync();
-        _bootstrappers.Remove(first);
-        _changes[first].Set();
-        Assert.True(first.HasEnded);
     }
 
     private void StartAll() => _servers.ForEach(s => Start(s));
@@ -218,9 +208,11 @@ public sealed class BootstrapperTests : IAsyncLifetime
             NullLogger<Bootstrapper>.Instance);
         _bootstrappers.Add(bootstrapper);
         var changes = _changes[bootstrapper] = new ChangeSignal();
-        bootstrapper.Start(() => changes.Next);
+        _running[bootstrapper] = bootstrapper.RunAsync(() => changes.Next, _stop.Token);
         return bootstrapper;
     }
+
+    private bool HasEnded(Bootstrapper bootstrapper) => _running[bootstrapper].IsCompleted;
 
     private static Member Of(
         TestServer server, int expect = 3, bool bootstrap = false, string? id = null, bool nonVoter = false, string datacenter = "dc1", int? port = null) =>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using K8sConsul.Clustering.Identity;
 using K8sConsul.Clustering.Members;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Leader;
 using K8sConsul.Server.Membership;
@@ -21,6 +22,8 @@ public sealed class LeaderLoopTests
     private readonly ManualTime _time = new();
     private readonly ConcurrentQueue<string> _events = new();
     private readonly ChangeSignal _membersChanged = new();
+    private readonly CollectingLogger<MemberReconciler> _log = new();
+    private Task<JoinObstacle?> _examination = Task.FromResult<JoinObstacle?>(null);
     private volatile MemberList _members = Members.List(_self);
 
     [Fact]
@@ -71,7 +74,7 @@ public sealed class LeaderLoopTests
         {
             // The retry, and the minute of the reconcile.
             await Eventually.TrueAsync(() => attempts == i && _time.Armed == 2, "the duty has failed");
-            _time.Advance(TimeSpan.FromSeconds(1));
+            _time.Advance(TimeSpan.FromSeconds(expected ? 1 : i));
         }
 
         await Eventually.TrueAsync(() => attempts == 3 && _time.Armed == 1, "it was begun a third time");
@@ -162,6 +165,42 @@ public sealed class LeaderLoopTests
         await stop.EndAsync(running);
     }
 
+    [Fact]
+    public async Task A_duty_starts_anew_after_a_restore()
+    {
+        await using TestPeer peer = await TestPeer.AloneAsync();
+        using var empty = new MemoryStream([.. SnapshotWriter.Write(peer.Store.Current).SelectMany(piece => piece.ToArray())]);
+        await peer.Host.ApplyAsync(TestPeer.Put("a"));
+        using var stop = new CancellationTokenSource();
+        Task running = Loop(peer, (_, token) => Record(peer, "duty begins", token)).RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => _events.Contains("duty begins at a"), "the duty runs");
+
+        await peer.Host.RestoreAsync(empty, stop.Token).InTimeAsync();
+
+        await Eventually.TrueAsync(() => _events.Contains("duty begins"), "the duty runs on the restored state");
+        Assert.Equal(["duty begins at a", "duty ended", "duty begins"], _events.Where(e => e != "elected"));
+        await stop.EndAsync(running);
+    }
+
+    [Fact]
+    public async Task A_server_whose_examination_throws_is_reported_and_not_added_and_other_members_are_reconciled()
+    {
+        await using TestPeer peer = await TestPeer.AloneAsync();
+        _examination = Task.FromException<JoinObstacle?>(new InvalidDataException());
+        using var stop = new CancellationTokenSource();
+        Member bad = Members.Server("bad", "10.0.0.2");
+        _members = Members.List(_self, bad);
+        Task running = Loop(peer).RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => _log.Lines.Any(line => line.Contains("kind=member item=bad")), "the server is reported");
+
+        // The clock stands still, so a reconciler that had failed would not run again.
+        See(_self, bad, Members.Client("c1", "10.0.1.1"));
+
+        await Eventually.TrueAsync(() => peer.Store.Current.Node("c1") is not null, "the client is reconciled");
+        Assert.Single(peer.Host.Configuration.Servers);
+        await stop.EndAsync(running);
+    }
+
     private LeaderLoop Loop(TestPeer peer, params Func<TestPeer, CancellationToken, Task>[] duties) => Loop(
         peer,
         new LeaderLoopOptions(static _ => { }, _ =>
@@ -184,14 +223,19 @@ public sealed class LeaderLoopTests
             peer.Host,
             gossip,
             _time,
-            NullLogger<MemberReconciler>.Instance,
+            _log,
             TestMetrics.New().Leader)
         {
             RespondsAsync = static (_, _) => Task.FromResult(false),
-            FindObstacleAsync = static (_, _) => Task.FromResult<JoinObstacle?>(null),
+            FindObstacleAsync = (_, _) => _examination,
         };
         return new LeaderLoop(
-            peer.Host, reconciler, [.. duties.Select(duty => (Func<CancellationToken, Task>)(token => duty(peer, token)))], options, _time, NullLogger<LeaderLoop>.Instance);
+            peer.Host,
+            reconciler,
+            [.. duties.Select(duty => new LeaderDuty("duty", token => duty(peer, token)) { MayFinish = true })],
+            options,
+            LoopOwner.Standalone(_log, _time),
+            NullLogger<LeaderLoop>.Instance);
     }
 
     private void See(params Member[] members)

@@ -179,6 +179,21 @@ public sealed class SessionTimersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_session_whose_destruction_throws_delays_no_other()
+    {
+        _log.Refuse = static command => command is SessionCommand { Session.Id: "bad" } ? throw new InvalidDataException() : null;
+        Create("bad", "10s");
+        Create("good", "15s");
+        await LeadAsync(timers: 2);
+
+        await AdvanceAsync(TimeSpan.FromSeconds(20.1));
+        await AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        await GoneAsync("good");
+        Assert.True(Exists("bad"));
+    }
+
+    [Fact]
     public async Task Sessions_that_a_restore_brings_have_timers()
     {
         var other = new StateStore();
@@ -283,7 +298,7 @@ public sealed class SessionTimersTests : IAsyncLifetime
     private async Task LeadAsync(int timers)
     {
         _reign = new CancellationTokenSource();
-        _running = _timers.RunAsync(_reign.Token);
+        _running = Interruptions.RestartingAfterRestore(() => _log.Store.Current, _timers.RunAsync)(_reign.Token);
         await Eventually.TrueAsync(() => _timers.Active == timers && _time.Armed == 1, "the duty runs");
     }
 
