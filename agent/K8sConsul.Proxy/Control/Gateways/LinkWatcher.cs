@@ -35,7 +35,8 @@ internal sealed class LinkWatcher
         _runtime = session.Runtime;
         _publish = publish;
         _leaves = new LeafPoller(session, OnChanged);
-        _files = new TlsFileWatcher(new TlsFileReader(_runtime.TlsDirectories, _runtime.Time), _runtime.Time, OnChanged);
+        var reader = new TlsFileReader(_runtime.TlsDirectories, _runtime.Time);
+        _files = new TlsFileWatcher(reader, _runtime.Time, new ItemGuard(_runtime.Logger, "TLS files"), OnChanged);
         _hosts = new HostResolver(_runtime, OnChanged);
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using K8sConsul.Loops;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Gateways.Terminating;
 using K8sConsul.Timing;
@@ -7,7 +8,7 @@ namespace K8sConsul.Proxy.Control;
 
 /// <summary>Polls the files of links. Kubernetes replaces them by switching a symbolic link, so their content is compared.</summary>
 /// <param name="changed">Called after <see cref="Current"/> has changed.</param>
-internal sealed class TlsFileWatcher(TlsFileReader reader, TimeProvider time, Action changed)
+internal sealed class TlsFileWatcher(TlsFileReader reader, TimeProvider time, ItemGuard guard, Action changed)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
@@ -42,6 +43,13 @@ internal sealed class TlsFileWatcher(TlsFileReader reader, TimeProvider time, Ac
         }
     }
 
-    private ImmutableDictionary<TlsFiles, Loaded<TlsMaterial>> ReadAll() =>
-        _wanted.ToImmutableDictionary(static files => files, files => reader.Read(files, _current.GetValueOrDefault(files)?.Value));
+    private ImmutableDictionary<TlsFiles, Loaded<TlsMaterial>> ReadAll() => _wanted.ToImmutableDictionary(static files => files, Read);
+
+    private Loaded<TlsMaterial> Read(TlsFiles files)
+    {
+        TlsMaterial? previous = _current.GetValueOrDefault(files)?.Value;
+        var loaded = new Loaded<TlsMaterial>(previous, "its files cannot be loaded; the log says why");
+        guard.Try(files.CaFile, () => loaded = reader.Read(files, previous));
+        return loaded;
+    }
 }
