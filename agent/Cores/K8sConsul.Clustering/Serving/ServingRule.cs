@@ -78,7 +78,7 @@ public static class ServingRule
         return server.Fault == StateFault.Behind ? Elsewhere(server, demand) : Verdict.AwaitChange;
     }
 
-    /// <summary>A follower serves these reads too, with a read index from its leader. Without a leader, Raft says why it has none.</summary>
+    /// <summary>A follower serves these reads too, with a read index from its leader. Without one, Raft gives the cause.</summary>
     private static Verdict DecideCurrentRead(in ServerCondition server, Demand demand, bool isConfirmed)
     {
         if (isConfirmed)
