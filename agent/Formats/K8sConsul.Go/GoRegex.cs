@@ -11,12 +11,18 @@ public sealed class GoRegex
     /// <summary>Longest regular expression, in UTF-16 units.</summary>
     public const int LengthMax = 4 * 1024;
 
-    /// <summary>Most states that a regular expression may expand to; counted repeats multiply (<c>(a{100}){10}</c> is 1,000).</summary>
+    /// <summary>
+    /// The most characters, classes and assertions that a regular expression may expand to; <c>(a{100}){10}</c> has 1,000.
+    /// Operators and groups do not count here. <see cref="PatternCost"/> limits all states.
+    /// </summary>
     public const int SizeMax = 20_000;
 
     private readonly PatternProgram _program;
 
     private GoRegex(PatternProgram program) => _program = program;
+
+    /// <summary>The number of states. A search visits each at most once for each character of the text.</summary>
+    public int StateCount => _program.StateCount;
 
     /// <summary>Checks and compiles a pattern. One that will be stored must also pass <see cref="PatternCompatibility"/>.</summary>
     /// <param name="pattern">In the syntax of Go's <c>regexp</c> package.</param>

@@ -21,6 +21,9 @@ public static class PatternCompatibility
     /// <summary>The factor by which any assertion raises that estimate.</summary>
     private const int AssertionFactor = 5;
 
+    /// <summary>The most characters of large classes that are written for the engine. That is enough for a hundred <c>\pL</c>.</summary>
+    private const int ConfirmedLengthMax = 1024 * 1024;
+
     /// <summary>Returns the error with which those releases refuse the pattern, or null if they accept it.</summary>
     /// <param name="captures">True if it is used as a <see cref="GoPattern"/>, and false for a <see cref="GoRegex"/>.</param>
     public static string? FindError(string pattern, bool captures = false)
@@ -28,32 +31,41 @@ public static class PatternCompatibility
         ArgumentNullException.ThrowIfNull(pattern);
         try
         {
-            PatternNode.Group root = new PatternParser(pattern, captures).Parse();
-
-            // The engine simplifies a pattern before it estimates the size, so above the bound only the engine knows the answer.
-            if (BoundOfEstimate(root, captures) > NodesMax)
-            {
-                _ = Compile(root, captures);
-            }
-
-            return null;
+            PatternNode.Group root = new PatternParser(pattern, captures) { IsVerbatim = true }.Parse();
+            return IsAccepted(root, captures) ? null : new GoRegexSyntaxException("expression too large", pattern).Message;
         }
         catch (GoRegexSyntaxException refusal)
         {
             return refusal.Message;
         }
-        catch (NotSupportedException)
-        {
-            return new GoRegexSyntaxException("expression too large", pattern).Message;
-        }
     }
 
-    /// <summary>Compiles a pattern as release 2.3 does.</summary>
-    /// <exception cref="NotSupportedException">It is too large.</exception>
-    internal static Regex Compile(PatternNode.Group root, bool captures)
+    private static bool IsAccepted(PatternNode.Group root, bool captures)
+    {
+        // The engine simplifies a pattern before it estimates the size, so above the bound only the engine knows the answer.
+        var standIns = new ClassStandIns();
+        if (BoundOfEstimate(root, captures) <= NodesMax || Compiles(root, captures, standIns))
+        {
+            return true;
+        }
+
+        // Real classes can have parts in common that their stand-ins do not have, so a refusal is confirmed with them.
+        return standIns.ReplacedLength is > 0 and <= ConfirmedLengthMax && Compiles(root, captures, standIns: null);
+    }
+
+    /// <summary>Asks the engine. Without stand-ins, it gets what it gets in release 2.3.</summary>
+    internal static bool Compiles(PatternNode.Group root, bool captures, ClassStandIns? standIns)
     {
         const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
-        return new Regex(Translate(root) + (captures ? SearchGuard : ""), Options, Regex.InfiniteMatchTimeout);
+        try
+        {
+            _ = new Regex(Translate(root, standIns) + (captures ? SearchGuard : ""), Options, Regex.InfiniteMatchTimeout);
+            return true;
+        }
+        catch (NotSupportedException)
+        {
+            return false;
+        }
     }
 
     /// <summary>The engine's estimate for the pattern as written: the number of sets of UTF-16 units, with repeats unrolled.</summary>
@@ -62,6 +74,7 @@ public static class PatternCompatibility
         // The search guard has one set and one assertion.
         long sets = captures ? 1 : 0;
         bool hasAssertion = captures;
+        var setsOfClasses = new Dictionary<string, int>(StringComparer.Ordinal);
         var pending = new Stack<(PatternNode Node, long Copies)>();
         pending.Push((root, 1));
         while (sets <= NodesMax && pending.TryPop(out (PatternNode Node, long Copies) part))
@@ -70,6 +83,16 @@ public static class PatternCompatibility
             {
                 case PatternNode.Leaf { IsNullable: true }:
                     hasAssertion = true;
+                    break;
+                case PatternNode.Leaf { Class: { } runes }:
+                    string key = runes.ToKey();
+                    if (!setsOfClasses.TryGetValue(key, out int setsOfClass))
+                    {
+                        setsOfClass = runes.Expand().CountUnitSets();
+                        setsOfClasses.Add(key, setsOfClass);
+                    }
+
+                    sets += part.Copies * setsOfClass;
                     break;
                 case PatternNode.Leaf leaf:
                     sets += part.Copies * SetOf(leaf).CountUnitSets();
@@ -92,8 +115,8 @@ public static class PatternCompatibility
         return (sets + 1) * (hasAssertion ? AssertionFactor : 1);
     }
 
-    /// <summary>Writes the pattern for .NET, in exactly the form that release 2.3 gives it.</summary>
-    internal static string Translate(PatternNode.Group root)
+    /// <summary>Writes the pattern for .NET, in exactly the form that release 2.3 gives it unless there are stand-ins.</summary>
+    internal static string Translate(PatternNode.Group root, ClassStandIns? standIns = null)
     {
         var text = new StringBuilder();
         var pending = new Stack<object>();
@@ -104,6 +127,9 @@ public static class PatternCompatibility
             {
                 case string literal:
                     text.Append(literal);
+                    break;
+                case PatternNode.Leaf { Class: { } runes } when standIns is not null:
+                    text.Append(standIns.TextOf(runes));
                     break;
                 case PatternNode.Leaf leaf:
                     text.Append(TextOf(leaf));

@@ -63,6 +63,9 @@ internal sealed partial class PatternParser(string pattern, bool captures = fals
     /// <summary>By number, once parsed; empty for a group without a name, and for the whole match at 0.</summary>
     public IReadOnlyList<string> GroupNames => _groupNames;
 
+    /// <summary>The tree shows the pattern as it was written, without <see cref="PatternSimplifier"/>.</summary>
+    public bool IsVerbatim { get; init; }
+
     public PatternNode.Group Parse()
     {
         if (_pattern.Length > GoRegex.LengthMax)
@@ -243,7 +246,8 @@ internal sealed partial class PatternParser(string pattern, bool captures = fals
 
         Frame closed = _frame;
         _frame = _frames.Pop();
-        Item(closed.End(), Math.Max(closed.Size, 1));
+        PatternNode.Group group = closed.End();
+        Item(IsVerbatim ? group : PatternSimplifier.Simplify(group, captures), Math.Max(closed.Size, 1));
         _frame.ItemRepeats = closed.RepeatsMax;
         _frame.RepeatsMax = Math.Max(_frame.RepeatsMax, closed.RepeatsMax);
         _position++;
@@ -283,7 +287,8 @@ internal sealed partial class PatternParser(string pattern, bool captures = fals
             _frame.ItemSize *= counted;
         }
 
-        _frame.Items[^1] = new PatternNode.Repeat(_frame.Items[^1], min, max, lazy);
+        var repeat = new PatternNode.Repeat(_frame.Items[^1], min, max, lazy);
+        _frame.Items[^1] = IsVerbatim ? repeat : PatternSimplifier.Simplify(repeat, captures);
     }
 
     /// <summary>Reads <c>{n}</c>, <c>{n,}</c> or <c>{n,m}</c>; anything else makes the brace a literal.</summary>

@@ -3,6 +3,21 @@ using System.Runtime.CompilerServices;
 
 namespace K8sConsul.Go;
 
+/// <summary>Takes back the arrays that a search has rented.</summary>
+internal static class ScratchPool
+{
+    /// <summary>The shared pool keeps an array of each size for each thread, so larger ones are left to the garbage collector.</summary>
+    private const int KeptBytesMax = 512 * 1024;
+
+    public static void Return<T>(T[] rented)
+    {
+        if ((long)rented.Length * Unsafe.SizeOf<T>() <= KeptBytesMax)
+        {
+            ArrayPool<T>.Shared.Return(rented, RuntimeHelpers.IsReferenceOrContainsReferences<T>());
+        }
+    }
+}
+
 /// <summary>The states that a search has reached, as a bitmap. It is on the stack if it is small, and rented otherwise.</summary>
 internal readonly ref struct VisitedSet
 {
@@ -40,7 +55,7 @@ internal readonly ref struct VisitedSet
     {
         if (_rented is not null)
         {
-            ArrayPool<ulong>.Shared.Return(_rented);
+            ScratchPool.Return(_rented);
         }
     }
 }
@@ -75,7 +90,7 @@ internal ref struct PooledStack<T>(Span<T> initial)
     {
         if (_rented is not null)
         {
-            ArrayPool<T>.Shared.Return(_rented, RuntimeHelpers.IsReferenceOrContainsReferences<T>());
+            ScratchPool.Return(_rented);
         }
     }
 

@@ -57,6 +57,10 @@ internal sealed class RuneClass
         return _isNegated ? set.Complement() : set;
     }
 
+    /// <summary>A text that is equal for classes that were written alike. It is much cheaper than <see cref="Expand"/>.</summary>
+    public string ToKey() => string.Create(
+        CultureInfo.InvariantCulture, $"{_categories} {_foldsCase} {_isNegated} {string.Join(' ', _ranges.Ranges.ToArray())}");
+
     private bool Evaluate(int rune)
     {
         bool found = IsListed(rune);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -56,7 +57,7 @@ public sealed class PatternTests
         for (int round = 0; round < 3000; round++)
         {
             string pattern = random.NextPattern();
-            string translated = PatternCompatibility.Translate(new PatternParser(pattern, captures: true).Parse());
+            string translated = PatternCompatibility.Translate(Verbatim(pattern, captures: true));
             var reference = new Regex(translated, RegexOptions.ExplicitCapture, Regex.InfiniteMatchTimeout);
             for (int i = 0; i < 6; i++)
             {
@@ -122,6 +123,71 @@ public sealed class PatternTests
             Assert.False(PatternPikeVm.Search(program, text, 0, [], out steps));
             Assert.InRange(steps, length, bound);
         }
+    }
+
+    /// <summary>Without simplification, or with groups that capture, these patterns have up to four million states.</summary>
+    [Theory]
+    [InlineData("(", "a", ")?", 1300)]
+    [InlineData("(", "a", ")*", 1300)]
+    [InlineData("((", "a", ")+)?", 600)]
+    [InlineData("(|", "a", ")", 1300)]
+    [InlineData("(()", "a", "){0,1}", 10)]
+    [InlineData("", "", "|", 4000)]
+    [InlineData("(", "a?", ")", 2000)]
+    public void A_count_does_not_multiply_redundant_operators(string opening, string middle, string closing, int depth)
+    {
+        string pattern = $"(?:{Repeated(opening, depth)}{middle}{Repeated(closing, depth)}){{1000}}b";
+        PatternProgram program = PatternCompiler.Compile(new PatternParser(pattern).Parse());
+        Assert.InRange(program.StateCount, 1, 4000);
+        Assert.False(PatternPikeVm.Search(program, new string('a', 100), 0, [], out long steps));
+        Assert.InRange(steps, 0, 500_000);
+        Assert.Null(PatternCost.FindError(pattern));
+        Assert.True(Compile(pattern).IsMatch("aab"));
+    }
+
+    [Theory]
+    [InlineData("(", "a?", ")", 2000, true)]
+    [InlineData("(", "a", ")?", 1300, true)]
+    [InlineData("(?:", "^*", "|$*)*", 18, false)]
+    public void A_pattern_with_too_many_states_is_refused_but_still_compiles_if_it_is_stored(
+        string opening, string middle, string closing, int depth, bool captures)
+    {
+        string pattern = $"(?:{Repeated(opening, depth)}{middle}{Repeated(closing, depth)}){{1000}}";
+        Assert.Equal($"error parsing regexp: expression too large: `{pattern}`", PatternCost.FindError(pattern, captures));
+        Assert.True(GoPattern.TryCompile(pattern, out _, out _));
+        Assert.InRange(Compile(pattern).StateCount, 1, 10 * GoRegex.SizeMax);
+    }
+
+    [Fact]
+    public void Simplification_changes_no_result()
+    {
+        var random = new RandomPatterns(seed: 4, repeatsEmpty: true);
+        string[] forms = ["(?:#)?", "(?:#)*", "(?:#)+", "(?:#)+?", "(?:#){1}", "(?:#){2}", "(?:|#|)", "(?:#|)", "(?:(?:)#)"];
+        int simplified = 0;
+        for (int round = 0; round < 10_000; round++)
+        {
+            string inner = forms[round % forms.Length].Replace("#", random.NextPattern(), StringComparison.Ordinal);
+            string pattern = $"^{forms[round / forms.Length % forms.Length].Replace("#", inner, StringComparison.Ordinal)}$";
+            string text = random.NextText();
+            PatternProgram verbatim = PatternCompiler.Compile(Verbatim(pattern, captures: false));
+            bool expected = verbatim.Search(text, 0, []);
+            GoRegex regex = Compile(pattern);
+            Assert.Equal((pattern, text, expected), (pattern, text, regex.IsMatch(text)));
+            Assert.Equal((pattern, text, expected), (pattern, text, Positions(pattern, text, backtracks: true).Length > 0));
+            simplified += regex.StateCount < verbatim.StateCount ? 1 : 0;
+        }
+
+        Assert.InRange(simplified, 3000, 10_000);
+    }
+
+    [Theory]
+    [InlineData(1024, true)]
+    [InlineData(1024 * 1024, false)]
+    public void Only_small_arrays_are_kept_for_the_next_search(int length, bool isKept)
+    {
+        long[] rented = ArrayPool<long>.Shared.Rent(length);
+        ScratchPool.Return(rented);
+        Assert.Equal(isKept, ReferenceEquals(rented, ArrayPool<long>.Shared.Rent(length)));
     }
 
     [Theory]
@@ -194,23 +260,69 @@ public sealed class PatternTests
     }
 
     /// <summary>Each pattern is padded until its bound is just within the limit, which the engine must then accept.</summary>
-    [Fact]
-    public void The_bound_of_the_size_is_never_below_the_estimate_of_the_engine()
+    [Theory]
+    [InlineData("^", false, 5)]
+    [InlineData("", true, 5)]
+    [InlineData("", false, 1)]
+    public void The_bound_of_the_size_is_never_below_the_estimate_of_the_engine(string anchor, bool captures, int factor)
     {
         var random = new RandomPatterns(seed: 3, repeatsEmpty: true);
+        int filled = 0;
         for (int round = 0; round < 60; round++)
         {
-            string pattern = $"^(?:{random.NextPattern()})";
-            bool captures = round % 2 == 0;
-            long room = (10_000 - PatternCompatibility.BoundOfEstimate(new PatternParser(pattern, captures).Parse(), captures)) / 5;
-            if (room >= 0)
+            string pattern = $"{anchor}(?:{random.NextPattern()})";
+            long room = (10_000 - PatternCompatibility.BoundOfEstimate(Verbatim(pattern, captures), captures)) / factor;
+            PatternNode.Group padded = Verbatim(pattern + Padding((int)Math.Max(room, 0)), captures);
+
+            // An assertion in the random part raises the factor, so such a pattern does not fit the row without one.
+            if (PatternCompatibility.BoundOfEstimate(padded, captures) == 10_000)
             {
-                pattern += $"x{{{room / 2}}}y{{{room - (room / 2)}}}";
-                PatternNode.Group padded = new PatternParser(pattern, captures).Parse();
-                Assert.Null(Record.Exception(() => PatternCompatibility.Compile(padded, captures)));
+                Assert.True(PatternCompatibility.Compiles(padded, captures, standIns: null), pattern);
+                filled++;
             }
         }
+
+        Assert.InRange(filled, 10, 60);
     }
+
+    /// <summary>Each pattern gets the longest padding that the engine accepts with stand-ins.</summary>
+    [Theory]
+    [InlineData(@"^\pL")]
+    [InlineData(@"^(a|b|\pN){3}")]
+    [InlineData(@"^(\pN|\pN)+\pN*")]
+    [InlineData(@"^(\p{Lu}a|\p{Lu}b|\pN)?")]
+    [InlineData(@"^(a|[^\x00-\x{ffff}\PN]){2,}")]
+    public void Stand_ins_reach_the_limit_where_the_real_classes_do(string pattern)
+    {
+        int accepted = 0;
+        for (int step = 1024; step > 0; step /= 2)
+        {
+            PatternNode.Group padded = Verbatim(pattern + Padding(accepted + step), captures: false);
+            accepted += PatternCompatibility.Compiles(padded, captures: false, new ClassStandIns()) ? step : 0;
+        }
+
+        Assert.True(PatternCompatibility.Compiles(Verbatim(pattern + Padding(accepted), false), captures: false, standIns: null));
+        Assert.False(PatternCompatibility.Compiles(Verbatim(pattern + Padding(accepted + 1), false), captures: false, standIns: null));
+    }
+
+    [Theory]
+    [InlineData(@"^(a|b|c){1000}\pL", 1, true, 4_000_000)]
+    [InlineData(@"\pL", 1360, false, 10_000_000)]
+    public void The_check_for_earlier_releases_does_not_compile_large_classes(string part, int count, bool isAccepted, int bytesMax)
+    {
+        string pattern = Repeated(part, count);
+        Assert.Equal(isAccepted, PatternCompatibility.FindError(pattern) is null);
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        _ = PatternCompatibility.FindError(pattern);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, bytesMax);
+    }
+
+    private static string Repeated(string part, int count) => string.Concat(Enumerable.Repeat(part, count));
+
+    private static string Padding(int length) => Repeated("x{1000}", length / 1000) + (length % 1000 > 0 ? $"y{{{length % 1000}}}" : "");
+
+    private static PatternNode.Group Verbatim(string pattern, bool captures) =>
+        new PatternParser(pattern, captures) { IsVerbatim = true }.Parse();
 
     private static GoRegex Compile(string pattern)
     {
