@@ -27,13 +27,14 @@ internal static class EventFilters
             && (services is null || local.Services.Any(service => services.IsMatch(service.Key) && (tags is null || service.Value.Record.Tags.Any(tags.IsMatch))));
     }
 
+    /// <summary>An agent of an earlier release silently drops an event whose filter it cannot compile, so such a one is refused.</summary>
     private static string? MistakeOf(string what, string filter) =>
-        filter.Length == 0 || GoRegex.TryCompile(filter, out _, out string? error) ? null : $"Invalid {what} filter: {error}";
+        (PatternCost.FindError(filter) ?? PatternCompatibility.FindError(filter)) is { } error ? $"Invalid {what} filter: {error}" : null;
 
     /// <param name="regex">Null where there is no filter.</param>
     private static bool TryCompile(string filter, out GoRegex? regex)
     {
         regex = null;
-        return filter.Length == 0 || GoRegex.TryCompile(filter, out regex, out _);
+        return filter.Length == 0 || (GoRegex.TryCompile(filter, out regex, out _) && regex.StateCount <= PatternCost.StateCountMax);
     }
 }

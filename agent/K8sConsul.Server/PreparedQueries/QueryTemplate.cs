@@ -31,7 +31,9 @@ internal sealed class QueryTemplate
         }
     }
 
-    /// <summary>Parses a stored query. That takes microseconds, so a server keeps only the record.</summary>
+    /// <summary>
+    /// Parses a stored query. A server keeps only the record and parses it for each execution, which takes longer for a larger template.
+    /// </summary>
     /// <exception cref="InterpolationException">It cannot be used; the text is Consul's.</exception>
     public static QueryTemplate Of(PreparedQueryRecord query) => new(query);
 
@@ -41,7 +43,8 @@ internal sealed class QueryTemplate
         try
         {
             var template = new QueryTemplate(query);
-            if (PatternCompatibility.FindError(query.Template.Regexp, captures: true) is { } error)
+            string pattern = query.Template.Regexp;
+            if ((PatternCost.FindError(pattern, captures: true) ?? PatternCompatibility.FindError(pattern, captures: true)) is { } error)
             {
                 return "Bad Regexp: " + error;
             }

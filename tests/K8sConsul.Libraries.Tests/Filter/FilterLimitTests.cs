@@ -79,6 +79,31 @@ public sealed class FilterLimitTests
         Assert.Equal(isRefused, expression.FindCompatibilityError() is not null);
     }
 
+    [Theory]
+    [InlineData(@"\pL+-17", 2000, true)]
+    [InlineData(".{1,1000}", 49, true)]
+    [InlineData(".{1,1000}", 50, false)]
+    [InlineData(@"(?:.?.?.?.?.?.?.?.?.?.?.?.?.?.?.?.?.?.?){1000}\x00", 900, false)]
+    [InlineData("(", 10, true)]
+    public void The_states_of_all_patterns_count_against_one_limit(string pattern, int terms, bool isWithin)
+    {
+        string text = string.Join(" or ", Enumerable.Repeat($"a matches `{pattern}`", terms));
+        Assert.True(FilterExpression.TryParse(text, out FilterExpression? expression, out string? error), error);
+        Assert.Equal(isWithin, expression.FindCostError() is null);
+    }
+
+    [Fact]
+    public void A_filter_with_too_many_states_names_the_limit_and_can_still_be_bound_if_it_is_stored()
+    {
+        string text = string.Join(" or ", Enumerable.Repeat("not (Node.Node not matches `a{1000}`)", 50));
+        Assert.True(FilterExpression.TryParse(text, out FilterExpression? expression, out _));
+        Assert.Equal(
+            "the regular expressions have 100100 states together, which is more than the limit of 100000; "
+                + "use fewer of them, or smaller counts in their repeats",
+            expression.FindCostError());
+        Assert.True(TryBind(text, out string? error), error);
+    }
+
     [Fact]
     public void A_hundred_terms_with_a_class_of_all_letters_allocate_little()
     {

@@ -36,6 +36,9 @@ public sealed class ValidationTests
     [InlineData("service-splitter a 'Splits':[{'Weight':50},{'Weight':50,'Service':'a'}]", "more than once")]
     [InlineData("service-resolver a 'Subsets':{'V1':{}}", "lower case")]
     [InlineData("service-resolver a 'Subsets':{'v1':{'Filter':'=='}}", "not a valid expression")]
+    [InlineData("service-resolver a 'Subsets':{'v1':{'Filter':'"
+        + "a matches `(a?b?c?d?e?f?g?h?i?j?k?l?m?n?o?p?q?r?){1000}` or b matches `(a?b?c?d?e?f?g?h?i?j?k?l?m?n?o?p?q?r?){1000}` or "
+        + "c matches `(a?b?c?d?e?f?g?h?i?j?k?l?m?n?o?p?q?r?){1000}`'}}", "more than the limit of 100000")]
     [InlineData("service-resolver a 'DefaultSubset':'q'", "DefaultSubset \"q\" is not a valid subset")]
     [InlineData("service-resolver a 'Redirect':{}", "Redirect is empty")]
     [InlineData("service-resolver a 'Redirect':{'Service':'b','Peer':'p','Datacenter':'d'}", "Peer cannot")]

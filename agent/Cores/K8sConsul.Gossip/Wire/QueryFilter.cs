@@ -62,6 +62,8 @@ internal static class QueryFilter
             }
         }
 
-        return GoRegex.TryCompile(expression, out GoRegex? regex, out _) && regex.IsMatch(localTags.GetValueOrDefault(tag, string.Empty));
+        return GoRegex.TryCompile(expression, out GoRegex? regex, out _)
+            && regex.StateCount <= PatternCost.StateCountMax
+            && regex.IsMatch(localTags.GetValueOrDefault(tag, string.Empty));
     }
 }

@@ -30,9 +30,12 @@ internal static class ResolverRules
         ?? When(
             !MeshNames.IsDnsLabel(name) || name.Any(char.IsAsciiLetterUpper),
             $"Subset {Quote(name)} is invalid: it must be a DNS label in lower case")
-        ?? (subset.Filter.Length > 0 && !FilterExpression.TryParse(subset.Filter, out _, out string? error)
+        ?? (subset.Filter.Length > 0 && FilterError(subset.Filter) is { } error
             ? $"Filter for subset {Quote(name)} is not a valid expression: {error}"
             : null);
+
+    private static string? FilterError(string filter) =>
+        FilterExpression.TryParse(filter, out FilterExpression? expression, out string? error) ? expression.FindCostError() : error;
 
     private static string? Redirect(ServiceResolverEntry entry, ResolverTarget redirect) =>
         When(entry.Failover.Count > 0, "Redirect and Failover cannot both be set")

@@ -126,6 +126,17 @@ public sealed class FilterExpression
         }
     }
 
+    /// <summary>For an expression in a request or a new write: the error if its patterns have too many states together, or null.</summary>
+    public string? FindCostError()
+    {
+        // An invalid pattern is reported when the expression is bound.
+        long states = Patterns().Sum(static pattern => GoRegex.TryCompile(pattern, out GoRegex? regex, out _) ? regex.StateCount : 0L);
+        return states > PatternCost.StateCountMax
+            ? $"the regular expressions have {states} states together, which is more than the limit of {PatternCost.StateCountMax}; "
+                + "use fewer of them, or smaller counts in their repeats"
+            : null;
+    }
+
     /// <summary>For an expression that will be stored: the error of the first pattern that release 2.3 cannot compile, or null.</summary>
     public string? FindCompatibilityError()
     {

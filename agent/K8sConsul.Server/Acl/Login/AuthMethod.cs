@@ -60,7 +60,7 @@ internal abstract class AuthMethod
     {
         _ = Compile(selector);
         if (FilterExpression.TryParse(selector, out FilterExpression? expression, out _)
-            && expression.FindCompatibilityError() is { } error)
+            && (expression.FindCostError() ?? expression.FindCompatibilityError()) is { } error)
         {
             throw InvalidSelector(error);
         }
