@@ -37,7 +37,7 @@ internal sealed class UpstreamGroup : RouteGroup
 
     public bool HasListener { get; }
 
-    /// <summary>Compiling a regular expression takes too long for the socket thread of a first call.</summary>
+    /// <summary>It is compiled in advance, because a socket thread must not compile what may be hundreds of regular expressions.</summary>
     public bool HasRegex { get; }
 
     /// <summary>It has a <c>Destination</c> outside of the mesh.</summary>

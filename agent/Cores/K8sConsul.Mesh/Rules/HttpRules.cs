@@ -6,7 +6,7 @@ namespace K8sConsul.Mesh.Rules;
 /// <summary>The HTTP conditions and header changes that several kinds share.</summary>
 internal static class HttpRules
 {
-    /// <summary>For one entry. Each costs milliseconds to compile, on the server and in every proxy.</summary>
+    /// <summary>For one entry. Each costs time for every request, and a proxy of release 2.3 needs milliseconds to compile it.</summary>
     private const int RegexCountMax = 256;
 
     public static HttpMatch? Normalize(HttpMatch? match) =>
