@@ -31,7 +31,7 @@ public static class FilterSchemas
         .Objects("Checks", h => h.Checks, Check);
 
     /// <summary>The predicate of the request's <c>?filter</c>; null when there is none.</summary>
-    /// <exception cref="ApiRefusedException">500 with go-bexpr's error text, as in Consul 1.8.7. 429 or 503: no memory.</exception>
+    /// <exception cref="ApiRefusedException">500 with go-bexpr's error text, as in Consul 1.8.7, or as in <see cref="Admit"/>.</exception>
     public static Predicate<T>? Bind<T>(FilterSchema<T> schema, ApiRequest request)
     {
         string text = request.Query["filter"];
@@ -49,10 +49,17 @@ public static class FilterSchemas
         return expression.TryBind(schema, out Predicate<T>? keep, out error) ? keep : throw Invalid(error);
     }
 
-    /// <summary>Admits the memory of a filter. Call it before the filter is bound, which compiles its patterns.</summary>
-    /// <exception cref="ApiRefusedException">429 or 503: there is no memory for it.</exception>
-    public static void Admit(FilterExpression expression, string text, ApiRequest request) =>
+    /// <summary>Admits the work and the memory of a filter. Call it before the filter is bound, which retains its patterns.</summary>
+    /// <exception cref="ApiRefusedException">400: its patterns have too many states. 429 or 503: there is no memory for it.</exception>
+    public static void Admit(FilterExpression expression, string text, ApiRequest request)
+    {
+        if (expression.FindCostError() is { } error)
+        {
+            throw ApiRefusedException.BadRequest("The filter is too large: " + error);
+        }
+
         request.Memory?.AdmitFilter(request.Path, text, ((long)text.Length * BytesPerFilterChar) + expression.PatternSizeBytes);
+    }
 
     private static ApiRefusedException Invalid(string error) => new(500, FilterExpression.ErrorPrefix + error, withReadMeta: true);
 }
