@@ -204,7 +204,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
 
     private async ValueTask<CachedRead> ReadKeptAsync(ApiRequest request, ReadOptions options, CancellationToken cancellationToken)
     {
-        request.BeginWait(_options.Limits, _time);
+        request.BeginWait(_time);
         while (true)
         {
             (CacheEntry entry, bool isNew) = await FindAuthorizedAsync(request, isKept: true, cancellationToken).ConfigureAwait(false);

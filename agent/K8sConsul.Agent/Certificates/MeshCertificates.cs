@@ -79,7 +79,7 @@ internal sealed class MeshCertificates : IAgentPart
             return await _cluster.InvokeAsync(request, cancellationToken).ConfigureAwait(false);
         }
 
-        request.BeginWait(Limits(), _time);
+        request.BeginWait(_time);
         CaVersion? cached = _watch.Current;
         CaVersion ca;
         try

@@ -107,11 +107,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         bool isRead = string.Equals(request.Method, "GET", StringComparison.Ordinal);
         long started = _time.GetTimestamp();
         RuntimeConfig config = _config();
-        if (request.MayBlock)
-        {
-            request.BeginWait(new ReadLimits(config.Queries.DefaultQueryTime, config.Queries.MaxQueryTime), _time);
-        }
-
+        request.BeginWait(_time);
         TimeSpan holdTimeout = config.Server.RpcHoldTimeout;
         var backoff = new ExponentialBackoff(holdTimeout / HoldFraction, holdTimeout);
         int retries = 0;

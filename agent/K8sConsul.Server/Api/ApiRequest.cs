@@ -19,9 +19,6 @@ public sealed record ApiSource(string Node, string Datacenter, string ClientAddr
 /// </summary>
 public sealed class ApiRequest
 {
-    /// <summary>A query that is passed on within this time keeps its parameters, so that the receiver's default and limit apply.</summary>
-    private static readonly TimeSpan _negligibleWait = TimeSpan.FromMilliseconds(50);
-
     private Authorizer? _authorizer;
     private WaitDeadline? _deadline;
     private ApiQuery _query = ApiQuery.Empty;
@@ -128,7 +125,7 @@ public sealed class ApiRequest
     /// Fixes the deadline of a blocking query, unless it has one. Call it where a request arrives, before anything can delay it. Other
     /// requests are left alone, and so is an invalid <c>wait</c>, which the handler refuses.
     /// </summary>
-    public void BeginWait(ReadLimits limits, TimeProvider time)
+    public void BeginWait(TimeProvider time)
     {
         if (_deadline is not null || Method is not ("GET" or "HEAD") || !MayBlock)
         {
@@ -144,20 +141,20 @@ public sealed class ApiRequest
         // At a cursor, a wait of zero does not mean the default.
         if (wait > TimeSpan.Zero || !WaitsAtCursor)
         {
-            _deadline = new WaitDeadline(limits.Bound(wait), time);
+            _deadline = new WaitDeadline(wait, time);
         }
     }
 
-    /// <summary>The parameters for another agent, whose <c>wait</c> is the time until the deadline.</summary>
+    /// <summary>The parameters for another agent, with a shorter <c>wait</c> if the query has already waited.</summary>
     public ApiQuery QueryToForward()
     {
-        if (_deadline is null || _deadline.Elapsed < _negligibleWait)
+        if (_deadline?.WaitToForward() is not { } wait)
         {
             return Query;
         }
 
         return ApiQuery.Of(
-            [.. Query.Parameters.Where(static parameter => parameter.Key != "wait"), new("wait", GoDuration.Format(_deadline.Remaining))]);
+            [.. Query.Parameters.Where(static parameter => parameter.Key != "wait"), new("wait", GoDuration.Format(wait))]);
     }
 
     /// <summary>A copy of this read that does not block.</summary>

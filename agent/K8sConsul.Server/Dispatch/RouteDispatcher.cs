@@ -50,7 +50,7 @@ public sealed class RouteDispatcher(
             return ApiResponse.Text(400, "Peering is disabled: set peering.enabled on the servers");
         }
 
-        request.BeginWait(options.ReadLimits, options.Time);
+        request.BeginWait(options.Time);
         metrics.Call.Increment();
         if (options.Throttle?.Invoke(request, route, raft.View.IsLeader) is { } rejected)
         {

@@ -18,8 +18,5 @@ public sealed record ServerApiOptions(string Datacenter, TimeSpan RpcHoldTimeout
     public RequestThrottle? Throttle { get; init; }
 
     /// <summary>For the deadlines of blocking queries.</summary>
-    public ReadLimits ReadLimits { get; init; } = ReadLimits.Default;
-
-    /// <inheritdoc cref="ReadLimits"/>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }

@@ -92,7 +92,6 @@ internal sealed class ClusterParts : IAsyncDisposable
         {
             HasPeering = options.HasPeering,
             Throttle = options.Throttle,
-            ReadLimits = options.ReadLimits,
             Time = time,
         };
         Gate = new ConsistencyGate(Raft, Authorizers, apiOptions, time, random.NextDouble, metrics.Rpc)

@@ -7,6 +7,8 @@ namespace K8sConsul.Server.Tests.Rpc;
 /// <summary>The wait of a blocking query is one deadline, however often the query is repeated or forwarded.</summary>
 public sealed class WaitDeadlineTests
 {
+    private static readonly ReadLimits _limits = new(TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(10));
+
     private readonly ManualTime _time = new();
 
     [Theory]
@@ -16,9 +18,9 @@ public sealed class WaitDeadlineTests
     [InlineData("GET", "/v1/kv/a", "index=5&wait=30s&wait=1h", 27, "3s")]
     [InlineData("GET", "/v1/kv/a", "index=5&wait=30s", 30, "1ms")]
     [InlineData("GET", "/v1/kv/a", "index=5&wait=30s", 90, "1ms")]
-    [InlineData("GET", "/v1/kv/a", "index=5", 60, "4m0s")]
-    [InlineData("GET", "/v1/kv/a", "index=5&wait=-1s", 60, "4m0s")]
-    [InlineData("GET", "/v1/kv/a", "index=5&wait=1h", 60, "9m0s")]
+    [InlineData("GET", "/v1/kv/a", "index=5", 60, "1s")]
+    [InlineData("GET", "/v1/kv/a", "index=5&wait=-1s", 60, "1s")]
+    [InlineData("GET", "/v1/kv/a", "index=5&wait=1h", 60, "59m0s")]
     [InlineData("GET", "/v1/kv/a", "index=5&wait=soon", 1, "soon")]
     [InlineData("GET", "/v1/kv/a", "wait=30s", 1, "30s")]
     [InlineData("PUT", "/v1/kv/a", "index=5", 1, "")]
@@ -39,8 +41,8 @@ public sealed class WaitDeadlineTests
         ApiRequest atFollower = Waited(Forwarded(atClient), seconds: 5);
         ApiRequest atLeader = Waited(Forwarded(atFollower), seconds: 3);
 
-        Assert.Equal(TimeSpan.FromSeconds(12), ReadLimits.Default.WaitOf(atLeader));
-        Assert.Equal(TimeSpan.Zero, ReadLimits.Default.WaitOf(Waited(atLeader, seconds: 13)));
+        Assert.Equal(TimeSpan.FromSeconds(12), _limits.WaitOf(atLeader));
+        Assert.Equal(TimeSpan.Zero, _limits.WaitOf(Waited(atLeader, seconds: 13)));
     }
 
     [Fact]
@@ -80,7 +82,7 @@ public sealed class WaitDeadlineTests
 
     private ApiRequest Waited(ApiRequest request, int seconds)
     {
-        request.BeginWait(ReadLimits.Default, _time);
+        request.BeginWait(_time);
         _time.Advance(TimeSpan.FromSeconds(seconds));
         return request;
     }
