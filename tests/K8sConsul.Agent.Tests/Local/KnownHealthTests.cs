@@ -370,6 +370,23 @@ public sealed class KnownHealthTests : IDisposable
     }
 
     [Fact]
+    public async Task The_checks_of_the_mesh_do_not_keep_their_health_on_a_node_that_is_marked_as_failed()
+    {
+        await RunBeforeAsync(Passing, Check("c", _http));
+        MarkFailed();
+
+        Start(TimeSpan.Zero);
+        var target = new ProxyRecord { DestinationServiceName = "web", DestinationServiceId = "web" };
+        _state.PutService(Define.Service(Define.Record("proxy") with { Kind = "connect-proxy", Proxy = target }), []);
+        Put("web", "own", Check("c", _http));
+        Assert.Equal(["c"], _state.KeepHealthOfMesh());
+        await SyncAsync();
+        MarkAlive(runId: string.Empty);
+
+        Assert.Equal(Critical, HealthOf("web"));
+    }
+
+    [Fact]
     public async Task The_checks_of_the_mesh_keep_their_health_and_run_at_once_without_a_grace()
     {
         Register();

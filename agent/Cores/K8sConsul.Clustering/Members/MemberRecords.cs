@@ -18,8 +18,9 @@ public static class MemberRecords
 
     /// <summary>Whether the node is marked as failed, or was so when this run of its agent joined or at any time since.</summary>
     /// <param name="runId">See <see cref="RestartTags.Run"/>.</param>
-    internal static bool ShowsFailure(CheckRecord serfHealth, string runId) =>
-        serfHealth.Status == CheckStatus.Critical || string.Equals(serfHealth.Output, ReturnedOutput(runId), StringComparison.Ordinal);
+    internal static bool ShowsFailure(CheckRecord serfHealth, string runId) => serfHealth.Status == CheckStatus.Critical
+        ? !string.Equals(serfHealth.Output, ReplacedOutput(runId), StringComparison.Ordinal)
+        : string.Equals(serfHealth.Output, ReturnedOutput(runId), StringComparison.Ordinal);
 
     /// <summary>The next write that a live member needs; null if the catalog is right.</summary>
     /// <param name="server">Null for a client agent.</param>
@@ -33,7 +34,8 @@ public static class MemberRecords
             && !string.Equals(former.Id, id, StringComparison.OrdinalIgnoreCase)
             && state.Check(member.Name, CheckRecord.SerfHealthId) is { Status: not CheckStatus.Critical } check)
         {
-            return new WriteNode(member.Name, NodeChange.Replaced, Failure(former, check.Notes));
+            string output = member.Tag(RestartTags.Run) is { Length: > 0 } runId ? ReplacedOutput(runId) : FailedOutput;
+            return new WriteNode(member.Name, NodeChange.Replaced, Failure(former, output, check.Notes));
         }
 
         StateCommand? command = Registration(member, server is null ? null : ConsulService(member, server), state);
@@ -49,7 +51,7 @@ public static class MemberRecords
             return null;
         }
 
-        return new WriteNode(name, NodeChange.Failed, Failure(node, check?.Notes ?? string.Empty));
+        return new WriteNode(name, NodeChange.Failed, Failure(node, FailedOutput, check?.Notes ?? string.Empty));
     }
 
     /// <summary>The write that removes a node with all that it has; null if it is not in the catalog.</summary>
@@ -110,9 +112,12 @@ public static class MemberRecords
 
     private static string ReturnedOutput(string runId) => $"{AliveOutput} (run {runId}, after a failure)";
 
+    /// <summary>A healthy node is critical for a moment when it passes its name to a new ID. That is no failure of the new run.</summary>
+    private static string ReplacedOutput(string runId) => $"{FailedOutput} (replaced by run {runId})";
+
     /// <summary>A transaction, because a registration would bring back a node that somebody removes at the same time.</summary>
-    private static TxnCommand Failure(NodeRecord node, string notes) =>
-        new([new TxnCheckOperation(CatalogVerb.Set, SerfHealth(node.Node, CheckStatus.Critical, FailedOutput, notes))]);
+    private static TxnCommand Failure(NodeRecord node, string output, string notes) =>
+        new([new TxnCheckOperation(CatalogVerb.Set, SerfHealth(node.Node, CheckStatus.Critical, output, notes))]);
 
     private static CheckRecord SerfHealth(string node, string status, string output, string notes) => new()
     {

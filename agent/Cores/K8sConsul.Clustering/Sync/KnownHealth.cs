@@ -72,7 +72,7 @@ public static class KnownHealth
     }
 
     /// <summary>
-    /// The status on a node that was marked as failed. Its instances have left discovery, so there is no gap to bridge, and what the
+    /// The status on a node that was marked as failed. Its instances have already left discovery, and what the
     /// catalog has is from before the failure. That status is kept only if it is worse than the initial one.
     /// </summary>
     /// <param name="found">The result of <see cref="Find"/>.</param>

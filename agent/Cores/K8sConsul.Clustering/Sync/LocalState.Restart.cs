@@ -55,8 +55,7 @@ public sealed partial class LocalState
     {
         lock (_lock)
         {
-            _hasNodeFailed |= RestartGrace > TimeSpan.Zero
-                && remote.Checks.TryGetValue(CheckRecord.SerfHealthId, out CheckRecord? serfHealth)
+            _hasNodeFailed |= remote.Checks.TryGetValue(CheckRecord.SerfHealthId, out CheckRecord? serfHealth)
                 && MemberRecords.ShowsFailure(serfHealth, RunId);
             LocalSnapshot next = _current;
             foreach (string id in _current.UnknownChecks)

@@ -75,6 +75,22 @@ public sealed class MemberReconciliationTests
         Assert.False(ShowsFailure("next"));
     }
 
+    [Theory]
+    [InlineData(MemberStatus.Alive, false)]
+    [InlineData(MemberStatus.Failed, true)]
+    public void A_new_node_ID_alone_does_not_count_as_a_failure(MemberStatus former, bool showsFailure)
+    {
+        Reconcile(_self, Members.Client("c1", "10.0.1.1", id: "old"));
+        Reconcile(_self, Members.Client("c1", "10.0.1.1", former, id: "old"));
+        Member member = Members.Client("c1", "10.0.1.1", id: "new");
+
+        Reconcile(_self, member with { Tags = member.Tags.SetItem(RestartTags.Run, "next") });
+
+        CheckRecord check = State.Check("c1", "serfHealth")!;
+        Assert.Equal(("new", "passing"), (State.Node("c1")!.Id, check.Status));
+        Assert.Equal(showsFailure, MemberRecords.ShowsFailure(check, "next"));
+    }
+
     [Fact]
     public void A_server_that_joined_is_an_instance_of_consul_with_what_it_announced()
     {
