@@ -12,6 +12,7 @@ public sealed class StandbyTests : IAsyncDisposable
     private const string Create = "PUT /v1/session/create";
     private const string Read = "GET /v1/kv/job";
     private const string Write = "PUT /v1/kv/job";
+    private const string Recovered = "recovered";
 
     private static readonly PeerAnswer _true = Json("true");
     private static readonly PeerAnswer _free = new(404, [], []);
@@ -49,10 +50,15 @@ public sealed class StandbyTests : IAsyncDisposable
     public async Task A_standby_outlasts_errors_and_takes_over(int status)
     {
         var error = new PeerAnswer(status, [], []);
-        Expect((Create, Id("a")), (Read, HeldBy("other")), (Read, error), (Renew("a"), error), Renewed("a"), (Read, _free), (Write, _true));
+        Expect((Create, Id("a")), (Read, HeldBy("other")), (Read, error), (Renew("a"), error), (Renew("a"), error));
+        Expect(Renewed("a"), (Read, HeldBy("other")), (Read, _free), (Write, _true));
 
         Assert.True(await AcquireAsync(Mutex()));
-        Assert.Single(_retries);
+        Assert.Collection(
+            _retries,
+            static line => Assert.StartsWith("failed to read lock", line, StringComparison.Ordinal),
+            static line => Assert.StartsWith("failed to renew session", line, StringComparison.Ordinal),
+            static line => Assert.Equal(Recovered, line));
     }
 
     [Fact]
@@ -70,6 +76,7 @@ public sealed class StandbyTests : IAsyncDisposable
         Expect((Create, Id("a")), (Read, HeldBy("other")), (Read, _free), (Write, _noLeader), Renewed("a"), (Read, HeldBy("a")));
 
         Assert.True(await AcquireAsync(Mutex()));
+        Assert.Equal(Recovered, _retries.Last());
     }
 
     [Fact]
@@ -116,6 +123,14 @@ public sealed class StandbyTests : IAsyncDisposable
         await Assert.ThrowsAsync<LockException>(() => AcquireAsync(Mutex()));
     }
 
+    [Fact]
+    public async Task An_error_of_the_first_write_to_a_free_lock_is_not_retried()
+    {
+        Expect((Create, Id("a")), (Read, _free), (Write, _noLeader), Destroyed("a"));
+
+        await Assert.ThrowsAsync<LockException>(() => AcquireAsync(Mutex()));
+    }
+
     private static PeerAnswer Json(string text) => new(200, [], Encoding.UTF8.GetBytes(text));
 
     private static PeerAnswer Id(string session) => Json($$"""{"ID":"{{session}}"}""");
@@ -130,7 +145,11 @@ public sealed class StandbyTests : IAsyncDisposable
 
     private void Expect(params (string Request, PeerAnswer Answer)[] steps) => Array.ForEach(steps, _script.Enqueue);
 
-    private LockSettings Settings(TimeSpan? timeout) => new("job", timeout, MonitorRetries: 3) { OnRetry = _retries.Enqueue };
+    private LockSettings Settings(TimeSpan? timeout) => new("job", timeout, MonitorRetries: 3)
+    {
+        OnRetry = _retries.Enqueue,
+        OnRecovery = () => _retries.Enqueue(Recovered),
+    };
 
     private MutexLock Mutex(TimeSpan? timeout = null) => new("job", new PatientClient(_client, Time), Settings(timeout), Time);
 

@@ -11,8 +11,11 @@ namespace K8sConsul.Cli.Commands.Locks;
 /// <param name="MonitorRetries">How often in a row the lock may be unreadable while it is held.</param>
 internal sealed record LockSettings(string SessionName, TimeSpan? Timeout, long MonitorRetries)
 {
-    /// <summary>Gets the first error of each outage that a waiting contender outlasts.</summary>
+    /// <summary>Gets each error that a waiting contender retries, unless it repeats the previous one.</summary>
     public Action<string>? OnRetry { get; init; }
+
+    /// <summary>Called once when the requests succeed again after such errors.</summary>
+    public Action? OnRecovery { get; init; }
 }
 
 /// <summary>
@@ -37,8 +40,8 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
     /// </summary>
     private bool _isStandby;
 
-    /// <summary>Whether a request has failed since the lock was last found taken.</summary>
-    private bool _isRetrying;
+    /// <summary>The error that was reported last; null if no request has failed since the lock was last found taken.</summary>
+    private string? _lastError;
 
     private enum Outcome
     {
@@ -202,12 +205,12 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
             catch (LockException failure) when (_isStandby && (failure.MayPass || failure.IsOverload))
             {
                 // A write with an unknown outcome may have taken the lock. The session is kept, so the next look shows that.
-                if (!_isRetrying)
+                if (failure.Message != _lastError)
                 {
                     settings.OnRetry?.Invoke(failure.Message);
                 }
 
-                _isRetrying = true;
+                _lastError = failure.Message;
             }
 
             TimeSpan left = TimeLeft(started);
@@ -256,11 +259,12 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
             {
                 // The job must not start with a session that may have ended, or that counts as expired a moment later.
                 bool isAlive = !_session.IsOverdue || await TryRenewAsync(stop).ConfigureAwait(false);
+                NoteRecovery();
                 return isAlive ? Outcome.Acquired : Outcome.SessionEnded;
             }
 
             _isStandby = true;
-            _isRetrying = false;
+            NoteRecovery();
             TimeSpan left = TimeLeft(started);
             if (left <= TimeSpan.Zero)
             {
@@ -277,6 +281,15 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
             index = isFree ? 0 : seen;
             wait = Shorter(ReadWait, left);
             wasRefused = isFree && !isDelayed;
+        }
+    }
+
+    private void NoteRecovery()
+    {
+        if (_lastError is not null)
+        {
+            _lastError = null;
+            settings.OnRecovery?.Invoke();
         }
     }
 

@@ -107,6 +107,7 @@ internal sealed class LockCommand : ClientCommand
         var settings = new LockSettings(name, timeout == TimeSpan.Zero ? null : timeout, _monitorRetry.Value)
         {
             OnRetry = error => Terminal.Error($"Still waiting for the lock after an error: {error}"),
+            OnRecovery = () => Terminal.Error("Requests for the lock succeed again"),
         };
         if (SetUp(prefix, settings, new PatientClient(client, Terminal.Clock) { Grace = AnswerGrace }) is not { } wanted)
         {
