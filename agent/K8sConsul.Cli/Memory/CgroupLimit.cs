@@ -10,6 +10,9 @@ internal sealed class CgroupLimit(IReadOnlyList<string> files)
     /// <summary>Version 1 has no word for "unlimited", and shows a number just below 2^63 instead.</summary>
     private const ulong UnlimitedBytesMin = 1UL << 62;
 
+    /// <summary>The files that had a limit at the last read. If one of them disappears, that does not mean that it was lifted.</summary>
+    private string[] _limiting = [];
+
     /// <summary>Finds the files of a process.</summary>
     /// <param name="groups">The lines of <c>/proc/self/cgroup</c>.</param>
     /// <param name="mounts">The lines of <c>/proc/self/mountinfo</c>.</param>
@@ -43,9 +46,19 @@ internal sealed class CgroupLimit(IReadOnlyList<string> files)
     }
 
     /// <returns>The lowest limit of the groups; null if none has a limit.</returns>
-    /// <exception cref="IOException">A file cannot be read, or does not contain a limit.</exception>
+    /// <exception cref="IOException">A file cannot be read, contains other text, or had a limit and has disappeared.</exception>
     /// <exception cref="UnauthorizedAccessException">A file may not be read.</exception>
-    public long? Read() => files.Where(File.Exists).Min(ReadFile);
+    public long? Read()
+    {
+        (string Path, long? Bytes)[] limits =
+        [
+            .. files
+                .Where(path => File.Exists(path) || _limiting.Contains(path, StringComparer.Ordinal))
+                .Select(static path => (path, ReadFile(path))),
+        ];
+        _limiting = [.. limits.Where(static limit => limit.Bytes is not null).Select(static limit => limit.Path)];
+        return limits.Min(static limit => limit.Bytes);
+    }
 
     private static bool HasMemory(string controllers) => controllers.Split(',').Contains("memory", StringComparer.Ordinal);
 

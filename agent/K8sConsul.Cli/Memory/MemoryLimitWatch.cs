@@ -17,8 +17,12 @@ internal sealed partial class MemoryLimitWatch : IDisposable
     /// <summary>The share of the hard limit that live objects may take. It is that of a full agent's data.</summary>
     private const int LivePercentMax = 72;
 
+    /// <summary>The runtime may round the size of its heap.</summary>
+    private const long RoundingBytes = 1024 * 1024;
+
     private static readonly TimeSpan _period = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan _collectionPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _collectionPauseMin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _collectionPauseMax = TimeSpan.FromDays(1);
 
     private readonly Lock _lock = new();
     private readonly IRuntimeLimits _runtime;
@@ -26,14 +30,15 @@ internal sealed partial class MemoryLimitWatch : IDisposable
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
 
-    /// <summary>The limit as it was last read. The runtime has applied the first one itself.</summary>
+    /// <summary>The limit that is in effect.</summary>
     private long? _limitBytes;
     private bool _hasReadLimit;
-    private bool _isUnreadable;
+    private string? _lastError;
 
     /// <summary>The size that the hard limit has not been lowered to yet; null if it has.</summary>
     private long? _pendingHeapBytes;
     private long _collectedAt;
+    private TimeSpan _collectionPause;
 
     public MemoryLimitWatch(IRuntimeLimits runtime, ILogger logger, TimeProvider time)
     {
@@ -52,48 +57,67 @@ internal sealed partial class MemoryLimitWatch : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
+    private static long HeapFor(long limitBytes) => Math.Max(limitBytes / 4 * 3, HeapBytesMin);
+
+    /// <summary>An exception that left the callback of the timer would end the process.</summary>
     private void Check()
     {
         lock (_lock)
         {
-            if (ReadChange() is { } availableBytes)
+            try
             {
-                Apply(availableBytes);
+                Follow(_runtime.ReadLimit());
+                _lastError = null;
             }
-            else if (_pendingHeapBytes is { } heapBytes)
+            catch (Exception failure)
             {
-                ContinueLowering(heapBytes);
+                Report(failure);
             }
         }
     }
 
-    /// <returns>The memory that the process may use now; null if the limit is unchanged or unknown.</returns>
-    private long? ReadChange()
+    private void Report(Exception failure)
     {
-        try
+        if (failure.Message == _lastError)
         {
-            long? limitBytes = _runtime.ReadLimit();
-            long? availableBytes = _hasReadLimit && limitBytes != _limitBytes ? _runtime.AvailableBytes(limitBytes) : null;
-            _limitBytes = limitBytes;
-            _hasReadLimit = true;
-            _isUnreadable = false;
-            return availableBytes;
+            return;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            if (!_isUnreadable)
-            {
-                LogUnreadable(failure.Message);
-            }
 
-            _isUnreadable = true;
-            return null;
+        _lastError = failure.Message;
+        if (failure is IOException or UnauthorizedAccessException)
+        {
+            LogUnreadable(failure.Message);
+        }
+        else
+        {
+            LogFailed(failure);
         }
     }
+
+    private void Follow(long? limitBytes)
+    {
+        if (_hasReadLimit ? limitBytes != _limitBytes : IsBelowHardLimit(limitBytes))
+        {
+            Apply(_runtime.AvailableBytes(limitBytes));
+        }
+        else if (_pendingHeapBytes is { } heapBytes)
+        {
+            ContinueLowering(heapBytes);
+        }
+
+        _limitBytes = limitBytes;
+        _hasReadLimit = true;
+    }
+
+    /// <summary>
+    /// Whether the limit was lowered between the start of the runtime and the first read. A higher one is not applied then, because the
+    /// runtime may know the limit of a parent group that is hidden from a container.
+    /// </summary>
+    private bool IsBelowHardLimit(long? limitBytes) => limitBytes is { } bytes && HeapFor(bytes) < _runtime.HardLimitBytes - RoundingBytes;
 
     private void Apply(long limitBytes)
     {
-        long wantedBytes = Math.Max(limitBytes / 4 * 3, HeapBytesMin);
+        long wantedBytes = HeapFor(limitBytes);
         long heapBytes = Math.Min(wantedBytes, _runtime.HeapBytesMax);
         string limit = MemoryText.Mebibytes(limitBytes);
         LogChanged(limit, MemoryText.Mebibytes(heapBytes));
@@ -120,6 +144,7 @@ internal sealed partial class MemoryLimitWatch : IDisposable
         if (!TryLowerHardLimit(heapBytes))
         {
             _pendingHeapBytes = heapBytes;
+            _collectionPause = _collectionPauseMin;
             LogExceeded(limit, MemoryText.Mebibytes(_runtime.SurvivedBytes));
         }
     }
@@ -130,6 +155,8 @@ internal sealed partial class MemoryLimitWatch : IDisposable
         bool hasShrunk = LeastHardLimitBytes <= heapBytes;
         if (hasShrunk && _time.GetElapsedTime(_collectedAt) >= _collectionPause)
         {
+            // A collection may not help, as when pinned objects keep memory committed.
+            _collectionPause = _collectionPause * 2 < _collectionPauseMax ? _collectionPause * 2 : _collectionPauseMax;
             Collect();
         }
 
@@ -176,4 +203,7 @@ internal sealed partial class MemoryLimitWatch : IDisposable
 
     [LoggerMessage(134, LogLevel.Warning, "the memory limit cannot be read, so a change of it has no effect: error={Error}")]
     private partial void LogUnreadable(string error);
+
+    [LoggerMessage(135, LogLevel.Error, "the memory limit could not be applied; trying again")]
+    private partial void LogFailed(Exception failure);
 }

@@ -64,6 +64,21 @@ public sealed class CgroupLimitTests : IDisposable
         Assert.Throws<IOException>(() => Version2("/").Read());
     }
 
+    [Fact]
+    public void A_file_that_disappears_does_not_count_as_no_limit()
+    {
+        Write("pod/memory.max", "100");
+        CgroupLimit limit = Version2("/pod");
+        Assert.Equal(100, limit.Read());
+
+        File.Delete(Path.Combine(_mount, "pod/memory.max"));
+        Assert.ThrowsAny<IOException>(() => limit.Read());
+        Assert.ThrowsAny<IOException>(() => limit.Read());
+
+        Write("pod/memory.max", "max");
+        Assert.Null(limit.Read());
+    }
+
     private CgroupLimit Version2(string group) =>
         CgroupLimit.Find([$"0::{group}"], [$"46 36 0:42 / {_mount} rw,relatime - cgroup2 cgroup2 rw"], isVersion2: true);
 

@@ -10,10 +10,16 @@ public sealed class MemoryLimitWatchTests : IDisposable
     private readonly FakeRuntime _runtime = new();
     private readonly CollectingLogger<MemoryLimitWatch> _log = new();
     private readonly MemoryLimitWatch _watch;
+    private int _expectedFailures;
 
     public MemoryLimitWatchTests() => _watch = new MemoryLimitWatch(_runtime, _log, _time);
 
-    public void Dispose() => _watch.Dispose();
+    /// <summary>The watch catches the failed assertions of the runtime, so they show only in its log.</summary>
+    public void Dispose()
+    {
+        _watch.Dispose();
+        Assert.Equal(_expectedFailures, _log.Lines.Count(static line => line.Contains("could not be applied", StringComparison.Ordinal)));
+    }
 
     [Fact]
     public void An_unchanged_limit_leaves_the_runtime_alone()
@@ -100,6 +106,45 @@ public sealed class MemoryLimitWatchTests : IDisposable
         Assert.Equal(96 * MiB, _runtime.BudgetBytes);
     }
 
+    [Fact]
+    public void Collections_that_do_not_help_become_rare()
+    {
+        _runtime.PinnedBytes = _runtime.CommittedBytes = 200 * MiB;
+
+        Change(128 * MiB);
+        _time.Advance(TimeSpan.FromHours(1));
+
+        // One at the change, and one after 0.5, 1.5, 3.5, 7.5, 15.5 and 31.5 minutes.
+        Assert.Equal(7, _runtime.Collections);
+    }
+
+    [Fact]
+    public void An_unexpected_failure_is_reported_once_and_the_limit_is_applied_later()
+    {
+        _expectedFailures = 1;
+        _runtime.IsBroken = true;
+        Change(128 * MiB);
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Contains("could not be applied", Assert.Single(_log.Lines), StringComparison.Ordinal);
+
+        _runtime.IsBroken = false;
+        _time.Advance(TimeSpan.FromSeconds(5));
+        Assert.Equal(96 * MiB, _runtime.HardLimitBytes);
+    }
+
+    [Theory]
+    [InlineData(128 * MiB, 96)]
+    [InlineData(2048 * MiB, 768)]
+    [InlineData(null, 768)]
+    public void The_first_read_is_applied_if_it_is_lower_than_what_the_runtime_found(long? limitBytes, long heapMiB)
+    {
+        var runtime = new FakeRuntime { LimitBytes = limitBytes };
+
+        using var watch = new MemoryLimitWatch(runtime, _log, _time);
+
+        Assert.Equal((heapMiB * MiB, heapMiB * MiB), (runtime.BudgetBytes, runtime.HardLimitBytes));
+    }
+
     private void Change(long? limitBytes)
     {
         _runtime.LimitBytes = limitBytes;
@@ -112,6 +157,10 @@ public sealed class MemoryLimitWatchTests : IDisposable
         public long? LimitBytes { get; set; } = 1024 * MiB;
 
         public bool IsUnreadable { get; set; }
+
+        public bool IsBroken { get; set; }
+
+        public long PinnedBytes { get; set; }
 
         public long HardLimitBytes { get; private set; } = 768 * MiB;
 
@@ -127,7 +176,7 @@ public sealed class MemoryLimitWatchTests : IDisposable
 
         public int Changes { get; private set; }
 
-        public long AvailableBytes(long? limitBytes) => limitBytes ?? 8192 * MiB;
+        public long AvailableBytes(long? limitBytes) => IsBroken ? throw new InvalidOperationException("broken") : limitBytes ?? 8192 * MiB;
 
         public long? ReadLimit() => IsUnreadable ? throw new IOException("too many open files") : LimitBytes;
 
@@ -147,7 +196,7 @@ public sealed class MemoryLimitWatchTests : IDisposable
         public void Collect()
         {
             Collections++;
-            CommittedBytes = SurvivedBytes;
+            CommittedBytes = Math.Max(SurvivedBytes, PinnedBytes);
         }
 
         public void SetBudget(long heapBytes, long limitBytes)
