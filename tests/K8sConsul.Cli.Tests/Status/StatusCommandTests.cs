@@ -94,6 +94,8 @@ public sealed partial class StatusCommandTests
     [InlineData("s1", """{"Memory":{"DataBytes":95,"DataBytesMax":100,"RefusedWrites":7,"LastRefusal":"NOW"}}""", 1, "refused 7 writes")]
     [InlineData("s1", """{"Memory":{"DataBytes":5,"DataBytesMax":100,"RefusedWrites":7,"LastRefusal":"NOW"}}""", 0, "was short of memory")]
     [InlineData("s2", """{"Memory":{"LimitBytes":99,"ChangedLimitBytes":99,"DataBytes":95,"DataBytesMax":50}}""", 1, "more data than")]
+    [InlineData(
+        "s1", """{"Memory":{"ChangedLimitBytes":9,"DataBytes":9,"DataBytesMax":5,"RefusedWrites":7,"LastRefusal":"NOW"}}""", 1, "7 writes")]
     [InlineData("s2", """{"Memory":{"LimitBytes":99,"ChangedLimitBytes":99,"DataBytes":40,"DataBytesMax":50}}""", 0, "s2 was changed to")]
     [InlineData("s2", """{"Memory":{"LimitBytes":99,"ChangedLimitBytes":9999,"DataBytesMax":50}}""", 0, "Restart the server.")]
     [InlineData("s1", """{"ReplicationErrors":["config entries: No path"]}""", 1, "Cause: config entries: No path")]

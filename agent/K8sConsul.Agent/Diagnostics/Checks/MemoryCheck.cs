@@ -6,7 +6,8 @@ namespace K8sConsul.Agent.Diagnostics.Checks;
 /// <summary>Whether the data fits into the servers' memory.</summary>
 internal static class MemoryCheck
 {
-    private const string NextStep = "Delete keys or services, or raise the memory limit of all servers.";
+    private const string NextStep =
+        "Delete keys or services, or raise the memory limit of all servers. Unless you change it in place, restart them one at a time.";
 
     /// <summary>A server computes its limit from the size of its heap, which was rounded.</summary>
     private const long RoundingBytes = 1024;
@@ -64,22 +65,18 @@ internal static class MemoryCheck
     {
         string cause = $"The data takes {Phrases.Size(usage.DataBytes)} of the {Phrases.Size(usage.DataBytesMax)} "
             + $"that a memory limit of {Phrases.Size(usage.LimitBytes)} allows.";
-        if (usage.ChangedLimitBytes > 0 && usage.DataBytes > usage.DataBytesMax)
-        {
-            string symptom = $"Server {server} has more data than its new memory limit allows.";
-            return new Problem("memory-limit", Severity.Degraded, symptom, cause, NextStep);
-        }
-
+        bool isOver = usage.ChangedLimitBytes > 0 && usage.DataBytes > usage.DataBytesMax;
+        string excess = $"Server {server} has more data than its memory limit allows.";
         if (usage.LastRefusal is not { } last || now - last > _refusalAgeMax)
         {
-            return usage.IsNearLimit
-                ? new Problem("memory-limit", Severity.Degraded, $"Server {server} is near its memory limit.", cause, NextStep)
-                : null;
+            string symptom = isOver ? excess : $"Server {server} is near its memory limit.";
+            return usage.IsNearLimit ? new Problem("memory-limit", Severity.Degraded, symptom, cause, NextStep) : null;
         }
 
         string refusals = $"It has refused {Phrases.Count(usage.RefusedWrites, "write")}, the last one {Phrases.Duration(now - last)} ago.";
+        string condition = isOver ? excess : $"Server {server} is at its memory limit.";
         return usage.IsNearLimit
-            ? new Problem("memory-limit", Severity.Degraded, $"Server {server} is at its memory limit. {refusals}", cause, NextStep)
+            ? new Problem("memory-limit", Severity.Degraded, $"{condition} {refusals}", cause, NextStep)
             : new Problem(
                 "memory-refusals",
                 Severity.Notice,
