@@ -8,6 +8,7 @@ using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
 using K8sConsul.Clustering.Choice;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Metrics;
 using K8sConsul.Outcomes;
 using K8sConsul.Raft;
@@ -52,6 +53,7 @@ public sealed class ForwardedWaitTests
         var client = new RpcClusterApi(sent.Source, () => config, tls, lan, cluster, new RouteSettings(), server.Memory, metrics, time)
         {
             Job = new JobBoard(time).Job(JobKinds.Rpc),
+            Loops = LoopOwner.Standalone(NullLogger.Instance, time),
         };
         try
         {
