@@ -65,6 +65,9 @@ internal sealed record Container
     /// <summary>What the flag <c>-tags</c> gives for this container.</summary>
     public IReadOnlyList<string> ForcedTags { get; init; } = [];
 
+    /// <summary>Why the template of <c>-tags</c> has failed for this container; null if it has not.</summary>
+    public string? TagsError { get; init; }
+
     /// <summary>The container whose network this one shares; null for none.</summary>
     public string? NetworkOwner => NetworkMode.StartsWith(NetworkOwnerPrefix, StringComparison.Ordinal) ? NetworkMode[NetworkOwnerPrefix.Length..] : null;
 

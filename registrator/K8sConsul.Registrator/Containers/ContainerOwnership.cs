@@ -21,7 +21,7 @@ internal sealed partial class ContainerOwnership(ContainerHost host, bool withOr
         [ContainerId] = container.Id,
     };
 
-    public static bool IsValidEngineId(string id) => MetaLimits.Takes(Engine, id);
+    public static bool IsValidEngineId(string id) => MetaLimits.Takes(Engine, EngineIdentity.Explicit(id));
 
     public string? OwnerOf(AgentService service)
     {
@@ -40,10 +40,7 @@ internal sealed partial class ContainerOwnership(ContainerHost host, bool withOr
     /// so such an ID takes over only a service that already leads to this container.
     /// </summary>
     public bool MayTakeOver(AgentService service, DesiredService claim) =>
-        (claim.HasGeneratedId && !MayBelongToNeighbor(service, claim))
-        || (service.Service == claim.Registration.Name
-            && service.Address == claim.Registration.Address
-            && service.Port == claim.Registration.Port);
+        !BelongsToNeighbor(service, claim) && (claim.HasGeneratedId || LeadsTo(service, claim));
 
     /// <summary>An ID changes with the name of the host or of the container. A TCP and a UDP port can have the same name and number.</summary>
     public bool IsRenamed(AgentService service, DesiredService claim) =>
@@ -51,12 +48,17 @@ internal sealed partial class ContainerOwnership(ContainerHost host, bool withOr
 
     /// <summary>
     /// Podman runs beside Docker, and once for each user. Two engines of a host can thus generate the same ID, which stays with the first.
-    /// Between two IDs of Docker, the engine's data was most likely reset.
+    /// Any other mark is not protected: it may be a random ID that release 2.3 got from Podman, or that of a Docker engine that is gone.
     /// </summary>
-    private bool MayBelongToNeighbor(AgentService service, DesiredService claim) =>
+    private static bool BelongsToNeighbor(AgentService service, DesiredService claim) =>
         service.Meta?.GetValueOrDefault(Engine) is { } other
-        && service.Meta.GetValueOrDefault(ContainerId) != claim.Owner
-        && (EngineIdentity.IsDerived(other) || EngineIdentity.IsDerived(host.EngineId));
+        && EngineIdentity.IsDerivedOrExplicit(other)
+        && service.Meta.GetValueOrDefault(ContainerId) != claim.Owner;
+
+    private static bool LeadsTo(AgentService service, DesiredService claim) =>
+        service.Service == claim.Registration.Name
+        && service.Address == claim.Registration.Address
+        && service.Port == claim.Registration.Port;
 
     private static bool IsUdp(string id) => id.EndsWith(":udp", StringComparison.Ordinal);
 

@@ -36,18 +36,18 @@ internal static class ContainerSet
                 }
 
                 // The list is complete before it is added, so that a failure adds none of them.
-                if (!guard.Try(container.Name, () => wanted.AddRange(ServicesOf(container, networkOwner, services, options).ToList())))
+                if (container.TagsError is not null
+                    || !guard.Try(container.Name, () => wanted.AddRange(ServicesOf(container, networkOwner, services, options).ToList())))
                 {
-                    kept.Add(id);
+                    Keep(id, container);
+
+                    // The name is the owner of what the original program has registered for it.
+                    kept.Add(container.Name);
                 }
             }
             else if (KeepsServices(container, options))
             {
-                kept.Add(id);
-                if (options.Health)
-                {
-                    keptReports.Add(id, serviceId => ContainerHealth.Of(container, serviceId));
-                }
+                Keep(id, container);
             }
         }
 
@@ -61,6 +61,15 @@ internal static class ContainerSet
             KeptReports = keptReports,
             IsPartial = isPartial,
         };
+
+        void Keep(string id, Container container)
+        {
+            kept.Add(id);
+            if (options.Health)
+            {
+                keptReports.Add(id, serviceId => ContainerHealth.Of(container, serviceId));
+            }
+        }
     }
 
     private static IEnumerable<DesiredService> ServicesOf(

@@ -64,6 +64,11 @@ internal sealed class DockerEngine(IDockerClient docker, TagTemplate tags, TimeP
         {
             return container with { ForcedTags = tags.Of(response) };
         }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // The inspection has succeeded, so the container's state and health are known.
+            return container with { TagsError = failure.Message };
+        }
         finally
         {
             _templateTurn.Release();

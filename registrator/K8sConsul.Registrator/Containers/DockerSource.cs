@@ -87,7 +87,7 @@ internal sealed partial class DockerSource(
         EngineInfo info = await engine.ReadInfoAsync(stop).ConfigureAwait(false);
         if (options.EngineId.Length > 0)
         {
-            info = info with { Id = options.EngineId };
+            info = info with { Id = EngineIdentity.Explicit(options.EngineId) };
         }
 
         long connected = time.GetTimestamp();
@@ -181,7 +181,15 @@ internal sealed partial class DockerSource(
                 _uninspected.TryRemove(id, out _);
                 WarnOfIgnoredPorts(id, container);
                 isDue = _known.Inspected(id, container is null ? null : container with { InspectedAt = askedAt });
-                queue.Succeeded(id, again: null);
+                if (container?.TagsError is { } error)
+                {
+                    LogTrouble($"the template of -tags fails for the container {container.Name}: {error}");
+                    queue.Failed(id);
+                }
+                else
+                {
+                    queue.Succeeded(id, again: null);
+                }
             }
             catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {

@@ -8,6 +8,7 @@ namespace K8sConsul.Registrator.Containers;
 internal static class EngineIdentity
 {
     private const string DerivedPrefix = "podman-";
+    private const string ExplicitPrefix = "named-";
     private const int DigestBytes = 16;
 
     /// <summary>
@@ -27,5 +28,9 @@ internal static class EngineIdentity
         return DerivedPrefix + Convert.ToHexStringLower(digest.AsSpan(0, DigestBytes));
     }
 
-    public static bool IsDerived(string id) => id.StartsWith(DerivedPrefix, StringComparison.Ordinal);
+    /// <summary>The ID for a value of <c>-engine-id</c>. Its prefix tells it from an ID that an engine has reported.</summary>
+    public static string Explicit(string name) => ExplicitPrefix + name;
+
+    public static bool IsDerivedOrExplicit(string id) =>
+        id.StartsWith(DerivedPrefix, StringComparison.Ordinal) || id.StartsWith(ExplicitPrefix, StringComparison.Ordinal);
 }

@@ -93,7 +93,7 @@ internal static partial class AgentPlan
             {
                 yield return new Deregister(id, $"{owner} no longer has this service");
             }
-            else if (report is not null && !agent.Checks.ContainsKey(report.CheckId))
+            else if (report is { Status: not HealthCheck.Passing } && !agent.Checks.ContainsKey(report.CheckId))
             {
                 yield return new Deregister(id, $"it has no check that could become {report.Status}");
             }

@@ -62,6 +62,17 @@ public sealed class DockerSourceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_container_whose_tags_fail_is_logged_and_the_source_stays_complete()
+    {
+        Start(_web with { TagsError = "no such label" }, _db);
+
+        await AnnouncesAsync("db passing");
+        await Eventually.TrueAsync(() => Logged("-tags fails for the container web: no such label"), "the container is reported");
+        Assert.Null(_source.Failure);
+        Assert.False(_announced!.IsPartial);
+    }
+
+    [Fact]
     public async Task An_ignored_port_is_logged()
     {
         Start(_web with { IgnoredPorts = ["http/tcp"] });

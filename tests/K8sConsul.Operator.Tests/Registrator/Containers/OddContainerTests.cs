@@ -1,5 +1,7 @@
 using Docker.DotNet.Models;
+using K8sConsul.Contracts.Model;
 using K8sConsul.Registrator.Containers;
+using K8sConsul.Registrator.Reconciliation;
 
 namespace K8sConsul.Registrator.Tests.Containers;
 
@@ -77,6 +79,44 @@ public sealed class OddContainerTests
         _host.Settle(TestHost.Web with { Image = null! }, TestHost.Web with { Id = "c2", Name = "shop" });
 
         Assert.Equal("host1:shop:80 host1:web:80", _host.InDns);
+    }
+
+    [Fact]
+    public void A_container_whose_tags_fail_keeps_its_services_and_their_health_follows_it()
+    {
+        _host.Settle(TestHost.Web);
+        Container failing = TestHost.Web with { TagsError = "no such label" };
+
+        _host.Settle(failing with { IsPaused = true });
+        Assert.Equal(string.Empty, _host.InDns);
+
+        _host.Settle(failing);
+        Assert.Equal("host1:web:80", _host.InDns);
+    }
+
+    [Fact]
+    public void A_container_whose_tags_fail_keeps_only_its_own_services_from_the_cleanup()
+    {
+        _host.Options = new ContainerOptions { Cleanup = true };
+        foreach (string id in (string[])["host1:web:80", "host1:gone:80"])
+        {
+            _host.Agent.Apply(new Register(id, "new", new ServiceRegistration { ID = id, Name = "nginx" }, "original"));
+        }
+
+        _host.Settle(TestHost.Web with { TagsError = "no such label" });
+
+        Assert.Equal("host1:web:80", _host.InDns);
+    }
+
+    [Fact]
+    public void A_healthy_container_whose_tags_fail_keeps_a_service_that_has_no_check_yet()
+    {
+        _host.Options = new ContainerOptions();
+        _host.Settle(TestHost.Web);
+
+        _host.Options = new ContainerOptions { Health = true };
+
+        Assert.Empty(_host.Plan(TestHost.Web with { TagsError = "no such label" }));
     }
 
     private static ContainerInspectResponse Response(string mode, string exposed) => new()

@@ -45,17 +45,49 @@ public sealed class PodmanTests
         Assert.Equal("host1:shop:80 host1:web:80", _host.InDns);
     }
 
+    /// <summary>With the same image, both services have the same name, address and port.</summary>
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_container_does_not_displace_one_of_the_same_name_in_another_engine(bool isPodmanFirst)
+    [InlineData("podman", "docker", "httpd")]
+    [InlineData("podman", "rootless", "nginx")]
+    [InlineData("a", "b", "httpd")]
+    [InlineData("a", "b", "nginx")]
+    [InlineData("a", "podman", "httpd")]
+    public void A_container_does_not_displace_one_of_the_same_name_in_another_engine(string first, string second, string image)
     {
-        _host.Engine = isPodmanFirst ? Podman("host1", Rootful) : "DOCKER";
+        _host.Engine = IdOf(first);
         _host.Settle(TestHost.Web);
 
-        _host.Engine = isPodmanFirst ? "DOCKER" : Podman("host1", Rootful);
+        _host.Engine = IdOf(second);
 
-        Assert.IsType<Refused>(Assert.Single(_host.Plan(TestHost.Web with { Id = "c2", Image = "httpd" })));
+        Assert.IsType<Refused>(Assert.Single(_host.Plan(TestHost.Web with { Id = "c2", Image = image })));
+    }
+
+    [Theory]
+    [InlineData("random", "podman")]
+    [InlineData("random", "a")]
+    [InlineData("docker", "podman")]
+    public void A_recreated_container_takes_over_a_service_that_has_the_ID_which_an_engine_reported(string first, string second)
+    {
+        _host.Engine = IdOf(first);
+        _host.Settle(TestHost.Web);
+        var moved = new Dictionary<ContainerPort, HostBinding?> { [new(80, "tcp")] = new("10.0.0.7", 9090) };
+
+        _host.Engine = IdOf(second);
+        _host.Settle(TestHost.Web with { Id = "c2", Bindings = moved });
+
+        Assert.Equal(9090, Assert.Single(_host.Agent.State.Services).Value.Port);
+    }
+
+    [Fact]
+    public void A_running_container_keeps_its_services_when_the_engine_gets_another_ID()
+    {
+        _host.Engine = IdOf("podman");
+        _host.Settle(TestHost.Web);
+
+        _host.Engine = IdOf("a");
+        _host.Settle(TestHost.Web);
+
+        Assert.Equal("named-a", Assert.Single(_host.Agent.State.Services).Value.Meta!["docker-engine"]);
     }
 
     [Fact]
@@ -81,6 +113,15 @@ public sealed class PodmanTests
 
         Assert.Equal(new ContainerEvent("c1"), DockerEvents.ToEvent(message));
     }
+
+    private static string IdOf(string engine) => engine switch
+    {
+        "podman" => Podman("host1", Rootful),
+        "rootless" => Podman("host1", Rootless),
+        "docker" => "DOCKER",
+        "random" => Guid.NewGuid().ToString(),
+        _ => EngineIdentity.Explicit(engine),
+    };
 
     private static string Podman(string name, string storage) =>
         EngineIdentity.Of(Info(Guid.NewGuid().ToString(), name, storage), Info(Guid.NewGuid().ToString(), name, storage));
