@@ -84,7 +84,8 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
         IReadOnlyDictionary<ObjectKey, V1Service> services = watches.Services.Objects;
         changed.UnionWith(isResync ? services.Keys : known.Unsettled);
         changed.UnionWith(_failed);
-        _failed = [.. UnreadServices(watches)];
+        bool isAllRead = ReportUnreadable(watches);
+        _failed = [.. UnreadableServices(watches).Select(static one => ObjectKey.Of(one.Stub)).Where(key => !services.ContainsKey(key))];
         changed.ExceptWith(_failed);
         var state = new KubeState(
             watches.Slices.Objects.Values.Where(slice => changed.Contains(KubeState.ServiceOf(slice))),
@@ -104,7 +105,7 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
             _reported.RemoveWhere(one => !services.ContainsKey(one.Service));
         }
 
-        return hasRemoved && known.Unsettled.Count == 0;
+        return hasRemoved && known.Unsettled.Count == 0 && isAllRead && _failed.Count == 0;
 
         IEnumerable<(ObjectKey, CatalogPlan)> Plans(KnownCatalog catalog)
         {
@@ -136,15 +137,33 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
         }
     }
 
-    /// <summary>The Services of which the Service itself or a slice has never been readable. The informers log them.</summary>
-    private static IEnumerable<ObjectKey> UnreadServices(Watches watches) =>
-    [
-        .. watches.Services.Unreadable.Keys.Where(key => !watches.Services.Objects.ContainsKey(key)),
-        .. watches.Slices.Unreadable
-            .Where(slice => !watches.Slices.Objects.ContainsKey(slice.Key))
-            .Select(slice => KubeState.ServiceOf(slice.Value.Stub))
-            .Where(watches.Services.Objects.ContainsKey),
-    ];
+    /// <summary>Reports each Service and slice that cannot be decoded, unless it would not be synced anyway.</summary>
+    /// <returns>Whether there is none.</returns>
+    private bool ReportUnreadable(Watches watches)
+    {
+        bool isAllRead = true;
+        foreach (UnreadableObject<V1Service> service in UnreadableServices(watches))
+        {
+            _loop.ReportItem($"read the Service {ObjectKey.Of(service.Stub)}", new InvalidDataException(service.Error));
+            isAllRead = false;
+        }
+
+        foreach ((ObjectKey key, UnreadableObject<V1EndpointSlice> slice) in watches.Slices.Unreadable)
+        {
+            if (watches.Services.Objects.TryGetValue(KubeState.ServiceOf(slice.Stub), out V1Service? service) && MayBeSynced(service))
+            {
+                _loop.ReportItem($"read the EndpointSlice {key}", new InvalidDataException(slice.Error));
+                isAllRead = false;
+            }
+        }
+
+        return isAllRead;
+    }
+
+    private IEnumerable<UnreadableObject<V1Service>> UnreadableServices(Watches watches) =>
+        watches.Services.Unreadable.Values.Where(one => MayBeSynced(one.Stub));
+
+    private bool MayBeSynced(V1Service service) => new ServiceInstances(service, _settings, warn: static _ => { }).MayBeSelected();
 
     /// <summary>Finds the instances of the failed Services by their IDs. A name that the mesh has reserved is not kept.</summary>
     private async Task KeepFailedAsync(ReloadableClient consul, KnownCatalog known, MeshIdentities? mesh, CancellationToken stop)

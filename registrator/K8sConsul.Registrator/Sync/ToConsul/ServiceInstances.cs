@@ -59,18 +59,25 @@ internal sealed class ServiceInstances(V1Service service, SyncSettings settings,
     public static string IdOf(string owner, ObjectKey source, string name, string address, int port) =>
         name + "-" + SyncSettings.Digest(owner, source.Namespace, source.Name, name, address, $"{port}");
 
-    private bool IsSelected()
+    /// <summary>Whether the metadata alone lets the Service be synced. A Service that cannot be decoded has nothing else.</summary>
+    public bool MayBeSelected() => IsInScope() && IsWanted();
+
+    private bool IsSelected() =>
+        IsInScope()
+        && service.Spec.Type != "ExternalName"
+        && (service.Spec.Type != "ClusterIP" || settings.SyncClusterIPServices)
+        && IsWanted();
+
+    private bool IsInScope()
     {
         string inNamespace = service.Namespace();
-        if (settings.DeniedNamespaces.Contains(inNamespace, StringComparer.Ordinal)
-            || !settings.AllowedNamespaces.Any(allowed => allowed == "*" || allowed == inNamespace)
-            || service.Spec.Type == "ExternalName"
-            || (service.Spec.Type == "ClusterIP" && !settings.SyncClusterIPServices)
-            || service.GetLabel(SyncResources.OwnerLabel) is not null)
-        {
-            return false;
-        }
+        return !settings.DeniedNamespaces.Contains(inNamespace, StringComparer.Ordinal)
+            && settings.AllowedNamespaces.Any(allowed => allowed == "*" || allowed == inNamespace)
+            && service.GetLabel(SyncResources.OwnerLabel) is null;
+    }
 
+    private bool IsWanted()
+    {
         bool? isWanted = service.GetAnnotation(Hashicorp.ServiceSync) is { } text ? Words.ToBool(text) : settings.SyncByDefault;
         if (isWanted is null)
         {

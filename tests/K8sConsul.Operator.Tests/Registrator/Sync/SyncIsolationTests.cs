@@ -35,18 +35,57 @@ public sealed class SyncIsolationTests
     {
         await using ObjectServer server = await ObjectServer.StartAsync();
         server.Objects["/api/v1/services/bad"] = $$"""{"metadata": {"name": "bad", "namespace": "shop", "uid": "u"}, "spec": {{spec}} }""";
-        server.Objects["/v1/catalog/node/k8s-sync"] = $$"""{"Services": { {{Instance("bad")}}, {{Instance("gone")}} } }""";
-        server.Objects["/v1/health/node/k8s-sync"] = "[]";
-        server.Objects["/v1/catalog/deregister"] = "true";
+        ServeCatalog(server, $"{Instance("bad")}, {Instance("gone")}");
         using var stop = new CancellationTokenSource();
         SyncContext context = ContextOf(server, TestLoops.Owner());
 
         Task running = new CatalogReconciler(context).RunAsync(stop.Token);
-        await Eventually.TrueAsync(() => Logged("deregister " + IdOf("gone")), "the deleted Service is removed");
+        await Eventually.TrueAsync(() => HasFailed(context, "the Service shop/bad"), "the pass has ended");
         await stop.EndAsync(running);
 
         Assert.Single(server.Requests, static request => request == "PUT /v1/catalog/deregister");
-        Assert.True(Logged("shop/bad"));
+        Assert.True(Logged("deregister " + IdOf("gone")));
+    }
+
+    [Fact]
+    public async Task An_unreadable_Service_in_a_denied_namespace_loses_its_instances()
+    {
+        await using ObjectServer server = await ObjectServer.StartAsync();
+        server.Objects["/api/v1/services/bad"] = """{"metadata": {"name": "bad", "namespace": "shop"}, "spec": {"ports": "none"} }""";
+        ServeCatalog(server, Instance("bad"));
+        using var stop = new CancellationTokenSource();
+        SyncContext context = ContextOf(server, TestLoops.Owner()) with { Settings = _settings with { DeniedNamespaces = ["shop"] } };
+
+        Task running = new CatalogReconciler(context).RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => Logged("deregister " + IdOf("bad")), "the instance is removed");
+        await stop.EndAsync(running);
+
+        Assert.False(Logged("cannot read the Service"));
+    }
+
+    [Fact]
+    public async Task An_unreadable_slice_is_reported_and_the_other_slices_of_its_Service_are_synced()
+    {
+        await using ObjectServer server = await ObjectServer.StartAsync();
+        server.Objects["/api/v1/services/web"] =
+            """{"metadata": {"name": "web", "namespace": "shop"}, "spec": {"type": "ClusterIP", "ports": [{"port": 80}]} }""";
+        AddSlice("good", """[{"addresses": ["192.0.2.1"]}]""");
+        AddSlice("bad", "7");
+        ServeCatalog(server, instances: "");
+        server.Objects["/v1/catalog/register"] = "true";
+        using var stop = new CancellationTokenSource();
+        SyncContext context = ContextOf(server, TestLoops.Owner());
+
+        Task running = new CatalogReconciler(context).RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => HasFailed(context, "the EndpointSlice shop/bad"), "the pass has ended");
+        await stop.EndAsync(running);
+
+        Assert.True(Logged("to-consul: register web-shop-"));
+
+        void AddSlice(string name, string endpoints) => server.Objects["/apis/discovery.k8s.io/v1/endpointslices/" + name] = $$"""
+            {"metadata": {"name": "{{name}}", "namespace": "shop", "labels": {"{{SyncResources.ServiceNameLabel}}": "web"} },
+             "addressType": "IPv4", "ports": [{"port": 80}], "endpoints": {{endpoints}} }
+            """;
     }
 
     [Fact]
@@ -79,13 +118,28 @@ public sealed class SyncIsolationTests
         var time = new FakeTimeProvider();
         var loops = LoopOwner.Standalone(NullLogger.Instance, time);
         SyncContext context = ContextOf(server, loops);
+        ServeCatalog(server, Instance("gone"));
+        server.Failures["/v1/catalog/node/k8s-sync"] = HttpStatusCode.InternalServerError;
         using var stop = new CancellationTokenSource();
 
         Task running = Task.WhenAll(new CatalogReconciler(context).RunAsync(stop.Token), new KubeReconciler(context).RunAsync(stop.Token));
         await TestLoops.FailEachAsync(loops, time, ["sync to-consul", "sync to-k8s", "watch of Consul", "watch of Service"]);
 
         Assert.Contains(context.Jobs.Read().Jobs, static job => job.Error?.Contains("background task", StringComparison.Ordinal) == true);
+        server.Failures.Clear();
+        await Eventually.TrueAsync(() => Logged("deregister " + IdOf("gone")), "the restarted loops work");
         await stop.EndAsync(running);
+    }
+
+    /// <summary>The board gets the error at the end of a pass.</summary>
+    private static bool HasFailed(SyncContext context, string text) =>
+        context.Jobs.Read().Jobs.Any(job => job.Name == JobKinds.ServiceSync.Name && job.Error.Contains(text, StringComparison.Ordinal));
+
+    private static void ServeCatalog(ObjectServer server, string instances)
+    {
+        server.Objects["/v1/catalog/node/k8s-sync"] = $$"""{"Services": { {{instances}} } }""";
+        server.Objects["/v1/health/node/k8s-sync"] = "[]";
+        server.Objects["/v1/catalog/deregister"] = "true";
     }
 
     private static string IdOf(string name) => ServiceInstances.IdOf("me", new ObjectKey("shop", name), name, "192.0.2.1", 80);
