@@ -70,8 +70,9 @@ public static class OperatorRun
         web.MapGet("/livez", context => AnswerAsync(context, LoopHealth.Down(loops)));
         web.MapGet("/readyz", context =>
         {
+            // A loop that is down does not count: an unready replica leaves the webhook, and then no injected pod can be created.
             bool isListed = scopes.Any(scope => scope.Clusters.Synced.IsCompleted);
-            return AnswerAsync(context, isListed ? LoopHealth.Down(loops) : "the clusters are not listed yet");
+            return AnswerAsync(context, isListed ? null : "the clusters are not listed yet");
         });
         Platform platform = Platform.Detect(options.WatchNamespaces) with { Webhook = options.Webhook };
         IEnumerable<ConsulCluster> AllOwnClusters() => scopes.SelectMany(scope => scope.OwnClusters);

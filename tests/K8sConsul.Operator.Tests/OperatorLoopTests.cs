@@ -1,4 +1,5 @@
 using K8sConsul.Controllers.Tests.Support;
+using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Loops;
 using K8sConsul.Operator.Objects;
@@ -34,6 +35,13 @@ public sealed class OperatorLoopTests
 
         await TestLoops.FailEachAsync(loops, time, _expected);
         Assert.False(ended.Task.IsCompleted);
+
+        // This server has no watches, so the restart of the informer makes it list the new cluster.
+        server.Objects[$"/apis/{ConsulCluster.Resource.ApiVersion}/consulclusters/new"] =
+            """{"metadata": {"name": "new", "namespace": "shop", "uid": "u", "resourceVersion": "1"}, "spec": {} }""";
+        Assert.True(loops.Fail("watch of ConsulCluster", new InvalidOperationException()));
+        await TestLoops.AdvanceUntilAsync(
+            time, () => server.Requests.Any(static request => request.Contains("/shop/consulclusters/new", StringComparison.Ordinal)));
 
         Assert.True(loops.Fail(Assert.Single(loops.Running, static loop => loop.EndsProcess).Name, new InvalidOperationException()));
         await ended.Task.InTimeAsync();

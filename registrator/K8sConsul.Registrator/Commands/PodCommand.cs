@@ -155,7 +155,7 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         {
             PodSource pods = SourceOf(node, events: null, host: source);
             var reconciler = new ServiceReconciler(pods, new CatalogAgent(agent, node), time, logger) { IsStandIn = true };
-            return reconciler.RunAsync(surroundings.Loops, token);
+            return reconciler.RunAsync(surroundings.StandInLoops, token);
         }
     }
 
@@ -164,9 +164,10 @@ internal sealed partial class PodCommand(Surroundings surroundings)
     {
         using var end = new CancellationTokenSource(Timeout.InfiniteTimeSpan, surroundings.Time);
         await using CancellationTokenRegistration delayed = stop.Register(() => end.CancelAfter(_shutdownDelay));
-        LoopOwner loops = surroundings.Loops;
-        Task keeping = keeper.RunAsync(loops, end.Token);
-        Task standingIn = standIn is null ? Task.CompletedTask : loops.RunAsync(new Loop("stand-in", standIn.RunAsync), end.Token);
+        Task keeping = keeper.RunAsync(surroundings.Loops, end.Token);
+        Task standingIn = standIn is null
+            ? Task.CompletedTask
+            : surroundings.StandInLoops.RunAsync(new Loop("stand-in", standIn.RunAsync), end.Token);
         await Task.WhenAll(keeping, standingIn).ConfigureAwait(false);
     }
 

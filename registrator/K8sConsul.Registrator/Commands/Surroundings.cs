@@ -10,6 +10,9 @@ internal sealed record Surroundings(Func<string, string?> Variable, TextWriter O
     /// <summary>Runs all background loops. Each of them can be restarted, so none ends the process.</summary>
     public LoopOwner Loops { get; } = LoopHealth.CreateOwner(Log, Time, endProcess: static () => { });
 
+    /// <summary>Runs the work for other nodes. Its failures are logged and counted, but do not fail this node's probes.</summary>
+    public LoopOwner StandInLoops { get; } = LoopHealth.CreateOwner(Log, Time, endProcess: static () => { });
+
     /// <summary>Says why the command cannot run.</summary>
     /// <returns>The exit code.</returns>
     public async Task<int> FailAsync(string reason)

@@ -34,6 +34,18 @@ internal static class TestLoops
         }
     }
 
+    /// <summary>Moves the clock in small steps, so that pauses end, until the restarted loops have done some work.</summary>
+    public static Task AdvanceUntilAsync(FakeTimeProvider time, Func<bool> hasWorked)
+    {
+        return Eventually.TrueAsync(Step, "the restarted loops work");
+
+        bool Step()
+        {
+            time.Advance(TimeSpan.FromMilliseconds(250));
+            return hasWorked();
+        }
+    }
+
     private static Task RunAsync(LoopOwner owner, string[] names)
     {
         return Eventually.TrueAsync("all loops run", () => Task.FromResult(!Missing().Any()), () => string.Join(", ", Missing()));

@@ -1,7 +1,9 @@
 using System.Net;
+using k8s;
 using K8sConsul.Controllers.Tests.Support;
 using K8sConsul.Operator.Tests.GatewayApi;
 using K8sConsul.Registrator.Commands;
+using K8sConsul.Registrator.Tests.Pods;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Registrator.Tests.Commands;
@@ -37,8 +39,18 @@ public sealed class LoopTests : IDisposable
             ["pods", "-node=n1", "-cluster-id=test", "-kubeconfig=" + _kubeconfig, $"-listen=127.0.0.1:{_port}"],
             [
                 "watch of Pod", "watch of Namespace", "watch of Node", "changes of namespaces and Services", "warnings of pods",
-                "readiness gates", "registration", "stand-in", "reports to Consul",
-            ]);
+                "readiness gates", "registration", "reports to Consul",
+            ],
+            async (surroundings, time) =>
+            {
+                await TestLoops.FailEachAsync(
+                    surroundings.StandInLoops, time, ["stand-in"], async _ => Assert.Equal(HttpStatusCode.OK, await LivenessAsync()));
+
+                server.Objects["/v1/agent/services"] = "{}";
+                server.Objects["/v1/agent/checks"] = "{}";
+                server.Objects["/api/v1/pods/web"] = KubernetesJson.Serialize(TestPod.Create("web", "80").Annotated("SERVICE_NAME=web"));
+                await TestLoops.AdvanceUntilAsync(time, () => server.Requests.Contains("PUT /v1/agent/service/register"));
+            });
     }
 
     [Fact]
@@ -51,7 +63,9 @@ public sealed class LoopTests : IDisposable
             server, [$"-listen=127.0.0.1:{_port}", "consul://"], ["watch of containers", "registration", "reports to Consul"]);
     }
 
-    private async Task FailEachAsync(ObjectServer server, string[] arguments, string[] expected)
+    /// <param name="afterwards">Runs when all loops have been restarted.</param>
+    private async Task FailEachAsync(
+        ObjectServer server, string[] arguments, string[] expected, Func<Surroundings, FakeTimeProvider, Task>? afterwards = null)
     {
         var variables = new Dictionary<string, string>(StringComparer.Ordinal)
         {
@@ -73,10 +87,13 @@ public sealed class LoopTests : IDisposable
             Assert.Equal(down, await ProbeAsync("readyz"));
         });
 
-        Assert.DoesNotContain("background task", (await ProbeAsync("livez")).Text, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.OK, await LivenessAsync());
+        await (afterwards?.Invoke(surroundings, time) ?? Task.CompletedTask);
         await stop.CancelAsync();
         Assert.Equal(0, await running.InTimeAsync());
     }
+
+    private async Task<HttpStatusCode> LivenessAsync() => (await ProbeAsync("livez")).Status;
 
     private async Task<(HttpStatusCode Status, string Text)> ProbeAsync(string path)
     {
