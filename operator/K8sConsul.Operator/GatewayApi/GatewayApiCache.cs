@@ -58,6 +58,7 @@ internal sealed class GatewayApiCache
         ];
         _grants = Watch(Source(Versions<ReferenceGrant>("referencegrants", "ReferenceGrant", "v1beta1")));
         _tlsPolicies = Watch(Source(Versions<BackendTlsPolicy>("backendtlspolicies", "BackendTLSPolicy", "v1alpha3")));
+        _tlsPolicies.UnreadableChanged = _ => changed();
         _meshServices = Watch(Source([ExtensionKinds.MeshService]));
         _parameters = Watch(Source([ExtensionKinds.Parameters]));
         _protectionFilters = Watch(Source([ExtensionKinds.ProtectionFilter]));
@@ -92,6 +93,9 @@ internal sealed class GatewayApiCache
             ListenerSets = _listenerSets.Objects,
             Routes = [.. _routes.SelectMany(routes => routes.Objects.Values)],
             Grants = [.. _grants.Objects.Values],
+
+            // In this order, a policy that has just become readable is in at least one of the two.
+            UnreadableTlsPolicies = _tlsPolicies.Unreadable,
             TlsPolicies = [.. _tlsPolicies.Objects.Values],
             MeshServices = _meshServices.Objects,
             Parameters = _parameters.Objects,

@@ -1,4 +1,5 @@
 using k8s;
+using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Mesh;
 using K8sConsul.Operator.GatewayApi.Core;
@@ -53,6 +54,26 @@ public sealed class TlsPolicyTests
         Assert.Equal((expected, "ResolvedRefs:UnsupportedProtocol"), (FaultsOf(scene, policy), scene.FaultsOf(route)));
         Assert.Empty(scene.Plan.Model.Backends);
         Assert.NotEmpty(scene.Rules[0].Targets[0].Error);
+    }
+
+    [Theory]
+    [InlineData("shop", 0)]
+    [InlineData("bank", 1)]
+    public void A_policy_that_cannot_be_decoded_fails_the_backends_of_its_namespace(string inNamespace, int backends)
+    {
+        var scene = new Scene();
+        scene.Route(Web);
+        GatewayApiInput input = scene.Input with
+        {
+            UnreadableTlsPolicies = new Dictionary<ObjectKey, UnreadableObject<BackendTlsPolicy>>
+            {
+                [new(inNamespace, "bad")] = new(new BackendTlsPolicy(), "invalid value"),
+            },
+        };
+
+        GatewayPlan plan = new GatewayApiPlanner().Plan(input).Gateways[ObjectKey.Of(scene.Gateway)];
+
+        Assert.Equal(backends, plan.Model.Backends.Count);
     }
 
     [Fact]

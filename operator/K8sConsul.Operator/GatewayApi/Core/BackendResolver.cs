@@ -89,6 +89,11 @@ internal sealed class BackendResolver(
         }
 
         ResolvedBackend resolved = OfEndpoints(service, port, use);
+        if (!use.IsOpaque && resolved.Backend is { Kind: not GatewayBackend.Mesh } && policies.FailIfUnreadable(key) is { } failed)
+        {
+            return failed;
+        }
+
         if (policy is null || resolved.Backend is null)
         {
             return resolved;

@@ -32,6 +32,10 @@ internal sealed record GatewayApiInput(GatewayApiSettings Settings)
 
     public IReadOnlyList<BackendTlsPolicy> TlsPolicies { get; init; } = [];
 
+    /// <summary>The policies that cannot be decoded. Each may target any Service of its namespace.</summary>
+    public IReadOnlyDictionary<ObjectKey, UnreadableObject<BackendTlsPolicy>> UnreadableTlsPolicies { get; init; } =
+        None<UnreadableObject<BackendTlsPolicy>>();
+
     public IReadOnlyDictionary<ObjectKey, MeshResource> MeshServices { get; init; } = None<MeshResource>();
 
     public IReadOnlyDictionary<ObjectKey, MeshResource> Parameters { get; init; } = None<MeshResource>();

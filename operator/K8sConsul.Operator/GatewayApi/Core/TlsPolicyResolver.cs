@@ -23,6 +23,15 @@ internal sealed class TlsPolicyResolver(GatewayApiInput input, AuthorityResolver
     /// <summary>A policy for the port takes precedence over one for the whole Service.</summary>
     public BackendTlsPolicy? Find(ObjectKey service, V1ServicePort port) => Oldest(service, port.Name) ?? Oldest(service, section: null);
 
+    /// <summary>Fails a backend in plain text if a policy that cannot be decoded may target its Service. Null if there is none.</summary>
+    public ResolvedBackend? FailIfUnreadable(ObjectKey service)
+    {
+        IEnumerable<ObjectKey> unreadable = input.UnreadableTlsPolicies.Keys.Where(policy => policy.Namespace == service.Namespace);
+        return unreadable.Select(static policy => policy.ToString()).Min(StringComparer.Ordinal) is { } name
+            ? Fail($"the BackendTLSPolicy {name} cannot be read by the operator, and may apply to the Service {service}")
+            : null;
+    }
+
     /// <summary>Adds TLS to a backend in plain text, or fails it.</summary>
     public ResolvedBackend Apply(BackendTlsPolicy policy, GatewayBackend backend)
     {
