@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using k8s;
-using k8s.Authentication;
 using k8s.Exceptions;
 using k8s.KubeConfigModels;
 using K8sConsul.Contracts.Client;
@@ -45,19 +44,20 @@ internal sealed record KubeAccess(KubernetesClientConfiguration Configuration, s
         ContextDetails? context = merged.Contexts.FirstOrDefault(one => IsSameName(one.Name, merged.CurrentContext))?.ContextDetails;
         User? user = merged.Users.FirstOrDefault(one => IsSameName(one.Name, context?.User));
         string? tokenFile = null;
-        if (user?.UserCredentials is { Token: null or "", ExternalExecution: null } credentials)
+        string? token = user?.UserCredentials?.Token;
+        if (user?.UserCredentials is { ExternalExecution: null } credentials)
         {
             tokenFile = TokenFileOf(files.First(file => file.Users?.Contains(user) == true).FileName, user.Name);
 
             // The package refuses a user without credentials. This value is removed again below, and is never sent.
-            credentials.Token = tokenFile;
+            credentials.Token = tokenFile ?? token;
         }
 
         var configuration = KubernetesClientConfiguration.BuildConfigFromConfigObject(merged);
         if (tokenFile is not null)
         {
             configuration.AccessToken = null;
-            configuration.TokenProvider = new TokenFileAuth(tokenFile);
+            configuration.TokenProvider = new TokenFileProvider(tokenFile, token);
         }
 
         ClusterEndpoint? cluster = merged.Clusters.FirstOrDefault(one => IsSameName(one.Name, context?.Cluster))?.ClusterEndpoint;

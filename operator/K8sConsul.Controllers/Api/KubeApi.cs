@@ -43,7 +43,9 @@ public sealed class KubeApi : IDisposable
         KubernetesClientConfiguration configuration = access.Configuration;
         Cache = new ReadCache(this, cacheTime);
         _http = KubeConnection.Open(configuration, access.AuthorityFile);
-        _credentials = Kubernetes.CreateCredentials(configuration);
+        _credentials = configuration.TokenProvider is { } tokens
+            ? new TokenCredentials(new SharedTokenProvider(tokens))
+            : Kubernetes.CreateCredentials(configuration);
         FieldManager = fieldManager;
         Namespace = string.IsNullOrEmpty(configuration.Namespace) ? "default" : configuration.Namespace;
     }
@@ -482,8 +484,8 @@ public sealed class KubeApi : IDisposable
 
         try
         {
-            // The package ignores the token while a plugin runs.
-            await _credentials.ProcessHttpRequestAsync(request, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
+            // The package ignores the cancellation token while a plugin runs, so SharedTokenProvider ends the wait.
+            await _credentials.ProcessHttpRequestAsync(request, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {

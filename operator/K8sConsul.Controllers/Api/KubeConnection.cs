@@ -31,13 +31,20 @@ internal static class KubeConnection
             SslOptions = TlsOptions(configuration, authorityFile),
             Proxy = new PasswordlessProxy(HttpClient.DefaultProxy),
         };
-        return new HttpClient(handler)
+        var client = new HttpClient(handler)
         {
             BaseAddress = new Uri(configuration.Host.TrimEnd('/') + "/"),
 
             // Watches last for minutes; every other request brings its own limit.
             Timeout = Timeout.InfiniteTimeSpan,
         };
+        if (!string.IsNullOrEmpty(configuration.TlsServerName) && client.BaseAddress.Scheme == Uri.UriSchemeHttps)
+        {
+            // The handler takes the name that the certificate must have from this header, and overwrites TargetHost with it.
+            client.DefaultRequestHeaders.Host = configuration.TlsServerName;
+        }
+
+        return client;
     }
 
     /// <summary>A load balancer may speak only HTTP/1.1, which has no pings. TCP's own probes then find a lost peer as soon.</summary>
@@ -62,11 +69,6 @@ internal static class KubeConnection
             { SslCaCerts: { Count: > 0 } anchors } => new TrustedAuthorities(anchors).ClientOptions(),
             _ => TrustedAuthorities.SystemRoots.ClientOptions(),
         };
-        if (!string.IsNullOrEmpty(configuration.TlsServerName))
-        {
-            options.TargetHost = configuration.TlsServerName;
-        }
-
         options.ClientCertificateContext = ClientCertificate(configuration);
         return options;
     }

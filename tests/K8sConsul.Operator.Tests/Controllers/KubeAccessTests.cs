@@ -1,9 +1,10 @@
 using System.Net;
-using System.Net.Security;
-using System.Net.Sockets;
-using System.Security.Authentication;
+using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
+using k8s.Authentication;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Kubernetes;
+using K8sConsul.Kubernetes.Access;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -90,20 +91,68 @@ public sealed class KubeAccessTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_name_of_the_server_is_verified()
+    public async Task The_client_of_agents_and_gateways_trusts_a_rotated_CA_too()
     {
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
-        await _server.StartAsync(cancellationToken);
-        using var client = new TcpClient();
-        await client.ConnectAsync(IPAddress.Loopback, new Uri(_server.Urls.Single()).Port, cancellationToken);
-        await using var tls = new SslStream(client.GetStream());
-        SslClientAuthenticationOptions options = new ClusterAuthorities(_old.PathOf("trusted.pem"), []).ClientOptions();
-        options.TargetHost = "other";
+        using KubeApi unused = await ConnectAsync(CaFile, "token: t");
+        using var client = new KubernetesClient(ClusterAccess.Find(name => name == "KUBECONFIG" ? _old.PathOf("kubeconfig") : null));
 
-        AuthenticationException refused =
-            await Assert.ThrowsAsync<AuthenticationException>(() => tls.AuthenticateAsClientAsync(options, cancellationToken));
+        _certificate = CertificateOf(_new);
+        await Assert.ThrowsAsync<KubernetesException>(() => client.GetSecretAsync("shop", "tls", cancellationToken));
 
-        Assert.Contains("not other", refused.Message, StringComparison.Ordinal);
+        Trust(_new);
+        Assert.NotNull(await client.GetSecretAsync("shop", "tls", cancellationToken));
+    }
+
+    [Fact]
+    public async Task A_certificate_without_the_configured_name_is_refused()
+    {
+        using KubeApi api = await ConnectAsync(CaFile + ", tls-server-name: other", "token: t");
+
+        Assert.Contains("not other", await ErrorAsync(api), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_certificate_with_the_configured_name_is_accepted()
+    {
+        using KubeApi api = await ConnectAsync(CaFile + ", tls-server-name: server", "token: t");
+
+        Assert.Equal("Bearer t", await AskAsync(api));
+    }
+
+    [Fact]
+    public async Task A_token_file_takes_precedence_over_a_token_once_it_can_be_read()
+    {
+        using KubeApi api = await ConnectAsync(CaFile, "token: t, tokenFile: token");
+        Assert.Equal("Bearer t", await AskAsync(api));
+
+        Write("token", "secret\n");
+
+        Assert.Equal("Bearer secret", await AskAsync(api));
+    }
+
+    [Fact]
+    public async Task Requests_share_a_refresh_that_hangs_and_each_can_give_up()
+    {
+        await _server.StartAsync(TestContext.Current.CancellationToken);
+        var plugin = new HangingPlugin();
+        var configuration = new k8s.KubernetesClientConfiguration
+        {
+            Host = _server.Urls.Single(),
+            SkipTlsVerify = true,
+            TokenProvider = plugin,
+        };
+        using var api = new KubeApi(configuration, "test");
+        using var impatient = new CancellationTokenSource();
+        Task<string> first = api.VersionAsync(impatient.Token);
+        await impatient.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+
+        Task<string> second = AskAsync(api);
+        plugin.Header.SetResult(new AuthenticationHeaderValue("Bearer", "t"));
+
+        Assert.Equal("Bearer t", await second);
+        Assert.Equal(1, plugin.Calls);
     }
 
     [Fact]
@@ -185,5 +234,18 @@ public sealed class KubeAccessTests : IAsyncDisposable
             users: [{name: u, user: { {{user}} } }]
             """);
         return KubeApi.Connect("test", _old.PathOf("kubeconfig"));
+    }
+
+    private sealed class HangingPlugin : ITokenProvider
+    {
+        public TaskCompletionSource<AuthenticationHeaderValue> Header { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public int Calls { get; private set; }
+
+        public Task<AuthenticationHeaderValue> GetAuthenticationHeaderAsync(CancellationToken cancellationToken)
+        {
+            Calls++;
+            return Header.Task;
+        }
     }
 }

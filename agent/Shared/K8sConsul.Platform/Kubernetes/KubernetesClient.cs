@@ -74,8 +74,13 @@ public sealed partial class KubernetesClient : IDisposable
 
     private static SocketsHttpHandler Handler(ClusterAccess access)
     {
-        TrustedAuthorities trusted = access.Authorities is { } authorities ? new(authorities) : TrustedAuthorities.SystemRoots;
-        SslClientAuthenticationOptions tls = access.SkipVerify ? TrustedAuthorities.UnverifiedClientOptions() : trusted.ClientOptions();
+        SslClientAuthenticationOptions tls = access switch
+        {
+            { SkipVerify: true } => TrustedAuthorities.UnverifiedClientOptions(),
+            { Authorities: { } first, AuthorityFile.Length: > 0 } => new ClusterAuthorities(access.AuthorityFile, first).ClientOptions(),
+            { Authorities: { } authorities } => new TrustedAuthorities(authorities).ClientOptions(),
+            _ => TrustedAuthorities.SystemRoots.ClientOptions(),
+        };
         tls.ClientCertificateContext = access.ClientCertificate;
 
         // The way to the API server is never by a proxy that the environment names for the world outside.

@@ -11,6 +11,9 @@ public sealed record ClusterAccess
     /// <summary>Who may have signed the server's certificate, and nobody else. Null: whom this machine trusts.</summary>
     public X509Certificate2Collection? Authorities { get; init; }
 
+    /// <summary>The file of <see cref="Authorities"/>, which is read again for each connection. Empty: they never change.</summary>
+    public string AuthorityFile { get; init; } = string.Empty;
+
     /// <summary>The name that the certificate must have. Empty: the host of <see cref="Server"/>.</summary>
     public string ServerName { get; init; } = string.Empty;
 

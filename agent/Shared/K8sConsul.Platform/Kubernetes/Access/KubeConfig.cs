@@ -54,11 +54,13 @@ public sealed class KubeConfig
         }
 
         string tokenFile = Text(user, "tokenFile");
+        string caFile = Text(cluster, "certificate-authority-data").Length > 0 ? string.Empty : Text(cluster, "certificate-authority");
         string home = Text(context, "namespace");
         return new ClusterAccess
         {
             Server = address,
             Authorities = Authorities(cluster, clusterFile),
+            AuthorityFile = caFile.Length > 0 ? clusterFile.Resolve(caFile) : string.Empty,
             ServerName = Text(cluster, "tls-server-name"),
             SkipVerify = Text(cluster, "insecure-skip-tls-verify") == "true",
             ClientCertificate = ClientCertificate(user, userFile),

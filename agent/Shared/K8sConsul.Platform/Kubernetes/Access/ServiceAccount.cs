@@ -36,6 +36,7 @@ internal static class ServiceAccount
             {
                 Server = new UriBuilder(Uri.UriSchemeHttps, host, number).Uri,
                 Authorities = authorities,
+                AuthorityFile = caFile,
                 TokenFile = token,
                 Namespace = File.Exists(home) ? File.ReadAllText(home).Trim() : "default",
             };

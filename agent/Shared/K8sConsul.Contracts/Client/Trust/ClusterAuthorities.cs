@@ -1,17 +1,17 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using K8sConsul.Contracts.Client;
 
-namespace K8sConsul.Controllers.Api;
+namespace K8sConsul.Contracts.Client;
 
-/// <summary>The CAs of a cluster. Their file is read at each TLS handshake, because the kubelet replaces it in a rotation.</summary>
+/// <summary>The CAs of a Kubernetes cluster. Their file is read at each TLS handshake, because a rotation replaces it.</summary>
 /// <param name="initial">What the file had at the start.</param>
-internal sealed class ClusterAuthorities(string path, X509Certificate2Collection initial)
+public sealed class ClusterAuthorities(string path, X509Certificate2Collection initial)
 {
     /// <summary>The last content that could be read. A file that is missing or incomplete for a moment changes nothing.</summary>
     private volatile TrustedAuthorities _trusted = new(initial);
 
+    /// <summary>Options of a client that verifies servers against the CAs that the file has at each handshake.</summary>
     public SslClientAuthenticationOptions ClientOptions() => new()
     {
         CertificateChainPolicy = TrustedAuthorities.None.Policy(),
