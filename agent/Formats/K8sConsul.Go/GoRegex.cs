@@ -56,5 +56,8 @@ public sealed class GoRegex
 
     public bool IsMatch(string text) => _program.Search(text, 0, []);
 
+    /// <param name="budget">Its exception ends a search that takes too many steps. Null for no limit.</param>
+    public bool IsMatch(string text, SearchBudget? budget) => _program.Search(text, 0, [], budget);
+
     public bool IsMatch(ReadOnlySpan<char> text) => _program.Search(text, 0, []);
 }

@@ -32,12 +32,14 @@ internal ref struct PatternPikeVm
     }
 
     /// <inheritdoc cref="PatternProgram.Search"/>
-    public static bool Search(PatternProgram program, ReadOnlySpan<char> text, int start, Span<int> slots, out long steps)
+    /// <param name="stepsMax">If <paramref name="steps"/> exceeds it, the search has given up, and its result means nothing.</param>
+    public static bool Search(
+        PatternProgram program, ReadOnlySpan<char> text, int start, Span<int> slots, out long steps, long stepsMax = long.MaxValue)
     {
         var machine = new PatternPikeVm(program, text, slots.Length);
         try
         {
-            machine.Run(start);
+            machine.Run(start, stepsMax);
         }
         finally
         {
@@ -58,10 +60,10 @@ internal ref struct PatternPikeVm
         return machine._bestEnd >= 0;
     }
 
-    private void Run(int position)
+    private void Run(int position, long stepsMax)
     {
         int begin = _program.NextStart(_text, position);
-        while (_arrived.Count > 0 || begin >= 0)
+        while ((_arrived.Count > 0 || begin >= 0) && _steps <= stepsMax)
         {
             if (_arrived.Count == 0)
             {

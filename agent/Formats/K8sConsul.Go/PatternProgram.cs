@@ -32,14 +32,15 @@ internal sealed class PatternProgram
 
     /// <summary>Finds the leftmost match that begins at or after <paramref name="start"/>, with Go's preference among those.</summary>
     /// <param name="slots">Empty if only the result matters. Otherwise it gets the bounds of the match and of each group, or -1.</param>
-    public bool Search(ReadOnlySpan<char> text, int start, Span<int> slots)
+    /// <param name="budget">Null for a search without a limit.</param>
+    public bool Search(ReadOnlySpan<char> text, int start, Span<int> slots, SearchBudget? budget = null)
     {
-        if ((long)StateCount * (text.Length - start + 1) <= BacktrackingMax)
-        {
-            return PatternBacktracker.Search(this, text, start, slots, out _);
-        }
-
-        return PatternPikeVm.Search(this, text, start, slots, out _);
+        // A search that backtracks is short, so it need not be interrupted.
+        bool isFound = (long)StateCount * (text.Length - start + 1) <= BacktrackingMax
+            ? PatternBacktracker.Search(this, text, start, slots, out long steps)
+            : PatternPikeVm.Search(this, text, start, slots, out steps, Math.Max(0, budget?.StepsLeft ?? long.MaxValue));
+        budget?.Spend(steps);
+        return isFound;
     }
 
     /// <summary>The first position from <paramref name="position"/> on at which a match could begin; -1 if there is none.</summary>

@@ -92,8 +92,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy 
             throw ApiRefusedException.Failed(FilterExpression.ErrorPrefix + error);
         }
 
-        FilterSchemas.Admit(expression, text, request);
-        if (expression.TryBind(FilterSchemas.Check, out Predicate<CheckRecord>? keep, out error))
+        if (FilterSchemas.TryBind(expression, FilterSchemas.Check, request, out Predicate<CheckRecord>? keep, out error))
         {
             return keep;
         }

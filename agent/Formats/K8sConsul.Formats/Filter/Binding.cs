@@ -21,7 +21,7 @@ internal readonly struct Binding<T>
 }
 
 /// <summary>One match on its way down the schema, with the error texts that only the whole selector can give.</summary>
-internal readonly record struct MatchRequest(FilterNode.Match Match)
+internal readonly record struct MatchRequest(FilterNode.Match Match, SearchBudget? Budget)
 {
     public MatchOperator Operator => Match.Operator;
 

@@ -57,17 +57,19 @@ public sealed class FilterExpression
 
     /// <summary>Checks selectors, operators and values against the fields of a row type.</summary>
     /// <param name="schema">The fields that can be selected.</param>
-    /// <param name="filter">True for the rows to keep. It never throws on a row, allocates only for reading lists and maps, and may
-    /// be used by several threads.</param>
+    /// <param name="filter">True for the rows to keep. It allocates only for reading lists and maps, and may
+    /// be used by several threads. Only <paramref name="budget"/> may throw.</param>
     /// <param name="error">Otherwise go-bexpr's own text, such as <c>Selector "Foo" is not valid</c>, without
     /// <see cref="ErrorPrefix"/>.</param>
+    /// <param name="budget">Limits the searches of all its patterns; null for no limit.</param>
     public bool TryBind<T>(
         FilterSchema<T> schema,
         [NotNullWhen(true)] out Predicate<T>? filter,
-        [NotNullWhen(false)] out string? error)
+        [NotNullWhen(false)] out string? error,
+        SearchBudget? budget = null)
     {
         ArgumentNullException.ThrowIfNull(schema);
-        Binding<T> binding = Bind(_root, schema);
+        Binding<T> binding = Bind(_root, schema, budget);
         filter = binding.Test;
         error = binding.Error;
         return filter is not null;
@@ -100,7 +102,7 @@ public sealed class FilterExpression
                     return EvaluateEach(any.Operands, stopOn: true);
                 case FilterNode.Match match:
                     var term = new FilterTerm(match.Selector.Path, match.Value);
-                    Binding<T> binding = Bind(match, schema);
+                    Binding<T> binding = Bind(match, schema, budget: null);
                     Predicate<T> test = binding.Test ?? throw new ArgumentException(binding.Error, nameof(schema));
                     return isUnknown(term) ? (false, term) : (test(row), null);
                 default:
@@ -181,30 +183,30 @@ public sealed class FilterExpression
         }
     }
 
-    private static Binding<T> Bind<T>(FilterNode node, FilterSchema<T> schema)
+    private static Binding<T> Bind<T>(FilterNode node, FilterSchema<T> schema, SearchBudget? budget)
     {
         switch (node)
         {
             case FilterNode.Not not:
-                Binding<T> operand = Bind(not.Operand, schema);
+                Binding<T> operand = Bind(not.Operand, schema, budget);
                 return operand.Test is { } test ? new Binding<T>(row => !test(row)) : operand;
             case FilterNode.All all:
-                return BindEach(all.Operands, schema, stopOn: false);
+                return BindEach(all.Operands, schema, budget, stopOn: false);
             case FilterNode.Any any:
-                return BindEach(any.Operands, schema, stopOn: true);
+                return BindEach(any.Operands, schema, budget, stopOn: true);
             case FilterNode.Match match:
-                return schema.BindMatch(new MatchRequest(match), 0);
+                return schema.BindMatch(new MatchRequest(match, budget), 0);
             default:
                 throw new System.Diagnostics.UnreachableException();
         }
     }
 
-    private static Binding<T> BindEach<T>(IReadOnlyList<FilterNode> operands, FilterSchema<T> schema, bool stopOn)
+    private static Binding<T> BindEach<T>(IReadOnlyList<FilterNode> operands, FilterSchema<T> schema, SearchBudget? budget, bool stopOn)
     {
         var tests = new Predicate<T>[operands.Count];
         for (int i = 0; i < tests.Length; i++)
         {
-            Binding<T> bound = Bind(operands[i], schema);
+            Binding<T> bound = Bind(operands[i], schema, budget);
             if (bound.Test is null)
             {
                 return bound;

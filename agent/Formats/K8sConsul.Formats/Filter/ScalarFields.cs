@@ -30,7 +30,8 @@ internal sealed class TextField<T>(Func<T, string?> read) : Field<T>
                 }
 
                 bool negated = request.Operator.IsNegated();
-                return new Binding<T>(row => regex.IsMatch(read(row) ?? "") != negated);
+                SearchBudget? budget = request.Budget;
+                return new Binding<T>(row => regex.IsMatch(read(row) ?? "", budget) != negated);
             }
 
             default:
