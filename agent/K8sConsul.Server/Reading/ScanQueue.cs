@@ -11,6 +11,9 @@ internal sealed class ScanQueue(TimeProvider time)
 {
     private static readonly TimeSpan SlowMin = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>A read that takes longer goes on beside the next one, so that it cannot hold up all others.</summary>
+    private static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(1);
+
     /// <summary>The beginnings of the paths whose cost may follow the size of a table.</summary>
     private static readonly string[] Paths =
     [
@@ -23,7 +26,7 @@ internal sealed class ScanQueue(TimeProvider time)
 
     private readonly Lock _lock = new();
 
-    /// <summary>Completes when all reads that have queued so far have ended.</summary>
+    /// <summary>Completes when all reads that have queued so far have had their turn.</summary>
     private Task _last = Task.CompletedTask;
 
     public static bool IsScan(ApiRequest request) => KindOf(request) >= 0;
@@ -50,11 +53,12 @@ internal sealed class ScanQueue(TimeProvider time)
             await former.ConfigureAwait(false);
             await Task.Yield();
             cancellationToken.ThrowIfCancellationRequested();
+            await using ITimer overrun = time.CreateTimer(_ => ended.TrySetResult(), state: null, TurnMax, Timeout.InfiniteTimeSpan);
             return Measure(kind, read);
         }
         finally
         {
-            ended.SetResult();
+            ended.TrySetResult();
         }
     }
 

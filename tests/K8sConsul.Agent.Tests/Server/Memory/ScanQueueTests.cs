@@ -17,6 +17,39 @@ public sealed class ScanQueueTests
         Assert.Equal(isScan, ScanQueue.IsScan(TestServer.Request("GET", path, query)));
 
     [Fact]
+    public async Task A_read_that_does_not_end_holds_up_the_next_for_one_turn()
+    {
+        var time = new FakeTimeProvider();
+        var queue = new ScanQueue(time);
+        ApiRequest request = TestServer.Request("GET", "/v1/health/state/any");
+        using var mayEnd = new ManualResetEventSlim();
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await queue.RunAsync(request, ReadSlowly, Stop);
+        Task<bool> endless = queue.RunAsync(request, ReadUntilReleased, Stop).AsTask();
+        Task<bool> next = queue.RunAsync(request, static () => true, Stop).AsTask();
+        await begun.Task.InTimeAsync();
+        Assert.False(next.IsCompleted);
+
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.True(await next.InTimeAsync());
+        mayEnd.Set();
+        Assert.True(await endless.InTimeAsync());
+
+        bool ReadSlowly()
+        {
+            time.Advance(TimeSpan.FromMilliseconds(50));
+            return true;
+        }
+
+        bool ReadUntilReleased()
+        {
+            begun.SetResult();
+            return mayEnd.Wait(Eventually.Timeout, Stop);
+        }
+    }
+
+    [Fact]
     public async Task Slow_reads_run_one_at_a_time_in_order_and_a_cancelled_one_is_skipped()
     {
         var time = new ManualTime();
