@@ -216,7 +216,7 @@ internal sealed class ListenerSet(ProxyRuntime runtime, JobBoard jobs) : IAsyncD
 
             return failure.Message;
         }
-        catch (Exception failure)
+        catch (Exception failure) when (ItemGuard.CanConfine(failure, CancellationToken.None))
         {
             // The other listeners must still open.
             string error = $"cannot listen on {config.Address}: {failure.GetType().Name}";

@@ -158,6 +158,9 @@ public sealed class LoopOwnerTests
 
         await stop.CancelAsync();
         await Assert.ThrowsAsync<TaskCanceledException>(() => guard.TryAsync("any", () => WaitAsync(stop.Token), stop.Token));
+        Assert.False(guard.Confines(new FormatException(), stop.Token));
+        Assert.False(guard.Confines(new InsufficientMemoryException(), CancellationToken.None));
+        Assert.False(guard.Confines(new System.Diagnostics.UnreachableException(), CancellationToken.None));
     }
 
     private static Task WaitAsync(CancellationToken cancellationToken) => new TaskCompletionSource().Task.WaitAsync(cancellationToken);

@@ -110,7 +110,7 @@ internal sealed class CertificateStore(ProxyRuntime runtime) : IDisposable
         {
             return new(previous, failure.Message);
         }
-        catch (Exception failure)
+        catch (Exception failure) when (ItemGuard.CanConfine(failure, CancellationToken.None))
         {
             new ItemGuard(runtime.Logger, "certificate").Report(source.Name, failure);
             return new(previous, $"Certificate {source.CertificateFile} cannot be loaded: {failure.GetType().Name}");

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using K8sConsul.Logging;
 using Microsoft.Extensions.Logging;
 
@@ -9,6 +10,13 @@ namespace K8sConsul.Loops;
 /// <param name="endsLoop">Returns true for an exception that concerns all items, such as the loss of leadership. It is passed on.</param>
 public sealed partial class ItemGuard(ILogger logger, string kind, Func<Exception, bool>? endsLoop = null)
 {
+    /// <summary>
+    /// Whether an exception can be the fault of one item. A lack of memory, a broken invariant and whatever is thrown during a stop
+    /// concern the whole loop.
+    /// </summary>
+    public static bool CanConfine(Exception failure, CancellationToken cancellationToken) =>
+        !cancellationToken.IsCancellationRequested && failure is not (OutOfMemoryException or UnreachableException);
+
     /// <param name="item">Names the item in the log, so it must contain no secret.</param>
     /// <returns>False if it failed.</returns>
     public bool Try(string item, Action handle)
@@ -26,7 +34,7 @@ public sealed partial class ItemGuard(ILogger logger, string kind, Func<Exceptio
     }
 
     /// <inheritdoc cref="Try"/>
-    /// <param name="cancellationToken">The token of the loop. Its cancellation is passed on; an item's own timeout is a failure.</param>
+    /// <param name="cancellationToken">The token of the loop. Once it is cancelled, every exception is passed on.</param>
     public async Task<bool> TryAsync(string item, Func<Task> handleAsync, CancellationToken cancellationToken)
     {
         try
@@ -42,11 +50,8 @@ public sealed partial class ItemGuard(ILogger logger, string kind, Func<Exceptio
     }
 
     /// <summary>The filter for a catch block that calls <see cref="Report"/>, where a delegate does not fit.</summary>
-    public bool Confines(Exception failure, CancellationToken cancellationToken)
-    {
-        bool isStopping = failure is OperationCanceledException && cancellationToken.IsCancellationRequested;
-        return !isStopping && endsLoop?.Invoke(failure) != true;
-    }
+    public bool Confines(Exception failure, CancellationToken cancellationToken) =>
+        CanConfine(failure, cancellationToken) && endsLoop?.Invoke(failure) != true;
 
     public void Report(string item, Exception failure) => LogFailed(kind, item, failure);
 
