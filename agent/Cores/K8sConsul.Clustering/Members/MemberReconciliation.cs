@@ -132,12 +132,24 @@ public sealed partial class MemberReconciliation(ReconcilerOptions options, Rest
         }
     }
 
-    /// <summary>Reports that the log has no room for a change now.</summary>
+    /// <summary>
+    /// Reports that a step has failed, or that the log has no room for it now. The member's next step follows after a pause, which grows
+    /// with each further failure.
+    /// </summary>
     public void Refused(ReconcileStep step, TimeSpan now)
     {
         Progress progress = _progress[step.Name];
-        progress.Changes = Math.Max(progress.Changes, PromptChangesMax);
-        progress.NotBefore = now + Pause(progress.Changes);
+        if (step is ExamineServer or ProbeServer)
+        {
+            progress.NotBefore = now + Pause(PromptChangesMax + progress.FailedQueries);
+            progress.FailedQueries++;
+        }
+        else
+        {
+            progress.Changes = Math.Max(progress.Changes, PromptChangesMax);
+            progress.NotBefore = now + Pause(progress.Changes);
+        }
+
         Finished(step);
         progress.WasRemoved = false;
     }
@@ -298,6 +310,9 @@ public sealed partial class MemberReconciliation(ReconcilerOptions options, Rest
         /// <summary>The writes and changes of peers since the member last changed or needed none.</summary>
         public int Changes { get; set; }
 
+        /// <summary>The examinations and probes that have failed since the member last changed or needed no step.</summary>
+        public int FailedQueries { get; set; }
+
         public TimeSpan NotBefore { get; set; }
 
         public TimeSpan? WaitsUntil { get; set; }
@@ -318,6 +333,7 @@ public sealed partial class MemberReconciliation(ReconcilerOptions options, Rest
             ForgetVerdict();
             Responds = null;
             Changes = 0;
+            FailedQueries = 0;
             NotBefore = TimeSpan.Zero;
         }
     }

@@ -438,6 +438,19 @@ public sealed class MemberReconciliationTests
     }
 
     [Fact]
+    public void The_pause_grows_while_the_examination_of_a_server_fails()
+    {
+        _leader.Refuses = static step => step is ExamineServer;
+        Reconcile(_self, Members.Server("s2", "10.0.0.2"));
+
+        foreach (int seconds in (int[])[1, 2, 4, 8])
+        {
+            Assert.Equal(TimeSpan.FromSeconds(seconds), _leader.Due - _leader.Now);
+            _leader.AdvanceTo(_leader.Due);
+        }
+    }
+
+    [Fact]
     public void A_member_whose_leave_is_refuted_is_registered_without_a_round()
     {
         Reconcile(_self, Members.Client("c1", "10.0.1.1", MemberStatus.Leaving));
