@@ -20,6 +20,7 @@ internal sealed partial class ConfigEntryBootstrap(
         IReadOnlyList<ConfigEntry>? known = null;
         List<(ConfigEntry Entry, string Error)> pending = [];
         var logged = new HashSet<(string Kind, string Name)>();
+        var reported = new HashSet<(string Kind, string Name)>();
         while (true)
         {
             IReadOnlyList<ConfigEntry> entries = configured();
@@ -28,10 +29,11 @@ internal sealed partial class ConfigEntryBootstrap(
                 known = entries;
                 pending = [.. entries.Where(e => isPrimary || !ConfigEntryReplicator.Replicates(e)).Select(static e => (e, string.Empty))];
                 logged.Clear();
+                reported.Clear();
             }
 
             int before = pending.Count;
-            pending = await CreateAsync(pending.Select(static item => item.Entry), cancellationToken).ConfigureAwait(false);
+            pending = await CreateAsync(pending.Select(static item => item.Entry), reported, cancellationToken).ConfigureAwait(false);
 
             // Entries may be listed in any order: one that was just created may be what another one needs.
             if (pending.Count == before)
@@ -46,9 +48,10 @@ internal sealed partial class ConfigEntryBootstrap(
         }
     }
 
+    /// <param name="reported">The entries whose exception has been logged, so that a retry does not log it again.</param>
     /// <returns>The entries that were refused.</returns>
     private async Task<List<(ConfigEntry Entry, string Error)>> CreateAsync(
-        IEnumerable<ConfigEntry> entries, CancellationToken cancellationToken)
+        IEnumerable<ConfigEntry> entries, HashSet<(string Kind, string Name)> reported, CancellationToken cancellationToken)
     {
         List<(ConfigEntry Entry, string Error)> refused = [];
         foreach (ConfigEntry entry in entries)
@@ -63,7 +66,11 @@ internal sealed partial class ConfigEntryBootstrap(
             }
             catch (Exception failure) when (_entries.Confines(failure, cancellationToken))
             {
-                _entries.Report($"{entry.Kind}/{entry.Name}", failure);
+                if (reported.Add((entry.Kind, entry.Name)))
+                {
+                    _entries.Report($"{entry.Kind}/{entry.Name}", failure);
+                }
+
                 refused.Add((entry, failure.GetType().Name));
             }
         }

@@ -50,9 +50,8 @@ public sealed class ConsensusException(ConsensusFailure failure, string text) : 
     public bool IsLackOfResources =>
         Failure is ConsensusFailure.Overloaded or ConsensusFailure.OutOfSpace or ConsensusFailure.OutOfSpaceAfterProposal;
 
-    /// <summary>Whether an exception means that this server no longer leads, so that all further items of a duty would fail too.</summary>
-    internal static bool EndsDuty(Exception failure) =>
-        failure is ConsensusException { IsLackOfResources: false, Failure: not ConsensusFailure.TooLarge };
+    /// <summary>Whether an exception means that the log takes no write now, so that all further items of a duty would fail too.</summary>
+    internal static bool EndsDuty(Exception failure) => failure is ConsensusException { Failure: not ConsensusFailure.TooLarge };
 
     /// <param name="cause">What stopped the server, if its storage did. It follows Consul's text, which clients match on.</param>
     internal static ConsensusException Of(ConsensusFailure failure, StorageException? cause = null) =>
