@@ -135,7 +135,8 @@ internal sealed class InstanceWatcher : IAsyncDisposable
                 using var results = JsonDocument.Parse((await client.SendAsync(request, cancellationToken)).Value);
                 InstanceUpdate[] updates =
                 [
-                    .. results.RootElement.EnumerateArray().Select(one => ApplyAlone(due[one.GetProperty("Target").GetInt32()], one)),
+                    .. results.RootElement.EnumerateArray()
+                        .Select(one => ApplyAlone(due[one.GetProperty("Target").GetInt32()], one, cancellationToken)),
                 ];
                 if (updates.Length > 0)
                 {
@@ -150,7 +151,7 @@ internal sealed class InstanceWatcher : IAsyncDisposable
     }
 
     /// <summary>An unreadable result is a failure of its target. The other targets of the request get their instances.</summary>
-    private InstanceUpdate ApplyAlone(Target target, JsonElement result)
+    private InstanceUpdate ApplyAlone(Target target, JsonElement result, CancellationToken cancellationToken)
     {
         // Changes that do not fit the last list fail the request instead, which is then repeated for whole lists.
         bool isWholeList = target.Hash.Length == 0;
@@ -158,11 +159,19 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         {
             return Apply(target, result);
         }
-        catch (Exception failure) when (isWholeList)
+        catch (Exception failure) when (isWholeList && ItemGuard.CanConfine(failure, cancellationToken))
         {
-            new ItemGuard(_session.Runtime.Logger, "upstream").Report(target.Query.Name, failure);
+            string error = $"its instances cannot be read: {failure.GetType().Name}";
+            string? previous = target.Error;
+            if (error != previous)
+            {
+                new ItemGuard(_session.Runtime.Logger, "upstream").Report(target.Query.Name, failure);
+            }
+
+            // Fail logs only an error that differs from the previous one.
             target.Reset();
-            return Fail(target, $"its instances cannot be read: {failure.GetType().Name}");
+            target.Error = previous;
+            return Fail(target, error);
         }
     }
 
@@ -171,9 +180,10 @@ internal sealed class InstanceWatcher : IAsyncDisposable
         InstanceQuery query = target.Query;
         if (result.GetProperty("Status").GetInt32() == 200)
         {
-            (target.Index, target.Error) = (Math.Max(result.GetProperty("Index").GetUInt64(), 1), null);
+            ulong index = Math.Max(result.GetProperty("Index").GetUInt64(), 1);
             target.Absence = result.Text("Absence") ?? InstanceAbsence.None;
             List<CatalogInstance> instances = target.ReadInstances(result);
+            (target.Index, target.Error) = (index, null);
             Record(query, error: null);
             return new InstanceUpdate(query, instances, NoInstanceReason.OfAbsence(target.Absence, query));
         }
