@@ -25,8 +25,13 @@ internal sealed class LeaderContact(IClusterApi cluster, TimeProvider time)
     /// <param name="findSource">Returns null while the cache is empty, which needs no checks.</param>
     public async Task RunAsync(Func<ApiSource?> findSource, CancellationToken cancellationToken)
     {
-        Confirm();
-        _isChecking = true;
+        // A restart after a failure is no contact with a server.
+        if (!_isChecking)
+        {
+            Confirm();
+            _isChecking = true;
+        }
+
         try
         {
             while (true)
