@@ -69,7 +69,14 @@ public sealed partial class CheckScheduler
         return null;
     }
 
-    private void ExpireAlone(ScheduledCheck check, TimeSpan now) => _guard.Try(check.Id, () => Expire(check, now));
+    private void ExpireAlone(ScheduledCheck check, TimeSpan now)
+    {
+        if (!TryAlone(check, () => Expire(check, now)))
+        {
+            check.Queued = true;
+            Enqueue(check, now + (check.Definition.Ttl > ExpiryRetryMin ? check.Definition.Ttl : ExpiryRetryMin));
+        }
+    }
 
     private void Expire(ScheduledCheck check, TimeSpan now)
     {
@@ -171,7 +178,7 @@ public sealed partial class CheckScheduler
             {
                 if (!check.Stop.IsCancellationRequested)
                 {
-                    _guard.Try(check.Id, () => Publish(check, result.Status, CheckOutput.Cut(result.Output, check.OutputMax)));
+                    UpdateAlone(check, () => Publish(check, result.Status, CheckOutput.Cut(result.Output, check.OutputMax)));
                 }
             }
         }
@@ -186,9 +193,34 @@ public sealed partial class CheckScheduler
         }
     }
 
-    /// <summary>An exception must neither keep the check's place in its lane, nor prevent its next run.</summary>
     private void JudgeAlone(ScheduledCheck check, CheckResult found) =>
-        _guard.Try(check.Id, () => Judge(check, Veto?.Invoke(check.Id) is { } reason ? CheckResult.Critical(reason) : found));
+        UpdateAlone(check, () => Judge(check, Veto?.Invoke(check.Id) is { } reason ? CheckResult.Critical(reason) : found));
+
+    /// <summary>If the update throws, the check becomes critical, because its last status may no longer be true.</summary>
+    private void UpdateAlone(ScheduledCheck check, Action update)
+    {
+        if (!TryAlone(check, update))
+        {
+            TryAlone(check, () => Publish(check, CheckStatus.Critical, "The result cannot be evaluated; the agent's log has the details"));
+        }
+    }
+
+    /// <summary>
+    /// Unlike the guard, this passes no exception on: the check would keep its place in its lane, and would never be queued again.
+    /// </summary>
+    private bool TryAlone(ScheduledCheck check, Action handle)
+    {
+        try
+        {
+            handle();
+            return true;
+        }
+        catch (Exception failure)
+        {
+            _guard.Report(check.Id, failure);
+            return false;
+        }
+    }
 
     private void Judge(ScheduledCheck check, CheckResult result)
     {

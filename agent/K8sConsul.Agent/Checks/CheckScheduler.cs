@@ -20,6 +20,9 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
     /// <summary>Due times are met within this, so that many checks share a turn of the loop.</summary>
     private static readonly TimeSpan Granularity = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>An expiry that has failed is repeated after the check's TTL, but no sooner than this.</summary>
+    private static readonly TimeSpan ExpiryRetryMin = TimeSpan.FromSeconds(1);
+
     private readonly IReadOnlyDictionary<CheckKind, IProbe> _probes;
     private readonly CheckResultSink _sink;
     private readonly IRemoteAliasRunner? _remoteAliases;

@@ -52,12 +52,14 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_check_whose_result_cannot_be_judged_delays_no_other_and_runs_again()
+    public async Task A_check_whose_result_cannot_be_judged_is_critical_delays_no_other_and_runs_again()
     {
         _scheduler.Veto = id => id == "bad" ? throw new InvalidDataException() : null;
         _scheduler.Start("bad", Tcp, token: "");
         _scheduler.RunNow("bad");
         (await _probe.NextRun()).End(CheckResult.Passing("well"));
+        (string checkId, string status, _) = await NextResult();
+        Assert.Equal(("bad", CheckStatus.Critical), (checkId, status));
         await Eventually.TrueAsync(() => _time.NextDue == Tcp.Interval, "its next run is planned");
 
         _scheduler.Start("good", Tcp, token: "");
