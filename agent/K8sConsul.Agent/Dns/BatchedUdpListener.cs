@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using K8sConsul.Dns;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Dns;
@@ -22,6 +23,11 @@ internal sealed unsafe class BatchedUdpListener : UdpListener
     // One answer may be as long as this; the rest of the room takes the usual short ones of a whole batch.
     private const int ReplyRoom = DnsLimits.MessageLengthMax + (BatchMax * 1024);
 
+    private const double RetryLinesPerSecond = 0.1;
+
+    private static readonly TimeSpan _retryPause = TimeSpan.FromMilliseconds(100);
+
+    private readonly RateLimiter _retryLines;
     private readonly int _socket;
     private readonly byte* _memory;
     private readonly LinuxDatagrams.Message* _received;
@@ -34,9 +40,11 @@ internal sealed unsafe class BatchedUdpListener : UdpListener
     private int _replyCount;
     private int _replyUsed;
 
-    public BatchedUdpListener(Socket socket, DnsResponder responder, PendingReplyPool pendings, ulong seed, ILogger logger)
+    public BatchedUdpListener(
+        Socket socket, DnsResponder responder, PendingReplyPool pendings, ulong seed, TimeProvider time, ILogger logger)
         : base(socket, responder, pendings, seed, logger)
     {
+        _retryLines = new RateLimiter(time);
         _socket = (int)socket.Handle;
         int headers = BatchMax * sizeof(LinuxDatagrams.Message);
         int vectors = BatchMax * sizeof(LinuxDatagrams.IoVector);
@@ -104,7 +112,13 @@ internal sealed unsafe class BatchedUdpListener : UdpListener
                     continue;
                 }
 
-                // A bound socket that cannot receive is broken for good: the port is deaf and an operator has to know.
+                if (!IsPermanent(error))
+                {
+                    PauseAfter(error);
+                    continue;
+                }
+
+                // The socket is broken for good: the port is deaf and an operator has to know.
                 LogReceiveFailed(Logger, new SocketException(error).Message);
                 return;
             }
@@ -124,6 +138,20 @@ internal sealed unsafe class BatchedUdpListener : UdpListener
 
             Flush();
         }
+    }
+
+    private static bool IsPermanent(int error) =>
+        error is LinuxDatagrams.BadDescriptor or LinuxDatagrams.NotASocket or LinuxDatagrams.InvalidArgument or LinuxDatagrams.BadAddress;
+
+    /// <summary>An error such as a lack of kernel memory passes, but an immediate retry would fail again.</summary>
+    private void PauseAfter(int error)
+    {
+        if (_retryLines.TryTake(RetryLinesPerSecond, burst: 1))
+        {
+            LogReceiveRetried(Logger, Marshal.GetPInvokeErrorMessage(error));
+        }
+
+        _ = Stopping.WaitHandle.WaitOne(_retryPause);
     }
 
     // A datagram socket that is not connected refuses to be shut down, and wakes its readers all the same.

@@ -54,7 +54,7 @@ internal sealed class DnsServer : IAsyncDisposable
                 (List<Socket> udp, Socket tcp, IPEndPoint address) = BindBoth(wanted, limits);
                 foreach (Socket socket in udp)
                 {
-                    server._udp.Add(UdpListener.Create(socket, responder, pendings, seed + (ulong)server._udp.Count, logger));
+                    server._udp.Add(UdpListener.Create(socket, responder, pendings, seed + (ulong)server._udp.Count, time, logger));
                 }
 
                 server._tcp.Add(new TcpListenerLoop(tcp, responder, pendings, limits, time, logger));

@@ -11,6 +11,10 @@ internal static unsafe partial class LinuxDatagrams
 
     public const int Interrupted = 4;
     public const int TryAgain = 11;
+    public const int BadDescriptor = 9;
+    public const int BadAddress = 14;
+    public const int InvalidArgument = 22;
+    public const int NotASocket = 88;
 
     /// <summary>Room for one <c>IP_PKTINFO</c> (12 octets) or <c>IPV6_PKTINFO</c> (20) behind its 16-octet header, aligned.</summary>
     public const int ControlLength = 40;

@@ -18,6 +18,9 @@ internal abstract partial class UdpListener
     [LoggerMessage(LogEvents.DnsReceiveFailed, LogLevel.Error, "cannot receive queries any more: error=\"{Error}\"")]
     private protected static partial void LogReceiveFailed(ILogger logger, string error);
 
+    [LoggerMessage(8626, LogLevel.Warning, "cannot receive queries, will retry: error=\"{Error}\"")]
+    private protected static partial void LogReceiveRetried(ILogger logger, string error);
+
     [LoggerMessage(LogEvents.DnsQueryDropped, LogLevel.Error, "dropped a query that could not be handled")]
     private protected static partial void LogQueryFailed(ILogger logger, Exception failure);
 }

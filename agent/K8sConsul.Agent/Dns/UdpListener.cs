@@ -43,9 +43,10 @@ internal abstract partial class UdpListener : IDisposable
 
     protected CancellationToken Stopping => _stopping.Token;
 
-    public static UdpListener Create(Socket socket, DnsResponder responder, PendingReplyPool pendings, ulong seed, ILogger logger)
+    public static UdpListener Create(
+        Socket socket, DnsResponder responder, PendingReplyPool pendings, ulong seed, TimeProvider time, ILogger logger)
         => LinuxDatagrams.IsSupported
-            ? new BatchedUdpListener(socket, responder, pendings, seed, logger)
+            ? new BatchedUdpListener(socket, responder, pendings, seed, time, logger)
             : new PortableUdpListener(socket, responder, pendings, seed, logger);
 
     /// <summary>Starts the loop, which answers until <see cref="Stopping"/> is cancelled, and then calls <see cref="Leave"/>.</summary>
