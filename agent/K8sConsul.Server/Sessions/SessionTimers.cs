@@ -96,6 +96,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
     {
         try
         {
+            int restores = store.Current.Restores;
             Begin();
             while (true)
             {
@@ -103,7 +104,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
                 List<string> expired = Next(out TimeSpan wait, out Task changed);
                 if (expired.Count > 0)
                 {
-                    await Task.WhenAll(expired.Select(DestroyAsync)).ConfigureAwait(false);
+                    await Task.WhenAll(expired.Select(id => DestroyAsync(id, restores, cancellationToken))).ConfigureAwait(false);
                     continue;
                 }
 
@@ -218,9 +219,11 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
         return expired;
     }
 
-    private async Task DestroyAsync(string id)
+    /// <param name="restores">The duty is restarted only shortly after a restore, and restored sessions must get their full TTL.</param>
+    private async Task DestroyAsync(string id, int restores, CancellationToken cancellationToken)
     {
-        if (store.Current.SessionGet(id).Session is null)
+        StateSnapshot state = store.Current;
+        if (state.Restores != restores || state.SessionGet(id).Session is null)
         {
             return;
         }
@@ -232,7 +235,7 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
             metrics.SessionInvalidate.Since(started);
             LogExpired(id);
         }
-        catch (Exception failure)
+        catch (Exception failure) when (failure is ConsensusException || ItemGuard.CanConfine(failure, cancellationToken))
         {
             // If leadership has ended, the next leader restarts the TTL. But this server may remain the leader, for example after a failed
             // transfer, so it retries. Ending the duty instead would give all other sessions their full TTL again.
@@ -244,7 +247,6 @@ public sealed partial class SessionTimers(StateStore store, ICommandLog log, Tim
             {
                 new ItemGuard(logger, "session").Report(id, failure);
             }
-
 
             lock (_gate)
             {

@@ -194,6 +194,25 @@ public sealed class SessionTimersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_deadline_from_before_a_restore_destroys_no_restored_session()
+    {
+        var other = new StateStore();
+        other.Apply(1, new RegisterCommand { Node = new NodeRecord { Node = "n9", Address = "10.0.0.9" } });
+        other.Apply(2, new SessionCommand(Destroy: false, new SessionRecord { Id = "a", Node = "n9", Ttl = "10s" }));
+        other.Publish();
+        Create("a", "10s");
+
+        // Nothing cancels this duty, as in the moment between a restore and the restart.
+        _reign = new CancellationTokenSource();
+        _running = _timers.RunAsync(_reign.Token);
+        _log.Replace(other.Current);
+        await AdvanceAsync(TimeSpan.FromSeconds(20.1));
+
+        Assert.Equal(0, _timers.Active);
+        Assert.True(Exists("a"));
+    }
+
+    [Fact]
     public async Task Sessions_that_a_restore_brings_have_timers()
     {
         var other = new StateStore();
