@@ -86,10 +86,13 @@ public sealed partial class AclReplicator(
                 status.Copied(kind, index);
                 await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
             }
-            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+            catch (Exception failure) when (IsExpected(failure) || !cancellationToken.IsCancellationRequested)
             {
+                // A refusal that coincides with the end of the duty is no failure of the duty.
+                cancellationToken.ThrowIfCancellationRequested();
+
                 // The other kinds go on. Within one kind no record is skipped, because it may be the one that denies.
-                bool isExpected = failure is ApiRefusedException or ConsensusException or MsgPackFormatException;
+                bool isExpected = IsExpected(failure);
                 string error = isExpected ? failure.Message : failure.GetType().Name;
                 if (!isExpected)
                 {
@@ -106,6 +109,8 @@ public sealed partial class AclReplicator(
             }
         }
     }
+
+    private static bool IsExpected(Exception failure) => failure is ApiRefusedException or ConsensusException or MsgPackFormatException;
 
     /// <returns>The primary's index that the copy has reached.</returns>
     private async Task<ulong> CopyAsync(ReplicatedKind kind, CancellationToken cancellationToken)
