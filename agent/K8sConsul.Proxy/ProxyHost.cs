@@ -106,14 +106,14 @@ public sealed class ProxyHost : IAsyncDisposable
                 throw new IOException($"the running proxy is not replaced: {await _gaveUp.Task}");
             }
 
-            if (first == _runtime.Failed)
-            {
-                throw new IOException("a background task has failed; the log has the details");
-            }
-
             if (first is not { IsFaulted: true })
             {
                 await ShutDownAsync();
+            }
+
+            if (first == _runtime.Failed)
+            {
+                throw new IOException("a background task has failed; the log has the details");
             }
 
             if (cutOff is [var wait] && await wait is { } reason)
