@@ -39,7 +39,7 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly Channel<AppendSnapshot> _lines = Channel.CreateBounded<AppendSnapshot>(QueueLinesMax);
     private readonly LongWork _disk = new();
-    private readonly Task _writing;
+    private readonly LoopGroup _writer;
 
     // Owned by the writer task.
     private FileStream? _file;
@@ -52,7 +52,8 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
         (_path, _rejoinAfterLeave, _state, _file, _time, _logger) = (path, rejoinAfterLeave, state, file, time, logger);
 
         // It ends when it has written the last line.
-        _writing = loops.RunAsync(new Loop("gossip snapshot", WriteAsync) { MayFinish = true }, CancellationToken.None);
+        _writer = new LoopGroup(loops);
+        _writer.Start(new Loop("gossip snapshot", WriteAsync) { MayFinish = true });
     }
 
     /// <summary>Reads what is there and gets ready to append.</summary>
@@ -111,7 +112,14 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _lines.Writer.TryComplete();
-        await _writing;
+
+        // The writer may be waiting for its restart after a failure, so it is cancelled, and the last lines are written here.
+        await _writer.StopAsync();
+        if (_lines.Reader.TryPeek(out _))
+        {
+            await new ItemGuard(_logger, "gossip snapshot").TryAsync(_path, WriteWaitingAsync, CancellationToken.None);
+        }
+
         if (_file is not null)
         {
             await _file.DisposeAsync();
@@ -137,8 +145,7 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
     {
         while (await _lines.Reader.WaitToReadAsync(cancellationToken))
         {
-            bool flush = Gather(out byte[] bytes);
-            await _disk.QueueAsync(() => Write(bytes, flush), CancellationToken.None);
+            bool flush = await WriteWaitingAsync();
 
             // Until the next lines have gathered; a pool that is closing does not wait.
             if (!_lines.Reader.Completion.IsCompleted && !flush)
@@ -146,6 +153,14 @@ internal sealed partial class SnapshotFile : IAsyncDisposable
                 await FirstTask.WaitAsync([_lines.Reader.Completion], _flushInterval, _time, CancellationToken.None);
             }
         }
+    }
+
+    /// <returns>Whether one of the lines asked for a flush.</returns>
+    private async Task<bool> WriteWaitingAsync()
+    {
+        bool flush = Gather(out byte[] bytes);
+        await _disk.QueueAsync(() => Write(bytes, flush), CancellationToken.None);
+        return flush;
     }
 
     private bool Gather(out byte[] bytes)

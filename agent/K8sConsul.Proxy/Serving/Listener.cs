@@ -20,8 +20,11 @@ internal sealed class Listener : IAsyncDisposable
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _accepting;
 
-    /// <summary>Null unless another process may hold the socket too. It has no timer, and is never disposed.</summary>
-    private readonly CancellationTokenSource? _stopSharing;
+    /// <summary>Whether another process may hold the socket too.</summary>
+    private readonly bool _isShared;
+
+    /// <summary>Ends the accept loop, also while it waits for a restart. It has no timer, and is never disposed.</summary>
+    private readonly CancellationTokenSource _stop = new();
     private volatile ListenerHandler _handler;
     private volatile bool _closed;
     private int _tunnelCount;
@@ -35,7 +38,7 @@ internal sealed class Listener : IAsyncDisposable
         Unused = new UnusedConnections(runtime.UnusedConnectionsMax);
         Admitted = new AdmittedConnections(runtime.Time);
         _address = address;
-        _stopSharing = runtime.SharedSockets is null ? null : new CancellationTokenSource();
+        _isShared = runtime.SharedSockets is not null;
         (Socket socket, Task mayAccept) =
             runtime.SharedSockets?.Open(address, mode) ?? (ListenSocket.Open(address, mode), Task.CompletedTask);
         _socket = socket;
@@ -56,7 +59,7 @@ internal sealed class Listener : IAsyncDisposable
     public Task Drained => _drained.Task;
 
     /// <summary>After <see cref="Drain"/>: completes when this process no longer holds the address.</summary>
-    public Task Unbound => _stopSharing is null ? Task.CompletedTask : _accepting;
+    public Task Unbound => _isShared ? _accepting : Task.CompletedTask;
 
     /// <summary>The streams of a tunnel count in its place.</summary>
     public int ConnectionCount => _connections.Count - _tunnelCount;
@@ -118,16 +121,14 @@ internal sealed class Listener : IAsyncDisposable
     /// <summary>Stops accepting, and asks HTTP clients to finish.</summary>
     public void Drain()
     {
-        if (_stopSharing is null)
+        if (!_isShared)
         {
             _socket.Dispose();
             DrainConnections();
         }
-        else
-        {
-            // The accept loop does the rest when it has ended, so the connection that it is just taking is served too.
-            _stopSharing.Cancel();
-        }
+
+        // A shared socket is closed by the accept loop when it has ended, so the connection that it is just taking is served too.
+        _stop.Cancel();
     }
 
     public void Abort()
@@ -166,7 +167,7 @@ internal sealed class Listener : IAsyncDisposable
 
     private async Task RunAsync(SocketAcceptor acceptor, Task mayAccept)
     {
-        CancellationToken stop = _stopSharing?.Token ?? CancellationToken.None;
+        CancellationToken stop = _stop.Token;
         await mayAccept.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // It finishes when the socket is closed.

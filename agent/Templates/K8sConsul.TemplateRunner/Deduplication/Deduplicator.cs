@@ -56,11 +56,11 @@ internal sealed partial class Deduplicator : IAsyncDisposable
     public void Start()
     {
         var loops = LoopOwner.Standalone(_logger, _time);
-        Run(new Loop("de-duplication session", _ => KeepSessionAsync()));
+        Run(new Loop("de-duplication session", KeepSessionAsync));
         foreach (Lane lane in _lanes.Values)
         {
-            Run(new Loop("de-duplication lock", _ => FollowAsync(lane)) { Subject = lane.Key });
-            Run(new Loop("de-duplication data", _ => PublishAsync(lane)) { Subject = lane.Key });
+            Run(new Loop("de-duplication lock", stop => FollowAsync(lane, stop)) { Subject = lane.Key });
+            Run(new Loop("de-duplication data", stop => PublishAsync(lane, stop)) { Subject = lane.Key });
         }
 
         void Run(Loop loop) => _running.Add(Task.Run(() => loops.RunAsync(loop, _stop.Token)));
@@ -106,9 +106,9 @@ internal sealed partial class Deduplicator : IAsyncDisposable
         }
     }
 
-    private async Task KeepSessionAsync()
+    private async Task KeepSessionAsync(CancellationToken stop)
     {
-        while (!_stop.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             try
             {
@@ -121,12 +121,12 @@ internal sealed partial class Deduplicator : IAsyncDisposable
                         Behavior = "delete",
                         LockDelay = "1ms",
                     };
-                    _session = (await _client.SendAsync(SessionApi.Create(request), _stop.Token).ConfigureAwait(false)).Value.ID;
+                    _session = (await _client.SendAsync(SessionApi.Create(request), stop).ConfigureAwait(false)).Value.ID;
                     WakeLanes();
                 }
 
-                await Task.Delay(_config.Ttl > RenewalMin * 2 ? _config.Ttl / 2 : RenewalMin, _time, _stop.Token).ConfigureAwait(false);
-                if ((await _client.SendAsync(SessionApi.Renew(_session), _stop.Token).ConfigureAwait(false)).Value is null)
+                await Task.Delay(_config.Ttl > RenewalMin * 2 ? _config.Ttl / 2 : RenewalMin, _time, stop).ConfigureAwait(false);
+                if ((await _client.SendAsync(SessionApi.Renew(_session), stop).ConfigureAwait(false)).Value is null)
                 {
                     // Expired, and the locks with it: the lanes see that in their keys.
                     _session = string.Empty;
@@ -135,9 +135,9 @@ internal sealed partial class Deduplicator : IAsyncDisposable
             catch (ConsulException failure)
             {
                 LogSession(_logger, failure.Message);
-                await PauseAsync(SessionRetry).ConfigureAwait(false);
+                await PauseAsync(SessionRetry, stop).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
                 return;
             }
@@ -153,16 +153,16 @@ internal sealed partial class Deduplicator : IAsyncDisposable
     }
 
     /// <summary>Watches a template's key: whoever locks it leads, and what it holds is shared.</summary>
-    private async Task FollowAsync(Lane lane)
+    private async Task FollowAsync(Lane lane, CancellationToken stop)
     {
         ulong index = 0;
         bool wasRefused = false;
-        await lane.NewSession.WaitAsync(FirstSessionLimit, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        while (!_stop.IsCancellationRequested)
+        await lane.NewSession.WaitAsync(FirstSessionLimit, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (!stop.IsCancellationRequested)
         {
             try
             {
-                ConsulReply<KvPair?> reply = await AskAsync(lane.Key, index).ConfigureAwait(false);
+                ConsulReply<KvPair?> reply = await AskAsync(lane.Key, index, stop).ConfigureAwait(false);
                 index = reply.Meta.LastIndex < index ? 0 : reply.Meta.LastIndex;
                 if (reply.Value is { Session.Length: > 0 } held)
                 {
@@ -191,10 +191,10 @@ internal sealed partial class Deduplicator : IAsyncDisposable
                     if (refusedAgain || _session.Length == 0)
                     {
                         SetRole(lane, SharingRole.Alone, "nobody can take the lock now");
-                        await PauseForSessionAsync(lane).ConfigureAwait(false);
+                        await PauseForSessionAsync(lane, stop).ConfigureAwait(false);
                     }
 
-                    wasRefused = _session.Length > 0 && !await TryLockAsync(lane, reply.Value?.Value).ConfigureAwait(false);
+                    wasRefused = _session.Length > 0 && !await TryLockAsync(lane, reply.Value?.Value, stop).ConfigureAwait(false);
                 }
             }
             catch (ConsulException failure)
@@ -205,9 +205,9 @@ internal sealed partial class Deduplicator : IAsyncDisposable
                     SetRole(lane, SharingRole.Alone, "the key cannot be read");
                 }
 
-                await PauseAsync(LockRetry).ConfigureAwait(false);
+                await PauseAsync(LockRetry, stop).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
                 return;
             }
@@ -215,19 +215,20 @@ internal sealed partial class Deduplicator : IAsyncDisposable
     }
 
     /// <summary>Until there is a new session, or long enough to try again with the present one.</summary>
-    private async Task PauseForSessionAsync(Lane lane)
+    private async Task PauseForSessionAsync(Lane lane, CancellationToken stop)
     {
-        await lane.NewSession.WaitAsync(LockRetry, _time, _stop.Token).ConfigureAwait(false);
+        await lane.NewSession.WaitAsync(LockRetry, _time, stop).ConfigureAwait(false);
     }
 
     /// <summary>A follower's answer may be a little old, as the configuration allows; an older one is asked for again.</summary>
-    private async ValueTask<ConsulReply<KvPair?>> AskAsync(string key, ulong index)
+    private async ValueTask<ConsulReply<KvPair?>> AskAsync(string key, ulong index, CancellationToken stop)
     {
         var options = new QueryOptions { WaitIndex = index, WaitTime = _config.BlockQueryWait, AllowStale = _config.MaxStale > TimeSpan.Zero };
-        ConsulReply<KvPair?> reply = await _client.SendAsync(KvApi.Get(key, options), _config.BlockQueryWait, _stop.Token).ConfigureAwait(false);
+        ConsulReply<KvPair?> reply = await _client.SendAsync(KvApi.Get(key, options), _config.BlockQueryWait, stop).ConfigureAwait(false);
         return !options.AllowStale || reply.Meta.LastContact <= _config.MaxStale
             ? reply
-            : await _client.SendAsync(KvApi.Get(key, options with { AllowStale = false }), _config.BlockQueryWait, _stop.Token).ConfigureAwait(false);
+            : await _client.SendAsync(KvApi.Get(key, options with { AllowStale = false }), _config.BlockQueryWait, stop)
+                .ConfigureAwait(false);
     }
 
     private void Follow(Lane lane, byte[] body)
@@ -246,10 +247,10 @@ internal sealed partial class Deduplicator : IAsyncDisposable
     }
 
     /// <summary>Takes the lock and leaves the data of the last leader where it is.</summary>
-    private async ValueTask<bool> TryLockAsync(Lane lane, byte[]? former)
+    private async ValueTask<bool> TryLockAsync(Lane lane, byte[]? former, CancellationToken stop)
     {
         byte[] body = former is { Length: > 0 } ? former : SharedBody.NoData.ToArray();
-        if (!await PutLockedAsync(lane, body).ConfigureAwait(false))
+        if (!await PutLockedAsync(lane, body, stop).ConfigureAwait(false))
         {
             return false;
         }
@@ -258,18 +259,18 @@ internal sealed partial class Deduplicator : IAsyncDisposable
         return true;
     }
 
-    private async Task PublishAsync(Lane lane)
+    private async Task PublishAsync(Lane lane, CancellationToken stop)
     {
         // What the key holds by our hand, as long as we have led without a break.
         DataDigest? published = null;
         int term = -1;
         IReadOnlyList<KeyValuePair<Dependency, DependencyData>>? data = null;
-        while (!_stop.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             try
             {
                 // What could not be written is tried again, unless there is something newer.
-                data = lane.Next.TryTake(out var newer) ? newer : data ?? await lane.Next.TakeAsync(_stop.Token).ConfigureAwait(false);
+                data = lane.Next.TryTake(out var newer) ? newer : data ?? await lane.Next.TakeAsync(stop).ConfigureAwait(false);
                 if (term != lane.Term)
                 {
                     (term, published) = (lane.Term, null);
@@ -277,20 +278,22 @@ internal sealed partial class Deduplicator : IAsyncDisposable
 
                 byte[] json = SharedBody.ToJson(data.Where(static entry => entry.Key.IsShareable));
                 DataDigest digest = DataDigest.Of(json);
-                if (lane.Role == SharingRole.Leader && published != digest && await WriteAsync(lane, json).ConfigureAwait(false))
+                if (lane.Role == SharingRole.Leader
+                    && published != digest
+                    && await WriteAsync(lane, json, stop).ConfigureAwait(false))
                 {
                     published = digest;
                 }
 
                 data = null;
-                await Task.Delay(PublishSpacing, _time, _stop.Token).ConfigureAwait(false);
+                await Task.Delay(PublishSpacing, _time, stop).ConfigureAwait(false);
             }
             catch (ConsulException failure)
             {
                 LogLock(_logger, lane.Key, failure.Message);
-                await PauseAsync(LockRetry).ConfigureAwait(false);
+                await PauseAsync(LockRetry, stop).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
                 return;
             }
@@ -298,7 +301,7 @@ internal sealed partial class Deduplicator : IAsyncDisposable
     }
 
     /// <returns>False when the lock is no longer ours.</returns>
-    private async ValueTask<bool> WriteAsync(Lane lane, byte[] json)
+    private async ValueTask<bool> WriteAsync(Lane lane, byte[] json, CancellationToken stop)
     {
         byte[] body = SharedBody.Pack(json);
         if (body.Length > SharedBody.BodyBytesMax)
@@ -307,11 +310,11 @@ internal sealed partial class Deduplicator : IAsyncDisposable
             body = SharedBody.TooLarge.ToArray();
         }
 
-        return await PutLockedAsync(lane, body).ConfigureAwait(false);
+        return await PutLockedAsync(lane, body, stop).ConfigureAwait(false);
     }
 
     /// <returns>False if the lock is not ours afterwards. Without a session nothing is written, because that would ignore the lock.</returns>
-    private async ValueTask<bool> PutLockedAsync(Lane lane, byte[] body)
+    private async ValueTask<bool> PutLockedAsync(Lane lane, byte[] body, CancellationToken stop)
     {
         string session = _session;
         if (session.Length == 0)
@@ -320,7 +323,7 @@ internal sealed partial class Deduplicator : IAsyncDisposable
         }
 
         var write = new KvWriteOptions { Acquire = session, Flags = SharedKey.LockFlag };
-        return (await _client.SendAsync(KvApi.Put(lane.Key, body, write), _stop.Token).ConfigureAwait(false)).Value;
+        return (await _client.SendAsync(KvApi.Put(lane.Key, body, write), stop).ConfigureAwait(false)).Value;
     }
 
     private void SetRole(Lane lane, SharingRole role, string reason)
@@ -335,9 +338,9 @@ internal sealed partial class Deduplicator : IAsyncDisposable
     }
 
     /// <summary>Ends early when all ends.</summary>
-    private async Task PauseAsync(TimeSpan pause)
+    private async Task PauseAsync(TimeSpan pause, CancellationToken stop)
     {
-        await Task.Delay(pause, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(pause, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     [LoggerMessage(8841, LogLevel.Information, "(dedup) role changed: template={Template} role={Role} reason=\"{Reason}\"")]
