@@ -1,8 +1,8 @@
 namespace K8sConsul.Server.Leader;
 
 /// <summary>
-/// A loop that runs while this server leads. It starts anew in every term, and after a failure, a quarantine or a restore, so it need not
-/// watch for any of these.
+/// A loop that runs while this server leads. It starts anew in every term. Unless it has finished, it also starts anew after a failure, a
+/// quarantine or a restore, so it need not watch for any of these.
 /// </summary>
 /// <param name="Name">See <see cref="Loops.Loop.Name"/>.</param>
 public sealed record LeaderDuty(string Name, Func<CancellationToken, Task> RunAsync)

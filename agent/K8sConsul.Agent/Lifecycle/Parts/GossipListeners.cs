@@ -11,6 +11,6 @@ internal sealed record GossipListeners
 
     public Action<Member> MemberReaped { get; init; } = static _ => { };
 
-    /// <summary>Gets the name of the new leader.</summary>
+    /// <summary>Is called with the name of the new leader.</summary>
     public Action<string> LeaderElected { get; init; } = static _ => { };
 }

@@ -46,7 +46,7 @@ internal static class SelfChecks
         return Probe("port probes", new PortProbes(addresses.Dns, api, agent.Jobs, agent.Time).CheckAsync, agent);
     }
 
-    /// <summary>For clients. The Raft log of a server tells of its disk.</summary>
+    /// <summary>For clients only. A server detects problems with its disk when it writes its Raft log.</summary>
     /// <returns>Null without a data directory.</returns>
     public static LoopPart? DataDirectory(AgentContext agent)
     {
