@@ -2,7 +2,6 @@ using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
-using K8sConsul.Api.Memory;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Loops;
 using K8sConsul.Server.Subscriptions;
@@ -20,9 +19,6 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
 {
     private const string Datacenters = "/v1/catalog/datacenters";
     private const int Forbidden = 403;
-
-    /// <summary>Up to this <see cref="HeadSize"/>, only the number of entries limits the memory of their questions.</summary>
-    private const int ShortQuestionBytesMax = 4 * 1024;
 
     private static readonly string[] _kept =
     [
@@ -51,6 +47,9 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     private readonly LeaderContact _contact;
     private volatile CacheOptions _options;
     private Task _checkingContact = Task.CompletedTask;
+
+    /// <summary>The sum of <see cref="CacheEntry.QuestionBytes"/>.</summary>
+    private long _questionBytes;
 
     /// <param name="cluster">Answers what is not in the cache.</param>
     /// <param name="tokens">An entry is served only while its token has the rights that it was fetched with.</param>
@@ -147,22 +146,26 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         }
     }
 
-    /// <summary>An entry keeps its question after the request has ended, so the share of heads does not count it.</summary>
     private bool HasRoomForQuestion(ApiRequest request)
     {
-        long bytes = HeadSize.Of(request);
-        if (bytes <= ShortQuestionBytesMax)
+        if (LongQuestions.IsFree(request))
         {
             return true;
         }
 
         string key = CacheKey.Of(request);
+        long usedBytes;
         lock (_gate)
         {
-            return _entries.ContainsKey(key)
-                || bytes + _entries.Values.Sum(static entry => entry.QuestionBytes > ShortQuestionBytesMax ? entry.QuestionBytes : 0)
-                    <= _options.LongQuestionBytesMax;
+            if (_entries.ContainsKey(key))
+            {
+                return true;
+            }
+
+            usedBytes = _questionBytes;
         }
+
+        return LongQuestions.Fits(LongQuestions.CountedBytes(request), usedBytes, _options.LongQuestionBytesMax);
     }
 
     private static bool IsKept(string path)
@@ -290,6 +293,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
             {
                 (string oldest, surplus) = _entries.MinBy(static one => one.Value.LastRead);
                 _entries.Remove(oldest);
+                _questionBytes -= surplus.QuestionBytes;
             }
 
             entry = new CacheEntry(CacheKey.ToFetch(request, index: 0, wait: default), _time, _stopping.Token)
@@ -299,6 +303,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
                 IsKeptFresh = isKept,
             };
             _entries.Add(key, entry);
+            _questionBytes += entry.QuestionBytes;
             _metrics.Entries.Set(_entries.Count);
             if (isKept)
             {
@@ -322,6 +327,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
             if (_entries.TryGetValue(key, out CacheEntry? present) && present == entry)
             {
                 _entries.Remove(key);
+                _questionBytes -= entry.QuestionBytes;
                 _metrics.Entries.Set(_entries.Count);
             }
         }

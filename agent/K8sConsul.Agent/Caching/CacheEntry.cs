@@ -1,6 +1,5 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
-using K8sConsul.Api.Memory;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Timing;
 
@@ -28,7 +27,7 @@ internal sealed class CacheEntry
     public CacheEntry(ApiRequest question, TimeProvider time, CancellationToken stop)
     {
         Question = question;
-        QuestionBytes = HeadSize.Of(question);
+        QuestionBytes = LongQuestions.CountedBytes(question);
         _time = time;
         _stop = stop;
         _read = time.GetTimestamp();
@@ -38,7 +37,7 @@ internal sealed class CacheEntry
 
     public ApiRequest Question { get; }
 
-    /// <summary>The <see cref="HeadSize"/> of <see cref="Question"/>.</summary>
+    /// <summary>The <see cref="LongQuestions.CountedBytes"/> of <see cref="Question"/>.</summary>
     public long QuestionBytes { get; }
 
     /// <summary>The token, and its rights before the first fetch.</summary>

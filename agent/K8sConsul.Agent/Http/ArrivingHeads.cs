@@ -14,12 +14,13 @@ namespace K8sConsul.Agent.Http;
 /// The input of an HTTP/1 connection. It admits the head of a request while that arrives, because Kestrel collects megabytes of it before
 /// any handler runs. A head that arrives in one piece is not looked at.
 /// </summary>
-internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, TimeProvider time) : PipeReader, IDuplexPipe
+internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, TimeProvider time) : PipeReader, IDuplexPipe, IDisposable
 {
     /// <summary>Closing a connection with unread bytes resets it, and the caller would lose the refusal. So it may go on sending.</summary>
     private static readonly TimeSpan _discardTime = TimeSpan.FromSeconds(2);
 
     private readonly PipeReader _input = transport.Input;
+    private readonly RequestMemory _memory = new(budget);
 
     /// <summary>The request whose body is being read. Kestrel clears its target before it reads the next head.</summary>
     private IHttpRequestFeature? _served;
@@ -30,7 +31,6 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
     private long _parsedLines;
     private long _parsedLength;
     private long _unparsedLength;
-    private MemoryLease? _lease;
     private long _admittedBytes = HeadMemory.FreeBytes;
 
     public PipeReader Input => this;
@@ -46,7 +46,7 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
         }
 
         IDuplexPipe plain = connection.Transport;
-        var heads = new ArrivingHeads(plain, budget, time);
+        using var heads = new ArrivingHeads(plain, budget, time);
         connection.Features.Set(heads);
         connection.Transport = heads;
         try
@@ -56,21 +56,26 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
         finally
         {
             connection.Transport = plain;
-            heads._lease?.Dispose();
         }
     };
 
     /// <summary>The head is complete. From here on, a <see cref="RequestMemory"/> counts it.</summary>
-    public void EndHead(IHttpRequestFeature request)
+    /// <param name="isFromProxy">The later heads on the connection of a proxy count against the share of proxies.</param>
+    public void EndHead(IHttpRequestFeature request, bool isFromProxy)
     {
         _served = request;
         _parsedLines = 0;
         _parsedLength = 0;
         _unparsedLength = 0;
         _admittedBytes = HeadMemory.FreeBytes;
-        _lease?.Dispose();
-        _lease = null;
+        _memory.Dispose();
+        if (isFromProxy)
+        {
+            _memory.SwitchTo(budget.ProxyWatches);
+        }
     }
+
+    public void Dispose() => _memory.Dispose();
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
@@ -112,7 +117,9 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<ReadResult> ReadHeadAsync(CancellationToken cancellationToken)
     {
-        long bytes = HeadSize.OfIncomplete(_parsedLines, _parsedLength + _unparsedLength);
+        // Every connection may fill its read buffer. So the first request of a proxy with hundreds of upstreams needs no share yet.
+        long unparsedLength = Math.Max(_unparsedLength - MemoryBudget.SmallBytesMax, 0);
+        long bytes = HeadSize.OfIncomplete(_parsedLines, _parsedLength + unparsedLength);
         if (bytes > _admittedBytes)
         {
             await AdmitAsync(bytes, cancellationToken).ConfigureAwait(false);
@@ -126,12 +133,10 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
     /// <exception cref="ConnectionAbortedException">The request was refused. Kestrel then closes the connection.</exception>
     private async Task AdmitAsync(long bytes, CancellationToken cancellationToken)
     {
-        budget.Data.Refresh();
-        _lease?.Dispose();
         _admittedBytes = bytes + (bytes / 2);
         try
         {
-            _lease = await budget.Heads.Pool.AcquireAsync(_admittedBytes, heldBytes: bytes, cancellationToken).ConfigureAwait(false);
+            await _memory.AdmitHeadAsync(_admittedBytes, cancellationToken).ConfigureAwait(false);
         }
         catch (ApiRefusedException refused)
         {

@@ -39,6 +39,9 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
     private const int HeaderCountMax = 100_000;
 
+    /// <summary>A proxy keeps its connection after a head of up to this <see cref="HeadSize"/>, which is about 1,500 targets.</summary>
+    private const int KeptProxyHeadBytesMax = 2 * 1024 * 1024;
+
     /// <summary>The limit of HTTP/2 streams per connection, the same as Go's. Each watch of a client occupies one stream.</summary>
     private const int StreamsPerConnectionMax = 250;
 
@@ -356,13 +359,19 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
 
     /// <summary>Admits the URL and the headers, before anything is parsed or copied.</summary>
     /// <returns>Null if they are admitted.</returns>
-    private static async ValueTask<ApiRefusedException?> AdmitHeadAsync(
+    private async ValueTask<ApiRefusedException?> AdmitHeadAsync(
         IFeatureCollection context, IHttpRequestFeature request, RequestMemory memory)
     {
         ArrivingHeads? http1 = context.Get<ArrivingHeads>();
-        http1?.EndHead(request);
         long bytes = RequestReader.HeadBytes(request);
-        if (bytes > HeadMemory.LargeBytes && http1 is not null)
+        bool isFromProxy = bytes > HeadMemory.FreeBytes && await IsWatchOfProxyAsync(request).ConfigureAwait(false);
+        http1?.EndHead(request, isFromProxy);
+        if (isFromProxy)
+        {
+            memory.SwitchTo(_budget.ProxyWatches);
+        }
+
+        if (bytes > (isFromProxy ? KeptProxyHeadBytesMax : HeadMemory.LargeBytes) && http1 is not null)
         {
             // An idle connection would keep the strings of its last head, because Kestrel reuses them.
             context.GetRequiredFeature<IHttpResponseFeature>().Headers.Connection = "close";
@@ -598,7 +607,16 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         || (path.StartsWith("/v1/query/", StringComparison.Ordinal) && rawQuery.Contains("connect=true", StringComparison.Ordinal));
 
     /// <summary>The request does not wait for this, because an open route needs no server to look up its token.</summary>
-    private void ClaimAllowance(IFeatureCollection context, string token) => _ = ConnectionAllowance.ClaimAsync(context, async () =>
+    private void ClaimAllowance(IFeatureCollection context, string token) =>
+        _ = ConnectionAllowance.ClaimAsync(context, async () => await HasProxyRightsAsync(token).ConfigureAwait(false));
+
+    /// <summary>Decides before the URL is parsed, so a token in the query is not seen. Proxies send theirs in a header.</summary>
+    private async ValueTask<bool> IsWatchOfProxyAsync(IHttpRequestFeature request) =>
+        request.RawTarget.StartsWith("/v1/agent/connect/proxy-", StringComparison.Ordinal)
+        && await HasProxyRightsAsync(RequestReader.Token(ApiQuery.Of([]), request, Options.DefaultToken)).ConfigureAwait(false) == true;
+
+    /// <returns>Null if the token cannot be looked up.</returns>
+    private async Task<bool?> HasProxyRightsAsync(string token)
     {
         // If the lookup fails, a request that needs the token reports that.
         Task<Authorizer?> lookup = _authorizers.ResolveAsync(token, CancellationToken.None).AsTask();
@@ -609,7 +627,7 @@ public sealed partial class HttpApiServer : IHttpApplication<IFeatureCollection>
         }
 
         return await lookup.ConfigureAwait(false) is { } found && ProxyRights.AreGrantedBy(found);
-    });
+    }
 
     private static bool HasBody(IFeatureCollection context) =>
         context.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody ?? true;

@@ -1,6 +1,7 @@
 using System.Net;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 
@@ -10,6 +11,10 @@ namespace K8sConsul.Agent.Http;
 internal static class RequestReader
 {
     private const string BearerScheme = "Bearer ";
+    private const int ShortHeadersLength = 512;
+
+    /// <summary>The headers that <see cref="Token"/> and <see cref="Headers"/> copy into a request.</summary>
+    private static readonly string[] _forwarded = ["X-Consul-Token", "Authorization", "Cache-Control", "Accept", "X-Forwarded-For"];
 
     /// <summary>The caller's secret: query, then header, then bearer token.</summary>
     public static string Token(ApiQuery query, IHttpRequestFeature request, string fallback)
@@ -59,13 +64,18 @@ internal static class RequestReader
             }
         }
 
-        return HeadSize.OfUrl(request.RawTarget) + HeadSize.OfHeaders(count, length);
+        // Only a long head is worth the lookups.
+        long forwardedLength = length > ShortHeadersLength ? ForwardedLength(request.Headers) : 0;
+        return HeadSize.OfUrl(request.RawTarget) + HeadSize.OfHeaders(count, length, forwardedLength);
     }
 
     public static bool AcceptsGzip(IHttpRequestFeature request) =>
         request.Headers.AcceptEncoding.ToString().Contains("gzip", StringComparison.OrdinalIgnoreCase);
 
     private static readonly IReadOnlyDictionary<string, string> None = new Dictionary<string, string>(StringComparer.Ordinal);
+
+    private static long ForwardedLength(IHeaderDictionary headers) =>
+        _forwarded.Sum(name => headers[name].Sum(static value => (long)(value?.Length ?? 0)));
 
     private static void Take(StringValues values, string name, ref Dictionary<string, string>? found)
     {

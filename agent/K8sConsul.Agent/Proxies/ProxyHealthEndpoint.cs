@@ -49,12 +49,13 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
         // Only a proxy that sends the hashes of its lists gets changes.
         string[]? hashes = ForEachTarget(request, "hashes", targets.Length);
         RequestPool watches = ProxyRights.AreGrantedBy(request.Authorizer) ? memory.ProxyWatches : memory.OtherWatches;
-        long bytes = Math.Max(targets.Length * TargetBytes, (request.Memory?.Bytes ?? 0) - HeadMemory.FreeBytes);
-        using MemoryLease lease =
-            await watches.AcquireAsync(bytes, targets.Length * ParsedTargetBytes, cancellationToken).ConfigureAwait(false);
+        long headBytes = Math.Max((request.Memory?.Bytes ?? 0) - HeadMemory.FreeBytes, 0);
 
-        // The lease covers the URL, so that the watches of proxies do not fill the share of all other long URLs.
-        request.Memory?.Release();
+        // The lease covers the URL. The filters of the targets are added to the same share when they are compiled.
+        request.Memory?.SwitchTo(watches);
+        long bytes = Math.Max(targets.Length * TargetBytes, headBytes);
+        long heldBytes = Math.Max(targets.Length * ParsedTargetBytes, headBytes);
+        using MemoryLease lease = await watches.AcquireAsync(bytes, heldBytes, cancellationToken).ConfigureAwait(false);
         var room = new ListRoom(memory.Reads.CapacityBytes / 4);
         using var deadline = new Deadline(LongPoll.WaitOf(request, config().Queries), time, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);

@@ -65,6 +65,9 @@ public sealed class ApiResponse : IDisposable
     /// <summary>The memory from which the rest of a JSON body will be copied, if other responses may use it too.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>>? Borrowed { get; set; }
 
+    /// <summary>Whether it refuses a forwarded request that has not begun, for lack of memory. The sender may repeat the request.</summary>
+    public bool IsBusy { get; set; }
+
     /// <summary>Not null if other responses have the same body.</summary>
     public SharedResponse? Shared { get; internal init; }
 

@@ -23,13 +23,22 @@ internal static class InstanceSearch
         return Matching(instances, wanted);
     }
 
-    public static HealthRecord[] Matching(IEnumerable<HealthRecord> instances, PreparedQueryService wanted) =>
-    [
-        .. instances.Where(instance => IsWell(instance, wanted)
-            && HasMeta(instance.Node.Meta, wanted.NodeMeta)
-            && HasMeta(instance.Service.Meta, wanted.ServiceMeta)
-            && HasTags(instance.Service, wanted.Tags ?? [])),
-    ];
+    public static HealthRecord[] Matching(IEnumerable<HealthRecord> instances, PreparedQueryService wanted)
+    {
+        // Prepared once, so that the time for an instance depends only on its own tags.
+        IReadOnlyList<string> tags = wanted.Tags ?? [];
+        string[] required = Tags.Distinct([.. tags.Where(static tag => !tag.StartsWith('!'))]);
+        var excluded = new HashSet<string>(
+            tags.Where(static tag => tag.StartsWith('!')).Select(static tag => tag[1..]), StringComparer.OrdinalIgnoreCase);
+        return
+        [
+            .. instances.Where(instance => IsWell(instance, wanted)
+                && HasMeta(instance.Node.Meta, wanted.NodeMeta)
+                && HasMeta(instance.Service.Meta, wanted.ServiceMeta)
+                && Tags.All(instance.Service, required)
+                && !excluded.Overlaps(instance.Service.Tags)),
+        ];
+    }
 
     /// <summary>Nearest first; as they are where the source is null or its place unknown.</summary>
     public static HealthRecord[] SortFrom(StateSnapshot state, string? source, HealthRecord[] instances)
@@ -76,21 +85,5 @@ internal static class InstanceSearch
         }
 
         return true;
-    }
-
-    private static bool HasTags(ServiceRecord service, IReadOnlyList<string> wanted)
-    {
-        HashSet<string>? own = wanted.Count > Tags.SearchedCountMax ? Tags.SetOf(service) : null;
-        foreach (string tag in wanted)
-        {
-            if (tag.StartsWith('!') ? Has(tag[1..]) : !Has(tag))
-            {
-                return false;
-            }
-        }
-
-        return true;
-
-        bool Has(string tag) => own?.Contains(tag) ?? service.HasTag(tag);
     }
 }

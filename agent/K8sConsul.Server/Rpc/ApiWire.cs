@@ -73,6 +73,7 @@ public static class ApiWire
             HasContentType = response.ContentType is not null,
             ContentType = response.ContentType ?? string.Empty,
             Body = body,
+            IsBusy = response.IsBusy,
         };
         if (response.Status >= ErrorStatusMin)
         {

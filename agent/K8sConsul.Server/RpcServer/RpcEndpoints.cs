@@ -214,7 +214,8 @@ public sealed partial class RpcEndpoints(
         request.Memory = memory;
         try
         {
-            await memory.AdmitHeadAsync(HeadSize.Of(request), context.CancellationToken).ConfigureAwait(false);
+            // It does not wait here, where its message holds memory of the writes. The sender waits, and sends it again.
+            memory.AdmitHead(HeadSize.Of(request));
             if (memory.AdmitIfBlocking(request))
             {
                 RpcBodyAdmission.Release(context.GetHttpContext());
@@ -222,7 +223,9 @@ public sealed partial class RpcEndpoints(
         }
         catch (ApiRefusedException refused)
         {
-            return refused.ToResponse();
+            ApiResponse refusal = refused.ToResponse();
+            refusal.IsBusy = refused.Status == StatusCodes.Status429TooManyRequests;
+            return refusal;
         }
 
         return await InvokeAuditedAsync(request, call, context).ConfigureAwait(false);

@@ -48,6 +48,27 @@ public sealed class AgentCacheTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Long_questions_leave_room_for_shorter_ones_and_give_theirs_back()
+    {
+        _options = _options with { LongQuestionBytesMax = 400 * 1024 };
+        Assert.False(await IsCachedAsync("tag=", 'a', 30_000));
+        Assert.False(await IsCachedAsync("filter=ServiceID+!%3D+", 'a', 5_000));
+        Assert.True(await IsCachedAsync("tag=", 'b', 20_000));
+        Assert.False(await IsCachedAsync("tag=", 'c', 20_000));
+        Assert.True(await IsCachedAsync("tag=", 'd', 1_000));
+        _cache!.Clear();
+        Assert.True(await IsCachedAsync("tag=", 'c', 20_000));
+
+        // These results are not refreshed, so each read makes exactly one call.
+        async Task<bool> IsCachedAsync(string start, char letter, int length)
+        {
+            Task<string> read = Ask($"/v1/query/q/execute?cached&{start}{new string(letter, length)}");
+            (await _cluster.NextAsync()).Reply(7, "a");
+            return (await read).Contains("MISS", StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task An_answer_from_a_server_without_a_leader_ages_until_a_better_one_comes()
     {
         const string Path = "/v1/catalog/services?cached";

@@ -1,8 +1,10 @@
 using System.Net.Sockets;
 using System.Text;
+using K8sConsul.Agent.Http;
 using K8sConsul.Agent.Tests.Http.Reads;
 using K8sConsul.Agent.Tests.Requests;
 using K8sConsul.Api.Memory;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace K8sConsul.Agent.Tests.Http;
 
@@ -76,6 +78,44 @@ public sealed class HeadAdmissionTests
         await using ReadAgent server = await ReadAgent.StartServerAsync();
         using Socket socket = await server.BeginAsync("/v1/status/leader?a=" + new string('a', 100_000));
         Assert.StartsWith("HTTP/1.1 200 OK", await ReadAllAsync(socket), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_proxy_with_many_upstreams_needs_no_share_of_heads_and_keeps_its_connection()
+    {
+        await using ReadAgent server = await ReadAgent.StartServerAsync();
+        using MemoryLease all = server.Budget.Heads.Pool.Charge(long.MaxValue / 4);
+        static string UrlOf(int targets) => "/v1/agent/connect/proxy-health?"
+            + string.Join('&', Enumerable.Range(0, targets).Select(i => $"target=service%3D{new string('a', 80)}{i}"));
+
+        // The second head exceeds what a connection may receive before its token is known.
+        using Socket socket = await server.SendAsync(
+            $"GET {UrlOf(250)} HTTP/1.1\r\nHost: consul\r\nX-Consul-Token: {ReadAgent.Token}\r\n\r\n"
+            + $"GET {UrlOf(900)} HTTP/1.1\r\nHost: consul\r\nX-Consul-Token: {ReadAgent.Token}\r\nConnection: close\r\n\r\n");
+
+        Assert.Equal(2, (await ReadAllAsync(socket)).AsSpan().Count("HTTP/1.1 200 OK"));
+    }
+
+    [Fact]
+    public async Task Without_the_token_of_a_service_the_watch_of_a_proxy_needs_the_share_of_heads()
+    {
+        await using ReadAgent server = await ReadAgent.StartServerAsync();
+        using (await server.SendAsync(
+            $"GET /v1/agent/connect/proxy-health?a={new string('a', 20_000)} HTTP/1.1\r\nHost: consul\r\nContent-Length: 10\r\n\r\n"))
+        {
+            await Eventually.TrueAsync(() => server.Budget.Heads.Pool.UsedBytes > 200_000, "the head is counted");
+            Assert.Equal(0, server.Budget.ProxyWatches.UsedBytes);
+        }
+    }
+
+    [Theory]
+    [InlineData("Cookie", 2)]
+    [InlineData("Accept", 6)]
+    public void A_header_counts_more_only_if_it_is_forwarded(string name, int bytesPerChar)
+    {
+        var request = new HttpRequestFeature { RawTarget = "/" };
+        request.Headers[name] = new string('a', 8_000);
+        Assert.InRange(RequestReader.HeadBytes(request), 8_000 * bytesPerChar, (8_000 * bytesPerChar) + 200);
     }
 
     [Theory]

@@ -97,8 +97,18 @@ public static class FilterSchemas
         }
 
         string text = request.Query["filter"];
-        request.Memory?.AdmitFilter(request.Path, text, ((long)text.Length * BytesPerFilterChar) + patternBytes);
+        request.Memory?.AdmitFilter(request.Path, text, SizeOf(text, patternBytes));
     }
+
+    /// <summary>The memory of the request's <c>?filter</c> once it is bound. Zero if there is none, or it is invalid.</summary>
+    public static long SizeOf(ApiRequest request) =>
+        request.Query["filter"] is { Length: > 0 } text
+        && FilterExpression.TryParse(text, out FilterExpression? expression, out _)
+        && expression.FindCostError() is null
+            ? SizeOf(text, expression.PatternSizeBytes)
+            : 0;
+
+    private static long SizeOf(string text, long patternBytes) => ((long)text.Length * BytesPerFilterChar) + patternBytes;
 
     private static ApiRefusedException Invalid(string error) => new(500, FilterExpression.ErrorPrefix + error, withReadMeta: true);
 }

@@ -8,7 +8,7 @@ namespace K8sConsul.Api.Filtering;
 public static class Tags
 {
     /// <summary>Up to this many tags are searched in a service's list. For more, a set is cheaper.</summary>
-    public const int SearchedCountMax = 8;
+    private const int SearchedCountMax = 8;
 
     /// <summary>Removes repeated tags, which <see cref="All"/> would check again for each instance.</summary>
     public static string[] Distinct(string[] tags) => tags.Length < 2 ? tags : [.. tags.Distinct(StringComparer.OrdinalIgnoreCase)];
@@ -28,5 +28,5 @@ public static class Tags
         return true;
     }
 
-    public static HashSet<string> SetOf(ServiceRecord service) => new(service.Tags, StringComparer.OrdinalIgnoreCase);
+    private static HashSet<string> SetOf(ServiceRecord service) => new(service.Tags, StringComparer.OrdinalIgnoreCase);
 }

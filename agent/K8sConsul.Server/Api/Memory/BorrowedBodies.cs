@@ -25,29 +25,30 @@ internal sealed class BorrowedBodies(RequestPool pool)
         return response is { SourceBytes: 0, Shared: null } && ArrayOf(response.FixedBody) is { } array ? [array] : [];
     }
 
-    /// <summary>The size of those arrays that no transfer uses yet.</summary>
-    public long UncountedBytes(byte[][] arrays)
-    {
-        lock (_lock)
-        {
-            return arrays.Where(array => !_users.ContainsKey(array)).Sum(static array => array.LongLength);
-        }
-    }
+    /// <summary>
+    /// The <see cref="MemoryClaim.Limit"/> of a transfer that has joined. The arrays are freed only by sending them, so they must leave
+    /// room for that, even if one is larger than the pool.
+    /// </summary>
+    public long TransferLimit(long capacity) => Math.Max(capacity, _claim.Bytes + (capacity / 4));
 
-    /// <summary>Counts the arrays, whatever the capacity. The caller has been granted their <see cref="UncountedBytes"/>.</summary>
-    public void Join(byte[][] arrays)
+    /// <summary>Counts the arrays at once, because they are in memory already, also while their transfer waits.</summary>
+    /// <exception cref="ApiRefusedException">429: with a further array, the pool would hold more than it and its queue may.</exception>
+    public void Join(byte[][] arrays, bool mayRefuse)
     {
         lock (_lock)
         {
-            long bytes = _claim.Bytes;
-            foreach (byte[] array in arrays)
+            long more = arrays.Where(array => !_users.ContainsKey(array)).Sum(static array => array.LongLength);
+            if (mayRefuse && more > 0 && _users.Count > 0 && pool.UsedBytes + more > pool.CapacityBytes / 2 * 3)
             {
-                int users = _users.GetValueOrDefault(array);
-                _users[array] = users + 1;
-                bytes += users == 0 ? array.Length : 0;
+                throw pool.Busy(pool.CapacityBytes);
             }
 
-            pool.Resize(_claim, bytes);
+            foreach (byte[] array in arrays)
+            {
+                _users[array] = _users.GetValueOrDefault(array) + 1;
+            }
+
+            pool.Resize(_claim, _claim.Bytes + more);
         }
     }
 

@@ -5,8 +5,8 @@ namespace K8sConsul.Api.Memory;
 /// <see cref="RequestMemory"/>. Any thread may call it.
 /// </summary>
 /// <remarks>
-/// A blocking query keeps its part for minutes. So blocking queries may fill only three quarters of the share, which leaves room for all
-/// other requests, and those with a large head only half, which leaves room for watchers with a long filter.
+/// A caller can keep its part for minutes, with a blocking query or with a request that it never completes. So the larger a head is, the
+/// more of the share it must leave free for smaller ones. This also holds for a request that is alone.
 /// </remarks>
 public sealed class HeadMemory
 {
@@ -16,43 +16,21 @@ public sealed class HeadMemory
     /// <summary>A head above this size is large. That is a URL of about 20 kB.</summary>
     public const int LargeBytes = 256 * 1024;
 
-    private readonly Lock _lock = new();
-    private long _blockingBytes;
+    /// <summary>A head up to this size may use the last part of the share. That is a check's note of 4 kB, or 30 kB of cookies.</summary>
+    private const int ModerateBytes = 64 * 1024;
 
     internal HeadMemory(Func<long> capacity, TimeProvider time) =>
         Pool = new RequestPool("requests with long URLs, headers or filters", capacity, time);
 
     public RequestPool Pool { get; }
 
-    /// <summary>Counts memory that a blocking query has taken from <see cref="Pool"/>.</summary>
-    /// <param name="countedBytes">What was counted for the same query before.</param>
-    /// <exception cref="ApiRefusedException">429: other blocking queries fill the part of the share that this one may use.</exception>
-    internal void AddBlocking(long bytes, long countedBytes)
+    /// <summary>The <see cref="MemoryClaim.Limit"/> of a head. Null if it may fill the whole share.</summary>
+    internal static Func<long, long>? LimitFor(long headBytes, bool isBlocking) => (headBytes, isBlocking) switch
     {
-        long capacity = Pool.CapacityBytes;
-        long limit = countedBytes + bytes > LargeBytes ? capacity / 2 : capacity / 4 * 3;
-        lock (_lock)
-        {
-            // A query that is alone may take the whole share, because trying again would never help it.
-            if (_blockingBytes == countedBytes || _blockingBytes + bytes <= limit)
-            {
-                _blockingBytes += bytes;
-                return;
-            }
-        }
-
-        Pool.OnRefused?.Invoke();
-        throw new ApiRefusedException(
-            429,
-            $"Not enough memory: other blocking queries with long URLs, headers or filters use the {MemoryText.Mebibytes(limit)} that "
-            + "this agent has for them; try again");
-    }
-
-    internal void RemoveBlocking(long bytes)
-    {
-        lock (_lock)
-        {
-            _blockingBytes -= bytes;
-        }
-    }
+        ( > LargeBytes, true) => static capacity => capacity / 2,
+        ( > LargeBytes, false) => static capacity => capacity / 8 * 5,
+        (_, true) => static capacity => capacity / 4 * 3,
+        ( > ModerateBytes, false) => static capacity => capacity / 8 * 7,
+        _ => null,
+    };
 }

@@ -17,12 +17,17 @@ public static class HeadSize
 
     private const int BytesPerHeader = 128;
 
+    /// <summary>Most headers are held once, by the HTTP server.</summary>
+    private const int BytesPerHeaderChar = sizeof(char);
+
     /// <param name="target">The path and the query as they were sent.</param>
     public static long OfUrl(string target) =>
         ((long)target.Length * BytesPerUrlChar) + ((long)target.AsSpan().Count('&') * BytesPerParameter);
 
     /// <param name="length">The length of all names and values.</param>
-    public static long OfHeaders(long count, long length) => (count * BytesPerHeader) + (length * BytesPerParsedChar);
+    /// <param name="forwardedLength">The part of that length that is copied into the <see cref="ApiRequest"/>.</param>
+    public static long OfHeaders(long count, long length, long forwardedLength = 0) =>
+        (count * BytesPerHeader) + ((length - forwardedLength) * BytesPerHeaderChar) + (forwardedLength * BytesPerParsedChar);
 
     /// <summary>What the HTTP server holds of a head whose end has not arrived yet.</summary>
     public static long OfIncomplete(long lines, long length) => (lines * BytesPerHeader) + (length * BytesPerArrivedByte);
@@ -42,6 +47,6 @@ public static class HeadSize
             length += request.Headers.Sum(static header => (long)header.Key.Length + header.Value.Length);
         }
 
-        return ((long)parameters.Count * BytesPerParameter) + OfHeaders(request.Headers.Count, length);
+        return ((long)parameters.Count * BytesPerParameter) + OfHeaders(request.Headers.Count, length, forwardedLength: length);
     }
 }

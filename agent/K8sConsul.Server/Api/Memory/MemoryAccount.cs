@@ -23,10 +23,15 @@ internal class MemoryClaim(long bytes, long heldBytes)
 
     public long HeldBytes { get; } = heldBytes;
 
+    /// <summary>Maps the capacity to the sum of granted claims up to which this one is granted. Null for the capacity itself.</summary>
+    public Func<long, long>? Limit { get; init; }
+
     public ClaimState State { get; set; }
 
     /// <summary>Its place in the queue while it waits.</summary>
     public LinkedListNode<MemoryClaim>? Place { get; set; }
+
+    public long LimitOf(long capacity) => Limit?.Invoke(capacity) ?? capacity;
 }
 
 /// <summary>
@@ -38,7 +43,7 @@ internal sealed class MemoryAccount
 {
     private readonly LinkedList<MemoryClaim> _queue = [];
 
-    /// <summary>The sum of the granted claims. Only <see cref="Force"/> takes it above the capacity.</summary>
+    /// <summary>The sum of the granted claims. Only <see cref="Force"/> and a claim's own limit take it above the capacity.</summary>
     public long GrantedBytes { get; private set; }
 
     /// <summary>What the waiting claims hold. No claim is queued that would take it above half of the capacity.</summary>
@@ -48,15 +53,16 @@ internal sealed class MemoryAccount
 
     public ClaimState Request(MemoryClaim claim, long capacity)
     {
-        if (claim.Bytes > capacity)
+        long limit = claim.LimitOf(capacity);
+        if (claim.Bytes > limit)
         {
             claim.State = ClaimState.TooLarge;
         }
-        else if (GrantedBytes + claim.Bytes <= capacity)
+        else if (GrantedBytes + claim.Bytes <= limit)
         {
             Grant(claim);
         }
-        else if (WaitingBytes + claim.HeldBytes <= capacity / 2)
+        else if (WaitingBytes + claim.HeldBytes <= Math.Min(limit, capacity) / 2)
         {
             claim.State = ClaimState.Waiting;
             claim.Place = _queue.AddLast(claim);
@@ -102,7 +108,7 @@ internal sealed class MemoryAccount
         while (next is { Value: var claim })
         {
             next = next.Next;
-            if (GrantedBytes + claim.Bytes <= capacity)
+            if (GrantedBytes + claim.Bytes <= claim.LimitOf(capacity))
             {
                 Release(claim);
                 Grant(claim);

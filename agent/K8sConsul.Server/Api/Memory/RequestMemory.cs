@@ -16,21 +16,33 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
     /// <summary>The body of a blocking query is held as it arrived, and in the forwarded copy.</summary>
     private const int BytesPerBodyByte = 2;
 
+    /// <summary>The only route on which a POST is a read.</summary>
+    private const string DiscoveryChainPath = "/v1/discovery-chain/";
+
     /// <summary>The filters that are counted. A request may compile the same one several times, but keeps it once.</summary>
     private HashSet<(string Path, string Text)>? _filters;
 
+    /// <summary>The share that counts the request. Null for that of heads.</summary>
+    private RequestPool? _pool;
+
     private List<MemoryLease>? _leases;
     private long _leasedBytes;
-    private long _blockingBytes;
     private bool _isBlocking;
 
     /// <summary>The estimate of what the request holds, including <see cref="HeadMemory.FreeBytes"/>.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Admits the URL and the headers. It waits for memory for at most <see cref="RequestPool.WaitMax"/>.</summary>
+    private RequestPool Pool => _pool ?? budget.Heads.Pool;
+
+    /// <summary>Admits the URL and the headers without waiting.</summary>
     /// <param name="bytes">An estimate of <see cref="HeadSize"/>.</param>
+    public void AdmitHead(long bytes) => Add(bytes);
+
+    /// <summary>Admits the URL and the headers. It waits for memory for at most <see cref="RequestPool.WaitMax"/>.</summary>
+    /// <param name="bytes">An estimate of <see cref="HeadSize"/>. A head that is still arriving is admitted again as it grows.</param>
     public ValueTask AdmitHeadAsync(long bytes, CancellationToken cancellationToken)
     {
+        Dispose();
         Bytes = bytes;
         return bytes <= HeadMemory.FreeBytes ? ValueTask.CompletedTask : LeaseAsync(bytes - HeadMemory.FreeBytes, cancellationToken);
     }
@@ -39,7 +51,9 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
     /// <returns>Whether it is one. Its body then counts here, and the caller releases what it took from the share of writes.</returns>
     public bool AdmitIfBlocking(ApiRequest request)
     {
-        if (request.Method is not ("GET" or "POST") || !request.MayBlock)
+        bool isRead = request.Method == "GET"
+            || (request.Method == "POST" && request.Path.StartsWith(DiscoveryChainPath, StringComparison.Ordinal));
+        if (!isRead || !request.MayBlock)
         {
             return false;
         }
@@ -69,45 +83,41 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
         }
     }
 
-    /// <summary>Gives back all that was taken. A handler calls it when another share has begun to count the head.</summary>
-    public void Release()
+    /// <summary>Gives back all that was taken. What the request takes from now on counts against another share.</summary>
+    public void SwitchTo(RequestPool pool)
     {
-        if (_blockingBytes > 0)
-        {
-            budget.Heads.RemoveBlocking(_blockingBytes);
-        }
+        Dispose();
+        _pool = pool;
+    }
 
+    public void Dispose()
+    {
         _leases?.ForEach(static lease => lease.Dispose());
         _leases = null;
         _leasedBytes = 0;
-        _blockingBytes = 0;
         Bytes = 0;
     }
 
-    public void Dispose() => Release();
+    private Func<long, long>? LimitFor(long bytes) => _pool is null ? HeadMemory.LimitFor(bytes, _isBlocking) : null;
 
     private async ValueTask LeaseAsync(long bytes, CancellationToken cancellationToken)
     {
         budget.Data.Refresh();
 
         // Until it is admitted, a request has made only a third of its copies.
-        _leases = [await budget.Heads.Pool.AcquireAsync(bytes, heldBytes: bytes / 3, cancellationToken).ConfigureAwait(false)];
+        _leases = [await Pool.AcquireAsync(bytes, heldBytes: bytes / 3, LimitFor(Bytes), cancellationToken).ConfigureAwait(false)];
         _leasedBytes = bytes;
     }
 
+    /// <summary>A refusal changes nothing. With zero bytes, it checks the present size against the present limit.</summary>
     private void Add(long bytes)
     {
         long counted = Bytes + bytes - HeadMemory.FreeBytes;
-        if (counted > _leasedBytes)
+        if (counted > 0)
         {
-            (_leases ??= []).Add(budget.Heads.Pool.Acquire(counted - _leasedBytes));
+            budget.Data.Refresh();
+            (_leases ??= []).Add(Pool.Acquire(counted - _leasedBytes, LimitFor(Bytes + bytes)));
             _leasedBytes = counted;
-        }
-
-        if (_isBlocking && counted > _blockingBytes)
-        {
-            budget.Heads.AddBlocking(counted - _blockingBytes, _blockingBytes);
-            _blockingBytes = counted;
         }
 
         Bytes += bytes;

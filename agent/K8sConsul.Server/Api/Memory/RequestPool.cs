@@ -61,9 +61,14 @@ public sealed class RequestPool
     /// <summary>Takes memory, and waits for it for at most <see cref="WaitMax"/>.</summary>
     /// <param name="heldBytes">What the request holds while it waits.</param>
     /// <exception cref="ApiRefusedException">429: other requests hold the memory. 503: the request is too large for this agent.</exception>
-    public async ValueTask<MemoryLease> AcquireAsync(long bytes, long heldBytes, CancellationToken cancellationToken)
+    public ValueTask<MemoryLease> AcquireAsync(long bytes, long heldBytes, CancellationToken cancellationToken) =>
+        AcquireAsync(bytes, heldBytes, limit: null, cancellationToken);
+
+    /// <summary>Takes memory while the use of the pool stays within a <see cref="MemoryClaim.Limit"/>.</summary>
+    internal async ValueTask<MemoryLease> AcquireAsync(
+        long bytes, long heldBytes, Func<long, long>? limit, CancellationToken cancellationToken)
     {
-        var claim = new Waiter(bytes, heldBytes);
+        var claim = new Waiter(bytes, heldBytes) { Limit = limit };
         ClaimState state = Request(claim);
         if (state == ClaimState.Waiting)
         {
@@ -75,10 +80,11 @@ public sealed class RequestPool
     }
 
     /// <summary>Takes memory without waiting.</summary>
-    /// <exception cref="ApiRefusedException">As for <see cref="AcquireAsync"/>.</exception>
-    public MemoryLease Acquire(long bytes)
+    /// <param name="limit">See <see cref="MemoryClaim.Limit"/>.</param>
+    /// <exception cref="ApiRefusedException">429: other requests hold the memory. 503: the request is too large for this agent.</exception>
+    public MemoryLease Acquire(long bytes, Func<long, long>? limit = null)
     {
-        var claim = new Waiter(bytes, heldBytes: 0);
+        var claim = new Waiter(bytes, heldBytes: 0) { Limit = limit };
         return Conclude(claim, Request(claim), CancellationToken.None);
     }
 
@@ -153,8 +159,11 @@ public sealed class RequestPool
     {
         lock (_lock)
         {
-            _account.Force(claim, bytes);
-            GrantWaiting();
+            if (bytes != claim.Bytes)
+            {
+                _account.Force(claim, bytes);
+                GrantWaiting();
+            }
         }
     }
 
@@ -165,6 +174,19 @@ public sealed class RequestPool
             _account.Release(claim);
             GrantWaiting();
         }
+    }
+
+    /// <summary>Counts a refusal because other requests hold the memory, and returns it.</summary>
+    internal ApiRefusedException Busy(long limitBytes)
+    {
+        OnRefused?.Invoke();
+        lock (_lock)
+        {
+            _lastRefusal = Time.GetTimestamp();
+        }
+
+        string limit = MemoryText.Mebibytes(limitBytes);
+        return new ApiRefusedException(429, $"Not enough memory: other {_name} use the {limit} that this agent has for them; try again");
     }
 
     private void GrantWaiting() => _account.GrantWaiting(_capacity(), static granted => ((Waiter)granted).Granted.SetResult());
@@ -187,20 +209,16 @@ public sealed class RequestPool
         // This also gives back a claim that was granted just after its wait had ended.
         Release(claim);
         cancellationToken.ThrowIfCancellationRequested();
+        long limitBytes = claim.LimitOf(_capacity());
+        if (state != ClaimState.TooLarge)
+        {
+            throw Busy(limitBytes);
+        }
+
         OnRefused?.Invoke();
-        string capacity = MemoryText.Mebibytes(_capacity());
-        if (state == ClaimState.TooLarge)
-        {
-            throw new ApiRefusedException(
-                503, $"Not enough memory: the request needs {MemoryText.Mebibytes(claim.Bytes)}, and this agent has {capacity} for {_name}");
-        }
-
-        lock (_lock)
-        {
-            _lastRefusal = Time.GetTimestamp();
-        }
-
-        throw new ApiRefusedException(429, $"Not enough memory: other {_name} use the {capacity} that this agent has for them; try again");
+        string limit = MemoryText.Mebibytes(limitBytes);
+        throw new ApiRefusedException(
+            503, $"Not enough memory: the request needs {MemoryText.Mebibytes(claim.Bytes)}, and this agent has {limit} for {_name}");
     }
 
     private sealed class Waiter(long bytes, long heldBytes) : MemoryClaim(bytes, heldBytes)
@@ -231,7 +249,4 @@ public sealed class MemoryLease : IDisposable
     }
 
     public void Dispose() => _pool.Release(_claim);
-
-    /// <summary>Gives back a part that is counted elsewhere now.</summary>
-    internal void LowerBy(long bytes) => _pool.Resize(_claim, _claim.Bytes - bytes);
 }

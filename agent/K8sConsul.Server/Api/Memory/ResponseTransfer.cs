@@ -62,25 +62,27 @@ public sealed class ResponseTransfer : IDisposable
     {
         budget.Data.Refresh();
         SharedBody? shared = response.Shared is { } equal ? await equal.TryJoinAsync(budget.Reads, compresses).ConfigureAwait(false) : null;
+        byte[][] joined = [];
         try
         {
-            byte[][] borrowed = BorrowedBodies.Of(response);
-            long borrowedBytes = borrowed.Length > 0 ? budget.Borrowed.UncountedBytes(borrowed) : 0;
-            long bytes = borrowedBytes + (shared is null ? BytesFor(response, compresses) : TransportBytes);
-            long heldBytes = borrowedBytes + (shared is null ? response.HeldBytes : 0);
-            MemoryLease lease = IsRead(method)
-                ? await budget.Reads.AcquireAsync(bytes, heldBytes, cancellationToken).ConfigureAwait(false)
-                : budget.Reads.Charge(bytes);
-            if (borrowed.Length > 0)
+            Func<long, long>? limit = null;
+            if (BorrowedBodies.Of(response) is { Length: > 0 } borrowed)
             {
-                budget.Borrowed.Join(borrowed);
-                lease.LowerBy(borrowedBytes);
+                budget.Borrowed.Join(borrowed, mayRefuse: IsRead(method));
+                joined = borrowed;
+                limit = budget.Borrowed.TransferLimit;
             }
 
-            return new ResponseTransfer(response, budget, lease, compresses, shared) { _borrowed = borrowed };
+            long bytes = shared is null ? BytesFor(response, compresses) : TransportBytes;
+            long heldBytes = shared is null ? response.HeldBytes : 0;
+            MemoryLease lease = IsRead(method)
+                ? await budget.Reads.AcquireAsync(bytes, heldBytes, limit, cancellationToken).ConfigureAwait(false)
+                : budget.Reads.Charge(bytes);
+            return new ResponseTransfer(response, budget, lease, compresses, shared) { _borrowed = joined };
         }
         catch
         {
+            budget.Borrowed.Leave(joined);
             shared?.Leave();
             throw;
         }

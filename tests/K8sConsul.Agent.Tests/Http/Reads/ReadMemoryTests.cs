@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using K8sConsul.Agent.Tests.Requests;
 using K8sConsul.Api.Memory;
 
 namespace K8sConsul.Agent.Tests.Http.Reads;
@@ -97,12 +98,20 @@ public sealed class ReadMemoryTests
             int count = target.Route.Path.Contains("/service/", StringComparison.Ordinal) ? 30 : 1;
             for (int i = 0; i < count; i++)
             {
-                await agent.GetAsync(target.With($"tag={i}{text}"));
-                await agent.GetAsync((target.HasArgument ? target with { Argument = i + text } : target).ToString());
+                await GetAdmittedAsync(agent, target.With($"tag={i}{text}"));
+                await GetAdmittedAsync(agent, (target.HasArgument ? target with { Argument = i + text } : target).ToString());
             }
         }
 
         Assert.InRange(LiveBytes() - before, long.MinValue, SlackBytes);
+    }
+
+    /// <summary>A read that is refused for lack of memory has not reached its handler, so it would prove nothing.</summary>
+    private static async Task GetAdmittedAsync(ReadAgent agent, string url)
+    {
+        Reply reply = await agent.GetAsync(url);
+        GeneratedReadTests.AssertExpected(url, reply);
+        Assert.False(reply.Text.StartsWith("Not enough memory", StringComparison.Ordinal), $"{Reply.Shorten(url)} gets {reply}");
     }
 
     private static long LiveBytes() => GC.GetTotalMemory(forceFullCollection: true);
