@@ -21,7 +21,7 @@ public sealed partial class BackgroundTaskTests
 
         // The task serves one connection, call or item, and handles its own failures.
         "AuditLog", "CheckScheduler", "CheckScheduler.Running", "ConnectionPool", "DirectCallHandler", "FrameWriter",
-        "Http1ClientConnection", "Http2ServerConnection", "HttpApiServer", "JobRunner", "LeafCache", "OutputQueue", "RaftTransport",
+        "Http1ClientConnection", "Http2ServerConnection", "JobRunner", "LeafCache", "OutputQueue", "RaftTransport",
         "ReadBatcher", "RequestCopies", "SpawnedProcess", "SubscriptionSender", "TunnelPool", "UdpListener",
 
         // The task is one step of work, and not a loop. Whoever needs its result next gets its failure, or starts it again.
