@@ -86,6 +86,13 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
         changed.UnionWith(_failed);
         bool isAllRead = ReportUnreadable(watches);
         _failed = [.. UnreadableServices(watches).Select(static one => ObjectKey.Of(one.Stub)).Where(key => !services.ContainsKey(key))];
+        _failed.UnionWith(ServicesWithoutReadableSlice(watches));
+
+        // The last readable version of such a Service may still ask to be synced.
+        HashSet<ObjectKey> excluded =
+            [.. watches.Services.Unreadable.Where(one => !MayBeSynced(one.Value.Stub)).Select(static one => one.Key)];
+        _failed.ExceptWith(excluded);
+        changed.UnionWith(excluded);
         changed.ExceptWith(_failed);
         var state = new KubeState(
             watches.Slices.Objects.Values.Where(slice => changed.Contains(KubeState.ServiceOf(slice))),
@@ -111,7 +118,8 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
         {
             foreach (ObjectKey key in changed)
             {
-                List<CatalogInstance>? instances = services.TryGetValue(key, out V1Service? service) ? TryTranslate(service) : [];
+                List<CatalogInstance>? instances =
+                    services.TryGetValue(key, out V1Service? service) && !excluded.Contains(key) ? TryTranslate(service) : [];
                 if (instances is null)
                 {
                     _failed.Add(key);
@@ -159,6 +167,12 @@ internal sealed partial class CatalogReconciler(SyncContext context) : ISyncDire
 
         return isAllRead;
     }
+
+    /// <summary>Nothing is known about the endpoints of these Services, so their instances stay as they are.</summary>
+    private IEnumerable<ObjectKey> ServicesWithoutReadableSlice(Watches watches) => watches.Slices.Unreadable.Values
+        .Select(static slice => KubeState.ServiceOf(slice.Stub))
+        .Where(key => watches.Services.Objects.TryGetValue(key, out V1Service? service) && MayBeSynced(service))
+        .Where(key => !watches.Slices.Objects.Values.Any(slice => KubeState.ServiceOf(slice) == key));
 
     private IEnumerable<UnreadableObject<V1Service>> UnreadableServices(Watches watches) =>
         watches.Services.Unreadable.Values.Where(one => MayBeSynced(one.Stub));

@@ -89,6 +89,26 @@ public sealed class SyncIsolationTests
     }
 
     [Fact]
+    public async Task A_Service_whose_only_slice_is_unreadable_keeps_its_instances()
+    {
+        await using ObjectServer server = await ObjectServer.StartAsync();
+        server.Objects["/api/v1/services/web"] =
+            """{"metadata": {"name": "web", "namespace": "shop"}, "spec": {"type": "ClusterIP", "ports": [{"port": 80}]} }""";
+        server.Objects["/apis/discovery.k8s.io/v1/endpointslices/bad"] = $$"""
+            {"metadata": {"name": "bad", "namespace": "shop", "labels": {"{{SyncResources.ServiceNameLabel}}": "web"} }, "endpoints": 7}
+            """;
+        ServeCatalog(server, Instance("web"));
+        using var stop = new CancellationTokenSource();
+        SyncContext context = ContextOf(server, TestLoops.Owner());
+
+        Task running = new CatalogReconciler(context).RunAsync(stop.Token);
+        await Eventually.TrueAsync(() => HasFailed(context, "the EndpointSlice shop/bad"), "the pass has ended");
+        await stop.EndAsync(running);
+
+        Assert.DoesNotContain("PUT /v1/catalog/deregister", server.Requests);
+    }
+
+    [Fact]
     public async Task A_service_that_Consul_cannot_return_keeps_its_Service_and_the_others_go_on()
     {
         await using ObjectServer server = await ObjectServer.StartAsync();
