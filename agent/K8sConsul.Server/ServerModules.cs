@@ -52,7 +52,7 @@ public static class ServerModules
     {
         modules.Add((server, cluster) => new AclModule(server, cluster));
         modules.Add((server, cluster) => new SessionModule(server));
-        modules.Add((server, cluster) => new KvModule(server, cluster.Gate));
+        modules.Add((server, cluster) => new KvModule(server, cluster.Gate, cluster.Locks.IsDelayed));
         modules.Add((server, cluster) => new KvHistoryModule(server, modules.Get<KvModule>()));
         modules.Add((server, cluster) => new KvChangeModule(server, cluster));
         modules.Add((server, cluster) => new ExternalCheckModule(server));

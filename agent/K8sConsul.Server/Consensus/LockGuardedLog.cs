@@ -32,6 +32,15 @@ public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<Cance
         }
     }
 
+    /// <summary>Whether a key is within its lock delay. Callers need it only to report errors in Consul's order.</summary>
+    public bool IsDelayed(string key)
+    {
+        lock (_gate)
+        {
+            return _admission.Delays.IsDelayed(key, Now);
+        }
+    }
+
     /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
     /// <exception cref="ApiRefusedException">429: the attempts of other sessions at the same key have not ended.</exception>
     public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command) =>

@@ -16,6 +16,9 @@ namespace K8sConsul.Server.Kv;
 /// <summary><c>/v1/kv/:key</c></summary>
 public sealed class KvEndpoints(StateReader reader, ICommandLog log, KvStamps stamps, bool requiresListPermission)
 {
+    /// <inheritdoc cref="LockGuardedLog.IsDelayed"/>
+    public Predicate<string> IsDelayed { get; init; } = static _ => false;
+
     /// <summary>GET: one entry, a tree (<c>?recurse</c>), key names (<c>?keys</c>), or the bare value (<c>?raw</c>).</summary>
     internal ValueTask<ApiResponse> GetAsync(ApiRequest request, CancellationToken cancellationToken)
     {
@@ -140,7 +143,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, KvStamps st
         {
             verb = KvVerb.Lock;
             entry = entry with { Session = request.Query["acquire"] };
-            RefuseMalformedSession(entry.Session);
+            RefuseMalformedSession(entry);
         }
         else if (request.Query.Has("release"))
         {
@@ -258,11 +261,12 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, KvStamps st
     }
 
     /// <summary>
-    /// Refuses a session ID that is not a UUID before anything is proposed, with the error text of Consul's session lookup.
+    /// Refuses a session ID that is not a UUID before anything is proposed, with the error text of Consul's session lookup. Consul
+    /// reports a lock delay first.
     /// </summary>
-    private static void RefuseMalformedSession(string session)
+    private void RefuseMalformedSession(KvRecord entry)
     {
-        if (session.Length > 0 && Uuid.Lookup(session) is { } error)
+        if (entry.Session.Length > 0 && Uuid.Lookup(entry.Session) is { } error && !IsDelayed(entry.Key))
         {
             throw ApiRefusedException.Failed("failed session lookup: index error: " + error);
         }

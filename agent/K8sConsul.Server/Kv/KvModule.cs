@@ -14,11 +14,11 @@ internal sealed class KvModule : IServerModule<KvModule>
     private readonly KvEndpoints _keys;
     private readonly TombstoneCollector _tombstones;
 
-    public KvModule(ServerContext server, ConsistencyGate gate)
+    public KvModule(ServerContext server, ConsistencyGate gate, Predicate<string> isDelayed)
     {
         Stamps = new KvStamps(server.Store, server.Time);
         FirstUse = new KvFirstUse(server.Store, server.Log, gate.TryBecomeFreshAsync, server.Loggers.CreateLogger<KvFirstUse>());
-        _keys = new KvEndpoints(server.Reader, server.Log, Stamps, server.Options.Acl.EnableKeyListPolicy);
+        _keys = new KvEndpoints(server.Reader, server.Log, Stamps, server.Options.Acl.EnableKeyListPolicy) { IsDelayed = isDelayed };
         _tombstones = new TombstoneCollector(server.Store, server.Log, server.Time, server.Metrics.Leader);
     }
 

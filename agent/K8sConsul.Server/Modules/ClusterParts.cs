@@ -107,15 +107,15 @@ internal sealed class ClusterParts : IAsyncDisposable
         options.Memory.Data.ReservedBytes = () => store.Current.ReservedBytes;
         var budgeted = new BudgetedLog(Raft.ApplyAsync, store, options.Memory.Data);
         var rehearsed = new RehearsedLog(budgeted, store, options.Memory.Data, FindRelease23, BarrierAsync, time);
-        var locks = new LockGuardedLog(rehearsed, store, Gate.BecomeFreshAsync, time);
-        Raft.OnLockDelay = locks.AddDelay;
+        Locks = new LockGuardedLog(rehearsed, store, Gate.BecomeFreshAsync, time);
+        Raft.OnLockDelay = Locks.AddDelay;
         var clocks = new ClockFetcher(Raft, options.Raft.Self, Pool, RpcAddressOf);
         var readers = new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf, time) { Known = Formats };
         Context = new ServerContext(
             options,
             store,
             new StateReader(store, options.ReadLimits, time, longest => longest * random.NextDouble(), () => Raft.Freshness, metrics.Rpc),
-            new ReadableLog(locks, store, readers.FindObstacleAsync),
+            new ReadableLog(Locks, store, readers.FindObstacleAsync),
             (request, cancellationToken) => _datacenters.AskAsync(options.Acl.PrimaryDatacenter, request, cancellationToken),
             time,
             new ClockGuard(clocks.FetchAsync, time, loggers.CreateLogger<ClockGuard>()),
@@ -141,6 +141,8 @@ internal sealed class ClusterParts : IAsyncDisposable
     public ConsistencyGate Gate { get; }
 
     public OperationRunner Runner { get; }
+
+    public LockGuardedLog Locks { get; }
 
     public FormerLeaderWatch FormerLeaders { get; }
 

@@ -66,13 +66,15 @@ internal static class TxnBody
     }
 
     /// <summary>Returns why an operation is refused before the state is read or anything is proposed, or null.</summary>
-    public static string? Refuse(TxnOperation operation)
+    /// <param name="isDelayed">Consul reports a lock delay before a malformed session. The log's guard reports the delay.</param>
+    public static string? Refuse(TxnOperation operation, Predicate<string> isDelayed)
     {
         switch (operation)
         {
             case TxnKvOperation { Entry.Key.Length: 0, Verb: not KvVerb.DeleteTree }:
                 return "Must provide key";
-            case TxnKvOperation { Verb: KvVerb.Lock, Entry.Session: { Length: > 0 } session } when Uuid.Lookup(session) is { } wrong:
+            case TxnKvOperation { Verb: KvVerb.Lock, Entry.Session: { Length: > 0 } session } kv
+                when Uuid.Lookup(session) is { } wrong && !isDelayed(kv.Entry.Key):
                 return "failed session lookup: index error: " + wrong;
             case TxnNodeOperation { Verb: CatalogVerb.Get } or TxnServiceOperation { Verb: CatalogVerb.Get }:
                 return null;

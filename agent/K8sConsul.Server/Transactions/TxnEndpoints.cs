@@ -22,6 +22,7 @@ public sealed class TxnEndpoints(
     CatalogWriter writer,
     OperationRunner runner,
     Func<ReadFreshness> freshness,
+    Predicate<string> isDelayed,
     KvStamps stamps,
     KvFirstUse firstUse,
     ClockGuard clock,
@@ -101,12 +102,12 @@ public sealed class TxnEndpoints(
             ? kv with { Expiry = expiry with { Deadline = now + expiry.Ttl } }
             : operation);
 
-    private static List<TxnError> Refuse(Authorizer authorizer, List<TxnOperation> operations)
+    private List<TxnError> Refuse(Authorizer authorizer, List<TxnOperation> operations)
     {
         var errors = new List<TxnError>();
         for (int i = 0; i < operations.Count; i++)
         {
-            if ((TxnBody.Refuse(operations[i]) ?? TxnPermissions.Refuse(authorizer, operations[i])) is { } what)
+            if ((TxnBody.Refuse(operations[i], isDelayed) ?? TxnPermissions.Refuse(authorizer, operations[i])) is { } what)
             {
                 errors.Add(new TxnError(i, what));
             }

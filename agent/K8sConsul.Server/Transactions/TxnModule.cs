@@ -14,6 +14,7 @@ internal sealed class TxnModule(ServerContext server, ClusterParts cluster, KvMo
         catalog.Writer,
         cluster.Runner,
         () => cluster.Raft.Freshness,
+        cluster.Locks.IsDelayed,
         keys.Stamps,
         keys.FirstUse,
         server.Clock,
