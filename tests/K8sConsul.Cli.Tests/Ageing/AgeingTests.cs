@@ -33,9 +33,8 @@ public sealed class AgeingTests(ITestOutputHelper output)
     /// <summary>Only events wake these loops.</summary>
     private static readonly string[] _withoutTimer =
     [
-        "CaWatch", "ClientClusterWatch", "ClusterSearch", "ClusterTag", "DatacenterWatch", "FormerLeaderWatch", "GossipEvents",
-        "Http2ClientConnection", "Http2ServerConnection", "LeaderLoop", "LeaderWatch", "ProxyHost", "QuarantineKeeper", "ServiceWatcher",
-        "SilentServerWatch", "SummaryModule",
+        "CaWatch", "ClusterSearch", "ClusterTag", "DatacenterWatch", "FormerLeaderWatch", "Http2ClientConnection", "Http2ServerConnection",
+        "LeaderLoop", "LeaderWatch", "ProxyHost", "QuarantineKeeper", "ServiceWatcher", "SilentServerWatch",
     ];
 
     /// <summary>These loops end after the start, or wait only with something that <see cref="AgeingDatacenter"/> lacks.</summary>
