@@ -9,17 +9,34 @@ internal sealed class SharedTokenProvider(ITokenProvider source) : ITokenProvide
     private readonly Lock _lock = new();
     private Task<AuthenticationHeaderValue>? _refresh;
 
-    public Task<AuthenticationHeaderValue> GetAuthenticationHeaderAsync(CancellationToken cancellationToken)
+    public async Task<AuthenticationHeaderValue> GetAuthenticationHeaderAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            Task<AuthenticationHeaderValue> refresh = Join(out bool isOwn, cancellationToken);
+            try
+            {
+                return await refresh.WaitAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (!isOwn && !cancellationToken.IsCancellationRequested)
+            {
+                // The request that began the refresh has cancelled it, so this request begins another.
+            }
+        }
+    }
+
+    /// <summary>A refresh that can be cancelled ends with the request that began it, so that one hang does not block all.</summary>
+    private Task<AuthenticationHeaderValue> Join(out bool isOwn, CancellationToken cancellationToken)
     {
         lock (_lock)
         {
-            if (_refresh is null || _refresh.IsCompleted)
+            isOwn = _refresh is null || _refresh.IsCompleted;
+            if (isOwn)
             {
-                _refresh = source.GetAuthenticationHeaderAsync(CancellationToken.None);
+                _refresh = source.GetAuthenticationHeaderAsync(cancellationToken);
             }
 
-            // A request that is cancelled stops waiting, and the refresh goes on for the others.
-            return _refresh.WaitAsync(cancellationToken);
+            return _refresh!;
         }
     }
 }
