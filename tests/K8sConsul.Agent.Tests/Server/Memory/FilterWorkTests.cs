@@ -17,7 +17,7 @@ public sealed class FilterWorkTests
     [Fact]
     public void A_filter_that_takes_too_many_steps_is_refused_while_it_runs()
     {
-        Predicate<CheckRecord> keep = Bind(@"[ab]*a[ab]{999}[ab]{999}\d", terms: 40);
+        Predicate<CheckRecord> keep = Bind(@"[ab]*a[ab]{999}[ab]{999}\d", terms: 20);
 
         ApiRefusedException refusal = Assert.Throws<ApiRefusedException>(() => Enumerable.Repeat(_check, 30).Count(check => keep(check)));
 
