@@ -87,7 +87,7 @@ public sealed class RaftHostTests
         async Task<int> WriteAsync(int writer)
         {
             int accepted = 0;
-            for (int i = 0; i < 200; i++)
+            for (int i = 0; i < 200 || peer.Store.Current.KvCount == 0; i++)
             {
                 try
                 {
@@ -97,6 +97,7 @@ public sealed class RaftHostTests
                 catch (ConsensusException refused)
                 {
                     Assert.Equal(ConsensusFailure.Overloaded, refused.Failure);
+                    await Task.Yield();
                 }
             }
 
