@@ -109,7 +109,7 @@ public sealed class HeadAdmissionTests
     }
 
     [Theory]
-    [InlineData("Cookie", 2)]
+    [InlineData("Cookie", 4)]
     [InlineData("Accept", 6)]
     public void A_header_counts_more_only_if_it_is_forwarded(string name, int bytesPerChar)
     {

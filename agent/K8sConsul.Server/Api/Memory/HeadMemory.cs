@@ -16,7 +16,7 @@ public sealed class HeadMemory
     /// <summary>A head above this size is large. That is a URL of about 20 kB.</summary>
     public const int LargeBytes = 256 * 1024;
 
-    /// <summary>A head up to this size may use the last part of the share. That is a check's note of 4 kB, or 30 kB of cookies.</summary>
+    /// <summary>A head up to this size may use the last part of the share. That is a check's note of 4 kB, or 15 kB of cookies.</summary>
     private const int ModerateBytes = 64 * 1024;
 
     internal HeadMemory(Func<long> capacity, TimeProvider time) =>

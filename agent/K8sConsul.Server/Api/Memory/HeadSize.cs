@@ -17,8 +17,8 @@ public static class HeadSize
 
     private const int BytesPerHeader = 128;
 
-    /// <summary>Most headers are held once, by the HTTP server.</summary>
-    private const int BytesPerHeaderChar = sizeof(char);
+    /// <summary>Most headers are held only by the HTTP server, as a string and in its buffers. That was measured as 3.8 bytes.</summary>
+    private const int BytesPerHeaderChar = 4;
 
     /// <param name="target">The path and the query as they were sent.</param>
     public static long OfUrl(string target) =>
