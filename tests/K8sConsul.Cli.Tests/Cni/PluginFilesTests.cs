@@ -4,8 +4,11 @@ using K8sConsul.Cli.Commands.Cni;
 namespace K8sConsul.Cli.Tests.Cni;
 
 /// <summary><c>cat</c> stands for the native program: it needs the C library, and it prints the previous result.</summary>
+/// <remarks>Nothing runs beside it: a process that another test forks keeps a new program open, and its start then fails.</remarks>
 [CiTier]
 [SupportedOSPlatform("linux")]
+[CollectionDefinition(nameof(PluginFilesTests), DisableParallelization = true)]
+[Collection(nameof(PluginFilesTests))]
 public sealed class PluginFilesTests : IDisposable
 {
     private readonly Shell _shell = new(TestedProgram.Built);

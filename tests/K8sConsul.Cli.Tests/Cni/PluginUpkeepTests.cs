@@ -6,6 +6,7 @@ namespace K8sConsul.Cli.Tests.Cni;
 /// <summary>An entry that the runtime cannot call fails every pod of the node. <c>cat</c> stands for the native program.</summary>
 [CiTier]
 [SupportedOSPlatform("linux")]
+[Collection(nameof(PluginFilesTests))]
 public sealed class PluginUpkeepTests : IAsyncLifetime
 {
     private readonly Shell _shell = new(TestedProgram.Built);
