@@ -70,9 +70,13 @@ public sealed class RouteDispatcher(
             }
 
             request.IsFromRemoteDatacenter = !IsOwn(request.Source.Datacenter);
-            ApiResponse response = IsWrite(route, operation)
-                ? await WriteAsync(request, operation, route, cancellationToken).ConfigureAwait(false)
-                : await runner.RunAsync(request, operation, route, cancellationToken).ConfigureAwait(false);
+            ApiResponse response;
+            using (CommitWork commit = IsWrite(route, operation) ? BeginCommit(request, route, cancellationToken) : default)
+            {
+                response = await runner.RunAsync(request, operation, route, cancellationToken).ConfigureAwait(false);
+                commit.Record(response);
+            }
+
             if (response.ForwardDatacenter is not { } datacenter)
             {
                 return response;
@@ -105,33 +109,8 @@ public sealed class RouteDispatcher(
         }
     }
 
-    /// <summary>Runs a write in this datacenter, and counts it as a commit.</summary>
-    private async ValueTask<ApiResponse> WriteAsync(
-        ApiRequest request, ApiOperation operation, ApiRoute route, CancellationToken cancellationToken)
-    {
-        JobWork write = Commits.BeginRequest(IsTimed(request, route), cancellationToken);
-        try
-        {
-            ApiResponse response = await runner.RunAsync(request, operation, route, cancellationToken).ConfigureAwait(false);
-            if (response is { ForwardDatacenter: null, Status: < 400 } && !request.WaitsForGossip)
-            {
-                write.Succeeded();
-            }
-
-            return response;
-        }
-        finally
-        {
-            if (request.WaitsForGossip)
-            {
-                write.Discard();
-            }
-            else
-            {
-                write.Dispose();
-            }
-        }
-    }
+    private CommitWork BeginCommit(ApiRequest request, ApiRoute route, CancellationToken cancellationToken) =>
+        new(Commits.BeginRequest(IsTimed(request, route), cancellationToken), request);
 
     /// <summary>Only catalog and health reads support <c>?peer</c>. Other requests ignore it.</summary>
     private static bool IsForPeer(ApiRequest request) =>
