@@ -31,7 +31,8 @@ internal sealed class DuplicateMembers(
     public void Take(IEnumerable<Member> listed)
     {
         MemberList known = members();
-        foreach (Member claimant in listed.Where(member => !IsAt(known.Find(member.Name), member.Address)).Take(ClaimsMax))
+        IEnumerable<Member> unknown = listed.Where(member => known.Find(member.Name)?.Address.IsSameEndPoint(member.Address) != true);
+        foreach (Member claimant in unknown.Take(ClaimsMax))
         {
             if (HolderFor(claimant, known) is null)
             {
@@ -75,7 +76,7 @@ internal sealed class DuplicateMembers(
     private static Member? HolderFor(Member claimant, MemberList known) => known.All.FirstOrDefault(member =>
         member.Status == MemberStatus.Alive
         && (member.Name == claimant.Name || HaveSameId(claimant, member))
-        && !IsAt(member, claimant.Address)
+        && !member.Address.IsSameEndPoint(claimant.Address)
         && !RestartTags.IsStopping(member));
 
     /// <summary>
@@ -83,16 +84,12 @@ internal sealed class DuplicateMembers(
     /// and does not even list itself once it has withdrawn.
     /// </summary>
     private static bool IsSentBy(Member claimant, IEnumerable<Member> listed) => listed
-        .Where(member => IsAt(member, claimant.Address) || member.Name == claimant.Name || HaveSameId(claimant, member))
-        .All(member => IsAt(member, claimant.Address) && member.Name == claimant.Name);
+        .Where(member => member.Address.IsSameEndPoint(claimant.Address) || member.Name == claimant.Name || HaveSameId(claimant, member))
+        .All(member => member.Address.IsSameEndPoint(claimant.Address) && member.Name == claimant.Name);
 
     private static bool HaveSameId(Member one, Member other) =>
         one.Tag(ConsulTags.Identity) is { Length: > 0 } id
         && string.Equals(id, other.Tag(ConsulTags.Identity), StringComparison.OrdinalIgnoreCase);
-
-    /// <summary>Gossip may carry an IPv4 address in 16 bytes.</summary>
-    private static bool IsAt(Member? member, MemberAddress address) =>
-        member is not null && member.Address.Port == address.Port && member.Ip.MapToIPv6().Equals(address.Ip.MapToIPv6());
 
     private Claim[] Claims()
     {
@@ -122,7 +119,7 @@ internal sealed class DuplicateMembers(
     private async Task<Claim?> FollowAsync(Claim claim, CancellationToken cancellationToken)
     {
         Member claimant = claim.Claimant;
-        if (members().All.Any(member => member.Status == MemberStatus.Alive && IsAt(member, claimant.Address)))
+        if (members().All.Any(member => member.Status == MemberStatus.Alive && member.Address.IsSameEndPoint(claimant.Address)))
         {
             return null;
         }

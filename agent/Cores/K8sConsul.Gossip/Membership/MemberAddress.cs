@@ -16,6 +16,9 @@ public readonly record struct MemberAddress(IPAddress Ip, ushort Port)
         return new MemberAddress(endpoint.Address, (ushort)endpoint.Port);
     }
 
+    /// <summary>Unlike equality, this takes both forms of an IPv4 address for the same. Go programs announce the 16-byte form.</summary>
+    public bool IsSameEndPoint(MemberAddress other) => Port == other.Port && Ip.MapToIPv6().Equals(other.Ip.MapToIPv6());
+
     /// <summary>Go's text: a v4-mapped address shows as IPv4, IPv6 stands in brackets.</summary>
     public override string ToString()
     {

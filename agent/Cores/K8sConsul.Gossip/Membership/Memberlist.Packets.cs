@@ -149,7 +149,7 @@ internal sealed partial class Memberlist
         }
 
         budget.HasAnsweredAccusation = true;
-        if (_nodes.Find(node => node != _local && node.IsAt(origin.From)) is { } accuser)
+        if (_nodes.Find(node => node != _local && node.Address.IsSameEndPoint(origin.From)) is { } accuser)
         {
             SendPacket(accuser.Address, AliveOf(_local).Encode(), accuser.ProtocolMax >= CrcProtocol);
         }

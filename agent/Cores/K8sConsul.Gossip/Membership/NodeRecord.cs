@@ -47,8 +47,5 @@ internal sealed class NodeRecord
 
     public MemberAddress Address => new(new IPAddress(Addr), Port);
 
-    /// <summary>Whether packets from this address are the member's. Go programs announce an IPv4 address in its IPv6 form.</summary>
-    public bool IsAt(MemberAddress source) => Port == source.Port && Address.Ip.MapToIPv6().Equals(source.Ip.MapToIPv6());
-
     public bool HasAddress(byte[] addr, ushort port) => Port == port && Addr.AsSpan().SequenceEqual(addr);
 }
