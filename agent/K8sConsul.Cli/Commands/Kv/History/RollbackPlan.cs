@@ -15,7 +15,7 @@ internal sealed class RollbackPlan
         ILookup<bool, KvPastEntry> isLock = pages
             .SelectMany(static page => page.Keys)
             .Where(static key => key.Changed)
-            .ToLookup(key => IsLock(key) || (key.Lock && !isOneKey));
+            .ToLookup(key => key.Current?.IsLock() == true || LockFlags.Contains(key.Flags) || (key.Lock && !isOneKey));
         KvPastEntry[] settings = [.. isLock[false]];
         Locks = [.. isLock[true].Select(static key => key.Key)];
         IsComplete = pages.All(static page => page.Complete);
@@ -41,10 +41,6 @@ internal sealed class RollbackPlan
 
     /// <summary>The prefixes that have no history, and are left as they are.</summary>
     public IReadOnlyList<string> Excluded { get; }
-
-    /// <summary>Whether a session holds the key now, or its flags mark it as a lock.</summary>
-    private static bool IsLock(KvPastEntry key) =>
-        key.Current is { Session.Length: > 0 } || LockFlags.Contains(key.Flags) || LockFlags.Contains(key.Current?.Flags ?? 0);
 
     private static string? FindObstacle(KvPastEntry[] settings, bool isComplete, string moment)
     {

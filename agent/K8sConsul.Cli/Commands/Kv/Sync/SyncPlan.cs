@@ -35,11 +35,11 @@ internal sealed class SyncPlan
         KvPair[] surplus =
         [
             .. others.Values
-                .Where(entry => !IsLock(entry) && entry.LockIndex == 0 && !(entry.Value is null or [] && folders.Contains(entry.Key)))
+                .Where(entry => !entry.IsLock() && entry.LockIndex == 0 && !(entry.Value is null or [] && folders.Contains(entry.Key)))
                 .OrderBy(static entry => entry.Key, StringComparer.Ordinal),
         ];
         Surplus = Array.ConvertAll(surplus, static entry => entry.Key);
-        FreeLocks = [.. others.Values.Where(static entry => !IsLock(entry) && entry.LockIndex > 0).Select(static entry => entry.Key)];
+        FreeLocks = [.. others.Values.Where(static entry => !entry.IsLock() && entry.LockIndex > 0).Select(static entry => entry.Key)];
         Writes = new KeyWrites(prunes ? _changes.Concat(surplus.Select(static entry => new KeyChange(entry.Key, entry, null))) : _changes);
     }
 
@@ -56,8 +56,6 @@ internal sealed class SyncPlan
 
     /// <summary>Whether the prefix has any key of the source.</summary>
     public bool SharesKeys { get; }
-
-    private static bool IsLock(KvPair entry) => entry.Session is { Length: > 0 } || LockFlags.Contains(entry.Flags);
 
     private static IEnumerable<string> FoldersOf(string key)
     {
@@ -76,7 +74,7 @@ internal sealed class SyncPlan
             return;
         }
 
-        if (entry is not null && IsLock(entry))
+        if (entry is not null && entry.IsLock())
         {
             _locks.Add(change.Key);
         }
