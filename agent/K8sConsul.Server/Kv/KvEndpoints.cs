@@ -193,7 +193,9 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, KvStamps st
 
         string?[] warnings = recurse ? [FindEmptyTree(key), FindKeyOutsideFolder(key)] : FindUndeleted(key, request);
         var command = new KvCommand(verb, entry) { Stamp = stamps.For(request, verb, key) };
-        (CommandResult result, string? ofFirstUse) = await firstUse.ApplyAsync(command, cancellationToken).ConfigureAwait(false);
+        (CommandResult result, string? ofFirstUse) = KvMessages.HasMessage(request)
+            ? await firstUse.ApplyAsync(command, cancellationToken).ConfigureAwait(false)
+            : ((await log.ApplyAsync(command).ConfigureAwait(false)).Result, null);
         if (command.Stamp is not null && result.Succeeded)
         {
             warnings = [.. warnings, FindRemainingVersions(key, recurse)];
