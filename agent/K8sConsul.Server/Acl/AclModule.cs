@@ -8,6 +8,7 @@ using K8sConsul.Server.Acl.Replication;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
+using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Settings;
 using Microsoft.Extensions.Logging;
 
@@ -60,7 +61,11 @@ internal sealed class AclModule : IServerModule<AclModule>
         _replica = new AclReplicaEndpoints(server.Reader);
         _initialManagement = authorizers.InitialManagement;
         _initialManagementWatch = new InitialManagementWatch(
-            _initialManagement, options.Acl, options.DataDirectory, server.Jobs, server.Loggers.CreateLogger<InitialManagementWatch>());
+            _initialManagement, options.Acl, options.DataDirectory, server.Jobs, server.Loggers.CreateLogger<InitialManagementWatch>())
+        {
+            AskOthers = new DeletionQueries(cluster.Raft, new StatsQueries(cluster.Pool)).AskAsync,
+            Time = server.Time,
+        };
         _initialManagementWatch.Load(cluster.Storage.Log.Last.Index.Value);
         if (options.Acl.HasPrimaryElsewhere)
         {

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using K8sConsul.Outcomes;
 using K8sConsul.Posix;
@@ -20,13 +19,18 @@ internal sealed partial class InitialManagementWatch(
 {
     private const string FileName = "deleted-initial-management";
 
+    private static readonly TimeSpan _askInterval = TimeSpan.FromSeconds(2);
+
     /// <summary>A secondary datacenter cannot tell a deletion from a restore of the primary, so it revokes and keeps nothing.</summary>
     private readonly string? _path = dataDirectory is null || options.HasPrimaryElsewhere ? null : Path.Combine(dataDirectory, FileName);
 
-    private readonly string _digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(options.InitialManagement)));
-
     // The CreateIndex in the file; null without a file. After Load, only the loop uses it.
     private ulong? _saved;
+
+    /// <inheritdoc cref="DeletionQueries.AskAsync"/>
+    public required Func<string, CancellationToken, Task<ulong>> AskOthers { get; init; }
+
+    public required TimeProvider Time { get; init; }
 
     /// <summary>Reads the file, or deletes it if the setting or the log is new. Call it before the server takes requests.</summary>
     /// <param name="lastIndex">The end of the server's log.</param>
@@ -70,13 +74,30 @@ internal sealed partial class InitialManagementWatch(
                 _saved = deleted;
             }
 
-            await watches.Signalled.WaitAsync(cancellationToken).ConfigureAwait(false);
+            Task change = token.MayHaveMissedDeletion
+                ? AskUntilAsync(watches.Signalled, cancellationToken)
+                : watches.Signalled.WaitAsync(cancellationToken);
+            await change.ConfigureAwait(false);
         }
+    }
+
+    /// <summary>
+    /// Asks the other servers until one reports a deletion, or until the state has changed. No response is final, because the server that
+    /// knows may be down or behind.
+    /// </summary>
+    private async Task AskUntilAsync(Task changed, CancellationToken cancellationToken)
+    {
+        do
+        {
+            token.AdoptDeletion(await AskOthers(token.Digest, cancellationToken).ConfigureAwait(false));
+        }
+        while (token.MayHaveMissedDeletion
+            && await FirstTask.WaitAsync([changed], _askInterval, Time, cancellationToken).ConfigureAwait(false) is null);
     }
 
     /// <returns>Null if the line is about another secret.</returns>
     private ulong? Parse(string line) => line.TrimEnd().Split(' ') is [var digest, var index]
-        && digest == _digest
+        && digest == token.Digest
         && ulong.TryParse(index, CultureInfo.InvariantCulture, out ulong createIndex)
             ? createIndex
             : null;
@@ -90,7 +111,7 @@ internal sealed partial class InitialManagementWatch(
         }
 
         using FileStream file = FileModes.CreatePrivate(path, FileMode.Create);
-        file.Write(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{_digest} {createIndex}\n")));
+        file.Write(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{token.Digest} {createIndex}\n")));
         file.Flush(flushToDisk: true);
     }
 

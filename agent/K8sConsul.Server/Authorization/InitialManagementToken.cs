@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using K8sConsul.Api.Tokens;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
@@ -8,7 +10,8 @@ namespace K8sConsul.Server.Authorization;
 /// <summary>The token of <c>acl.tokens.initial_management</c>, and whether somebody has deleted it. It is thread-safe.</summary>
 /// <remarks>
 /// The token also works while it is not stored: before the leader has ACLs, after a restore, and in a secondary datacenter. Only a deletion
-/// ends that. The state keeps no trace of a deletion, so each server notices for itself that the token has gone without a restore.
+/// ends that. The state keeps no trace of a deletion, so each server notices for itself that the token has gone without a restore. One that
+/// has not applied the deletion itself, as after a snapshot from the leader, learns of it from the others.
 /// </remarks>
 internal sealed class InitialManagementToken(AclOptions options, StateStore store)
 {
@@ -25,6 +28,14 @@ internal sealed class InitialManagementToken(AclOptions options, StateStore stor
     private (int Restores, ulong CreateIndex)? _stored;
     private Deletion? _deletion;
     private ulong _lastIndexAtStart;
+
+    /// <summary>Names the configured secret in a file, and to other servers.</summary>
+    public string Digest => field ??= Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(options.InitialManagement)));
+
+    /// <summary>Whether the token works only because this server knows of no deletion.</summary>
+    public bool MayHaveMissedDeletion => !options.HasPrimaryElsewhere && !IsStored && FindDeletion() is not { IsUndone: false };
+
+    private bool IsStored => store.Current.AclTokenBySecret(options.InitialManagement) is not null;
 
     /// <summary>Whether the secret has all rights although no stored token has it.</summary>
     public bool Grants(string secret) =>
@@ -52,6 +63,23 @@ internal sealed class InitialManagementToken(AclOptions options, StateStore stor
         {
             _lastIndexAtStart = lastIndex;
             _deletion = deleted is { } createIndex ? new Deletion(createIndex, IsFromEarlierRun: true) : null;
+        }
+    }
+
+    /// <summary>Responds to another server, which has sent the <see cref="Digest"/> of its token.</summary>
+    /// <returns>The <c>CreateIndex</c> of the deleted token; 0 if it is not deleted, or if this server has another one.</returns>
+    public ulong ReportDeletion(string digest) =>
+        digest.Length > 0 && Secrets.Match(digest, Digest) && FindDeletion() is { IsUndone: false } deletion ? deletion.CreateIndex : 0;
+
+    /// <summary>Takes over what another server has reported, unless this one knows of that deletion or of a later one.</summary>
+    public void AdoptDeletion(ulong createIndex)
+    {
+        lock (_gate)
+        {
+            if (MayHaveMissedDeletion && createIndex > (_deletion?.CreateIndex ?? 0))
+            {
+                _deletion = new Deletion(createIndex, IsFromEarlierRun: false);
+            }
         }
     }
 

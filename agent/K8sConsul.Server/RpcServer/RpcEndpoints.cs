@@ -48,6 +48,9 @@ public sealed partial class RpcEndpoints(
     /// <summary>This server's <c>max_format_version</c>, if it has one.</summary>
     public FormatVersion? FormatVersionMax { get; init; }
 
+    /// <summary>Gives the <c>CreateIndex</c> of the deleted initial management token that has a digest, or else 0.</summary>
+    public Func<string, ulong> FindDeletedManagementToken { get; init; } = static _ => 0;
+
     /// <summary>Completes the response to <see cref="Peers"/> of a server without a configuration. Releases before 2.3 add nothing.</summary>
     public Action<PeersReply>? AddFoundingReport { get; init; }
 
@@ -285,6 +288,7 @@ public sealed partial class RpcEndpoints(
         reply.Commands.AddRange(Enum.GetValues<CommandType>().Select(static type => (uint)type));
         reply.FormatVersion = (int)FormatVersions.Current;
         reply.FormatVersionMax = (int?)FormatVersionMax ?? 0;
+        reply.DeletedManagementToken = FindDeletedManagementToken(request.ManagementTokenDigest);
         reply.UnixMs = Time.GetUtcNow().ToUnixTimeMilliseconds();
         reply.ServerId = raft.History.Self.ToString();
         reply.Quarantine = raft.Quarantine.Mark is { } mark ? new ReportedQuarantine { Index = mark.Index, Tables = mark.Tables } : null;

@@ -21,6 +21,9 @@ public sealed class InitialManagementTests : IDisposable
     private readonly ManualTime _time = new();
     private readonly StoreLog _log = new();
 
+    /// <summary>The server that is asked about a deletion; null while none responds.</summary>
+    private volatile InitialManagementToken? _other;
+
     public void Dispose() => Directory.Delete(_data, recursive: true);
 
     [Fact]
@@ -134,6 +137,53 @@ public sealed class InitialManagementTests : IDisposable
         });
     }
 
+    [Fact]
+    public async Task A_server_that_has_missed_the_deletion_asks_until_another_reports_it()
+    {
+        TokenAuthorizers witness = Start(_options);
+        StoreAndDelete(witness);
+
+        await RunAsync(_options, async (server, jobs) =>
+        {
+            Assert.NotNull(server.Find(Secret));
+
+            _other = witness.InitialManagement;
+            _time.Advance(TimeSpan.FromSeconds(2));
+
+            await Eventually.TrueAsync(() => new DirectoryInfo(_data).GetFiles() is [{ Length: > 0 }], "the deletion is saved");
+            Assert.Null(server.Find(Secret));
+            Assert.Single(jobs.Read().Jobs);
+        });
+    }
+
+    [Fact]
+    public void The_deletion_of_another_secret_is_not_reported()
+    {
+        TokenAuthorizers witness = Start(_options);
+        StoreAndDelete(witness);
+        InitialManagementToken next = Start(_options with { InitialManagement = "next" }).InitialManagement;
+
+        Assert.Equal(0UL, witness.InitialManagement.ReportDeletion(next.Digest));
+        Assert.Equal(0UL, witness.InitialManagement.ReportDeletion(string.Empty));
+    }
+
+    [Fact]
+    public void An_outdated_report_does_not_revoke_a_token_that_was_stored_again()
+    {
+        TokenAuthorizers server = Start(_options);
+        InitialManagementToken token = server.InitialManagement;
+        StoreAndDelete(server);
+        ulong report = token.ReportDeletion(token.Digest);
+        _log.Apply(new AclSetCommand(_token));
+        Assert.Equal(0UL, token.ReportDeletion(token.Digest));
+        _log.Replace(new StateStore().Current);
+
+        token.AdoptDeletion(report);
+
+        Assert.NotEqual(0UL, report);
+        Assert.NotNull(server.Find(Secret));
+    }
+
     private TokenAuthorizers Start(AclOptions options) => new(options, _log.Store, "dc1", _time);
 
     private void StoreAndDelete(TokenAuthorizers server)
@@ -147,7 +197,11 @@ public sealed class InitialManagementTests : IDisposable
     {
         TokenAuthorizers server = Start(options);
         var jobs = new JobBoard(_time);
-        var watch = new InitialManagementWatch(server.InitialManagement, options, _data, jobs, NullLogger<InitialManagementWatch>.Instance);
+        var watch = new InitialManagementWatch(server.InitialManagement, options, _data, jobs, NullLogger<InitialManagementWatch>.Instance)
+        {
+            AskOthers = (digest, _) => Task.FromResult(_other?.ReportDeletion(digest) ?? 0),
+            Time = _time,
+        };
         using var stop = new CancellationTokenSource();
         watch.Load(_log.Store.Current.AppliedIndex);
         Task running = watch.RunAsync(stop.Token);
