@@ -3,6 +3,7 @@ using K8sConsul.Cli.Commands.Operator.Recovery;
 using K8sConsul.Cli.Tests.Transcripts;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Storage;
 
 namespace K8sConsul.Cli.Tests.Recovery;
@@ -75,6 +76,27 @@ public sealed class RecoveryTests : IDisposable
         plan =
             plan with { Peers = [plan.Peers[0], plan.Peers[1] with { Condition = Enum.Parse<PeerCondition>(condition) }, plan.Peers[2]] };
         Assert.Equal(isSafe, plan.FindObstacle() is null);
+    }
+
+    [Theory]
+    [InlineData("new", 0, false, "a", null)]
+    [InlineData("new", 0, false, "a b", "Leave out b.")]
+    [InlineData("id-b", 0, false, "a b", "Leave out b.")] // The ID is from its configuration.
+    [InlineData("new", 7, false, "a", "not the ID of b")]
+    [InlineData("new", 7, false, "a b", "not the ID of b")]
+    [InlineData("new", 7, true, "a", "If it is a new one")]
+    [InlineData("id-b", 7, false, "a", "Name it too")]
+    [InlineData("", 7, false, "a b", null)] // Releases before 2.3 do not send their ID.
+    public void A_replacement_is_not_taken_for_the_lost_server(string id, uint lastIndex, bool hasLeader, string survivors, string? advice)
+    {
+        var plan = RecoveryPlan.Of(_stored, "id-a", survivors.Split(' '));
+        var stats = new StatsReply { ServerId = id, LastIndex = lastIndex };
+        RecoveryPeer probed = plan.Peers[1] with { Condition = PeerProbe.ConditionOf(plan.Peers[1].Server.Id, stats, hasLeader) };
+
+        string? obstacle = (plan with { Peers = [plan.Peers[0], probed, plan.Peers[2]] }).FindObstacle();
+
+        Assert.Equal(advice is null, obstacle is null);
+        Assert.Contains(advice ?? string.Empty, obstacle ?? string.Empty, StringComparison.Ordinal);
     }
 
     [Fact]

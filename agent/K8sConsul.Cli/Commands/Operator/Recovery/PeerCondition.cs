@@ -12,4 +12,13 @@ internal enum PeerCondition
     RunsWithoutLeader,
 
     HasLeader,
+
+    /// <summary>The server at that address has no log, as after a reinstallation. It may have the lost server's name and ID.</summary>
+    Empty,
+
+    /// <summary>The server at that address has a log and another ID, and no leader.</summary>
+    OtherServer,
+
+    /// <summary>The server at that address has another ID, and a leader, which may be that of a new cluster.</summary>
+    OtherServerHasLeader,
 }

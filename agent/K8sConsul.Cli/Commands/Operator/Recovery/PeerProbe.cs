@@ -4,11 +4,15 @@ using System.Text;
 using Grpc.Core;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
+using K8sConsul.Raft;
 using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Rpc.Wire;
 
 namespace K8sConsul.Cli.Commands.Operator.Recovery;
 
-/// <summary>Asks other servers for their leader at their RPC ports. Those are the only addresses that a server's data holds.</summary>
+/// <summary>
+/// Asks other servers for their leader and their identity at their RPC ports. Those are the only addresses that a server's data holds.
+/// </summary>
 /// <param name="tls">The stopped server's; null for none.</param>
 internal sealed class PeerProbe(IRpcTls? tls, ApiSource source, TimeProvider time) : IDisposable
 {
@@ -17,8 +21,9 @@ internal sealed class PeerProbe(IRpcTls? tls, ApiSource source, TimeProvider tim
 
     private readonly RpcPool _pool = new(tls, source.Datacenter);
 
+    /// <param name="expected">The server that should be at the address.</param>
     /// <returns>The detail is the leader's address, or the error.</returns>
-    public async Task<(PeerCondition Condition, string Detail)> AskAsync(string address)
+    public async Task<(PeerCondition Condition, string Detail)> AskAsync(ServerId expected, string address)
     {
         if (!await AcceptsConnectionsAsync(address, time).ConfigureAwait(false))
         {
@@ -36,7 +41,9 @@ internal sealed class PeerProbe(IRpcTls? tls, ApiSource source, TimeProvider tim
                 return (PeerCondition.Undetermined, text);
             }
 
-            return (text.Length == 0 ? PeerCondition.RunsWithoutLeader : PeerCondition.HasLeader, text);
+            StatsReply stats = await _pool.Client(address)
+                .StatsAsync(new StatsRequest(), deadline: DateTime.UtcNow + CallTimeout).ConfigureAwait(false);
+            return (ConditionOf(expected, stats, hasLeader: text.Length > 0), text);
         }
         catch (RpcException failure)
         {
@@ -45,6 +52,22 @@ internal sealed class PeerProbe(IRpcTls? tls, ApiSource source, TimeProvider tim
     }
 
     public void Dispose() => _pool.Dispose();
+
+    public static PeerCondition ConditionOf(ServerId expected, StatsReply stats, bool hasLeader)
+    {
+        bool isExpected = StatsQueries.MayBeFrom(expected, stats);
+        if (hasLeader)
+        {
+            return isExpected ? PeerCondition.HasLeader : PeerCondition.OtherServerHasLeader;
+        }
+
+        if (stats.LastIndex == 0)
+        {
+            return PeerCondition.Empty;
+        }
+
+        return isExpected ? PeerCondition.RunsWithoutLeader : PeerCondition.OtherServer;
+    }
 
     public static async Task<bool> AcceptsConnectionsAsync(string address, TimeProvider time)
     {

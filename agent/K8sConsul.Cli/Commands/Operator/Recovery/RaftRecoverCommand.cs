@@ -54,7 +54,7 @@ internal sealed class RaftRecoverCommand : OfflineRaftCommand
 
         if (survivors.Count == 0)
         {
-            Terminal.Print("To recover, run this again with the names of all surviving servers.");
+            Terminal.Print("To recover, run this again with the names of all surviving servers. A server without its data is not one.");
             return ExitCode.Success;
         }
 
@@ -98,8 +98,9 @@ internal sealed class RaftRecoverCommand : OfflineRaftCommand
 
         async Task<RecoveryPeer> AskAsync(RecoveryPeer peer)
         {
-            (PeerCondition condition, string detail) =
-                peer.IsSelf ? (PeerCondition.Unreachable, string.Empty) : await probe.AskAsync(peer.Address).ConfigureAwait(false);
+            (PeerCondition condition, string detail) = peer.IsSelf
+                ? (PeerCondition.Unreachable, string.Empty)
+                : await probe.AskAsync(peer.Server.Id, peer.Address).ConfigureAwait(false);
             return peer with { Condition = condition, Detail = detail };
         }
     }

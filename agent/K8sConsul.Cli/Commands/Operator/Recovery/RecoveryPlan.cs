@@ -48,7 +48,7 @@ internal sealed record RecoveryPlan(StoredCluster Stored, IReadOnlyList<Recovery
         return new RecoveryPlan(stored, peers);
     }
 
-    /// <summary>Why the recovery could lead to two clusters; null if no other server objects.</summary>
+    /// <summary>Why the recovery could lead to two clusters, or to no leader; null if no other server objects.</summary>
     public string? FindObstacle()
     {
         if (Peers.FirstOrDefault(static peer => peer.Condition == PeerCondition.HasLeader) is { } led)
@@ -57,10 +57,29 @@ internal sealed record RecoveryPlan(StoredCluster Stored, IReadOnlyList<Recovery
                 + "Start this server without a raft/peers.json.";
         }
 
+        if (Peers.FirstOrDefault(static peer => peer.Condition == PeerCondition.OtherServerHasLeader) is { } successor)
+        {
+            return $"Another server runs at the address of {successor.Name}, and reports the leader {successor.Detail}.\n"
+                + "If that cluster has your data, it needs no recovery. If it is a new one, stop its servers and empty their data "
+                + "directories first.";
+        }
+
         if (Peers.FirstOrDefault(static peer => peer.Condition == PeerCondition.Undetermined) is { } unclear)
         {
             return $"{unclear.Name} is running, but cannot be asked for a leader: {unclear.Detail}\n"
                 + "Stop it. If the servers use TLS, you can also pass this server's configuration with -config-dir.";
+        }
+
+        if (Peers.FirstOrDefault(static peer => peer.Condition == PeerCondition.OtherServer) is { } replaced)
+        {
+            return $"The server at {replaced.Address} has data, but not the ID of {replaced.Name}. Stop it.\n"
+                + "Name only the servers that still have their data, with NAME=IP:PORT if one has moved.";
+        }
+
+        if (NamesOf(static peer => peer is { Condition: PeerCondition.Empty, Survives: true }) is { Length: > 0 } empty)
+        {
+            return $"A server without data is not a survivor. Leave out {empty}.\n"
+                + "Empty servers join the recovered cluster as new ones.";
         }
 
         return Peers.FirstOrDefault(static peer => peer is { Condition: PeerCondition.RunsWithoutLeader, Survives: false }) is { } forgotten
@@ -80,6 +99,8 @@ internal sealed record RecoveryPlan(StoredCluster Stored, IReadOnlyList<Recovery
                 _ when peer.IsSelf => "this server",
                 PeerCondition.Unreachable => "unreachable",
                 PeerCondition.HasLeader => "has a leader",
+                PeerCondition.Empty => "empty",
+                PeerCondition.OtherServer or PeerCondition.OtherServerHasLeader => "another server",
                 _ => "running",
             };
             string fate = peer.Survives ? "keep" : "REMOVE";
@@ -94,10 +115,9 @@ internal sealed record RecoveryPlan(StoredCluster Stored, IReadOnlyList<Recovery
     public string DescribeLosses()
     {
         List<string> lines = ["The recovery cannot be undone:"];
-        string[] removed = [.. Peers.Where(static peer => !peer.Survives).Select(static peer => peer.Name)];
-        if (removed.Length > 0)
+        if (NamesOf(static peer => !peer.Survives) is { Length: > 0 } removed)
         {
-            lines.Add($"- It removes {string.Join(", ", removed)}. Never start a removed server with its old data.");
+            lines.Add($"- It removes {removed}. Never start a removed server with its old data.");
         }
 
         lines.Add($"- Writes after index {Last} are lost, even acknowledged ones, unless another survivor has them.");
@@ -152,6 +172,8 @@ internal sealed record RecoveryPlan(StoredCluster Stored, IReadOnlyList<Recovery
     private IEnumerable<RecoveryPeer> Survivors => Peers.Where(static peer => peer.Survives);
 
     private string Last => Phrases.Number((long)Stored.LastEntry.Index.Value);
+
+    private string NamesOf(Func<RecoveryPeer, bool> matches) => string.Join(", ", Peers.Where(matches).Select(static peer => peer.Name));
 
     private static string IdOf(RaftServer server) => server.Id.Value!;
 
