@@ -24,7 +24,7 @@ public static class LaterOutput
         (Pattern(@"\s*""release"": ?""[\d.]+"",|(?<=,)release=[\d.]+,|^release=[\d.]+\n"), ""),
 
         // The gossip tags of a server's cluster, in the same forms.
-        (Pattern(@"\s*""(ft_)?cluster"": ?""[\w.]+"",|(?<=,)(ft_)?cluster=[\w.]+,|^(ft_)?cluster=[\w.]+\n"), ""),
+        (Pattern(@"\s*""(ft_product|cluster)"": ?""[\w.]+"",|(?<=,)(ft_product|cluster)=[\w.]+,|^(ft_product|cluster)=[\w.]+\n"), ""),
 
         // The version is one character wider in the table of members.
         (Pattern("Build   Protocol"), "Build  Protocol"),

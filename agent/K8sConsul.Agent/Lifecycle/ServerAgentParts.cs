@@ -34,7 +34,7 @@ internal sealed class ServerAgentParts : IRoleParts
         _gossip = gossip;
         Server = server;
         _clusterTag = new ClusterTag(server.Raft.History, gossip, agent.Logger);
-        _flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan) : null;
+        _flood = gossip.Wan is { } wan ? new FloodJoin(agent, gossip.Lan, wan, gossip.Foreign) : null;
         var authorizers = new AgentAuthorizers(AclSettings.Of(agent), server, server.Api, agent.Source, agent.Tokens, agent.Time);
         Core = new CoreParts(agent, gossip, server.Api, authorizers);
         Dns = dns is null ? null : new DnsPort(agent, server, views: null, reserve: null, Core.Cache, dns);

@@ -27,6 +27,10 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
     private readonly Dictionary<string, Task<RpcProtocol>> _probes = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, bool> _foreign = new(StringComparer.Ordinal);
     private volatile string? _lastFound;
+    private volatile Filtered? _filtered;
+
+    /// <summary>Called when <see cref="IsForeign"/> has become true for a server. It must not block.</summary>
+    public Action? OnFound { get; init; }
 
     /// <summary>A message about the foreign server that was found last; null if there was none.</summary>
     public string? LastFound => _lastFound;
@@ -37,6 +41,32 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
 
     /// <summary>Waits for at most <see cref="ProbeTimeout"/>.</summary>
     public async Task<bool> IsForeignAsync(Member member) => await IdentifyAsync(member).ConfigureAwait(false) == RpcProtocol.HashiCorp;
+
+    /// <summary>The members without those that may be foreign servers. It waits for at most <see cref="ProbeTimeout"/>.</summary>
+    public async Task<MemberList> WithoutDoubtfulAsync(MemberList members)
+    {
+        Member[] servers = [.. members.All.Where(static member => ServerParts.TryParse(member, out _))];
+        RpcProtocol[] found = await Task.WhenAll(servers.Select(IdentifyAsync)).ConfigureAwait(false);
+        return members.Without(servers.Where((_, i) => found[i] != RpcProtocol.Other).Select(static server => server.Name));
+    }
+
+    /// <summary>The members without the servers that are known to be foreign. It returns the same list until either changes.</summary>
+    public MemberList Without(MemberList members)
+    {
+        if (_lastFound is not { } lastFound)
+        {
+            return members;
+        }
+
+        Filtered? known = _filtered;
+        if (known is null || !ReferenceEquals(known.All, members) || !ReferenceEquals(known.LastFound, lastFound))
+        {
+            known = new Filtered(members, lastFound, members.Without(members.All.Where(IsForeign).Select(static server => server.Name)));
+            _filtered = known;
+        }
+
+        return known.Own;
+    }
 
     /// <summary>A pool is foreign if most of its responding servers are, so a stray server does not lock our agents out.</summary>
     /// <returns>The reason to stay apart from the pool, or null.</returns>
@@ -112,6 +142,7 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
             _foreign[KeyOf(server)] = true;
             _lastFound = Describe(server.Name);
             LogFound(server.Name, server.RpcAddress, server.Datacenter);
+            OnFound?.Invoke();
         }
 
         return protocol;
@@ -126,4 +157,6 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
         LogLevel.Error,
         "server runs HashiCorp's Consul. " + HashiCorpRpc.Advice + ": server={Server} address={Address} datacenter={Datacenter}")]
     private partial void LogFound(string server, MemberAddress address, string datacenter);
+
+    private sealed record Filtered(MemberList All, string LastFound, MemberList Own);
 }

@@ -5,13 +5,10 @@ namespace K8sConsul.Agent.Membership;
 
 /// <summary>
 /// Keeps the pool apart from a datacenter of HashiCorp's Consul. A merge rule comes too late for that: by then the peer has our state,
-/// and its leader adds our servers to its Raft.
+/// and passes it on to its whole pool.
 /// </summary>
 public sealed partial class GossipPool
 {
-    /// <summary>To HashiCorp's agents a member is no server if an <c>ft_</c> tag is not a number. Our releases ignore this one.</summary>
-    private const string NotTheirServerTag = "ft_product";
-
     /// <inheritdoc cref="GossipPoolOptions.ForeignServers"/>
     public ForeignServers? ForeignServers => _options.ForeignServers;
 
@@ -40,25 +37,10 @@ public sealed partial class GossipPool
         }
 
         byte[] response = await ExchangeAsync(open with { Message = PushPullPreview.EmptyRequest() }, cancellationToken);
-        if (await RefusalOfAsync(_streamCodec.Open(response, first: false), cancellationToken) is not { } refusal)
+        if (await RefusalOfAsync(_streamCodec.Open(response, first: false), cancellationToken) is { } refusal)
         {
-            return;
+            throw new StreamException(refusal);
         }
-
-        // A server at the address of one of theirs gets their UDP probes, and so becomes known to them without any join.
-        if (ServerParts.TryParse(LocalMember, out _) && !LocalMember.Tags.ContainsKey(NotTheirServerTag))
-        {
-            try
-            {
-                await UpdateTagsAsync(static tags => tags.SetItem(NotTheirServerTag, "k8sconsul"), cancellationToken);
-            }
-            catch (GossipException failure)
-            {
-                LogStreamFailed(failure.Message, open.To);
-            }
-        }
-
-        throw new StreamException(refusal);
     }
 
     /// <returns>Why the sender of a message must not get our state, or null.</returns>

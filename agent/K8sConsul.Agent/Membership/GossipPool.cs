@@ -89,6 +89,9 @@ public sealed partial class GossipPool : IAsyncDisposable
     /// <summary>Completes when <see cref="Members"/> or <see cref="Suspects"/> change next.</summary>
     public Task NextMembersAsync() => _membersChanged.Next;
 
+    /// <summary>Completes <see cref="NextMembersAsync"/>, because a probe has shown something new about a member.</summary>
+    public void NoteMemberIdentified() => _membersChanged.Set();
+
     /// <summary>Ourselves, with the address and port that were bound.</summary>
     public Member LocalMember => _view.Members.Find(_options.Name)
         ?? throw new InvalidOperationException("the pool has not been started");

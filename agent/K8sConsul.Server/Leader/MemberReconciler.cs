@@ -123,7 +123,8 @@ public sealed partial class MemberReconciler(
             core.NoteForgotten(member);
         }
 
-        ReconcilePlan plan = core.Plan(new ReconcileView(gossip.Lan(), raft.State, raft.View.Configuration), Now);
+        var view = new ReconcileView(gossip.Lan(), raft.State, raft.View.Configuration) { HasForeignServers = gossip.HasForeignServers() };
+        ReconcilePlan plan = core.Plan(view, Now);
         foreach (ReconcileNotice notice in plan.Notices)
         {
             Log(notice);

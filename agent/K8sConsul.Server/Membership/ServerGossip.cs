@@ -3,7 +3,7 @@ using K8sConsul.Gossip;
 namespace K8sConsul.Server.Membership;
 
 /// <summary>What a server needs from the agent's gossip pools.</summary>
-/// <param name="Lan">The LAN pool as it is now.</param>
+/// <param name="Lan">The LAN pool as it is now, without the servers that are known to run HashiCorp's Consul.</param>
 /// <param name="Suspects">By name, the members of the LAN pool that are suspected to have failed, and since when.</param>
 /// <param name="NextMembersAsync">Completes when <paramref name="Lan"/> or <paramref name="Suspects"/> change next.</param>
 /// <param name="Wan">The WAN pool as it is now; empty without one.</param>
@@ -21,6 +21,9 @@ public sealed record ServerGossip(
 {
     /// <summary>Why this server must not act as its node, or null. Another machine may have its node ID.</summary>
     public Func<CancellationToken, ValueTask<string?>>? FindOwnRefusalAsync { get; init; }
+
+    /// <summary>Whether a server of HashiCorp's Consul is alive in the LAN pool.</summary>
+    public Func<bool> HasForeignServers { get; init; } = static () => false;
 
     /// <summary>Completes when <see cref="Wan"/> changes next; never without that pool.</summary>
     public Func<Task> NextWanMembersAsync { get; init; } = static () => new TaskCompletionSource().Task;

@@ -44,6 +44,17 @@ public sealed class ForeignServersTests
         Assert.Equal((response == "HashiCorp", probes), (_servers.IsForeign(server), _probes));
     }
 
+    [Fact]
+    public async Task A_silent_server_stays_visible_but_is_not_taken_for_ours()
+    {
+        var pool = MemberList.From(1, "HashiCorp Other Unknown".Split(' ').Select(name => ServerNamed(name, "1.8.7:")));
+        Assert.Same(pool, _servers.Without(pool));
+
+        Assert.Equal(["Other"], (await _servers.WithoutDoubtfulAsync(pool)).All.Select(member => member.Name));
+        Assert.Equal(["Other", "Unknown"], _servers.Without(pool).All.Select(member => member.Name));
+        Assert.Same(_servers.Without(pool), _servers.Without(pool));
+    }
+
     /// <summary>A server's name is its response.</summary>
     private Task<RpcProtocol> ProbeAsync(string name)
     {

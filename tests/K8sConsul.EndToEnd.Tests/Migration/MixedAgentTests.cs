@@ -29,8 +29,8 @@ public sealed class MixedAgentTests : IAsyncDisposable
         await Task.WhenAll(WaitForLeaderAsync(theirs), WaitForLeaderAsync(ours));
 
         await FailsAsync(ourClient, "kv/a", "No known Consul servers: server 'theirs' " + Theirs);
-        await FailsAsync(theirClient, "kv/a", Ours);
-        await LogsAsync(ours, "rejected RPC from an agent that " + Theirs);
+        await Eventually.TrueAsync("their client has joined", async () => (await Cluster.MembersAsync(theirClient)).Count == 2);
+        await FailsAsync(theirClient, "kv/a", "No known Consul servers");
         await FailsAsync(theirs, "agent/join/" + ourJoiner.LanAddress, Ours);
         await FailsAsync(ourJoiner, "agent/join/" + theirs.LanAddress, Theirs);
         await FailsAsync(theirJoiner, "agent/join/" + ours.LanAddress, Ours);
@@ -39,6 +39,7 @@ public sealed class MixedAgentTests : IAsyncDisposable
         await PutAsync(ours, $"agent/join/127.0.0.1:{remote.WanPort}?wan=1");
         await FailsAsync(ours, "kv/a?dc=dc2", "datacenter 'dc2' " + Theirs);
         await FailsAsync(remote, "kv/a?dc=dc1", Ours);
+        await LogsAsync(ours, "rejected RPC from an agent that " + Theirs);
 
         // Their client lets their server into our pool. The leader reconciles members in order, so it has seen it when ours is in.
         await PutAsync(theirJoiner, "agent/join/" + theirClient.LanAddress);
@@ -83,17 +84,24 @@ public sealed class MixedAgentTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Their_client_learns_the_reason_although_it_joined_before_our_cluster_formed()
+    public async Task A_client_that_joins_both_sides_changes_neither_Raft_nor_WAN_pool()
     {
-        AgentProcess first = _site.Start(AgentProcess.Program, "first", "-server", "-bootstrap-expect=2");
-        AgentProcess theirClient = _site.Start(HashiCorp, "their-client", "-retry-join=" + first.LanAddress);
-        await Eventually.TrueAsync(
-            "their client has joined", async () => (await Cluster.MembersAsync(theirClient)).Count == 2, () => theirClient.Log);
-        await FailsAsync(theirClient, "kv/a", "No known Consul servers");
+        AgentProcess theirs = _site.Start(HashiCorp, "theirs", "-server", "-bootstrap");
+        AgentProcess ours = _site.Start(AgentProcess.Program, "ours", "-server", "-bootstrap");
+        await Task.WhenAll(WaitForLeaderAsync(theirs), WaitForLeaderAsync(ours));
+        AgentProcess client = _site.Start(HashiCorp, "client", "-join=" + ours.LanAddress, "-join=" + theirs.LanAddress);
+        await LogsAsync(theirs, "skipping reconcile of node");
+        await LogsAsync(ours, "server " + Theirs);
 
-        _site.Start(AgentProcess.Program, "second", "-server", "-bootstrap-expect=2", "-retry-join=" + first.LanAddress);
+        // Servers join the WAN pool in the order of their names, so both of ours have passed theirs when they know each other there.
+        AgentProcess second = _site.Start(AgentProcess.Program, "vice", "-server", "-retry-join=" + ours.LanAddress);
+        await Eventually.TrueAsync("our servers meet", async () => (await GetAsync(ours, "agent/members?wan=1")).AsArray().Count > 1);
+        await Eventually.TrueAsync("our server is a peer", async () => (await PeersAsync(ours)).Contains(second.RpcAddress));
 
-        await FailsAsync(theirClient, "kv/a", Ours);
+        Assert.Single((await GetAsync(theirs, "agent/members?wan=1")).AsArray());
+        Assert.Equal([theirs.RpcAddress], await PeersAsync(theirs));
+        Assert.Equal(2, (await PeersAsync(ours)).Count);
+        Assert.Equal("true", await PutAsync(client, "kv/a"));
     }
 
     [Theory]

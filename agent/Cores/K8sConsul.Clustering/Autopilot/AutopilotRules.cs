@@ -87,7 +87,8 @@ public static class AutopilotRules
 
         RaftConfiguration peers = view.Configuration;
         List<RaftServer> stale = [.. peers.Servers.Where(server => server.Id != view.Leader && !MembersWithId(view, server.Id).Any())];
-        List<ServerParts> failed = [.. view.Gossip.Where(member => member.Status == MemberStatus.Failed && !IsRenamed(view, member))];
+        List<ServerParts> failed =
+            [.. view.Gossip.Where(member => member.Status == MemberStatus.Failed && IsOurs(member) && !IsRenamed(view, member))];
         int deadVoters = stale.Count(server => server.IsVoter) + failed.Count(member => PeerOf(member) is { IsVoter: true });
         string? denied = deadVoters > 0 ? FindDenial(peers.VoterCount, deadVoters, view.Config.MinQuorum) : null;
         if (denied is null && deadVoters > 0 && !LeavesEnoughVoters(peers.VoterCount - deadVoters, view.Config))
@@ -102,6 +103,9 @@ public static class AutopilotRules
             denied);
 
         RaftServer? PeerOf(ServerParts member) => member.Id.Length > 0 ? peers.Find(new ServerId(member.Id)) : null;
+
+        // Any other server may be one of HashiCorp's that failed before it was probed. A forced leave would remove it from their Raft.
+        bool IsOurs(ServerParts member) => member.Cluster.Length > 0 || PeerOf(member) is not null;
     }
 
     /// <summary>Whether a removal that nobody asked for may leave only this many voters.</summary>

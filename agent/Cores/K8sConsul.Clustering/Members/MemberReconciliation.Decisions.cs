@@ -104,7 +104,7 @@ public sealed partial class MemberReconciliation
 
         bool wasAskedFor = member.Status != MemberStatus.Failed;
         if (!ServerParts.TryParse(member, out ServerParts server)
-            || PeerRules.FindPeerToRemove(server.Id, wasAskedFor, view, member.Name) is not { } peer)
+            || PeerRules.FindPeerToRemove(server.Id, wasAskedFor && !view.HasForeignServers, view, member.Name) is not { } peer)
         {
             return MemberRecords.ForGone(member.Name, wasAskedFor ? NodeChange.Left : NodeChange.Reaped, view.State);
         }

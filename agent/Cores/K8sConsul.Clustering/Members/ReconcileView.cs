@@ -10,6 +10,12 @@ public sealed record ReconcileView(MemberList Members, StateSnapshot State, Raft
 {
     private HashSet<string>? _names;
 
+    /// <summary>
+    /// Whether servers of HashiCorp's Consul share the pool. The autopilot of its release 1.8 forces our failed servers to leave, so a
+    /// leave then does not show that anybody wants fewer voters.
+    /// </summary>
+    public bool HasForeignServers { get; init; }
+
     /// <summary>Whether gossip has a member with this node's name. The catalog ignores case, and gossip does not.</summary>
     public bool IsMember(string node)
     {

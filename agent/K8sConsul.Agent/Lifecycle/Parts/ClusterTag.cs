@@ -6,14 +6,15 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
 
-/// <summary>Announces a server's cluster ID in its gossip pools. Create it before the pools start.</summary>
+/// <summary>Announces a server's product and cluster ID in its gossip pools. Create it before the pools start.</summary>
 internal sealed partial class ClusterTag
 {
     /// <summary>
-    /// To HashiCorp's agents a member is no server if an <c>ft_</c> tag is not a number. A new server at the address of one of theirs
-    /// responds to their UDP probes before any join is screened, and without this tag their leader would add it to its Raft.
+    /// To HashiCorp's agents a member is no server if an <c>ft_</c> tag is not a number. Without this tag, their leader would add this
+    /// server to its Raft once the pools meet, which no screening of joins can rule out. It is not for the WAN pool, where they refuse
+    /// members that are no servers.
     /// </summary>
-    private const string AwaitsClusterTag = "ft_cluster";
+    private const string ProductTag = "ft_product";
 
     private readonly LogHistory _history;
     private readonly IReadOnlyList<GossipPool> _pools;
@@ -30,10 +31,7 @@ internal sealed partial class ClusterTag
             pool.SetInitialTag(ConsulTags.ClusterTag, id?.ToString() ?? ConsulTags.NoCluster);
         }
 
-        if (id is null)
-        {
-            gossip.Lan.SetInitialTag(AwaitsClusterTag, ConsulTags.NoCluster);
-        }
+        gossip.Lan.SetInitialTag(ProductTag, "k8sconsul");
     }
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -51,8 +49,7 @@ internal sealed partial class ClusterTag
 
         try
         {
-            await pool.UpdateTagsAsync(tags => tags.SetItem(ConsulTags.ClusterTag, id).Remove(AwaitsClusterTag), cancellationToken)
-                .ConfigureAwait(false);
+            await pool.UpdateTagsAsync(tags => tags.SetItem(ConsulTags.ClusterTag, id), cancellationToken).ConfigureAwait(false);
         }
         catch (GossipException failure)
         {

@@ -10,7 +10,7 @@ namespace K8sConsul.Agent.Lifecycle.Parts;
 /// Brings the servers of the own datacenter into the WAN pool: it is enough that one of them joined another datacenter. Each server looks every
 /// minute, and whenever a server joined the LAN pool.
 /// </summary>
-internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, GossipPool wan)
+internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, GossipPool wan, ForeignServers foreign)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromMinutes(1);
 
@@ -25,7 +25,9 @@ internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, Goss
     {
         while (true)
         {
-            foreach (string address in Missing(lan.Members, wan.Members, agent.Source.Datacenter))
+            // In the WAN pool of HashiCorp's servers, this one would get the requests of their other datacenters.
+            MemberList ours = await foreign.WithoutDoubtfulAsync(lan.Members).WaitAsync(cancellationToken).ConfigureAwait(false);
+            foreach (string address in Missing(ours, wan.Members, agent.Source.Datacenter))
             {
                 await _guard.TryAsync(address, () => JoinAsync(address, cancellationToken), cancellationToken).ConfigureAwait(false);
             }

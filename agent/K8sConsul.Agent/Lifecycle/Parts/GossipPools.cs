@@ -5,6 +5,7 @@ using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Reporting;
+using K8sConsul.Gossip;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Membership;
 using K8sConsul.Server.Rpc;
@@ -28,7 +29,10 @@ internal sealed partial class GossipPools : IAgentPart
         Foreign = new ForeignServers(
             static (server, timeout) => HashiCorpRpc.ProbeAsync(server.RpcAddress.ToEndPoint(), server.UseTls, timeout),
             agent.Time,
-            _logger);
+            _logger)
+        {
+            OnFound = () => Lan!.NoteMemberIdentified(),
+        };
         Duplicates = new DuplicateMembers(
             () => Lan!.Members,
             name => Lan!.Suspects.ContainsKey(name),
@@ -91,7 +95,7 @@ internal sealed partial class GossipPools : IAgentPart
 
     /// <summary>What the servers' part asks of gossip.</summary>
     public ServerGossip ForServer() => new(
-        () => Lan.Members,
+        () => Foreign.Without(Lan.Members),
         () => Lan.Suspects,
         Lan.NextMembersAsync,
         () => [.. (Wan?.Members.All ?? []).Select(m => new WideAreaMember(m, Wan!.CoordinateOf(m.Name), Foreign.IsForeign(m)))],
@@ -100,8 +104,12 @@ internal sealed partial class GossipPools : IAgentPart
         Foreign.IsForeignAsync)
     {
         FindOwnRefusalAsync = Lan.FindIdentityRefusalAsync,
+        HasForeignServers = HasLiveForeignServer,
         NextWanMembersAsync = () => Wan?.NextMembersAsync() ?? new TaskCompletionSource().Task,
     };
+
+    private bool HasLiveForeignServer() =>
+        Foreign.LastFound is not null && Lan.Members.All.Any(member => member.Status == MemberStatus.Alive && Foreign.IsForeign(member));
 
     /// <summary>A failed server is told to have left, in every pool that knows it.</summary>
     private async Task ForceLeaveAsync(string name, CancellationToken cancellationToken)

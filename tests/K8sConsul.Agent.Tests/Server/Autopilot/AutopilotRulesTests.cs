@@ -51,7 +51,7 @@ public sealed class AutopilotRulesTests
     private static ServerParts Parts(Member member)
     {
         Assert.True(ServerParts.TryParse(member, out ServerParts parts));
-        return parts;
+        return parts with { Cluster = ConsulTags.NoCluster };
     }
 
     private static EntryId Entry(ulong term, ulong index) => new(new Term(term), new LogIndex(index));
@@ -189,6 +189,14 @@ public sealed class AutopilotRulesTests
     {
         AutopilotRemovals removals = AutopilotRules.Decide(View(servers, new AutopilotRecord { MinQuorum = minQuorum }), ClusterHealth.Unknown).Removals;
         Assert.Equal((forceLeaves, peers, denied), (string.Join(' ', removals.ForceLeaves), string.Join(' ', removals.Peers.Select(peer => peer.Value)), removals.Denied));
+    }
+
+    [Fact]
+    public void A_failed_server_that_may_be_HashiCorps_is_not_forced_to_leave()
+    {
+        AutopilotView view = View("a, b, c, d Failed, +e Failed");
+        view = view with { Gossip = [.. view.Gossip.Select(server => server with { Cluster = string.Empty })] };
+        Assert.Equal(["d"], AutopilotRules.Decide(view, ClusterHealth.Unknown).Removals.ForceLeaves);
     }
 
     [Fact]

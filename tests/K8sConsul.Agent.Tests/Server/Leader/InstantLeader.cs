@@ -32,7 +32,9 @@ internal sealed class InstantLeader(StoreLog log, params RaftServer[] peers)
 
     public TimeSpan Due { get; private set; }
 
-    public ReconcileView View => new(_members, log.Store.Current, Configuration);
+    public bool HasForeignServers { get; set; }
+
+    public ReconcileView View => new(_members, log.Store.Current, Configuration) { HasForeignServers = HasForeignServers };
 
     public static RaftServer Peer(string name, string ip) => new(new ServerId($"id-{name}"), $"{ip}:8300");
 

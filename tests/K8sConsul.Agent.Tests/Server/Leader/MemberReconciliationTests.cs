@@ -301,6 +301,16 @@ public sealed class MemberReconciliationTests
             _leader.Configuration.Servers);
     }
 
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 3)]
+    public void A_leave_that_a_foreign_autopilot_may_have_forced_keeps_three_voters(bool hasForeignServers, int voters)
+    {
+        _leader.HasForeignServers = hasForeignServers;
+        Reconcile(_self, Members.Server("s2", "10.0.0.2"), Members.Server("s3", "10.0.0.3", MemberStatus.Left));
+        Assert.Equal(voters, _leader.Configuration.VoterCount);
+    }
+
     [Fact]
     public void A_new_server_is_added_once()
     {
