@@ -49,6 +49,15 @@ public record ServerVitals
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAuditing { get; init; }
 
+    /// <summary>Whether it has no ACLs, or the default policy <c>allow</c>. Null from a server before 2.4.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? AllowsByDefault { get; init; }
+
+    /// <summary>Whether its start may be a step of a rolling restart that still goes on. Servers before 2.4 do not report it.</summary>
+    [JsonPropertyName("StartedRecently")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasStartedRecently { get; init; }
+
     /// <summary>The right to read <c>operator</c> includes <c>peering</c> and <c>mesh</c>, unless a rule denies them.</summary>
     internal static T VisibleTo<T>(T vitals, Authorizer authorizer)
         where T : ServerVitals => vitals with
@@ -84,6 +93,7 @@ public record ServerVitals
             Replicas = Replicas?.ToWire(),
             Joining = IsJoining,
             Auditing = IsAuditing,
+            StartedRecently = HasStartedRecently,
             Memory = Memory is null ? null : new ReportedMemory
             {
                 LimitBytes = Memory.LimitBytes,
@@ -94,6 +104,11 @@ public record ServerVitals
                 LastRefusalUnixMs = Memory.LastRefusal?.ToUnixTimeMilliseconds() ?? 0,
             },
         };
+        if (AllowsByDefault is { } allows)
+        {
+            wire.AllowsByDefault = allows;
+        }
+
         wire.Certificates.AddRange(Certificates.Select(static certificate => new ReportedCertificate
         {
             Kind = certificate.Kind,
@@ -129,6 +144,8 @@ public record ServerVitals
             Replicas = FeatureReport.FromWire(wire.Replicas),
             IsJoining = wire.Joining,
             IsAuditing = wire.Auditing,
+            AllowsByDefault = wire.HasAllowsByDefault ? wire.AllowsByDefault : null,
+            HasStartedRecently = wire.StartedRecently,
         };
     }
 

@@ -15,6 +15,9 @@ internal sealed class VitalsReader(
 {
     private static readonly TimeSpan _catchUpTime = TimeSpan.FromMinutes(2);
 
+    /// <summary>A longer pause between two servers is taken for the end of a rolling restart.</summary>
+    private static readonly TimeSpan _restartStepMax = TimeSpan.FromMinutes(10);
+
     /// <summary>A report is needed most when the disk hangs.</summary>
     private static readonly TimeSpan _diskPatience = TimeSpan.FromMilliseconds(250);
 
@@ -49,6 +52,8 @@ internal sealed class VitalsReader(
         ReplicationErrors = [.. replicationErrors()],
         VaultProblem = vaultProblem(),
         IsAuditing = options.IsAuditing,
+        AllowsByDefault = !options.Acl.IsEnabled || options.Acl.AllowsByDefault,
+        HasStartedRecently = time.GetElapsedTime(_started) < _restartStepMax,
         IsJoining = time.GetElapsedTime(_started) < _catchUpTime
             && raft.View.Configuration.Find(options.Raft.Self) is not { IsVoter: true },
     };

@@ -216,6 +216,20 @@ public sealed partial class StatusCommandTests
     }
 
     [Fact]
+    public async Task Servers_with_different_default_policies_are_a_problem_once_the_restarts_have_stopped()
+    {
+        const string Symptom = "1 server allows requests without a token while others deny them: s2.";
+        Change("s1", """{"AllowsByDefault":false,"StartedRecently":true}""");
+        Assert.DoesNotContain("without a token", await ExpectAsync(0, "WELL"));
+
+        Change("s2", """{"AllowsByDefault":true}""");
+        await ExpectAsync(0, "Notice: " + Symptom);
+
+        Change("s1", """{"StartedRecently":false}""");
+        await ExpectAsync(1, "Problem: " + Symptom);
+    }
+
+    [Fact]
     public async Task Servers_without_an_audit_log_are_named_only_while_another_has_one()
     {
         Change("s1", """{"Auditing":true}""");

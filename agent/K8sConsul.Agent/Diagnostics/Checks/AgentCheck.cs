@@ -21,7 +21,8 @@ internal static class AgentCheck
             : $"{Phrases.Number(members.Count(static member => member.IsAlive))} alive, {Phrases.Number(failed)} failed";
         Gap? gap = observed.Gap ?? DenialGap(seen, members) ?? seen.LeaderFindings.Gap;
         gap ??= seen.CriticalChecks.HasValue ? null : seen.CriticalChecks.Gap;
-        return new PartStatus(summary, [.. Failures(seen, members), .. Denials(seen, members), .. AuditProblems.Of(seen)], gap);
+        Problem[] mixedSettings = [.. AuditProblems.Of(seen), .. DefaultPolicyProblems.Of(seen)];
+        return new PartStatus(summary, [.. Failures(seen, members), .. Denials(seen, members), .. mixedSettings], gap);
     }
 
     /// <summary>Gossip forgets a failed member when the servers restart, but the catalog does not.</summary>
