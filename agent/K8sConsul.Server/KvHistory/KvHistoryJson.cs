@@ -89,6 +89,10 @@ internal sealed record PastPage(
     /// <summary>For an undo: a key that was written so often since that the history no longer tells whether the change wrote it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Overwritten { get; init; }
+
+    /// <summary>For an undo: the index of another change that has the same message, and stays in effect; otherwise 0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong SameMessageAt { get; init; }
 }
 
 /// <summary>A key as it was, and as it is.</summary>

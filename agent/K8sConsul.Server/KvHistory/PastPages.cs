@@ -93,8 +93,18 @@ internal sealed class PastPages(StateSnapshot state, string key, bool isPrefix)
 
         ulong last = versions.Max(static version => version.Index);
         IEnumerable<string> names = state.KvKeysWithHistory(key, after: string.Empty);
-        return page with { Overwritten = names.FirstOrDefault(name => HasLostVersionsSince(name, last)) };
+        return page with
+        {
+            Overwritten = names.FirstOrDefault(name => HasLostVersionsSince(name, last)),
+            SameMessageAt = versions[0].Stamp is { Message: { Length: > 0 } message } ? FindOtherChange(change, message) : 0,
+        };
     }
+
+    /// <summary>A deployment that was interrupted and repeated is several changes with one message.</summary>
+    /// <returns>The index of the latest other change with the message that is still in effect for a key; 0 if there is none.</returns>
+    private ulong FindOtherChange(KvChangeId change, string message) => Versions
+        .Where(version => version.IsLatest && version.Stamp?.Message == message && !change.Includes(version))
+        .Max(static version => (ulong?)version.Index) ?? 0;
 
     /// <param name="first">The index of the key's first version in the change, and <paramref name="last"/> that of its last.</param>
     private PastJson BeforeChange(string name, ulong first, ulong last)

@@ -220,6 +220,18 @@ public sealed class SyncCommandTests(SecuredAgent agent) : IClassFixture<Secured
         Assert.Empty(await KeysAsync("size/"));
     }
 
+    [Fact]
+    public async Task The_undo_of_a_repeated_deployment_names_its_other_run()
+    {
+        Write(("a", "1"), ("b", "1"));
+        await RunAllAsync("kv retention set twice/", "kv put -message=c0ffee twice/a 1", $"kv sync -message=c0ffee {Source} twice/");
+        JsonNode runs = JsonNode.Parse(await OutputAsync("kv history -recurse -search=c0ffee -format=json twice/"))!;
+
+        Assert.EndsWith($"-undo={runs[1]!["Index"]}.\n", (await RunAsync($"kv rollback -recurse -undo={runs[0]!["Index"]} twice/")).Error);
+        Assert.Empty((await RunAsync($"kv rollback -recurse -undo={runs[1]!["Index"]} twice/")).Error);
+        Assert.Empty(await KeysAsync("twice/"));
+    }
+
     private static string Hex(byte[] value) => Convert.ToHexString(value);
 
     private void Write(params (string Name, string Text)[] files) =>

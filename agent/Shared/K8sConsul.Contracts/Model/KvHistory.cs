@@ -84,6 +84,9 @@ public sealed class KvPastPage
     /// <summary>For an undo: a key that was written so often since that the history no longer tells whether the change wrote it.</summary>
     public string? Overwritten { get; set; }
 
+    /// <summary>For an undo: the index of another change that has the same message, and stays in effect; otherwise 0.</summary>
+    public ulong SameMessageAt { get; set; }
+
     /// <summary>Prefixes without history, whose keys are not listed.</summary>
     public List<string> Excluded { get; set; } = [];
 

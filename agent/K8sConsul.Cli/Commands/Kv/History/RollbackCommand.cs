@@ -227,6 +227,12 @@ internal sealed class RollbackCommand : WritingCommand
             Warn($"Keys such as {GoText.Quote(overwritten)} are left as they are, because their history does not reach back that far.");
         }
 
+        if (page.SameMessageAt > 0)
+        {
+            Warn("Another change has the same message, as after a deployment that was repeated, and stays in effect. "
+                + $"To undo it too, run this again with -undo={page.SameMessageAt}.");
+        }
+
         foreach (string prefix in plan.Excluded)
         {
             Warn($"The keys below {GoText.Quote(prefix)} that have no history are left as they are.");
