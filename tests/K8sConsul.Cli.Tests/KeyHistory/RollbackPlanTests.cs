@@ -36,6 +36,7 @@ public sealed class RollbackPlanTests
     [Theory]
     [InlineData(false, true, false, "does not have the state of \"b\"")]
     [InlineData(true, false, false, "does not reach back")]
+    [InlineData(false, false, false, "of \"b\" at that index, and the history may have lost any number of further keys")]
     [InlineData(true, true, true, "a later change has written \"b\"")]
     public void One_doubtful_key_on_any_page_refuses_all(bool isKnown, bool isComplete, bool isSuperseded, string reason)
     {

@@ -193,7 +193,7 @@ internal sealed class RollbackCommand : WritingCommand
         Terminal.Error($"{FailedText}: {plan.Obstacle}");
         if (_recurse.Value)
         {
-            Terminal.Hint("-partial rolls back the other keys.");
+            Terminal.Hint("-partial rolls back only the keys that are not affected.");
         }
 
         // A key's first version is older than its rule, so users will try an index that the prefix as a whole lacks.

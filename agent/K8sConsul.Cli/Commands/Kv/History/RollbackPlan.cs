@@ -19,7 +19,9 @@ internal sealed class RollbackPlan
         KvPastEntry[] settings = [.. isLock[false]];
         Locks = [.. isLock[true].Select(static key => key.Key)];
         IsComplete = pages.All(static page => page.Complete);
-        Obstacle = FindObstacle(settings, IsComplete, moment);
+
+        // One key that is named as unknown leaves no other that could be missing.
+        Obstacle = FindObstacle(settings, IsComplete || (isOneKey && settings is [{ Known: false }]), moment);
         IsRefused = Obstacle is not null && !isPartial;
         Writes = new KeyWrites(IsRefused ? [] : settings.Where(static key => key is { Known: true, Superseded: false }).Select(ChangeOf));
         Excluded = [.. pages.SelectMany(static page => page.Excluded).Distinct(StringComparer.Ordinal)];
@@ -42,19 +44,28 @@ internal sealed class RollbackPlan
     /// <summary>The prefixes that have no history, and are left as they are.</summary>
     public IReadOnlyList<string> Excluded { get; }
 
+    /// <summary>Gives all reasons, because a partial rollback leaves out the keys of each.</summary>
     private static string? FindObstacle(KvPastEntry[] settings, bool isComplete, string moment)
     {
+        List<string> reasons = [];
         if (NamesOf(settings, static key => !key.Known) is { } unknown)
         {
-            return $"the history does not have the state of {unknown} at {moment}";
+            reasons.Add($"the history does not have the state of {unknown} at {moment}");
         }
 
-        if (NamesOf(settings, static key => key.Superseded) is { } superseded)
+        if (NamesOf(settings, static key => key is { Known: true, Superseded: true }) is { } superseded)
         {
-            return $"a later change has written {superseded}";
+            reasons.Add($"a later change has written {superseded}");
         }
 
-        return isComplete ? null : $"the history does not reach back to {moment} for all keys";
+        if (!isComplete)
+        {
+            reasons.Add(reasons.Count == 0
+                ? $"the history does not reach back to {moment} for all keys"
+                : "the history may have lost any number of further keys, which it cannot name");
+        }
+
+        return reasons.Count == 0 ? null : string.Join(", and ", reasons);
     }
 
     /// <returns>Null if no key matches.</returns>
