@@ -13,9 +13,6 @@ internal abstract class ClientCommand : Command
 
     private bool _hasToken;
 
-    /// <summary>Whether a response said that ACLs removed some of its results.</summary>
-    private bool _isFiltered;
-
     /// <summary>Whether the last response would have said so. Only reads from the servers do, and only to a caller with a token.</summary>
     private bool _isFilteringReported;
 
@@ -35,6 +32,9 @@ internal abstract class ClientCommand : Command
     public bool LacksStale => Http.LacksStale;
 
     protected ClientFlags Http { get; }
+
+    /// <summary>Whether a response said that ACLs removed some of its results.</summary>
+    protected bool IsFiltered { get; private set; }
 
     /// <summary>Whether a result was empty, and ACLs may be the reason. The command must then not claim that nothing exists.</summary>
     protected bool MayBeHidden { get; private set; }
@@ -57,7 +57,7 @@ internal abstract class ClientCommand : Command
             Terminal.Error($"Warning: The server that responded has no leader, and its data {howOld}. Run \"consul status\" to see why.");
         }
 
-        if (_isFiltered && (MayBeHidden || ReportsPartialResults || code != ExitCode.Success))
+        if (IsFiltered && (MayBeHidden || ReportsPartialResults || code != ExitCode.Success))
         {
             Terminal.Hint("ACLs hid results from this token. \"consul acl token read -self\" shows its policies.");
         }
@@ -115,7 +115,7 @@ internal abstract class ClientCommand : Command
         (T value, QueryMeta meta) = client.Send(request);
         NoteAge(meta);
         NoteWarnings(meta, request.HasMessage);
-        _isFiltered |= meta.IsFilteredByAcls;
+        IsFiltered |= meta.IsFilteredByAcls;
         _isFilteringReported = _hasToken && meta.LastIndex > 0;
         if (value is ICollection { Count: 0 } and not byte[])
         {
@@ -150,7 +150,7 @@ internal abstract class ClientCommand : Command
     protected void NoteEmptyResult(ConsulClient client)
     {
         bool isInDoubt = CanBeFiltered && !_isFilteringReported;
-        MayBeHidden = MayBeHidden || _isFiltered || (isInDoubt && AclProbe.IsRestricted(client, Terminal.Clock));
+        MayBeHidden = MayBeHidden || IsFiltered || (isInDoubt && AclProbe.IsRestricted(client, Terminal.Clock));
     }
 
     /// <summary>What to say about an empty list.</summary>

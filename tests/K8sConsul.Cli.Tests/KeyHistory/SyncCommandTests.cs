@@ -232,6 +232,24 @@ public sealed class SyncCommandTests(SecuredAgent agent) : IClassFixture<Secured
         Assert.Empty(await KeysAsync("twice/"));
     }
 
+    [Fact]
+    public async Task A_check_gives_no_verdict_about_keys_that_the_token_may_not_read()
+    {
+        const string Secret = "11111111-0000-0000-0000-0000000000a5";
+        Write(("a", "1"), ("../policy.hcl", """key "hidden/a" { policy = "write" }"""));
+        await RunAllAsync("kv put hidden/a 1", "kv put hidden/b 1", $"acl policy create -name=hidden -rules=@{_home.FullName}/policy.hcl");
+        await RunAllAsync($"acl token create -policy-name=hidden -secret={Secret}");
+
+        Assert.Equal(1, (await SyncAsync("-check", token: string.Empty)).ExitCode);
+        Assert.Equal(0, (await SyncAsync("-check", Secret)).ExitCode);
+        Assert.Equal(1, (await SyncAsync("-check -prune", Secret)).ExitCode);
+        Assert.Equal(0, (await SyncAsync("-check -prune -exclude=b", Secret)).ExitCode);
+        Assert.StartsWith("Warning: Keys that the token may not read", (await SyncAsync("-prune", Secret)).Error);
+
+        Task<RunResult> SyncAsync(string flags, string token) =>
+            RawRun.OfAsync(agent.Address, $"kv sync {flags} {Source} hidden/", ("CONSUL_HTTP_TOKEN", token));
+    }
+
     private static string Hex(byte[] value) => Convert.ToHexString(value);
 
     private void Write(params (string Name, string Text)[] files) =>

@@ -114,6 +114,12 @@ internal sealed class SyncCommand : WritingCommand
         List<KvPair> present = Read(client, KvApi.List(prefix, ReadOptions));
         present.RemoveAll(entry => exclusions.Covers(entry.Key[prefix.Length..]) || source.Skips(entry.Key[prefix.Length..]));
         var plan = new SyncPlan(prefix, source.Keys, present, ReadExpiring(client, prefix), _prune.Value);
+        if (plan.Writes.Changes.FirstOrDefault(static change => change.Current is null) is { } missing && IsDryRun)
+        {
+            // A list leaves out what the token may not read, whereas the request for one such key fails.
+            Receive(client, KvApi.Get(missing.Key, ReadOptions));
+        }
+
         return !_allowWipe.Value && FindAccident(source, plan, prefix) is { } accident
             ? Fail($"{FailedText}: {accident}. If that is intended, add -allow-wipe")
             : Finish(client, plan, Shown(prefix));
@@ -225,6 +231,17 @@ internal sealed class SyncCommand : WritingCommand
         {
             Terminal.Print($"Drift: {prefix} differs from the source in {KeyNames.Count(differing)}.");
             return Drift;
+        }
+
+        // With -exclude, the hidden keys may be those that the user has excluded.
+        if (IsFiltered && _prune.Value && _exclude.Values.Count == 0)
+        {
+            if (_check.Value)
+            {
+                return Fail($"Error! Cannot check {prefix}: it has keys that the token may not read. Name them with -exclude");
+            }
+
+            Warn("Keys that the token may not read are not deleted.");
         }
 
         if (plan.Writes.Changes.Count > 0)
