@@ -307,7 +307,7 @@ public sealed class HistoryCommandTests(SecuredAgent agent) : IClassFixture<Secu
         RunResult result = await RawRun.OfAsync(proxy.Address, $"kv rollback -recurse -split -to={first} {prefix}");
 
         Assert.Equal(1, result.ExitCode);
-        Assert.Contains($"stopped after {128 * answered} of 300 keys", result.Error, StringComparison.Ordinal);
+        Assert.Contains($"stopped after {128 * answered} of 300 keys, and perhaps 128 more", result.Error, StringComparison.Ordinal);
         Assert.Equal(128, Named("Perhaps rolled back: ").Length);
         Assert.Equal(left, Named("Not rolled back: ").Length);
         Assert.Equal($"{string.Join('\n', Named("Not rolled back: "))}\n{prefix}kept\n", await OutputAsync("kv get -keys " + prefix));

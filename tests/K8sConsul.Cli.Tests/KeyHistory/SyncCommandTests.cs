@@ -36,7 +36,9 @@ public sealed class SyncCommandTests(SecuredAgent agent) : IClassFixture<Secured
         Assert.Equal(0, (await RunAsync($"kv sync -check {Source} basic")).ExitCode);
         Assert.Equal(2, (await RunAsync($"kv sync -check -prune {Source} basic")).ExitCode);
         Assert.Equal(0, (await RunAsync($"kv sync -dry-run -prune {Source} basic")).ExitCode);
-        Assert.Equal("Delete basic/old\nSuccess! Synced 1 key in basic/.\n", await OutputAsync($"kv sync -brief -prune {Source} basic"));
+        Assert.Equal(
+            "Delete basic/old\nThe sync deletes 1 key.\nSuccess! Synced 1 key in basic/.\n",
+            await OutputAsync($"kv sync -brief -prune {Source} basic"));
         Assert.StartsWith("Nothing to sync", await OutputAsync($"kv sync -check -prune {Source} basic"));
         Assert.Equal(["basic/db/", "basic/db/host", "basic/port", "basic/same", "basics"], (await KeysAsync("basic")).Keys);
     }
@@ -61,7 +63,7 @@ public sealed class SyncCommandTests(SecuredAgent agent) : IClassFixture<Secured
         };
         files.ToList().ForEach(file => Write(file.Key, file.Value));
 
-        await RunAllAsync($"kv sync {Source} bytes/");
+        Assert.Contains(@"+\ufeff{}", await OutputAsync($"kv sync {Source} bytes/"), StringComparison.Ordinal);
 
         Assert.Equal(files.ToDictionary(static file => "bytes/" + file.Key, static file => Hex(file.Value)), await KeysAsync("bytes/"));
         await RunAllAsync($"kv sync -check -prune {Source} bytes/");
@@ -215,6 +217,7 @@ public sealed class SyncCommandTests(SecuredAgent agent) : IClassFixture<Secured
     {
         Write(("a", "1"), ("large", new string('x', 400_000)), ("larger", new string('x', 530_000)));
 
+        Assert.EndsWith("is raised: \"size/larger\".\n", (await RunAsync($"kv sync -brief -split -dry-run {Source} size/")).Error);
         await AssertRefusedAsync($"kv sync -brief -split {Source} size/", "Did not sync: failed to set key \"size/larger\"");
 
         Assert.Empty(await KeysAsync("size/"));

@@ -108,8 +108,8 @@ internal sealed class RollbackCommand : WritingCommand
         WarnOfExceptions(plan, pages[0]);
         if (plan.Writes.Changes.Count > 0)
         {
-            string target = IsUndo ? $"their state before the change at index {_undo.Value}" : Target;
-            return Write(client, plan.Writes, $"from index {pages[0].Index} to {target}");
+            string scope = IsUndo ? $"to the state before the change at index {_undo.Value}" : $"from index {pages[0].Index} to {Target}";
+            return Write(client, plan.Writes, scope);
         }
 
         string which = plan.Obstacle is null && plan.Locks.Count == 0 ? "key" : "other key";

@@ -131,7 +131,8 @@ internal static partial class ValueDifference
     {
         foreach (string text in texts)
         {
-            lines.Add(mark + PrintableText.Lines(text));
+            // A terminal shows nothing for a byte order mark.
+            lines.Add(mark + PrintableText.Lines(text).Replace("\ufeff", @"\ufeff", StringComparison.Ordinal));
         }
     }
 

@@ -88,7 +88,10 @@ internal abstract class WritingCommand : KeyCommand
                 {
                     NameKeys(isInDoubt ? "Perhaps" : "Not", operations);
                     NameKeys("Not", writes.Transactions.Skip(i + 1).SelectMany(static later => later));
-                    return Fail($"Error! The {Noun} {scope} stopped after {done} of {total} keys: {first.What}");
+                    string doubt = isInDoubt ? $", and perhaps {operations.Count} more" : string.Empty;
+                    int code = Fail($"Error! The {Noun} {scope} stopped after {done} of {total} keys{doubt}: {first.What}");
+                    Terminal.Hint("Run the command again for the remaining keys.");
+                    return code;
                 }
 
                 errors.ForEach(error => Terminal.Error($"Error! {error.What}"));

@@ -13,6 +13,8 @@ internal sealed class SyncCommand : WritingCommand
     /// <summary>The exit code of <c>-check</c> for a prefix that differs.</summary>
     private const int Drift = 2;
 
+    private const int DefaultValueBytesMax = 512 * 1024;
+
     private readonly Flag<bool> _allowWipe;
     private readonly Flag<bool> _check;
     private readonly ListFlag<string> _exclude;
@@ -246,10 +248,26 @@ internal sealed class SyncCommand : WritingCommand
 
         if (plan.Writes.Changes.Count > 0)
         {
+            WarnOfLargeValues(plan.Writes);
+            if (_prune.Value && plan.Surplus.Count > 0)
+            {
+                Terminal.Print($"The sync deletes {KeyNames.Count(plan.Surplus.Count)}.");
+            }
+
             return Write(client, plan.Writes, $"in {prefix}");
         }
 
         Terminal.Print($"Nothing to sync: no {(differing == 0 ? "key" : "other key")} of the source differs in {prefix}.");
         return ExitCode.Success;
+    }
+
+    /// <summary>Only a write shows the servers' own limit, so a dry run compares with the default.</summary>
+    private void WarnOfLargeValues(KeyWrites writes)
+    {
+        string[] large = [.. writes.Changes.Where(static one => one.Value?.Length > DefaultValueBytesMax).Select(static one => one.Key)];
+        if (IsDryRun && large.Length > 0)
+        {
+            Warn($"Values above {DefaultValueBytesMax} bytes are refused unless limits.kv_max_value_size is raised: {KeyNames.Of(large)}.");
+        }
     }
 }
