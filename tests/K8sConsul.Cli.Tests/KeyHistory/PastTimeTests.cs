@@ -4,7 +4,12 @@ namespace K8sConsul.Cli.Tests.KeyHistory;
 
 public sealed class PastTimeTests
 {
+    [Fact]
+    public void A_duration_may_be_whole_days() =>
+        Assert.Equal(DateTimeOffset.UnixEpoch, PastTime.Parse("2d", now: DateTimeOffset.UnixEpoch.AddHours(48)));
+
     [Theory]
+    [InlineData("0d", null)]
     [InlineData("1h30m", "22:30:00.000")]
     [InlineData("2026-03-01 14:30", "14:30:00.000")]
     [InlineData("2026-03-01 14:30:05", "14:30:05.999")]

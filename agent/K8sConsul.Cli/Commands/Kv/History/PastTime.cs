@@ -19,6 +19,12 @@ internal static class PastTime
             return ago > TimeSpan.Zero ? now - ago : null;
         }
 
+        // Go's durations have no days, but a history is kept for days.
+        if (text is [.. var number, 'd'] && ushort.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out ushort days))
+        {
+            return days > 0 ? now.AddDays(-days) : null;
+        }
+
         // The history shows whole seconds, and the time of a version must select that version.
         if (TryParse(text, _wholeSeconds, out DateTimeOffset time))
         {
