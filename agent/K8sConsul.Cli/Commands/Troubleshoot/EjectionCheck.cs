@@ -21,7 +21,8 @@ internal sealed class EjectionCheck(MeshReader reader, string source, DiscoveryC
         }
         catch (ConsulException failure)
         {
-            return [new(Severity.Ok, Subject, $"not checked: the reports of the proxies cannot be read: {failure.Message}")];
+            string text = $"the reports of the proxies cannot be read, so ejections are unknown: {failure.Message}";
+            return [new(Severity.Warning, Subject, text, $"Run `consul connect proxy status` beside each proxy of {source}.")];
         }
 
         return

@@ -26,7 +26,8 @@ internal sealed class JwtCheck(MeshReader reader, string gateway, string destina
         }
         catch (ConsulException failure) when (failure.Code == RefusalCode.PermissionDenied)
         {
-            return new(Severity.Ok, Subject, $"not checked: whether {gateway} passes the JWT on, because the token needs mesh:read");
+            string text = $"the token may not read whether {gateway} passes the JWT on";
+            return new(Severity.Warning, Subject, text, "Run the command with a token that has mesh:read.");
         }
     }
 
