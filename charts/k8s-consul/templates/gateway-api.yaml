@@ -14,7 +14,9 @@
   # Server-side apply names the object, so resourceNames limits "create" too.
   - {apiGroups: [gateway.networking.k8s.io], resources: [gatewayclasses], resourceNames: [{{ quote . }}], verbs: [create, patch]}
   {{- end }}
-  - {apiGroups: [consul.hashicorp.com], resources: [meshservices, routeauthfilters, gatewaypolicies, jwtproviders], verbs: [list, watch]}
+  - apiGroups: [consul.hashicorp.com]
+    resources: [meshservices, routeauthfilters, gatewaypolicies, jwtproviders, servicerouters]
+    verbs: [list, watch]
   - {apiGroups: [k8sconsul.io], resources: [gatewayparameters, routeprotectionfilters], verbs: [list, watch]}
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}
   - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, create, patch, delete]}

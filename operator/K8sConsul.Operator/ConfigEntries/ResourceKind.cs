@@ -13,6 +13,9 @@ public sealed record ResourceKind(string Name, string Plural, string Description
     public static ResourceKind Intentions { get; } =
         new("ServiceIntentions", "serviceintentions", "Which services may call a service.", ConfigEntryKinds.ServiceIntentions);
 
+    public static ResourceKind Router { get; } =
+        new("ServiceRouter", "servicerouters", "Routes the HTTP requests for a service.", ConfigEntryKinds.ServiceRouter);
+
     public static ResourceKind JwtProvider { get; } =
         MeshWide("JWTProvider", "jwtproviders", "How proxies verify the tokens of an identity provider.", ConfigEntryKinds.JwtProvider);
 
@@ -35,7 +38,7 @@ public sealed record ResourceKind(string Name, string Plural, string Description
         Intentions,
         new("ServiceResolver", "serviceresolvers", "Subsets, failover and load balancing of a service.", ConfigEntryKinds.ServiceResolver),
         new("ServiceSplitter", "servicesplitters", "Divides the requests for a service by weight.", ConfigEntryKinds.ServiceSplitter),
-        new("ServiceRouter", "servicerouters", "Routes the HTTP requests for a service.", ConfigEntryKinds.ServiceRouter),
+        Router,
         MeshWide("IngressGateway", "ingressgateways", "The listeners of an ingress gateway.", ConfigEntryKinds.IngressGateway),
         MeshWide("TerminatingGateway", "terminatinggateways", "The services behind a gateway.", ConfigEntryKinds.TerminatingGateway),
         MeshWide("ExportedServices", "exportedservices", "What peers may see.", ConfigEntryKinds.ExportedServices),

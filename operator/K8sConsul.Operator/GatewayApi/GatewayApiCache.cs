@@ -5,6 +5,7 @@ using K8sConsul.Controllers.Caching;
 using K8sConsul.Entities;
 using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Loops;
+using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.GatewayApi.Core;
 
 namespace K8sConsul.Operator.GatewayApi;
@@ -29,6 +30,7 @@ internal sealed class GatewayApiCache
     private readonly Informer<MeshResource> _authFilters;
     private readonly Informer<MeshResource> _policies;
     private readonly Informer<MeshResource> _jwtProviders;
+    private readonly Informer<MeshResource> _routers;
     private readonly Informer<V1Namespace> _namespaces;
     private readonly Informer<V1Service> _services;
     private readonly Informer<V1EndpointSlice> _slices;
@@ -66,6 +68,7 @@ internal sealed class GatewayApiCache
         _authFilters = Watch(Source([ExtensionKinds.AuthFilter]));
         _policies = Watch(Source([ExtensionKinds.Policy]));
         _jwtProviders = Watch(Source([ExtensionKinds.JwtProvider]));
+        _routers = Watch(Source([ResourceKind.Router.Api]));
         _namespaces = Watch(Source([KubeResources.Namespaces]));
         _deployments = Watch(Source([KubeResources.Deployments], new Selection(GatewayParts.SelectorLabel)));
         _services = Watch(Source([KubeResources.Services]), Projections.Trimmed, change => IsUsed(change.Key));
@@ -105,6 +108,7 @@ internal sealed class GatewayApiCache
             AuthFilters = _authFilters.Objects,
             Policies = _policies.Objects,
             JwtProviders = _jwtProviders.Objects,
+            Routers = _routers.Objects,
             Namespaces = _namespaces.Objects,
             Services = _services.Objects,
             Slices = _slices.Objects.Values,

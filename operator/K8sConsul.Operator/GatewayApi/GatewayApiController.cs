@@ -150,7 +150,7 @@ public sealed partial class GatewayApiController(
             // Not after each plan: objects that are applied together arrive in any order.
             if (_plan is { } plan)
             {
-                ObjectWarnings.OfMissingTargets(plan.Input).ToList().ForEach(warnings.Add);
+                ObjectWarnings.OfMissingTargets(plan.Input).Concat(ObjectWarnings.OfRouters(plan)).ToList().ForEach(warnings.Add);
             }
         }
     }

@@ -54,6 +54,7 @@ internal sealed class Scene
         AuthFilters = OfKind("RouteAuthFilter"),
         Policies = OfKind("GatewayPolicy"),
         JwtProviders = OfKind("JWTProvider"),
+        Routers = OfKind("ServiceRouter"),
         Authorities = Authorities,
         Namespaces = ByKey<V1Namespace>(),
         Services = ByKey<V1Service>(),

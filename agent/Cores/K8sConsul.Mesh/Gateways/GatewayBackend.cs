@@ -39,4 +39,7 @@ public sealed partial record GatewayBackend
     /// <summary>Null for plain text. A <see cref="Mesh"/> backend that has it is invalid.</summary>
     [Since(FormatVersion.Release22)]
     public GatewayBackendTls? Tls { get; init; }
+
+    /// <summary>The services whose routers apply to its requests.</summary>
+    public IReadOnlyList<string> RoutedServices() => Kind == Mesh && Peer.Length == 0 ? Services : [];
 }

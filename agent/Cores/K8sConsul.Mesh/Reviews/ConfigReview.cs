@@ -22,7 +22,7 @@ public sealed class ConfigReview(IConfigEntries entries)
     /// <summary>All warnings about an entry, also those for which a route has a condition of its own.</summary>
     public IEnumerable<RuleWarning> About(ConfigEntry entry) => entry switch
     {
-        ServiceRouterEntry router when Rewrites(router) => Of(entry, _normalization).Concat(OfGatewaysTo(router)),
+        ServiceRouterEntry router when RewriteReview.Concerns(router) => Of(entry, _normalization).Concat(OfGatewaysTo(router)),
         { Kind: ConfigEntryKinds.ApiGateway } => Of(entry, _normalization).Concat(OfProviders(entry)),
         _ => AsRoute(entry) is { } route ? OfReferences(route).Concat(OfRules(route)) : Of(entry, _normalization),
     };
@@ -87,9 +87,6 @@ public sealed class ConfigReview(IConfigEntries entries)
            from copy in Enumerable.Repeat(place, Math.Max(rule.Item.Matches.Count, 1))
            select copy,
     ];
-
-    private static bool Rewrites(ServiceRouterEntry router) =>
-        router.Routes.Any(static route => route.Destination is { PrefixRewrite.Length: > 0 });
 
     private static Reviewed Review(ApiGatewayEntries gateway, RequestNormalization? normalization, ServiceRouterEntry[] routers)
     {
@@ -167,7 +164,7 @@ public sealed class ConfigReview(IConfigEntries entries)
                 .Distinct(StringComparer.Ordinal)
                 .Select(service => entries.Find(ConfigEntryKinds.ServiceRouter, service))
                 .OfType<ServiceRouterEntry>();
-            reviewed = Review(gateway, _normalization, [.. routers.Where(Rewrites)]);
+            reviewed = Review(gateway, _normalization, [.. routers.Where(RewriteReview.Concerns)]);
             _reviews.Add(gateway, reviewed);
         }
 

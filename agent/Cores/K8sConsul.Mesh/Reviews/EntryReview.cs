@@ -28,7 +28,7 @@ public static class EntryReview
         return known.Warnings;
     }
 
-    internal static string OwnerOf(string kind, string name) => $"{kind}/{name}";
+    public static string OwnerOf(string kind, string name) => $"{kind}/{name}";
 
     internal static RulePlace PlaceOf(ConfigEntry entry, string rule = "") => new(OwnerOf(entry.Kind, entry.Name), rule);
 

@@ -10,6 +10,7 @@ public sealed class GatewayReview
     private readonly RewriteReview _rewrites;
     private readonly RequestNormalization? _normalization;
     private readonly string _owner;
+    private readonly ILookup<string, GatewayBackend> _backends;
     private readonly IReadOnlyDictionary<HttpMatch, RulePlace> _places;
     private readonly Dictionary<HttpMatch, SampledRule> _rules = new(ReferenceEqualityComparer.Instance);
 
@@ -17,6 +18,7 @@ public sealed class GatewayReview
     private readonly Dictionary<(IReadOnlyList<GatewayRule>, ListenerPolicy Default, ListenerPolicy Override), RuleOrder> _orders = [];
 
     private GatewayReview(
+        GatewayModel model,
         IReadOnlyDictionary<HttpMatch, RulePlace> places,
         RequestNormalization? normalization,
         string owner,
@@ -24,6 +26,7 @@ public sealed class GatewayReview
     {
         _review = new RuleReview(normalization);
         _rewrites = new RewriteReview(routers, _review.Budget);
+        _backends = model.Backends.ToLookup(static backend => backend.Name, StringComparer.Ordinal);
         _places = places;
         _normalization = normalization;
         _owner = owner;
@@ -32,7 +35,7 @@ public sealed class GatewayReview
     /// <param name="places">By the very instance of each rule's match.</param>
     /// <param name="normalization">From the mesh entry; null for the defaults.</param>
     /// <param name="owner">The <see cref="RuleWarning.Cause"/> of the warnings that the gateway's listeners cause.</param>
-    /// <param name="routers">Those of its backends that rewrite paths, as far as they are known.</param>
+    /// <param name="routers">Those of its backends, as far as they are known.</param>
     public static RuleWarning[] Of(
         GatewayModel model,
         IReadOnlyDictionary<HttpMatch, RulePlace> places,
@@ -40,8 +43,8 @@ public sealed class GatewayReview
         string owner = "",
         IEnumerable<ServiceRouterEntry>? routers = null)
     {
-        var byService = (routers ?? []).ToDictionary(static router => router.Name, StringComparer.Ordinal);
-        var gateway = new GatewayReview(places, normalization, owner, byService);
+        var byService = (routers ?? []).Where(RewriteReview.Concerns).ToDictionary(static router => router.Name, StringComparer.Ordinal);
+        var gateway = new GatewayReview(model, places, normalization, owner, byService);
         IEnumerable<GatewayListener> http = model.Listeners.Where(static listener => listener.Protocol == GatewayListener.Http);
         foreach (IGrouping<int, GatewayListener> port in http.GroupBy(static listener => listener.Port))
         {
@@ -73,6 +76,10 @@ public sealed class GatewayReview
 
         return fields;
     }
+
+    /// <summary>On Kubernetes, a backend has the name of a Service, and several can lead to one service of the mesh.</summary>
+    private IReadOnlyList<string> ServicesOf(GatewayTarget target) =>
+        _backends[target.Backend].FirstOrDefault()?.RoutedServices() is [_, ..] services ? services : [target.Backend];
 
     private string Normalize(string path) =>
         RequestTarget.Normalize(path, _normalization) is { Action: not TargetAction.Reject } normalized ? normalized.Value : path;
@@ -124,10 +131,11 @@ public sealed class GatewayReview
             var changed = new DescribedRequest("GET", new RequestTarget(TargetAction.Forward, path), fields);
             string host = fields.TryGetValue("Host", out string? name) ? HostNames.Of(name).ToString() : hostname;
             if (Route(changed, host, onPort) is { } guard
-                && guard.Targets.Any(it => it.Backend == target.Backend && it.Change is null)
+                && guard.Targets.Any(it => it.Change is null && ServicesOf(target).Contains(it.Backend, StringComparer.Ordinal))
                 && (order.Lacks(taker, guard) & (GuardSet.Jwt | GuardSet.Addresses)) != GuardSet.None)
             {
-                _review.AddHole(guard, taker, $"forwards GET {PathMistakes.Shortened(sent)} with a host or a header that it guards");
+                string deed = $"forwards GET {PathMistakes.Shortened(sent)} with a host or a header that it guards";
+                _review.AddHole(guard, taker, deed, isByRewrite: true);
             }
         }
     }
@@ -183,7 +191,7 @@ public sealed class GatewayReview
         RulePlace place = _places.GetValueOrDefault(rule.Match) ?? new RulePlace(rule.Route);
         IEnumerable<(string, GatewayPathChange?)> targets = rule.Targets
             .Where(target => target is { Weight: > 0, Backend.Length: > 0 } && !guards.ForwardsNothing)
-            .Select(target => (target.Backend, target.Filters.Path ?? rule.Filters.Path));
+            .SelectMany(ServicesOf, (target, service) => (service, target.Filters.Path ?? rule.Filters.Path));
         var sampled = new SampledRule(place, match, guards, _review.Budget) { MatchesWholeSegments = true, Targets = [.. targets] };
         _rules.Add(rule.Match, sampled);
         return sampled;

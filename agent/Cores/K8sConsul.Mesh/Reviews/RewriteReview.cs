@@ -18,6 +18,9 @@ internal sealed class RewriteReview(IReadOnlyDictionary<string, ServiceRouterEnt
     /// <summary>By the service. Null if the budget had no room for them.</summary>
     private readonly Dictionary<RuleOrder, ILookup<string, ServiceWay>?> _ways = [];
 
+    public static bool Concerns(ServiceRouterEntry router) =>
+        router.Routes.Any(static route => route.Destination is { PrefixRewrite.Length: > 0 });
+
     public bool MayOpen(RuleOrder takers, RuleOrder guarded) => guarded.Guards.Length > 0 && (Rewrites(takers) || Rewrites(guarded));
 
     /// <param name="guarded">The order that has the guard.</param>

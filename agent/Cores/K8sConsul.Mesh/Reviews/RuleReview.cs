@@ -76,7 +76,7 @@ internal sealed class RuleReview(RequestNormalization? normalization)
             List<RewriteHole> holes = rewrites.FindHoles(guard, guarded, takers);
             foreach (RewriteHole hole in IsChecked(guard, refusals) ? holes : [])
             {
-                AddHole(guard, hole.Taker, hole.Deed);
+                AddHole(guard, hole.Taker, hole.Deed, isByRewrite: true);
                 if (hole.OfRouter is { } warning)
                 {
                     _warnings.Add(warning);
@@ -91,13 +91,13 @@ internal sealed class RuleReview(RequestNormalization? normalization)
     }
 
     /// <param name="deed">As in <see cref="RewriteHole.Deed"/>.</param>
-    public void AddHole(SampledRule guard, SampledRule taker, string deed)
+    public void AddHole(SampledRule guard, SampledRule taker, string deed, bool isByRewrite = false)
     {
         bool isNewGuard = _opened.Add(guard.Place);
         bool isNewTaker = _opening.Add(taker.Place);
         if (isNewGuard || isNewTaker)
         {
-            _holes.Add(Caused(guard, Unguarded, taker, deed));
+            _holes.Add(Caused(guard, Unguarded, taker, deed) with { IsByRewrite = isByRewrite });
         }
     }
 

@@ -11,6 +11,9 @@ public sealed record RuleWarning(RulePlace Place, string Problem, string Reason)
     /// <summary>The other object that causes it, in the form of <see cref="RulePlace.Owner"/>. Empty if there is none.</summary>
     public string Cause { get; init; } = string.Empty;
 
+    /// <summary>Another rule gets past the guard because a request is rewritten, and not because it has precedence.</summary>
+    public bool IsByRewrite { get; init; }
+
     /// <summary>For the status of its owner.</summary>
     public string Text => $"{Place.Rule.Or("it")} {Problem}: {Reason}";
 

@@ -49,6 +49,9 @@ internal sealed record GatewayApiInput(GatewayApiSettings Settings)
 
     public IReadOnlyDictionary<ObjectKey, MeshResource> JwtProviders { get; init; } = None<MeshResource>();
 
+    /// <summary>Those of the kind ServiceRouter.</summary>
+    public IReadOnlyDictionary<ObjectKey, MeshResource> Routers { get; init; } = None<MeshResource>();
+
     public IReadOnlyDictionary<ObjectKey, V1Namespace> Namespaces { get; init; } = None<V1Namespace>();
 
     public IReadOnlyDictionary<ObjectKey, V1Service> Services { get; init; } = None<V1Service>();

@@ -1,6 +1,8 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities.GatewayApi;
+using K8sConsul.Mesh;
+using K8sConsul.Mesh.Reviews;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
 
@@ -30,6 +32,10 @@ internal static class ObjectWarnings
             select new ObjectWarning(resource, "it guards nothing, because " + reason);
         return routes.Concat(policies).Concat(guards).DistinctBy(warning => warning.Source);
     }
+
+    /// <summary>The ServiceRouters that open a guarded path. Another controller writes their statuses. One for each.</summary>
+    public static IEnumerable<ObjectWarning> OfRouters(GatewayApiPlan plan) =>
+        plan.Gateways.OrderBy(one => one.Key).SelectMany(one => OfRouters(one.Value, plan)).DistinctBy(warning => warning.Source);
 
     /// <summary>All about the Gateways in one mesh, and about missing targets in the namespaces of those and of their routes.</summary>
     /// <param name="cluster">The ConsulCluster.</param>
@@ -63,7 +69,20 @@ internal static class ObjectWarnings
             from outcome in gateway.Policies
             where outcome.Refusal is not null
             select new ObjectWarning(outcome.Policy, outcome.Refusal!.Message);
-        return rules.Concat(policies).Concat(faults);
+        return rules.Concat(policies).Concat(faults).Concat(OfRouters(gateway, plan));
+    }
+
+    private static IEnumerable<ObjectWarning> OfRouters(GatewayPlan gateway, GatewayApiPlan plan)
+    {
+        if (plan.Reviews.GetValueOrDefault(ObjectKey.Of(gateway.Gateway)) is not { Count: > 0 } review)
+        {
+            return [];
+        }
+
+        return
+            from router in BackendRouters.Of(gateway)
+            from text in review[EntryReview.OwnerOf(ConfigEntryKinds.ServiceRouter, router.Target)]
+            select new ObjectWarning(router.Resource, text);
     }
 
     private static string? WhyUnused(GatewayPolicyResource policy, GatewayApiInput input)

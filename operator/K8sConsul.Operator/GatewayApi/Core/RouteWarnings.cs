@@ -1,5 +1,5 @@
+using k8s;
 using k8s.Models;
-using K8sConsul.Entities.GatewayApi;
 using K8sConsul.Mesh;
 using K8sConsul.Mesh.Reviews;
 
@@ -9,12 +9,12 @@ namespace K8sConsul.Operator.GatewayApi.Core;
 internal static class RouteWarnings
 {
     /// <summary>It may compile regular expressions, so it is no part of a plan.</summary>
-    /// <returns>The texts, by <see cref="TranslatedRoute.Name"/>.</returns>
+    /// <returns>The texts, by <see cref="TranslatedRoute.Name"/>, or by <see cref="EntryReview.OwnerOf"/> for a router.</returns>
     public static ILookup<string, string> Of(GatewayPlan plan)
     {
         TranslatedRoute[] routes = [.. plan.Attachments.Select(attachment => attachment.Route).Distinct()];
         var namespaces = routes.ToDictionary(route => route.Name, route => route.Source.Namespace(), StringComparer.Ordinal);
-        return GatewayReview.Of(plan.Model, PlacesOf(routes))
+        return GatewayReview.Of(plan.Model, PlacesOf(routes), routers: BackendRouters.EntriesOf(plan))
             .Select(warning => WithoutOtherNamespace(warning, namespaces))
             .Concat(OfStreams(plan))
             .Distinct()
@@ -27,9 +27,11 @@ internal static class RouteWarnings
         VersionOf(plan.Gateway), plan.Model.Listeners.Sum(listener => listener.Hosts.Sum(host => host.Rules.Count)),
         plan.Input.ListenerSets, plan.Input.Namespaces, plan.Input.ProtectionFilters, plan.Input.AuthFilters, plan.Input.JwtProviders,
         plan.Input.Policies, .. plan.Attachments.Select(attachment => VersionOf(attachment.Route.Source)),
+        .. plan.Model.Backends.Select(backend => $"{backend.Name}={string.Join(',', backend.RoutedServices())}"),
+        .. BackendRouters.Of(plan).Select(router => VersionOf(router.Resource)),
     ];
 
-    private static object VersionOf(GatewayApiObject source) => (source.Uid(), source.Generation());
+    private static object VersionOf(IKubernetesObject<V1ObjectMeta> source) => (source.Uid(), source.Generation());
 
     private static Dictionary<HttpMatch, RulePlace> PlacesOf(TranslatedRoute[] routes)
     {
@@ -50,10 +52,16 @@ internal static class RouteWarnings
     }
 
     /// <summary>A route's author may not be allowed to read the names and paths of another namespace.</summary>
-    private static RuleWarning WithoutOtherNamespace(RuleWarning warning, Dictionary<string, string> namespaces) =>
-        warning.Cause.Length == 0 || namespaces.GetValueOrDefault(warning.Cause) == namespaces.GetValueOrDefault(warning.Place.Owner)
-            ? warning
-            : warning with { Reason = "a route of another namespace has precedence", Cause = "" };
+    private static RuleWarning WithoutOtherNamespace(RuleWarning warning, Dictionary<string, string> namespaces)
+    {
+        if (warning.Cause.Length == 0 || namespaces.GetValueOrDefault(warning.Cause) == namespaces.GetValueOrDefault(warning.Place.Owner))
+        {
+            return warning;
+        }
+
+        string deed = warning.IsByRewrite ? "reaches the same paths of the service because of a rewrite" : "has precedence";
+        return warning with { Reason = "a route of another namespace " + deed, Cause = "" };
+    }
 
     /// <summary>Of the TCPRoutes or TLSRoutes for one host name, all are accepted, but only the oldest is in the model.</summary>
     private static IEnumerable<RuleWarning> OfStreams(GatewayPlan plan)
