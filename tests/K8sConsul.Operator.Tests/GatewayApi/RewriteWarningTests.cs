@@ -72,6 +72,17 @@ public sealed class RewriteWarningTests
     }
 
     [Fact]
+    public void The_rewrite_of_a_narrower_rule_has_a_warning_of_its_own()
+    {
+        AddRoute("shop/open", "/admin/pub", Rewrite);
+
+        Assert.Collection(
+            WarningsOfGuard,
+            text => Assert.EndsWith("has precedence, and takes GET /admin/pub", text, StringComparison.Ordinal),
+            text => Assert.Contains("forwards GET /admin/pub to the guarded path /admin", text, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_change_of_a_router_or_of_the_service_behind_a_backend_needs_a_new_review()
     {
         AddRoute("shop/open", "/");

@@ -13,6 +13,9 @@ internal sealed class RuleReview(RequestNormalization? normalization)
     private readonly HashSet<RulePlace> _opened = [];
     private readonly HashSet<RulePlace> _opening = [];
 
+    /// <summary>A rewrite is named even if its rule also has precedence, because it may open far more than that rule's own path.</summary>
+    private readonly HashSet<RulePlace> _openingByRewrite = [];
+
     /// <summary>Why a rule has had no request in any order so far. Null once it has had one.</summary>
     private readonly OrderedDictionary<SampledRule, RuleWarning?> _idle = [];
 
@@ -94,7 +97,7 @@ internal sealed class RuleReview(RequestNormalization? normalization)
     public void AddHole(SampledRule guard, SampledRule taker, string deed, bool isByRewrite = false)
     {
         bool isNewGuard = _opened.Add(guard.Place);
-        bool isNewTaker = _opening.Add(taker.Place);
+        bool isNewTaker = (isByRewrite ? _openingByRewrite : _opening).Add(taker.Place);
         if (isNewGuard || isNewTaker)
         {
             _holes.Add(Caused(guard, Unguarded, taker, deed) with { IsByRewrite = isByRewrite });
