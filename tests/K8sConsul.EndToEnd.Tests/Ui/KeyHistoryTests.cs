@@ -155,6 +155,7 @@ public sealed class KeyHistoryTests(Browser browser, DemoAgent agent)
         await tab.Button("Roll back 129 keys").ClickAsync();
         await Tab.SeesAsync(tab.Page.GetByText("Rolled back."));
         Assert.Equal("""["wide/k0","wide/later"]""", await agent.Http.GetStringAsync("/v1/kv/wide/?keys"));
+        Assert.Contains("Undo deploy c0ffee", await agent.Http.GetStringAsync("/v1/kv-history/wide/k1"), StringComparison.Ordinal);
     }
 
     [Fact]

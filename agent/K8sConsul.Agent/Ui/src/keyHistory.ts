@@ -65,6 +65,8 @@ export interface PastPage {
   Excluded: string[];
   /** For an undo: a key that was written so often since that the history no longer tells whether the change wrote it. */
   Overwritten?: string;
+  /** For an undo: the index of another change that has the same message, and stays in effect. */
+  SameMessageAt?: number;
   Keys: Past[];
   Next: string;
 }

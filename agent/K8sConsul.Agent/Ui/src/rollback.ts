@@ -11,6 +11,8 @@ export interface RollbackTarget {
   /** The rollback covers all keys that begin with `key`. */
   isFolder: boolean;
   moment: Moment;
+  /** The message of the change to undo, if it has one. */
+  undoneMessage?: string | undefined;
 }
 
 export interface RollbackPlan {
@@ -51,19 +53,21 @@ export async function planRollback(datacenter: string, target: RollbackTarget, s
     return { changes, transactions, obstacle, notes: [] };
   }
 
-  const { Excluded, Overwritten } = pages[0]!;
+  const { Excluded, Overwritten, SameMessageAt } = pages[0]!;
   const notes = [
     locks.length > 0 ? `Locks and the keys of sessions stay as they are: ${namesOf(locks)}.` : '',
     !target.isFolder && keys[0]?.Lock ? 'A session has held this key. The rollback gives it to no session, so it stays until it is deleted.' : '',
     Overwritten ? `Keys such as ${Overwritten} stay as they are, because their history does not reach back that far.` : '',
+    SameMessageAt ? `The change at index ${SameMessageAt} has the same message, and stays in effect until you undo it too.` : '',
     Excluded.length > 0 ? `Keys without history stay as they are, in ${Excluded.map((prefix) => prefix || 'the top folder').join(', ')}.` : '',
   ];
-  return { changes, transactions, obstacle: obstacleOf(settings, pages), notes: notes.filter(Boolean) };
+  return { changes, transactions, obstacle: obstacleOf(settings, pages, target.isFolder), notes: notes.filter(Boolean) };
 }
 
-export async function rollBack(datacenter: string, { changes, transactions }: RollbackPlan): Promise<void> {
+export async function rollBack(datacenter: string, { changes, transactions }: RollbackPlan, message: string): Promise<void> {
   // The history then shows the transactions as one change.
-  const query = transactions.length > 1 ? { 'change-id': crypto.getRandomValues(new Uint32Array(4)).join('-') } : {};
+  const change = transactions.length > 1 ? { 'change-id': crypto.getRandomValues(new Uint32Array(4)).join('-') } : {};
+  const query = { ...change, ...(message && { message }) };
   let done = 0;
   for (const steps of transactions) {
     try {
@@ -94,13 +98,24 @@ function isLock({ Flags, Current }: Past): boolean {
   return Boolean(Current?.Session) || lockFlags.includes(Flags) || lockFlags.includes(Current?.Flags ?? '');
 }
 
-function obstacleOf(settings: Past[], pages: PastPage[]): string {
+/** Gives all reasons, because a partial rollback leaves out the keys of each. */
+function obstacleOf(settings: Past[], pages: PastPage[], isFolder: boolean): string {
   const unknown = settings.filter((past) => !past.Known);
-  const superseded = settings.filter((past) => past.Superseded);
-  return unknown.length > 0 ? `The history of ${namesOf(unknown)} does not reach back that far.`
-    : superseded.length > 0 ? `A later change has written ${namesOf(superseded)}.`
-    : pages.some((page) => !page.Complete) ? 'The history does not reach back that far for all keys.'
-    : '';
+  const superseded = settings.filter((past) => past.Known && past.Superseded);
+  const reasons = [
+    unknown.length > 0 ? `The history of ${namesOf(unknown)} does not reach back that far.` : '',
+    superseded.length > 0 ? `A later change has written ${namesOf(superseded)}.` : '',
+  ].filter(Boolean);
+  const isComplete = pages.every((page) => page.Complete);
+  if (!isComplete && reasons.length === 0) {
+    return 'The history does not reach back that far for all keys.';
+  }
+
+  if (!isComplete && isFolder) {
+    reasons.push('The history may have lost any number of further keys, which it cannot name.');
+  }
+
+  return reasons.join(' ');
 }
 
 function namesOf(keys: Past[]): string {

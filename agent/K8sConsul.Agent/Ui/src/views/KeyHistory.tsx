@@ -45,11 +45,17 @@ export function KeyHistory({ datacenter, name, scope }: { datacenter: string; na
   const buttons = ({ Retention, Versions }: VersionPage, at: number) => {
     const version = Versions[at]!;
     const isNewest = version.Index === Versions[0]!.Index && !start.after && !search && !change;
+    if (isFolder && version.Index === Versions[at - 1]?.Index) {
+      // The keys of one transaction share the buttons of the first.
+      return null;
+    }
+
     const found = targetOf(scope, name, version, isNewest, Retention);
-    const canUndo = isChange(version) && (isFolder ? version.Index !== Versions[at - 1]?.Index : scope === 'key' && version.Latest);
+    const canUndo = isChange(version) && (isFolder || (scope === 'key' && version.Latest));
+    const undo = { key: name, isFolder, moment: { undo: version.Index }, undoneMessage: version.Message };
     return (
       <>
-        {canUndo && <button type="button" onClick={() => setTarget({ key: name, isFolder, moment: { undo: version.Index } })}>Undo this change</button>}
+        {canUndo && <button type="button" onClick={() => setTarget(undo)}>Undo this change</button>}
         {found && <button type="button" onClick={() => setTarget(found)}>{rollbackLabels[scope]}</button>}
       </>
     );
@@ -101,7 +107,15 @@ export function KeyHistory({ datacenter, name, scope }: { datacenter: string; na
       {isChoosingTime && (
         <TimeDialog onClose={() => setChoosingTime(false)} onTime={(time) => { setChoosingTime(false); setTarget({ key: name, isFolder, moment: { time } }); }} />
       )}
-      {target && <RollbackDialog datacenter={datacenter} target={target} onDone={() => finish('Rolled back.')} onClose={() => setTarget(undefined)} />}
+      {target && (
+        <RollbackDialog
+          datacenter={datacenter}
+          target={target}
+          hasMessages={live.data?.Versions.some((version) => version.Message) ?? false}
+          onDone={() => finish('Rolled back.')}
+          onClose={() => setTarget(undefined)}
+        />
+      )}
     </>
   );
 }
@@ -143,13 +157,19 @@ function RetentionNote({ rule, folder }: { rule: Rule; folder: string }) {
   return rule && rule.Versions > 0 ? (
     <p class="count">
       Each key{rule.Prefix && <> in <code>{rule.Prefix}</code></>} keeps up to {count(rule.Versions, 'former version')}
-      {rule.MaxAge !== '0s' && `, for ${rule.MaxAge}`}.
+      {rule.MaxAge !== '0s' && `, for ${ageText(rule.MaxAge)}`}.
     </p>
   ) : (
     <Notice>
       History is off here. To turn it on, run <code>consul kv retention set {shellWord(folder)}</code>.
     </Notice>
   );
+}
+
+/** A Go duration, in days if it is a whole number of them. */
+function ageText(duration: string): string {
+  const days = Number(/^(\d+)h0m0s$/.exec(duration)?.[1]) / 24;
+  return Number.isInteger(days) ? count(days, 'day') : duration;
 }
 
 /** Somebody else may have chosen the name, and the user may paste the command into a shell. */

@@ -14,19 +14,25 @@ const openChangesMax = 5;
 
 const listedChangesMax = 200;
 
+/** The servers take 1,024 bytes, and a character has up to three. */
+const messageLengthMax = 340;
+
 interface Props {
   datacenter: string;
   target: RollbackTarget;
+  /** Whether to ask for a message. The first message of a cluster can raise its format version, which a rollback must not do. */
+  hasMessages: boolean;
   onDone: () => void;
   onClose: () => void;
 }
 
 /** Shows what a rollback would change, and then does exactly that. */
-export function RollbackDialog({ datacenter, target, onDone, onClose }: Props) {
+export function RollbackDialog({ datacenter, target, hasMessages, onDone, onClose }: Props) {
   const live = useReadOnce(JSON.stringify(target), (signal) => planRollback(datacenter, target, signal));
   const plan = live.data;
   const [allowsPart, setAllowsPart] = useState(false);
   const [allowsSplit, setAllowsSplit] = useState(false);
+  const [message, setMessage] = useState(target.undoneMessage ? `Undo ${target.undoneMessage.split('\n')[0]}`.slice(0, messageLengthMax) : '');
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState('');
   const changes = plan && (!plan.obstacle || allowsPart) ? plan.changes : [];
@@ -34,7 +40,7 @@ export function RollbackDialog({ datacenter, target, onDone, onClose }: Props) {
   const run = async () => {
     setBusy(true);
     try {
-      await rollBack(datacenter, plan!);
+      await rollBack(datacenter, plan!, message);
       onDone();
     } catch (failure) {
       setError(messageOf(failure));
@@ -43,6 +49,12 @@ export function RollbackDialog({ datacenter, target, onDone, onClose }: Props) {
   };
   return (
     <Dialog title={titleOf(target)} isWide onClose={onClose}>
+      {hasMessages && (
+        <label class="field">
+          Message for the history
+          <input type="text" maxLength={messageLengthMax} value={message} onInput={(event) => setMessage(event.currentTarget.value)} />
+        </label>
+      )}
       <Loaded live={live} missing="" needs="key:write">
         {({ obstacle, notes, changes: possible }) => (
           <>
@@ -51,9 +63,9 @@ export function RollbackDialog({ datacenter, target, onDone, onClose }: Props) {
               <Choice label={`Roll back only the other ${count(possible.length, 'key')}`} isOn={allowsPart} onChange={setAllowsPart} />
             )}
             {!obstacle && possible.length === 0 && <p>There is nothing to roll back.</p>}
+            {notes.map((note) => <p key={note}>{note}</p>)}
             {changes.slice(0, listedChangesMax).map((past, at) => <Change key={past.Key} past={past} startsOpen={at < openChangesMax} />)}
             {changes.length > listedChangesMax && <p>The list leaves out {count(changes.length - listedChangesMax, 'more key')}.</p>}
-            {notes.map((note) => <p key={note}>{note}</p>)}
           </>
         )}
       </Loaded>
