@@ -84,6 +84,10 @@ public enum CommandType : byte
     /// <summary>The log only.</summary>
     [Since(FormatVersion.Release24)]
     RaiseFormat = 211,
+
+    /// <summary>The log only.</summary>
+    [Since(FormatVersion.Release24)]
+    Migration = 212,
 }
 
 /// <summary>
@@ -157,6 +161,7 @@ public abstract record StateCommand : IVersioned
             CommandType.KvPurge => KvPurgeCommand.Read(ref reader),
             CommandType.KvSweep => KvSweepCommand.Read(ref reader),
             CommandType.RaiseFormat => RaiseFormatCommand.Read(ref reader),
+            CommandType.Migration => MigrationCommand.Read(ref reader),
             CommandType type when AclKind.Of(type) is { } kind => kind.ReadCommand(type, ref reader),
             _ => throw new MsgPackFormatException($"command type {entry[0]} is unknown to this version"),
         };

@@ -19,6 +19,7 @@ public sealed partial class StateStore
     private StateTransaction? _open;
     private ulong _appliedIndex;
     private ulong _notifiedIndex;
+    private MigrationStage _migration = MigrationStage.None;
 
     // How far the indexes of the state run ahead of the log. A snapshot of another cluster keeps its indexes, which may be
     // far above this log's; were the next change given the log's index, no client could tell it from the past.
@@ -68,6 +69,11 @@ public sealed partial class StateStore
             return result;
         }
 
+        if (change is MigrationCommand)
+        {
+            _migration = MigrationRows.Read(transaction);
+        }
+
         transaction.MarkVersionOf(change);
         _open = transaction;
         KvJournal.Accept(index + _indexLead);
@@ -89,7 +95,11 @@ public sealed partial class StateStore
         }
 
         Close();
-        _current = new StateSnapshot(_tables, _appliedIndex + _indexLead, _current.CurrentEpoch) { Journal = KvJournal.Publish() };
+        _current = new StateSnapshot(_tables, _appliedIndex + _indexLead, _current.CurrentEpoch)
+        {
+            Journal = KvJournal.Publish(),
+            Migration = _migration,
+        };
         foreach (StateTransaction transaction in _unpublished)
         {
             transaction.Notify();
@@ -123,15 +133,17 @@ public sealed partial class StateStore
         if (isRestore)
         {
             _tables = restored.TablesRestoredAt(_appliedIndex + _indexLead);
+            _tables = MigrationRows.Keep(_migration, _tables, _appliedIndex + _indexLead);
             Observer?.OnRestored(_appliedIndex + _indexLead);
         }
         else
         {
+            _migration = MigrationRows.Read(new StateTransaction(_tables));
             Observer?.OnSnapshotLoaded(_appliedIndex + _indexLead);
         }
 
         var epoch = new StateSnapshot.Epoch(abandoned.Restores + 1) { BeganAt = appliedIndex };
-        _current = new StateSnapshot(_tables, _appliedIndex + _indexLead, epoch);
+        _current = new StateSnapshot(_tables, _appliedIndex + _indexLead, epoch) { Migration = _migration };
         KvJournal.Restart(_current.AppliedIndex);
         abandoned.Abandon();
         Volatile.Write(ref _notifiedIndex, _current.AppliedIndex);

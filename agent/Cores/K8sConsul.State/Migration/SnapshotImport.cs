@@ -46,7 +46,7 @@ public sealed class SnapshotImport
         return !isMarked;
     }
 
-    /// <summary>Whether the record is a row of the index table that only K8sConsul writes, to say which format versions it uses.</summary>
+    /// <summary>Whether the record is a row of the index table that only K8sConsul writes, such as that of a format version.</summary>
     public static bool IsMark(StateRecord record)
     {
         if (record.Type != CommandType.Index)
@@ -56,6 +56,7 @@ public sealed class SnapshotImport
 
         string name = record.Decode().Text("Key");
         return name is IndexNames.MeshRecords or IndexNames.Version2Fields
+            || name.StartsWith(MigrationRows.Family, StringComparison.Ordinal)
             || name.StartsWith(IndexNames.FormatVersionFamily, StringComparison.Ordinal);
     }
 

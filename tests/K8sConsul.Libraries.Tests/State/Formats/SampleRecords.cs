@@ -101,7 +101,7 @@ internal sealed class SampleRecords(FormatVersion version, PropertyInfo? varied 
         [
             text, !isVaried, (byte)number, number, (long)number, (ulong)number, (double)number, TimeSpan.FromSeconds(number),
             new GoDuration(number), DateTimeOffset.UnixEpoch.AddDays(number), StringMap.Of(("k", text)), (RestoreStep)number,
-            isVaried ? CommandType.AclRoleDelete : CommandType.AclTokenDelete,
+            isVaried ? CommandType.AclRoleDelete : CommandType.AclTokenDelete, (MigrationMode)number,
             KeyValuePair.Create<string, IReadOnlyList<string>>("k", [text]),
         ];
         return Array.Find(samples, type.IsInstanceOfType) ?? throw new NotSupportedException($"Add a sample of {type} here.");
