@@ -8,6 +8,10 @@ public sealed class ImportTests
 {
     [Theory]
     [InlineData("77 {'A':'secret'}", "Loss: records of unknown type 77")]
+    [InlineData("45 {}", "Loss: feature gates of Consul 2")]
+    [InlineData(
+        "22 {'Kind':'service-defaults','Name':'a','UpstreamConfig':{'Defaults':{'PassiveHealthCheck':{'Consecutive5xx':3}}}}",
+        "PassiveHealthCheck.Consecutive5xx")]
     [InlineData("10 {'ID':'a'}", "Loss: network areas")]
     [InlineData("0 {'Node':'n','PeerName':'east'}", "Loss: peering \"east\": left out")]
     [InlineData("2 {'Key':'k','Later':'secret'}", "Loss: key \"k\": not stored: \"Later\"")]

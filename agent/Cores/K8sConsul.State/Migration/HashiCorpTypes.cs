@@ -17,6 +17,7 @@ public static class HashiCorpTypes
     public const CommandType PeeringTrustBundle = (CommandType)38;
     public const CommandType PeeringSecrets = (CommandType)40;
     public const CommandType Resource = (CommandType)42;
+    public const CommandType FeatureGates = (CommandType)45;
 
     /// <summary>Records that servers derive from other data, or need only while they run.</summary>
     public static bool IsBookkeeping(CommandType type) =>

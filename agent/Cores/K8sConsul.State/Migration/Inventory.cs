@@ -37,6 +37,7 @@ public sealed class Inventory
         HashiCorpTypes.NetworkArea => new("network areas (Consul Enterprise)", string.Empty),
         HashiCorpTypes.PeeringTrustBundle or HashiCorpTypes.PeeringSecrets => new("trust bundles and secrets of peerings", string.Empty),
         HashiCorpTypes.Resource => new("resources of the v2 API", string.Empty),
+        HashiCorpTypes.FeatureGates => new("feature gates of Consul 2", string.Empty),
         CommandType.ExportedServices => new(ItemId.ConfigEntry, "exported-services/default"),
         CommandType.KvRetention or CommandType.KvVersion => new("history of keys", string.Empty),
         CommandType.KvDeadline => new("deadlines of keys", string.Empty),
