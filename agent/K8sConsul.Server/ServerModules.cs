@@ -18,6 +18,7 @@ using K8sConsul.Server.Overview;
 using K8sConsul.Server.Peering;
 using K8sConsul.Server.PreparedQueries;
 using K8sConsul.Server.RaftPeers;
+using K8sConsul.Server.Relaying;
 using K8sConsul.Server.Replicas;
 using K8sConsul.Server.Sessions;
 using K8sConsul.Server.Settings;
@@ -65,6 +66,7 @@ public static class ServerModules
         modules.Add((server, cluster) => new FormatModule(server));
         modules.Add((server, cluster) => new UsageModule(server, cluster, RemoteApi(server, cluster, peerRead: null)));
         modules.Add((server, cluster) => new SnapshotModule(server, cluster));
+        modules.Add((server, cluster) => new RelayModule(server, cluster, modules.Get<SnapshotModule>()));
         modules.Add((server, cluster) => new PeeringModule(server, cluster, RouterOf(server, modules.Get<CatalogModule>())));
         modules.Add((server, cluster) => new PreparedQueryModule(
             server, cluster, RemoteApi(server, cluster, modules.Get<PeeringModule>().Read)));

@@ -14,6 +14,7 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
         ("disk", DiskCheck.Run),
         ("memory", MemoryCheck.Run),
         ("quorum", QuorumCheck.Run),
+        (MigrationCheck.Name, MigrationCheck.Run),
         ("agents", AgentCheck.Run),
         ("dns", ReportCheck.Dns),
         ("services", ServiceCheck.Run),
@@ -26,6 +27,9 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
     ];
 
     public static IEnumerable<string> PartNames => _checks.Select(static check => check.Name);
+
+    /// <summary>The parts that every datacenter has.</summary>
+    public static IEnumerable<string> UsualPartNames => PartNames.Where(static name => name != MigrationCheck.Name);
 
     /// <summary>
     /// Never <see cref="Severity.Notice"/>. A part that an older release does not report does not make the whole unknown.
@@ -75,6 +79,7 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
             [
                 .. _checks
                     .Where(check => !skipped.Contains(check.Name, StringComparer.Ordinal))
+                    .Where(check => check.Name != MigrationCheck.Name || observations.Migration is not null)
                     .Select(check => (check.Name, check.Check(observations).With(reported[check.Name]))),
             ]);
     }

@@ -16,6 +16,9 @@ internal sealed class FreshDnsCatalog(IDnsCatalog store, IDnsCatalog cluster, Fu
     private delegate ValueTask<DnsLookup<T>> Lookup<T>(IDnsCatalog catalog, DnsConsistency consistency)
         where T : class;
 
+    /// <summary>Whether HashiCorp's servers have the data. The API relays to them.</summary>
+    public Func<bool> UsesSource { get; init; } = static () => false;
+
     public ValueTask<DnsLookup<DnsNode>> FindNodeAsync(string datacenter, string name, DnsConsistency consistency, CancellationToken cancellation) =>
         FindAsync((catalog, mode) => catalog.FindNodeAsync(datacenter, name, mode, cancellation), consistency, cancellation);
 
@@ -39,7 +42,7 @@ internal sealed class FreshDnsCatalog(IDnsCatalog store, IDnsCatalog cluster, Fu
         var demand = new Demand(consistency.AllowStale ? Need.StaleWatch : Need.DefaultRead) { MayForward = true };
         return await enter(demand, cancellationToken).ConfigureAwait(false) switch
         {
-            Verdict.Serve => await find(store, consistency).ConfigureAwait(false),
+            Verdict.Serve => await find(UsesSource() ? cluster : store, consistency).ConfigureAwait(false),
             Verdict.Forward => await find(cluster, consistency with { AllowStale = false, UseCache = false }).ConfigureAwait(false),
             _ => DnsLookup<T>.Without(DnsLookupStatus.Failed),
         };

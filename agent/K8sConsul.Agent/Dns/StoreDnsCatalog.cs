@@ -71,6 +71,7 @@ internal sealed class StoreDnsCatalog(
         age = now.LastContact;
         StateSnapshot state = store.Current;
         return now.MayBeWatched
+            && !state.Migration.UsesSource
             && state.Restores == version.Restores
             && state.CatalogIndex == version.CatalogIndex
             && rights.IsCurrent(version.Authorizer);

@@ -15,7 +15,7 @@ internal static class RequestTargets
     /// <returns>Null if the path does not name keys that the request changes.</returns>
     private static AuditTarget? OfPath(ApiRequest request)
     {
-        if (request is { Method: "PUT", Path: "/v1/snapshot" })
+        if (request is { Method: "PUT", Path: "/v1/snapshot" or "/v1/operator/migration/state" })
         {
             return new AuditTarget("restore", "prefix", string.Empty);
         }

@@ -87,6 +87,9 @@ internal sealed class ServerAgentParts : IRoleParts
     [
         new Consensus(Server),
         _agent.FiniteLoop("cluster tag", _clusterTag.RunAsync),
+        _agent.Config.Server.Migration.IsEnabled
+            ? _agent.Loop("relay sync pause", new RelaySyncPause(Server.Location, Core.Local.Sync).FollowAsync)
+            : null,
         Metadata(_agent) is { } metadata ? _agent.FiniteLoop("server metadata", metadata.RunAsync) : null,
     ];
 

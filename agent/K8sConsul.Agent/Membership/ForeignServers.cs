@@ -28,6 +28,10 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
     private readonly ConcurrentDictionary<string, bool> _foreign = new(StringComparer.Ordinal);
     private volatile string? _lastFound;
     private volatile Filtered? _filtered;
+    private volatile bool _isMigrating;
+
+    /// <summary>That of this agent.</summary>
+    public string Datacenter { get; init; } = string.Empty;
 
     /// <summary>Called when <see cref="IsForeign"/> has become true for a server. It must not block.</summary>
     public Action? OnFound { get; init; }
@@ -37,7 +41,23 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
 
     /// <summary>Does not wait: false until a probe has shown it.</summary>
     public bool IsForeign(Member member) =>
-        _lastFound is not null && ServerParts.TryParse(member, out ServerParts server) && _foreign.ContainsKey(KeyOf(server));
+        _lastFound is not null
+        && ServerParts.TryParse(member, out ServerParts server)
+        && (IsExpected(member, server) || _foreign.ContainsKey(KeyOf(server)));
+
+    /// <summary>
+    /// Admits the foreign servers of this datacenter, which is being migrated. It lasts until the agent stops, so that an outage of our
+    /// servers does not split the pool.
+    /// </summary>
+    public void Expect()
+    {
+        if (!_isMigrating)
+        {
+            _isMigrating = true;
+            _lastFound = "no server of K8sConsul is alive, and this agent cannot use those of HashiCorp's Consul";
+            OnFound?.Invoke();
+        }
+    }
 
     /// <summary>Waits for at most <see cref="ProbeTimeout"/>.</summary>
     public async Task<bool> IsForeignAsync(Member member) => await IdentifyAsync(member).ConfigureAwait(false) == RpcProtocol.HashiCorp;
@@ -72,8 +92,14 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
     /// <returns>The reason to stay apart from the pool, or null.</returns>
     public async Task<string?> RefusePoolAsync(IEnumerable<Member> members)
     {
-        Member[] servers = [.. members.Where(static member => ServerParts.TryParse(member, out _)).Take(ProbesPerPoolMax)];
-        Task<RpcProtocol>[] probes = [.. servers.Select(IdentifyAsync)];
+        Member[] servers = [.. members.Where(static member => ServerParts.TryParse(member, out _))];
+        NoteMigration(servers);
+        if (_isMigrating)
+        {
+            return null;
+        }
+
+        Task<RpcProtocol>[] probes = [.. servers.Take(ProbesPerPoolMax).Select(IdentifyAsync)];
 
         // The lead of the foreign servers if all open probes find one. A dead server delays a join only while it could decide.
         int lead = probes.Length;
@@ -97,6 +123,7 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
         {
             Task changed = pool.NextMembersAsync();
             IEnumerable<Member> alive = pool.Members.All.Where(static member => member.Status == MemberStatus.Alive);
+            NoteMigration(alive);
             RpcProtocol[] found = await Task.WhenAll(alive.Select(IdentifyAsync)).WaitAsync(cancellationToken).ConfigureAwait(false);
             await (found.Contains(RpcProtocol.Unknown) ? Task.Delay(RetryInterval, time, cancellationToken) : changed)
                 .WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -106,11 +133,28 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
         }
     }
 
+    private void NoteMigration(IEnumerable<Member> members)
+    {
+        if (members.Any(member => member.Tags.ContainsKey(ConsulTags.MigrationTag) && member.Tag("dc") == Datacenter))
+        {
+            Expect();
+        }
+    }
+
+    /// <summary>A migration needs release 2.4 on all our servers, so the tags decide, and nothing is probed or logged.</summary>
+    private bool IsExpected(Member member, ServerParts server) =>
+        _isMigrating && server.Datacenter == Datacenter && !HasOurTags(member, server);
+
     private Task<RpcProtocol> IdentifyAsync(Member member)
     {
         if (!ServerParts.TryParse(member, out ServerParts server) || HasOurTags(member, server))
         {
             return Task.FromResult(RpcProtocol.Other);
+        }
+
+        if (IsExpected(member, server))
+        {
+            return Task.FromResult(RpcProtocol.HashiCorp);
         }
 
         lock (_gate)

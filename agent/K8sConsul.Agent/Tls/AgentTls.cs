@@ -90,6 +90,14 @@ public sealed class AgentTls : IRpcTls
         return options;
     }
 
+    /// <summary>Of a connection to another agent's HTTPS port, with this agent's CA and certificate for HTTPS.</summary>
+    public SslClientAuthenticationOptions HttpsClient(string serverName)
+    {
+        SslClientAuthenticationOptions options = _now.Https.ForClient(_issued);
+        options.TargetHost = serverName;
+        return options;
+    }
+
     /// <summary>As <see cref="HttpsServer"/>, but for peered clusters, which show a secret and no certificate.</summary>
     public SslServerAuthenticationOptions PeeringServer()
     {

@@ -37,5 +37,6 @@ internal sealed class FindingModule(ServerContext server, ClusterParts cluster) 
         ];
     }
 
-    public IEnumerable<LeaderDuty> LeaderDuties() => [new("report store", _endpoints.RunAsync) { OutlivesRestore = true }];
+    public IEnumerable<LeaderDuty> LeaderDuties() =>
+        [new("report store", _endpoints.RunAsync) { OutlivesRestore = true, RunsWhileRelaying = true }];
 }

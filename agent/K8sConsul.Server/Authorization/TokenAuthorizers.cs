@@ -3,6 +3,7 @@ using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Watching;
@@ -30,11 +31,21 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
     /// </summary>
     public AclCache? Primary { get; set; }
 
+    /// <summary>Null for a server whose state is always the data.</summary>
+    public DataLocation? Location { get; init; }
+
+    /// <summary>Resolves all tokens while the cluster relays to HashiCorp's Consul. The stored ones then count for nothing.</summary>
+    public AclCache? Source { get; set; }
+
+    private bool UsesSource => Location is { UsesSource: true };
+
+    private AclCache? Remote => UsesSource ? Source : Primary;
+
     /// <summary>Resolves a token without waiting for the primary datacenter.</summary>
     /// <param name="secret">Empty for the anonymous token, which always resolves.</param>
     /// <returns>Null when no token has the secret, or it has expired.</returns>
     /// <exception cref="ApiRefusedException">One of its policies cannot be read.</exception>
-    public Authorizer? Find(string secret) => FindCurrent(secret) ?? (secret.Length == 0 ? Primary?.LastKnown(secret) ?? _default : null);
+    public Authorizer? Find(string secret) => FindCurrent(secret) ?? (secret.Length == 0 ? Remote?.LastKnown(secret) ?? _default : null);
 
     public ValueTask<Authorizer?> ResolveAsync(string secret, CancellationToken cancellationToken) =>
         FindCurrent(secret) is { } authorizer ? new(authorizer) : FindAtPrimaryAsync(secret, cancellationToken);
@@ -51,7 +62,7 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
                 return;
             }
 
-            TimeSpan? validFor = token is null ? Primary?.ValidFor(secret) : token.ExpirationTime - time.GetUtcNow();
+            TimeSpan? validFor = token is null ? Remote?.ValidFor(secret) : token.ExpirationTime - time.GetUtcNow();
             TimeSpan timeout = validFor is { } left ? AclCache.RecheckDelay(left) : Timeout.InfiniteTimeSpan;
             await watches.Signalled.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -62,9 +73,9 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
     {
         try
         {
-            return Primary is null ? null : await Primary.ResolveAsync(secret, cancellationToken).ConfigureAwait(false);
+            return Remote is { } remote ? await remote.ResolveAsync(secret, cancellationToken).ConfigureAwait(false) : null;
         }
-        catch (ApiRefusedException refused) when (secret.Length == 0 && refused.Code != RefusalCode.UnreadableRules)
+        catch (ApiRefusedException refused) when (secret.Length == 0 && refused.Code != RefusalCode.UnreadableRules && !UsesSource)
         {
             // A datacenter that has not reached its primary yet still serves requests without a token.
             return _default;
@@ -73,11 +84,13 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
 
     /// <summary>The refusal of a token that does not resolve. Before the ACL bootstrap it says why none does.</summary>
     public ApiRefusedException UnknownToken() =>
-        options.HasPrimaryElsewhere || store.Current.AclBootstrapIndex > 0 ? AclDenial.UnknownToken : AclDenial.NotBootstrapped;
+        options.HasPrimaryElsewhere || UsesSource || store.Current.AclBootstrapIndex > 0
+            ? AclDenial.UnknownToken
+            : AclDenial.NotBootstrapped;
 
     /// <summary>The time until a token that has just resolved expires; null for never.</summary>
     public TimeSpan? ExpiresIn(string secret) =>
-        store.Current.AclTokenBySecret(secret) is { } token ? token.ExpirationTime - time.GetUtcNow() : Primary?.ExpiresIn(secret);
+        store.Current.AclTokenBySecret(secret) is { } token ? token.ExpirationTime - time.GetUtcNow() : Remote?.ExpiresIn(secret);
 
     /// <summary>Whether the token is local to this datacenter. Requests to other datacenters are then forwarded without a token.</summary>
     public bool IsLocal(string secret) =>
@@ -96,7 +109,12 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
     {
         StateSnapshot state = store.Current;
         state.WatchRestore(watches);
-        TokenRecord? token = FindToken(state, secret, watches);
+        if (Source is not null)
+        {
+            state.WatchMigration(watches);
+        }
+
+        TokenRecord? token = UsesSource ? null : FindToken(state, secret, watches);
         if (token is not null)
         {
             _ = TokenGrants.Linked(state, token, watches);
@@ -111,6 +129,11 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
         if (!options.IsEnabled)
         {
             return Authorizer.Unlimited;
+        }
+
+        if (UsesSource)
+        {
+            return Source?.Recall(secret);
         }
 
         StateSnapshot state = store.Current;

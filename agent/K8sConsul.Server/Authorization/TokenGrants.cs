@@ -32,7 +32,13 @@ internal sealed class TokenGrants(string ownDatacenter)
     public List<RuleSet> Of(StateSnapshot state, TokenRecord token, string datacenter)
     {
         (RoleRecord[] roles, PolicyRecord[] policies) = Linked(state, token);
+        return Of(token, roles, policies, datacenter);
+    }
 
+    /// <param name="policies">Those of the token and of its roles.</param>
+    /// <exception cref="ApiRefusedException">A policy has a <see cref="PolicyProblemSeverity.Fatal"/> problem.</exception>
+    public List<RuleSet> Of(TokenRecord token, RoleRecord[] roles, PolicyRecord[] policies, string datacenter)
+    {
         // The rules of a legacy management token are ignored, because it may do everything.
         IReadOnlyList<AclRule> legacy = token.LegacyType == TokenRecord.ClientType
             ? Usable(RuleText.Read(token.LegacyRules, isLegacy: true), token.ToString())

@@ -60,5 +60,5 @@ internal sealed class AutopilotModule : IServerModule<AutopilotModule>
         static ApiRoute Report(string path, ApiOperation operation) => new(path, operation.Needing(Need.LeaderReport));
     }
 
-    public IEnumerable<LeaderDuty> LeaderDuties() => [new("autopilot", Loop.RunAsync) { OutlivesRestore = true }];
+    public IEnumerable<LeaderDuty> LeaderDuties() => [new("autopilot", Loop.RunAsync) { OutlivesRestore = true, RunsWhileRelaying = true }];
 }

@@ -109,9 +109,16 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
     }
 
     /// <summary>The manager remembers the CA from before a restore, and puts back what running agents still need.</summary>
-    public IEnumerable<LeaderDuty> LeaderDuties() => _options.Mesh.IsEnabled || _options.SignsForClients
-        ? [new("CA manager", Manager.RunAsync) { OutlivesRestore = true }, new("Vault monitor", _vaultMonitor.RunAsync)]
-        : [];
+    public IEnumerable<LeaderDuty> LeaderDuties()
+    {
+        // Clients with auto_encrypt need a certificate of this cluster's own CA before they can send any request.
+        var manager = new LeaderDuty("CA manager", Manager.RunAsync)
+        {
+            OutlivesRestore = true,
+            RunsWhileRelaying = _options.SignsForClients,
+        };
+        return _options.Mesh.IsEnabled || _options.SignsForClients ? [manager, new("Vault monitor", _vaultMonitor.RunAsync)] : [];
+    }
 
     public void Dispose()
     {

@@ -22,6 +22,9 @@ public sealed class OperationRunner(
     ServerApiOptions options,
     RpcMetrics metrics)
 {
+    /// <summary>Null for a server whose state is always the data.</summary>
+    public DataLocation? Location { get; init; }
+
     /// <summary>For a handler that knows its need only when it has decoded the body. The whole request may be forwarded.</summary>
     public ValueTask<ApiResponse> RunAsync(ApiRequest request, Need need, ApiHandler handler, CancellationToken cancellationToken) =>
         RunAsync(
@@ -171,8 +174,14 @@ public sealed class OperationRunner(
 
     private static bool IsBlocking(ApiRequest request, ApiOperation operation) => operation.Scope == ApiScope.Read && request.MayBlock;
 
-    private ValueTask<ApiResponse> RunHereAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken)
+    /// <summary>Resolves the token and runs the handler, for a request that has passed the gate.</summary>
+    internal ValueTask<ApiResponse> RunHereAsync(ApiRequest request, ApiOperation operation, CancellationToken cancellationToken)
     {
+        if (Location is { LacksSource: true } && (operation.UsesToken || operation.Scope != ApiScope.Server))
+        {
+            throw ApiRefusedException.Failed("this cluster relays to HashiCorp's Consul, but this server has no migration.source");
+        }
+
         if (authorizers.FindCurrent(request.Token) is not { } authorizer)
         {
             return RunWithoutKnownTokenAsync(request, operation, cancellationToken);

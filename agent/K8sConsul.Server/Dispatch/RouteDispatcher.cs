@@ -25,6 +25,9 @@ public sealed class RouteDispatcher(
     /// <summary>Counts whether consensus carries out the writes that reach this server, and does so in time.</summary>
     public Job Commits { get; init; } = JobBoard.Unread().Job(JobKinds.Commit);
 
+    /// <summary>Null unless this server has <c>migration.source</c>. It is set before the first request.</summary>
+    public IRelay? Relay { get; set; }
+
     private static ReadMeta FailedReadMeta => new(0, KnownLeader: false, TimeSpan.Zero, Consistency: null);
 
     /// <summary>For a route that does not support <c>?peer</c>.</summary>
@@ -59,6 +62,16 @@ public sealed class RouteDispatcher(
 
         try
         {
+            if (Relay is not null)
+            {
+                if ((IsForPeer(request) || DatacenterOf(request, route) is not null) && Relay.ForRemote(route, operation) is { } remote)
+                {
+                    return await runner.RunAsync(request, remote, route, cancellationToken).ConfigureAwait(false);
+                }
+
+                operation = Relay.ForLocal(request, route, operation);
+            }
+
             if (IsForPeer(request) && peerRead is not null)
             {
                 return await runner.RunAsync(request, peerRead, route: null, cancellationToken).ConfigureAwait(false);

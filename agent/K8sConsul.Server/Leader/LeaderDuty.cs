@@ -15,4 +15,7 @@ public sealed record LeaderDuty(string Name, Func<CancellationToken, Task> RunAs
 
     /// <summary>Whether it goes on while this server is quarantined. A duty that acts on the state must not.</summary>
     public bool RunsInQuarantine { get; init; }
+
+    /// <summary>Whether it goes on while HashiCorp's servers have the data, or get it. A duty that acts on users' data must not.</summary>
+    public bool RunsWhileRelaying { get; init; }
 }

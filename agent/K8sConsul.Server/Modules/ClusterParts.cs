@@ -41,6 +41,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         // Request threads share this generator, so it must be the thread-safe one.
         Random random = Random.Shared;
         var store = new StateStore();
+        Location = new DataLocation(store, hasSource: options.Migration is not null);
         AllServers = new GossipServerDirectory(gossip.Lan, options.Datacenter);
 
         // From here on, the servers of other clusters are not in the pool, so nothing adds, promotes, calls or removes them.
@@ -51,7 +52,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         WideArea = new WideArea(gossip.Wan, options.NodeName, options.Datacenter) { OwnCluster = () => Raft!.History.Id };
         options.Jobs.Probe(JobKinds.DatacenterDown, WideArea.FindFailedDatacenters);
         Pool = new RpcPool(options.RpcTls, options.Datacenter, time: time);
-        Authorizers = new TokenAuthorizers(options.Acl, store, options.Datacenter, time);
+        Authorizers = new TokenAuthorizers(options.Acl, store, options.Datacenter, time) { Location = Location };
 
         var addresses = new PeerAddresses(Directory, gossip);
         _transport = new RaftTransport(options.Raft.Self, Pool, addresses.Of, time, loggers.CreateLogger<RaftTransport>())
@@ -99,7 +100,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         {
             Reads = options.Jobs.Job(JobKinds.Read),
         };
-        Runner = new OperationRunner(Raft, Gate, forwarder, Authorizers, apiOptions, metrics.Rpc);
+        Runner = new OperationRunner(Raft, Gate, forwarder, Authorizers, apiOptions, metrics.Rpc) { Location = Location };
         Dispatcher = new RouteDispatcher(Raft, Runner, _datacenters, Authorizers, apiOptions, metrics.Rpc)
         {
             Commits = options.Jobs.Job(JobKinds.Commit),
@@ -138,6 +139,8 @@ internal sealed class ClusterParts : IAsyncDisposable
 
     /// <summary>For the files beside the log. The log and the snapshots belong to <see cref="Raft"/>.</summary>
     public RaftStorage Storage { get; }
+
+    public DataLocation Location { get; }
 
     public KnownFormats Formats { get; }
 

@@ -50,7 +50,7 @@ internal sealed class ReplicaModule : IServerModule<ReplicaModule>
     /// <summary>A comparison can end the quarantine of a leader that has no successor. A restore does not postpone the next one.</summary>
     public IEnumerable<LeaderDuty> LeaderDuties() =>
     [
-        new("replica comparison", Monitor.RunAsync) { RunsInQuarantine = true, OutlivesRestore = true },
-        new("quarantine handover", _handOver.RunAsync) { RunsInQuarantine = true },
+        new("replica comparison", Monitor.RunAsync) { RunsInQuarantine = true, OutlivesRestore = true, RunsWhileRelaying = true },
+        new("quarantine handover", _handOver.RunAsync) { RunsInQuarantine = true, RunsWhileRelaying = true },
     ];
 }

@@ -111,6 +111,9 @@ public sealed record ConsulServerOptions
     /// <summary>When this is null, the checks of nodes without an agent are only stored.</summary>
     public ExternalCheckOptions? ExternalChecks { get; init; }
 
+    /// <summary>When this is null, the server cannot relay.</summary>
+    public MigrationOptions? Migration { get; init; }
+
     /// <summary>How long coordinate updates are batched before they are stored.</summary>
     public TimeSpan CoordinatePeriod { get; init; } = TimeSpan.FromSeconds(5);
 

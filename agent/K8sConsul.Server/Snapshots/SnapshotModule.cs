@@ -20,6 +20,8 @@ internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster)
         FindRelease23 = cluster.FindRelease23,
     };
 
+    public SnapshotEndpoints Endpoints => _snapshots;
+
     public static IEnumerable<ApiRoute> Routes(RouteBinder<SnapshotModule> bind)
     {
         // The state holds every secret, so even reading it needs the right to manage ACLs.

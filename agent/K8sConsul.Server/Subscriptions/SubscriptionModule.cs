@@ -14,7 +14,9 @@ internal sealed class SubscriptionModule : IServerModule<SubscriptionModule>
         {
             Memory = server.Options.Memory.Subscriptions,
         };
-        Service = server.Options.EnableStreaming ? new SubscriptionService(hub, cluster.Gate.TryBecomeFreshAsync, server.Time) : null;
+        Service = server.Options.EnableStreaming
+            ? new SubscriptionService(hub, cluster.Gate.TryBecomeFreshAsync, server.Time) { Location = cluster.Location }
+            : null;
     }
 
     /// <summary>Null where <c>rpc.enable_streaming</c> is off.</summary>

@@ -1,6 +1,8 @@
 using Grpc.Core;
 using K8sConsul.Clustering.Serving;
+using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Subscriptions.Wire;
+using K8sConsul.State;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Subscriptions;
@@ -20,6 +22,9 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
     private const int PauseMsMax = 250;
 
     private int _streams;
+
+    /// <summary>Null for a server whose state is always the data.</summary>
+    public DataLocation? Location { get; init; }
 
     public override async Task Subscribe(
         IAsyncStreamReader<SubscribeRequest> requestStream,
@@ -63,6 +68,7 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
                 }
 
                 RefuseIfBehind();
+                RefuseIfRelaying();
                 Task changed = session.Changed;
                 await sender.SendAsync(poll).ConfigureAwait(false);
 
@@ -79,6 +85,15 @@ public sealed class SubscriptionService(SubscriptionHub hub, Func<CancellationTo
             // No read may outlive the call.
             await ended.CancelAsync().ConfigureAwait(false);
             await ((Task)received).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>At this status, agents drop their views and forward each read. On the way back, they get it within a heartbeat.</summary>
+    private void RefuseIfRelaying()
+    {
+        if (Location is { Stage.Mode: not MigrationMode.Own })
+        {
+            throw new RpcException(new Status(StatusCode.Unimplemented, "the servers relay to HashiCorp's Consul"));
         }
     }
 

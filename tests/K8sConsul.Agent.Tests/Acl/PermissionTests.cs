@@ -152,7 +152,7 @@ public sealed class PermissionTests
         }
 
         // A stream has no end.
-        bool streams = sample.Path is "/v1/agent/monitor" or "/v1/agent/metrics/stream" or "/v1/snapshot";
+        bool streams = sample.Path is "/v1/agent/monitor" or "/v1/agent/metrics/stream" or "/v1/snapshot" or "/v1/operator/migration/state";
         using HttpResponseMessage answer = await anybody.SendAsync(
             request, streams ? HttpCompletionOption.ResponseHeadersRead : HttpCompletionOption.ResponseContentRead, TestContext.Current.CancellationToken);
         string body = streams || !answer.IsSuccessStatusCode ? "" : await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);

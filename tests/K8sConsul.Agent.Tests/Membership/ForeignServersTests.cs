@@ -13,7 +13,10 @@ public sealed class ForeignServersTests
 
     public ForeignServersTests()
     {
-        _servers = new ForeignServers((server, _) => ProbeAsync(server.Name), TimeProvider.System, NullLogger.Instance);
+        _servers = new ForeignServers((server, _) => ProbeAsync(server.Name), TimeProvider.System, NullLogger.Instance)
+        {
+            Datacenter = "dc1",
+        };
     }
 
     [Theory]
@@ -53,6 +56,17 @@ public sealed class ForeignServersTests
         Assert.Equal(["Other"], (await _servers.WithoutDoubtfulAsync(pool)).All.Select(member => member.Name));
         Assert.Equal(["Other", "Unknown"], _servers.Without(pool).All.Select(member => member.Name));
         Assert.Same(_servers.Without(pool), _servers.Without(pool));
+    }
+
+    [Fact]
+    public async Task A_pool_with_a_relaying_server_is_admitted_without_probes_also_while_that_is_down()
+    {
+        Member ours = ServerNamed("Other", "1.22.0:");
+        Member theirs = ServerNamed("HashiCorp", "1.8.7:");
+
+        Assert.Null(await _servers.RefusePoolAsync([theirs, theirs, ours with { Tags = ours.Tags.Add(ConsulTags.MigrationTag, "1") }]));
+        Assert.Null(await _servers.RefusePoolAsync([theirs]));
+        Assert.Equal((true, false, 0), (_servers.IsForeign(theirs), _servers.IsForeign(ours), _probes));
     }
 
     /// <summary>A server's name is its response.</summary>

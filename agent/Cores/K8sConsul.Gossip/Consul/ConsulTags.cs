@@ -28,6 +28,9 @@ public sealed record ConsulTags
     /// <summary>The value of <see cref="ClusterTag"/> for a server that can store an ID, and has none yet.</summary>
     public const string NoCluster = "none";
 
+    /// <summary>The tag of a server that has <c>migration.source</c>, and so shares its pool with HashiCorp's servers.</summary>
+    public const string MigrationTag = "migration";
+
     private const string ReconnectTimeoutTag = "rc_tm";
 
     public required string Datacenter { get; init; }

@@ -175,6 +175,7 @@ internal sealed partial class RuntimeConfigBuilder
             RpcHoldTimeout = Duration("performance", "rpc_hold_timeout"),
             Peering = _settings.Section("peering").Flag("enabled") ?? false,
             ExternalChecks = ExternalChecks(),
+            Migration = Migration(),
             BootstrapEntries = BootstrapEntries(),
         };
     }

@@ -12,6 +12,7 @@ internal static class UnbuiltFeatures
 {
     private const string OtherProviders = "other providers than aws and k8s (exec= can query any cloud)";
     private const string OldTls = "TLS before 1.2";
+    private const string Curves = "a choice of the curves for TLS";
     private const string UiMetrics = "metrics in the web UI";
 
     private static readonly Row[] _missed =
@@ -35,6 +36,7 @@ internal static class UnbuiltFeatures
     private static readonly Row[] _spared =
     [
         new("enable_debug", "Go's profiles below /debug/pprof", Asks),
+        new("feature_gates", "feature gates", Asks),
         new("license_path", "Consul Enterprise", Asks),
         new("log_sublevels", "log levels by part", Asks),
         new("performance.enable_xds_load_balancing", "xDS", Asks),
@@ -46,6 +48,10 @@ internal static class UnbuiltFeatures
         new("raft_logstore.wal", "settings of the log store", Asks),
         new("raft_protocol", "this Raft protocol version (it speaks 3)", value => value is 1L or 2L),
         new("reporting", "reports on its use", Asks),
+        new("tls.defaults.tls_ecdh_curves", Curves, Asks),
+        new("tls.grpc.tls_ecdh_curves", Curves, Asks),
+        new("tls.https.tls_ecdh_curves", Curves, Asks),
+        new("tls.internal_rpc.tls_ecdh_curves", Curves, Asks),
         new("tls.defaults.tls_min_version", OldTls, AsksForOldTls),
         new("tls.grpc.tls_min_version", OldTls, AsksForOldTls),
         new("tls.https.tls_min_version", OldTls, AsksForOldTls),

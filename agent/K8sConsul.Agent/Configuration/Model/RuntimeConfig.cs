@@ -135,6 +135,8 @@ public sealed record ServerConfig
 
     public ExternalChecksConfig ExternalChecks { get; init; } = new();
 
+    public MigrationConfig Migration { get; init; } = new();
+
     /// <summary>Config entries that the leader creates where they are missing.</summary>
     public IReadOnlyList<ConfigEntry> BootstrapEntries { get; init; } = [];
 }

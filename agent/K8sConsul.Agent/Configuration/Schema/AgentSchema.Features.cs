@@ -137,6 +137,7 @@ internal static partial class AgentSchema
                 Integer("failures_before_warning", 0),
                 Integer("max_checks", 1024),
                 Integer("success_before_passing", 1)),
+            Section("migration", Key("source", _texts), Text("tls_server_name"), Text("token_file")),
         ];
     }
 

@@ -60,7 +60,7 @@ internal static partial class AgentSchema
     {
         ConfigKey[] common =
         [
-            .. All(_text, "ca_file ca_path cert_file key_file tls_min_version tls_cipher_suites"),
+            .. All(_text, "ca_file ca_path cert_file key_file tls_min_version tls_cipher_suites tls_ecdh_curves"),
             .. All(_flag, "verify_incoming verify_outgoing"),
         ];
         return

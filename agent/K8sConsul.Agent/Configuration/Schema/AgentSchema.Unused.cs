@@ -6,7 +6,7 @@ internal static partial class AgentSchema
     private static ConfigKey[] Unused() =>
     [
         .. All(_flag, "disable_anonymous_signature disable_update_check enable_debug tls_prefer_server_cipher_suites"),
-        .. All(_opaque, "cloud raft_boltdb reporting snapshot_agent"),
+        .. All(_opaque, "cloud feature_gates raft_boltdb reporting snapshot_agent"),
         .. All(_text, "license_path partition segment"),
         .. All(_texts, "experiments primary_gateways"),
         Section("auto_config", AutoConfig()),

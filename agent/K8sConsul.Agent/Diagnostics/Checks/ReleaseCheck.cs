@@ -13,7 +13,9 @@ internal static class ReleaseCheck
     public static PartStatus Run(Observations seen)
     {
         Observed<List<OverviewMember>> members = seen.Members();
-        OverviewMember[] alive = [.. (members.Value ?? []).Where(static member => member.IsAlive)];
+
+        // During a migration, the agents that name no release are HashiCorp's.
+        OverviewMember[] alive = [.. (members.Value ?? []).Where(one => one.IsAlive && (seen.Migration is null || one.Release is not ""))];
         Gap? gap = members.Gap ?? (Array.Exists(alive, static member => member.Release is null) ? Gap.OlderRelease("the servers") : null);
         IGrouping<string, string>[] releases =
         [

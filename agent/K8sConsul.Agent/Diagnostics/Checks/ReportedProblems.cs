@@ -16,6 +16,7 @@ internal static class ReportedProblems
 
     public static ILookup<string, Problem> ByPart(Observations seen, IReadOnlyCollection<string> parts) => seen.Findings()
         .Where(finding => !RepeatsCertificateCheck(finding, seen))
+        .Where(finding => !RepeatsMigrationCheck(finding, seen))
         .SelectMany(Describe, (finding, problem) => (finding.Area, Problem: problem with { Rank = FindingNames.RankOf(finding.Name) }))
         .ToLookup(
             found => parts.Contains(found.Area, StringComparer.Ordinal) ? found.Area : DefaultPart,
@@ -27,6 +28,10 @@ internal static class ReportedProblems
         finding.Name == JobKinds.CertificateExpiry.Name
         && finding is { Count: 1, Cases: [var only] }
         && only.Node == seen.Agent.Value?.Name;
+
+    /// <summary>HashiCorp's clients send no reports, and no upgrade changes that. <see cref="MigrationCheck"/> names them.</summary>
+    private static bool RepeatsMigrationCheck(PartFinding finding, Observations seen) =>
+        finding is { Name: FindingNames.NotReporting, Area: DefaultPart } && finding.Count <= seen.Migration?.Value?.RemainingClients.Count;
 
     private static IEnumerable<Problem> Describe(PartFinding finding)
     {

@@ -8,6 +8,8 @@ public sealed record Gap(GapKind Kind, string Reason)
 
     public static Gap BeforeReports { get; } = new(GapKind.Unsupported, "the agent or the leader is older than 2.2");
 
+    public static Gap Relayed { get; } = new(GapKind.Unsupported, "not checked while the servers relay to HashiCorp's Consul");
+
     public static Gap OlderRelease(string who) => new(GapKind.Unsupported, $"not reported by {who} (release before 2.1)");
 
     public static Gap Denied(string permission) => new(GapKind.Denied, $"the token lacks {permission}");

@@ -10,6 +10,7 @@ using K8sConsul.Gossip;
 using K8sConsul.Outcomes;
 using K8sConsul.Server;
 using K8sConsul.Server.Overview;
+using K8sConsul.Server.Relaying;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 
@@ -55,13 +56,25 @@ internal sealed class LocalObserver(
     {
         ApiRouter api = own.Api.Router;
         StateSnapshot state = own.Store.Current;
-        return seen with
+        seen = seen with
         {
             LeaderFindings = own.Raft.View.IsLeader
                 ? await ReadAsync(api, "operator/findings", OutcomeJson.Default.Assessment, cancellationToken).ConfigureAwait(false)
                 : seen.LeaderFindings,
             Cluster = await ReadAsync(api, ClusterOverview.Path, OverviewJsonContext.Default.ClusterOverview, cancellationToken)
                 .ConfigureAwait(false),
+            Migration = members().Find(source.Node)?.Tags.ContainsKey(ConsulTags.MigrationTag) == true
+                ? await ReadAsync(api, MigrationStatus.Path, MigrationJsonContext.Default.MigrationStatus, cancellationToken)
+                    .ConfigureAwait(false)
+                : null,
+        };
+        if (own.Location.UsesSource)
+        {
+            return seen;
+        }
+
+        return seen with
+        {
             Services = await ReadAsync(api, "internal/ui/catalog-overview", CatalogOverview.Of, cancellationToken).ConfigureAwait(false),
             AgentMembers = new(ServersInGossip()),
             BareNodes = new(BareNodesOf(state)),

@@ -3,6 +3,7 @@ using K8sConsul.Contracts.Model;
 using K8sConsul.Gossip;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Overview;
+using K8sConsul.Server.Relaying;
 using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Agent.Diagnostics.Observing;
@@ -44,6 +45,9 @@ public sealed record Observations
     public required Observed<List<AclToken>> Tokens { get; init; }
 
     public required Observed<AutopilotSettings> Autopilot { get; init; }
+
+    /// <summary>Null unless a server announces <c>migration.source</c>.</summary>
+    public Observed<MigrationStatus>? Migration { get; init; }
 
     /// <summary>Services that must have an instance. The catalog forgets a service with its last instance.</summary>
     public IReadOnlyList<string> ExpectedServices { get; init; } = [];

@@ -105,7 +105,10 @@ internal sealed partial class DnsPort : IAgentPart
         return new FreshDnsCatalog(
             new StoreDnsCatalog(server.Store, rights, () => server.Raft.Freshness, datacenter, remote),
             remote,
-            server.Gate.TryEnterAsync);
+            server.Gate.TryEnterAsync)
+        {
+            UsesSource = () => server.Location.UsesSource,
+        };
 
         string Token() => _agent.Tokens.Dns;
     }

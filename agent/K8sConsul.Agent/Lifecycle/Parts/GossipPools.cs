@@ -31,6 +31,7 @@ internal sealed partial class GossipPools : IAgentPart
             agent.Time,
             _logger)
         {
+            Datacenter = agent.Source.Datacenter,
             OnFound = () => Lan!.NoteMemberIdentified(),
         };
         Duplicates = new DuplicateMembers(
@@ -44,6 +45,11 @@ internal sealed partial class GossipPools : IAgentPart
             PeerListed = Duplicates.Take,
         });
         Wan = GossipSettings.Wan(agent.Config, agent.NodeId) is { } wan ? Pool(wan) : null;
+        if (agent.Config.Server.Migration.IsEnabled)
+        {
+            Lan.SetInitialTag(ConsulTags.MigrationTag, agent.Config.Server.Migration.SourceDigest());
+            Foreign.Expect();
+        }
     }
 
     public string Name => "gossip";

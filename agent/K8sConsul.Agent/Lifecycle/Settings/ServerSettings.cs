@@ -67,6 +67,7 @@ internal static class ServerSettings
             Routes = Routes(agent),
             Mesh = Mesh(config),
             ExternalChecks = ExternalChecks(config.Server.ExternalChecks, agent.Time),
+            Migration = Migration(agent),
             Acl = AclSettings.Of(agent),
             CoordinatePeriod = config.Timing.CoordinateUpdatePeriod,
             Autopilot = new AutopilotRecord
@@ -100,6 +101,19 @@ internal static class ServerSettings
         ValidatesKvKeys = () => agent.Config.Http.ValidatesKvKeys,
         HasCoordinates = () => !agent.Config.Gossip.DisableCoordinates,
     };
+
+    private static MigrationOptions? Migration(AgentContext agent)
+    {
+        MigrationConfig config = agent.Config.Server.Migration;
+        if (!config.IsEnabled)
+        {
+            return null;
+        }
+
+        string name = config.TlsServerName is "" ? $"server.{agent.Source.Datacenter}.{agent.Config.Tls.Domain}" : config.TlsServerName;
+        Uri[] addresses = [.. config.Source.Select(static address => new Uri(address))];
+        return new MigrationOptions(addresses, config.TokenFile, () => agent.Tls.HttpsClient(name));
+    }
 
     private static ExternalCheckOptions? ExternalChecks(ExternalChecksConfig config, TimeProvider time)
     {

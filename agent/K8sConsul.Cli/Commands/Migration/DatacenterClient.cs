@@ -4,6 +4,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 using K8sConsul.MessagePack;
+using K8sConsul.Server.Relaying;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
 
@@ -44,9 +45,27 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
         }
     }
 
-    public StateArchive Save() => Run("saving a snapshot of", () =>
+    public MigrationStatus ReadMigration() => Run("reading the mode of", () =>
     {
-        using ConsulStream response = _client.Open(SnapshotApi.Save());
+        using ConsulStream response = _client.Open(RawApi.Get(MigrationStatus.Path));
+        return JsonSerializer.Deserialize(response.Body, MigrationJsonContext.Default.MigrationStatus)
+            ?? throw new JsonException("the response is null");
+    });
+
+    /// <summary>A relaying server would pass off the data of HashiCorp's servers as its own.</summary>
+    public void RequireOwnData(DatacenterSettings settings)
+    {
+        if (settings.HasSource && ReadMigration().UsesSource)
+        {
+            throw new CommandFailedException($"The {side} relays to HashiCorp's Consul. Use 'consul migrate switch' first.");
+        }
+    }
+
+    public StateArchive Save() => Save(SnapshotApi.Save());
+
+    public StateArchive Save(ConsulStreamRequest request) => Run("saving a snapshot of", () =>
+    {
+        using ConsulStream response = _client.Open(request);
         return StateArchive.Read(response.Body);
     });
 
@@ -104,12 +123,14 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
         return default(Nothing);
     });
 
-    public void Restore(StateArchive state, DateTimeOffset now)
+    public void Restore(StateArchive state, DateTimeOffset now) => Restore(state, now, static archive => SnapshotApi.Restore(archive));
+
+    public void Restore(StateArchive state, DateTimeOffset now, Func<Stream, ConsulStreamRequest> request)
     {
         using var archive = new MemoryStream();
         state.Write(archive, now);
         archive.Position = 0;
-        Run("restoring the snapshot on", () => _client.Open(SnapshotApi.Restore(archive))).Dispose();
+        Run("restoring the snapshot on", () => _client.Open(request(archive))).Dispose();
     }
 
     public void Dispose() => _client.Dispose();

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
@@ -20,11 +21,19 @@ internal sealed record DatacenterSettings(string Name, bool HasAcls, string AclD
 
     public bool HasKeyListPolicy { get; init; }
 
+    /// <summary>Whether it is one of our servers with <c>migration.source</c>.</summary>
+    public bool HasSource { get; init; }
+
+    /// <summary>How many requests the server takes from one address at a time, if it has no HTTPS port and thus no HTTP/2.</summary>
+    public int? PlainRequestsMax { get; init; }
+
     public static DatacenterSettings Of(AgentSelf self, bool isK8sConsul)
     {
         // Later releases of Consul have the ACL settings in a section.
         string Setting(string name) =>
             (Find(self.DebugConfig, name) ?? Find(Find(self.DebugConfig, "ACLResolverSettings"), name))?.ToString() ?? string.Empty;
+        int Number(string name) => int.TryParse(Setting(name), CultureInfo.InvariantCulture, out int number) ? number : 0;
+
         bool hasAcls = Setting("ACLsEnabled") == bool.TrueString;
         string aclDefault = !hasAcls || Setting("ACLDefaultPolicy") == "allow" ? "allow" : "deny";
         string intentionDefault = Setting("DefaultIntentionPolicy") is { Length: > 0 } own ? own : aclDefault;
@@ -33,6 +42,8 @@ internal sealed record DatacenterSettings(string Name, bool HasAcls, string AclD
             Version = self.Config.Version,
             NodeId = self.Config.NodeID,
             IsK8sConsul = isK8sConsul,
+            HasSource = self.Member?.Tags.ContainsKey(Gossip.ConsulTags.MigrationTag) == true,
+            PlainRequestsMax = Number("HTTPSPort") <= 0 && Number("HTTPMaxConnsPerClient") is > 0 and int limit ? limit : null,
             HasMesh = Setting("ConnectEnabled") == bool.TrueString,
             HasKeyListPolicy = hasAcls && Setting("ACLEnableKeyListPolicy") == bool.TrueString,
         };

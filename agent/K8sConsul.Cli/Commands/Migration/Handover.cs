@@ -14,7 +14,8 @@ internal static class Handover
 {
     public const string PendingCheck = "_migration";
 
-    public static StateArchive Prepare(StateArchive source, Findings findings)
+    /// <param name="members">The client agents that are in the pool of the new servers already. They keep their check.</param>
+    public static StateArchive Prepare(StateArchive source, Findings findings, IReadOnlySet<string>? members = null)
     {
         List<StateRecord> catalog = [.. source.Records.Where(static record => record.Type == CommandType.Register)];
         var inventory = new Inventory(catalog);
@@ -29,7 +30,7 @@ internal static class Handover
                 continue;
             }
 
-            if (id is { Kind: ItemId.Check, Name: CheckRecord.SerfHealthId })
+            if (id is { Kind: ItemId.Check, Name: CheckRecord.SerfHealthId } && members?.Contains(id.Node) != true)
             {
                 part["CheckID"] = PendingCheck;
                 part["Name"] = "Migration";

@@ -58,7 +58,13 @@ internal sealed class MigrateCheckCommand : MigrateCommand
             DatacenterSettings settings = source.ReadSettings();
             PrintText($"Checking {settings}");
             source.CheckTopology(settings, Findings);
-            items.AddRange(ImportRules.Check(Handover.Prepare(source.SaveComplete(settings).Import(Findings), Findings), Findings).Ids);
+            Inventory state = ImportRules.Check(Handover.Prepare(source.SaveComplete(settings).Import(Findings), Findings), Findings);
+            if (!settings.IsK8sConsul)
+            {
+                SwitchRules.Advise(settings, state, Findings);
+            }
+
+            items.AddRange(state.Ids);
             PrintCounts(items);
         }
 

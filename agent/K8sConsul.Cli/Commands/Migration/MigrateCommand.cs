@@ -10,6 +10,10 @@ internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(termin
     /// <summary>The exit code when the command worked, and found something that the user must resolve.</summary>
     protected const int Unresolved = 2;
 
+    private const int ListedItemsMax = 50;
+
+    private readonly long _started = terminal.Clock.GetTimestamp();
+
     protected Findings Findings { get; } = new();
 
     protected sealed override int Execute(IReadOnlyList<string> arguments)
@@ -75,4 +79,24 @@ internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(termin
             PrintText(FormattableString.Invariant($"{count,9}  {kind}"));
         }
     }
+
+    /// <returns>Whether there were any.</returns>
+    protected bool PrintItems(IEnumerable<string> lines)
+    {
+        List<string> all = [.. lines];
+        foreach (string line in all.Take(ListedItemsMax))
+        {
+            Terminal.PrintLine(line);
+        }
+
+        if (all.Count > ListedItemsMax)
+        {
+            Terminal.Print(FormattableString.Invariant($"... and {all.Count - ListedItemsMax} more"));
+        }
+
+        return all.Count > 0;
+    }
+
+    protected void Progress(string step) =>
+        Terminal.Print(FormattableString.Invariant($"[{Terminal.Clock.GetElapsedTime(_started).TotalSeconds,5:0.0}s] {step}"));
 }

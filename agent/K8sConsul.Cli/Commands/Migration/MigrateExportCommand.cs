@@ -42,6 +42,7 @@ internal sealed class MigrateExportCommand : MigrateCommand
             return Fail("The source does not run K8sConsul 2.0 or later. Use 'consul snapshot save'.");
         }
 
+        source.RequireOwnData(settings);
         source.CheckTopology(settings, Findings);
         StateArchive export = new LegacyExport(Handover.Prepare(source.Save(), Findings), settings, Findings).Convert();
         if (!Report(_accepted))

@@ -9,12 +9,15 @@ namespace K8sConsul.Cli.Commands.Migration;
 internal sealed class MigrateFinishCommand : MigrateCommand
 {
     private readonly Flag<bool> _removeMissing;
+    private readonly Flag<string> _oldAddress;
     private readonly List<(string Node, string State)> _nodes = [];
 
     public MigrateFinishCommand(Terminal terminal)
         : base(terminal)
     {
         _removeMissing = Flags.Bool("remove-missing", "Deregister those nodes. This removes their services and releases their locks.");
+        _oldAddress = Flags.String(
+            "old-http-addr", "After a switch, the `address` of an old server. Lists what programs have written to it since.");
         AddFormatFlag();
     }
 
@@ -26,7 +29,7 @@ internal sealed class MigrateFinishCommand : MigrateCommand
           The other nodes lose the placeholder check "_migration".
 
           It needs the address of a new server and a management token. The exit code is
-          2 while nodes are missing.
+          2 while nodes are missing, and if the old servers have later writes.
 
             $ consul migrate finish -http-addr=10.0.1.1:8500
 
@@ -42,7 +45,7 @@ internal sealed class MigrateFinishCommand : MigrateCommand
         // From a snapshot, because the health endpoints would hide nodes from a weaker token without an error.
         using var target = new DatacenterClient("target", Http.ToOptions(Terminal));
         Inventory state = target.Save().ToInventory();
-        bool isComplete = true;
+        bool isComplete = !_oldAddress.IsSet || !ReportLaterWrites(target);
         foreach (ItemId check in state.Ids.Where(static id => id is { Kind: ItemId.Check, Name: Handover.PendingCheck }))
         {
             var node = new ItemId(ItemId.NodeKind, check.Node);
@@ -77,6 +80,20 @@ internal sealed class MigrateFinishCommand : MigrateCommand
 
         PrintText("No node is waiting for its agent.");
         return ExitCode.Success;
+    }
+
+    /// <returns>Whether there are any.</returns>
+    private bool ReportLaterWrites(DatacenterClient target)
+    {
+        if (target.ReadMigration() is not { UsesSource: false, SourceIndex: > 0 and ulong index })
+        {
+            throw new CommandFailedException("-old-http-addr needs servers that got their data from 'consul migrate switch'.");
+        }
+
+        using var old = new DatacenterClient("old server", Http.ToOptions(Terminal) with { Address = _oldAddress.Value });
+        List<ItemId> written = [.. LaterWrites.In(old.Save(), index)];
+        written.ForEach(id => Terminal.Error(EscapedText.Of($"Written to the old servers after the switch: {id}")));
+        return written.Count > 0;
     }
 
     private void Record(ItemId node, string state)

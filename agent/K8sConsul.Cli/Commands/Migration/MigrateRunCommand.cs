@@ -7,12 +7,9 @@ namespace K8sConsul.Cli.Commands.Migration;
 
 internal sealed class MigrateRunCommand : MigrateCommand
 {
-    private const int ListedItemsMax = 50;
-
     private readonly TargetFlags _target;
     private readonly AcceptedLosses _accepted;
     private readonly Flag<bool> _overwrite;
-    private readonly long _started;
 
     public MigrateRunCommand(Terminal terminal)
         : base(terminal)
@@ -20,7 +17,6 @@ internal sealed class MigrateRunCommand : MigrateCommand
         _target = new TargetFlags(Flags);
         _accepted = new AcceptedLosses(Flags);
         _overwrite = Flags.Bool("overwrite", "Replace the target's state even if it has data. That data is lost.");
-        _started = terminal.Clock.GetTimestamp();
     }
 
     protected override string UsageText => """
@@ -115,6 +111,8 @@ internal sealed class MigrateRunCommand : MigrateCommand
             throw new CommandFailedException("Neither side runs K8sConsul 2.0 or later.");
         }
 
+        source.RequireOwnData(from);
+        target.RequireOwnData(to);
         if (from.IsK8sConsul != to.IsK8sConsul)
         {
             source.CheckTopology(from, Findings);
@@ -127,24 +125,4 @@ internal sealed class MigrateRunCommand : MigrateCommand
         from.CheckTarget(to, Findings);
         return (from, to);
     }
-
-    /// <returns>Whether there were any.</returns>
-    private bool PrintItems(IEnumerable<string> lines)
-    {
-        List<string> all = [.. lines];
-        foreach (string line in all.Take(ListedItemsMax))
-        {
-            Terminal.PrintLine(line);
-        }
-
-        if (all.Count > ListedItemsMax)
-        {
-            Terminal.Print(FormattableString.Invariant($"... and {all.Count - ListedItemsMax} more"));
-        }
-
-        return all.Count > 0;
-    }
-
-    private void Progress(string step) =>
-        Terminal.Print(FormattableString.Invariant($"[{Terminal.Clock.GetElapsedTime(_started).TotalSeconds,5:0.0}s] {step}"));
 }

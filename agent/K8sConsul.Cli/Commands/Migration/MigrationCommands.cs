@@ -6,9 +6,9 @@ internal static class MigrationCommands
     private const string Usage = """
         Usage: consul migrate <subcommand> [options]
 
-          Moves a datacenter from HashiCorp's Consul to K8sConsul, or back. Agents of
-          the two products cannot form one datacenter, so the state is copied to new
-          servers. The steps are "check", "run" and "finish".
+          Moves a datacenter from HashiCorp's Consul to K8sConsul, or back. The state
+          is copied to new servers. To move one machine at a time, the steps are
+          "check", "switch" and "finish". To move all at once, "run" replaces "switch".
 
         """;
 
@@ -19,6 +19,7 @@ internal static class MigrationCommands
         new("migrate export", "Save a snapshot that Consul 1.8.7 can restore"),
         new("migrate finish", "List or remove nodes whose agents have not moved"),
         new("migrate run", "Copy the state to new servers and compare both sides"),
+        new("migrate switch", "Hold writes, copy the state, and end or begin the relay"),
     ];
 
     public static Command? Create(string name, Terminal terminal) => name switch
@@ -28,6 +29,7 @@ internal static class MigrationCommands
         "migrate export" => new MigrateExportCommand(terminal),
         "migrate finish" => new MigrateFinishCommand(terminal),
         "migrate run" => new MigrateRunCommand(terminal),
+        "migrate switch" => new MigrateSwitchCommand(terminal),
         _ => null,
     };
 }

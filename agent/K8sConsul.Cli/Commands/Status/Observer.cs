@@ -9,6 +9,8 @@ using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Overview;
+using K8sConsul.Server.Relaying;
+using ConsulTags = K8sConsul.Gossip.ConsulTags;
 
 namespace K8sConsul.Cli.Commands.Status;
 
@@ -64,6 +66,7 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
         Task<Observed<List<AclToken>>> tokens = SendAsync(AclApi.Tokens(_stale), "acl:read");
         Task<Observed<AutopilotSettings>> autopilot =
             ReadAsync("operator/autopilot/configuration", "stale", "operator:read", AutopilotSettings.Of);
+        Observed<MigrationStatus>? migration = await ReadMigrationAsync(members).ConfigureAwait(false);
         return new Observations
         {
             Unreachable = (await version.ConfigureAwait(false)).Gap is { Kind: GapKind.NoResponse } gap ? gap : null,
@@ -72,8 +75,9 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
             LeaderFindings = await findings.ConfigureAwait(false),
             AgentFindings = await ownFindings.ConfigureAwait(false),
             Agent = await agent.ConfigureAwait(false),
-            AgentMembers = await members.ConfigureAwait(false),
+            AgentMembers = WithoutSource(await members.ConfigureAwait(false), migration),
             BareNodes = await nodes.ConfigureAwait(false),
+            Migration = migration,
             Services = await services.ConfigureAwait(false),
             CriticalChecks = await checks.ConfigureAwait(false),
             Tokens = await tokens.ConfigureAwait(false),
@@ -98,6 +102,27 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
     }
 
     public void Dispose() => _deadline.Dispose();
+
+    /// <summary>During a migration, the servers that name no release are HashiCorp's, and say nothing about our quorum.</summary>
+    private static Observed<List<AgentMember>> WithoutSource(Observed<List<AgentMember>> members, Observed<MigrationStatus>? migration)
+    {
+        return migration is null ? members : members with { Value = members.Value?.FindAll(IsClientOrOurs) };
+
+        static bool IsClientOrOurs(AgentMember member) =>
+            member.Tags.GetValueOrDefault("role") != ConsulTags.ServerRole || member.Tags.ContainsKey(ConsulTags.ReleaseTag);
+    }
+
+    private async Task<Observed<MigrationStatus>?> ReadMigrationAsync(Task<Observed<List<AgentMember>>> members)
+    {
+        List<AgentMember> known = (await members.ConfigureAwait(false)).Value ?? [];
+        if (!known.Exists(static member => member.Status == (int)MemberStatus.Alive && member.Tags.ContainsKey(ConsulTags.MigrationTag)))
+        {
+            return null;
+        }
+
+        JsonTypeInfo<MigrationStatus> type = MigrationJsonContext.Default.MigrationStatus;
+        return await ReadAsync(MigrationStatus.Path, "stale", "operator:read", type).ConfigureAwait(false);
+    }
 
     /// <summary>Without a leader, the server would hold the request beyond the deadline.</summary>
     private async Task<Observed<Assessment>> ReadLeaderFindingsAsync(Task<Observed<string>> leader)

@@ -92,6 +92,6 @@ internal sealed class StatusCommand : ClientCommand
             return $"Unknown part \"{unknown}\". The parts are: {PartNames}";
         }
 
-        return Diagnosis.PartNames.All(_skipped.Values.Contains) ? "-skip leaves nothing to check" : null;
+        return Diagnosis.UsualPartNames.All(_skipped.Values.Contains) ? "-skip leaves nothing to check" : null;
     }
 }

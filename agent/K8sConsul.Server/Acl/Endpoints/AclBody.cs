@@ -209,6 +209,7 @@ internal static class AclBody
             policy = name.ToLowerInvariant() switch
             {
                 "templatename" => policy with { TemplateName = JsonDecode.Text(member, "TemplatedPolicies.TemplateName") },
+                "templateid" => policy,
                 "templatevariables" => policy with { Variable = TemplateVariables(member) },
                 "datacenters" => policy with { Datacenters = JsonDecode.Texts(member, "TemplatedPolicies.Datacenters") },
                 _ => IgnoreOrRefuseField(policy, name, member),

@@ -1,0 +1,82 @@
+using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Server.Relaying;
+using K8sConsul.State;
+
+namespace K8sConsul.Agent.Diagnostics.Checks;
+
+/// <summary>How far a migration from HashiCorp's Consul has come, and whether its servers can be reached.</summary>
+internal static class MigrationCheck
+{
+    public const string Name = "migration";
+
+    public static PartStatus Run(Observations seen)
+    {
+        Observed<MigrationStatus> migration = seen.Migration!;
+        if (!migration.HasValue)
+        {
+            return PartStatus.Unseen(migration.Gap);
+        }
+
+        MigrationStatus status = migration.Value;
+        int healthy = status.Sources.Count(static source => source.Error.Length == 0);
+        string summary = $"{status.Mode}; {Phrases.Number(healthy)} of {Phrases.Count(status.Sources.Count, "source")} healthy; "
+            + $"{Phrases.Count(status.RemainingClients.Count, "client")} to move";
+        return new PartStatus(summary, [.. status.UsesSource ? WhileRelaying(status) : WithOwnData(status)], migration.Gap);
+    }
+
+    private static IEnumerable<Problem> WhileRelaying(MigrationStatus status)
+    {
+        if (status.Sources.FindAll(static source => source.Error.Length > 0) is [var first, ..] failing)
+        {
+            yield return new Problem(
+                "migration-source",
+                failing.Count == status.Sources.Count ? Severity.Down : Severity.Degraded,
+                $"Requests cannot be relayed to {Phrases.List(failing.ConvertAll(static source => source.Address))}.",
+                Phrases.Sentence($"{first.Address}: {first.Error}"),
+                "Check that HashiCorp's servers run and have a leader, and that migration.source names their HTTP API.")
+            {
+                IsRootCause = true,
+            };
+        }
+
+        if (status.UnpreparedServers.Count > 0)
+        {
+            yield return new Problem(
+                "migration-setting",
+                Severity.Degraded,
+                $"Requests fail at {Phrases.List(status.UnpreparedServers)}.",
+                "The cluster relays, but not every server has migration.source.",
+                "Add the setting, and restart each such server.");
+        }
+
+        bool hasClients = status.RemainingClients.Count > 0;
+        yield return new Problem(
+            "migration-unfinished",
+            Severity.Notice,
+            "HashiCorp's servers have the data, and ours relay to them.",
+            hasClients ? $"HashiCorp's Consul still runs on {Phrases.List(status.RemainingClients)}." : "All clients run K8sConsul.",
+            hasClients ? "Move the clients one at a time." : "Run \"consul migrate switch\".");
+    }
+
+    private static IEnumerable<Problem> WithOwnData(MigrationStatus status)
+    {
+        if (status.RemainingClients.Count > 0)
+        {
+            yield return new Problem(
+                "migration-split",
+                Severity.Degraded,
+                $"Some clients do not see the data of our servers: {Phrases.List(status.RemainingClients)}.",
+                "They run HashiCorp's Consul, and our servers do not relay.",
+                status.Stage == 0 ? "To relay, start new servers with empty data directories." : "Restart them with K8sConsul.");
+        }
+        else if (status.Is(MigrationMode.Own))
+        {
+            yield return new Problem(
+                "migration-unfinished",
+                Severity.Notice,
+                "Our servers have the data, and still have migration.source.",
+                string.Empty,
+                "Run \"consul migrate finish\", stop the old servers, and remove the setting.");
+        }
+    }
+}

@@ -1,0 +1,40 @@
+using System.Diagnostics;
+using System.Text.Json.Serialization;
+using K8sConsul.State;
+
+namespace K8sConsul.Server.Relaying;
+
+/// <summary>The response of <c>/v1/operator/migration</c>.</summary>
+/// <param name="Mode">See <see cref="NameOf"/>.</param>
+/// <param name="Stage">See <see cref="MigrationStage.Number"/>.</param>
+/// <param name="SourceIndex">See <see cref="MigrationStage.SourceIndex"/>.</param>
+/// <param name="Sources">Empty if the server has no <c>migration.source</c>.</param>
+/// <param name="RemainingClients">The live client agents that do not run K8sConsul 2.1 or later.</param>
+/// <param name="UnpreparedServers">Our live servers that have no <c>migration.source</c>.</param>
+public sealed record MigrationStatus(
+    string Mode, ulong Stage, ulong SourceIndex, List<SourceStatus> Sources, List<string> RemainingClients, List<string> UnpreparedServers)
+{
+    /// <summary>What follows <c>/v1/</c>.</summary>
+    public const string Path = "operator/migration";
+
+    /// <inheritdoc cref="MigrationStage.UsesSource"/>
+    public bool UsesSource => Is(MigrationMode.Relaying) || Is(MigrationMode.Switching);
+
+    public static string NameOf(MigrationMode mode) => mode switch
+    {
+        MigrationMode.Own => "own",
+        MigrationMode.Relaying => "relaying",
+        MigrationMode.Switching => "switching",
+        MigrationMode.Returning => "returning",
+        _ => throw new UnreachableException(),
+    };
+
+    public bool Is(MigrationMode mode) => Mode == NameOf(mode);
+}
+
+/// <summary>One address of <c>migration.source</c>. It has either a leader's Raft address or an error.</summary>
+public sealed record SourceStatus(string Address, string Leader, string Error);
+
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, IgnoreReadOnlyProperties = true)]
+[JsonSerializable(typeof(MigrationStatus))]
+public sealed partial class MigrationJsonContext : JsonSerializerContext;

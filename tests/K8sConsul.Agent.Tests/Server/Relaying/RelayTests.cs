@@ -1,0 +1,184 @@
+using System.Text.Json.Nodes;
+using K8sConsul.Agent.Tests.Support;
+using K8sConsul.Server.Relaying;
+using K8sConsul.Server.Settings;
+using K8sConsul.Server.Tests.Support;
+using K8sConsul.State;
+
+namespace K8sConsul.Server.Tests.Relaying;
+
+/// <summary>A server relays to a development agent, which has the API of HashiCorp's servers. Tier Full has the real ones.</summary>
+public sealed class RelayTests : IAsyncLifetime
+{
+    private const string Migration = "/v1/operator/migration";
+    private const string Acls = """acl { enabled = true default_policy = "deny" }""";
+
+    private readonly TemporaryDirectory _directory = new();
+    private readonly string[] _settings = ["bootstrap = true", Acls, """acl { tokens { initial_management = "local" } }""", ""];
+    private OurAgent _source = null!;
+    private ServerAgent _relay = null!;
+
+    private string TokenFile => Path.Combine(_directory.Path, "token");
+
+    public async ValueTask InitializeAsync()
+    {
+        _source = await OurAgent.StartAsync([Acls, """acl { tokens { initial_management = "root" default = "root" } }"""], "root");
+        await File.WriteAllTextAsync(TokenFile, "root\n");
+        _settings[^1] = $$"""migration { source = ["{{_source.Http.BaseAddress}}"] token_file = "{{TokenFile}}" }""";
+        _relay = new ServerAgent("relay", _settings) { Token = "root" };
+        await RestartAsync();
+        await OkAsync("PUT", "/v1/kv/a", "1");
+    }
+
+    [Fact]
+    public void Every_route_declares_whether_it_is_relayed()
+    {
+        string[] ofAgents = ["/v1/event/fire/", "/v1/event/list", "/v1/operator/keyring"];
+        string[] routes = [.. ServerModules.RoutesForClients(new RouteSettings()).Select(route => route.Path), .. ofAgents];
+        Assert.Empty(routes.Except(RelayRoutes.All.Keys));
+        Assert.Empty(RelayRoutes.All.Keys.Except(routes));
+    }
+
+    [Fact]
+    public async Task Only_the_callers_token_at_the_source_authorizes_a_request()
+    {
+        await OkAsync("PUT", "/v1/acl/policy", """{"Name":"p","Rules":"operator = \"read\""}""");
+        await OkAsync("PUT", "/v1/acl/role", """{"Name":"r","Policies":[{"Name":"p"}]}""");
+        string reader = (string)JsonNode.Parse(await OkAsync("PUT", "/v1/acl/token", """{"Roles":[{"Name":"r"}]}"""))!["SecretID"]!;
+        foreach (string token in (string[])["", "local", reader])
+        {
+            _relay.Token = token;
+            Assert.Equal(403, (await _relay.CallAsync("PUT", "/v1/kv/a", "2")).Status);
+            Assert.Equal(403, (await _relay.CallAsync("GET", "/v1/agent/self")).Status);
+            Assert.Equal(403, (await _relay.CallAsync("GET", Migration + "/state")).Status);
+            Assert.Equal(token == reader ? 200 : 403, (await _relay.CallAsync("GET", Migration)).Status);
+        }
+    }
+
+    [Fact]
+    public async Task Nothing_answers_from_the_empty_state()
+    {
+        string large = new('x', 400_000);
+        await OkAsync("PUT", "/v1/kv/large", large);
+        Assert.Equal(large, await OkAsync("GET", "/v1/kv/large?raw"));
+        Assert.False(_relay.Server.Store.Current.HasHadData());
+        Assert.DoesNotContain("relay", await OkAsync("GET", "/v1/catalog/nodes"), StringComparison.Ordinal);
+        Assert.Equal(501, (await _relay.CallAsync("GET", "/v1/kv-ttl/a")).Status);
+        Assert.Equal(501, (await _relay.CallAsync("PUT", "/v1/txn", """[{"KV":{"Verb":"set","Key":"a","ttl":"1h"}}]""")).Status);
+
+        await _source.StopAsync();
+        await FailsAsync("relaying to HashiCorp's Consul at ");
+        _settings[^1] = string.Empty;
+        await RestartAsync();
+        await FailsAsync("this server has no migration.source");
+
+        async Task FailsAsync(string reason)
+        {
+            (int status, string text) = await _relay.CallAsync("GET", "/v1/kv/a?stale");
+            Assert.True(status == 500 && text.Contains(reason, StringComparison.Ordinal), text);
+        }
+    }
+
+    [Fact]
+    public async Task A_held_write_and_a_watch_go_on_in_the_copy_and_no_restart_or_restore_returns_to_the_source()
+    {
+        JsonNode index = JsonNode.Parse(await OkAsync("GET", "/v1/kv/a"))![0]!["ModifyIndex"]!;
+        Task<string> watch = OkAsync("GET", $"/v1/kv/a?raw&index={index}");
+        await OkAsync("PUT", Migration + "/hold?stage=1&timeout=55s");
+        Task<string> write = OkAsync("PUT", "/v1/txn", """[{"KV":{"Verb":"set","Key":"a","Value":"Mg=="}}]""");
+        await OkAsync("PUT", "/v1/txn", """[{"KV":{"Verb":"get","Key":"a"}}]""");
+        Assert.Equal(409, (await _relay.CallAsync("PUT", Migration + "/commit?stage=2&source-index=9")).Status);
+
+        byte[] snapshot = (await _relay.SendAsync("GET", "/v1/snapshot")).Body;
+        Assert.Equal(200, (await _relay.SendAsync("PUT", Migration + "/state?stage=2", snapshot)).Status);
+        byte[] whileHeld = (await _relay.SendAsync("GET", Migration + "/state")).Body;
+        await OkAsync("PUT", Migration + "/commit?stage=2&source-index=9");
+        await write;
+        Assert.Equal(("2", "1"), (await watch, await _source.Http.GetStringAsync("/v1/kv/a?raw")));
+        Assert.Equal(409, (await _relay.SendAsync("PUT", Migration + "/state?stage=2", snapshot)).Status);
+
+        Assert.Equal(200, (await _relay.SendAsync("PUT", "/v1/snapshot", whileHeld)).Status);
+        await _relay.Server.Raft.TakeSnapshotAsync(CancellationToken.None);
+        await RestartAsync();
+        await OkAsync("GET", "/v1/kv/a");
+        Assert.Equal(new MigrationStage(3, MigrationMode.Own, 9), _relay.Server.Location.Stage);
+
+        using HttpResponseMessage restored = await _source.Http.PutAsync("/v1/snapshot", new ByteArrayContent(whileHeld));
+        restored.EnsureSuccessStatusCode();
+        Assert.Equal(MigrationStage.None, _source.Server.Location.Stage);
+    }
+
+    [Fact]
+    public async Task A_hold_ends_with_its_leader_and_with_its_timeout()
+    {
+        await OkAsync("PUT", Migration + "/hold?stage=1&timeout=55s");
+        await RestartAsync();
+        await OkAsync("PUT", "/v1/kv/a", "2");
+
+        // On a busy machine, the hold may end even before this response.
+        Assert.Contains((await _relay.CallAsync("PUT", Migration + "/hold?stage=3&timeout=300ms")).Status, (int[])[200, 409]);
+        await Eventually.TrueAsync(() => !_relay.Server.Location.Stage.HoldsWrites, "the hold ends");
+        await OkAsync("PUT", "/v1/kv/a", "3");
+        Assert.Equal("3", await _source.Http.GetStringAsync("/v1/kv/a?raw"));
+    }
+
+    [Fact]
+    public async Task A_cluster_with_data_keeps_it_when_it_gets_the_setting_and_when_it_loses_that_during_a_hold()
+    {
+        string[] settings = ["bootstrap = true", ""];
+        await using var used = new ServerAgent("used", settings);
+        await RestartAsync(used);
+        await used.CallAsync("PUT", "/v1/kv/a", "own");
+        settings[^1] = _settings[^1];
+        await RestartAsync(used);
+
+        Assert.Equal((200, "own"), await used.CallAsync("GET", "/v1/kv/a?raw"));
+        Assert.Equal(MigrationStage.None, used.Server.Location.Stage);
+
+        Assert.Equal((200, "1"), await used.CallAsync("PUT", Migration + "/hold?stage=0&timeout=55s"));
+        settings[^1] = string.Empty;
+        await RestartAsync(used);
+        await Eventually.TrueAsync(() => used.Server.Location.Stage == new MigrationStage(2, MigrationMode.Own), "the hold ends");
+    }
+
+    [Fact]
+    public async Task A_server_without_the_setting_does_not_stay_the_leader()
+    {
+        await using var prepared = new ServerAgent("prepared", "bootstrap_expect = 2", _settings[^1]) { Token = "root" };
+        await using var other = new ServerAgent("other", "bootstrap_expect = 2");
+        await prepared.StartAsync([]);
+        await other.StartAsync([prepared.GossipPort]);
+        await Eventually.TrueAsync(() => other.Server.Location.LacksSource && prepared.Server.Raft.HoldsLease(out _), "the cluster relays");
+
+        ulong term = prepared.Server.Raft.View.Term;
+        await Eventually.TrueAsync("the leadership moves", async () =>
+        {
+            await prepared.CallAsync("POST", "/v1/operator/raft/transfer-leader");
+            return prepared.Server.Raft.View.Term > term;
+        });
+        await Eventually.TrueAsync(() => prepared.Server.Raft.View is { IsLeader: true } view && view.Term > term, "it leads again");
+        await Eventually.TrueAsync("it relays", async () => await prepared.CallAsync("GET", "/v1/kv/a?raw") == (200, "1"));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _relay.DisposeAsync();
+        await _source.DisposeAsync();
+        _directory.Dispose();
+    }
+
+    private async Task RestartAsync(ServerAgent? server = null)
+    {
+        server ??= _relay;
+        await server.StopAsync();
+        await server.StartAsync([]);
+        await Eventually.TrueAsync(() => server.Server.Raft.HoldsLease(out _), "the server leads");
+    }
+
+    private async Task<string> OkAsync(string method, string path, string? body = null)
+    {
+        (int status, string text) = await _relay.CallAsync(method, path, body);
+        Assert.True(status == 200, $"{path}: {status} {text}");
+        return text;
+    }
+}
