@@ -125,7 +125,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         }
 
         ReconcileContext context = await ObserveAsync(cluster, cancellation);
-        context.Overlap = MeshOverlap.Of(cluster, Clusters(), Claims());
+        context.Reports.Overlap = MeshOverlap.Of(cluster, Clusters(), Claims());
         foreach (ISubReconciler reconciler in cluster.Spec.Paused ? [] : _reconcilers)
         {
             await RunAsync(reconciler, context, cancellation);
@@ -136,7 +136,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             await ForgetAsync(key);
         }
 
-        context.FailingController = Outcomes is null ? null : await Outcomes.RunAsync(context, cancellation);
+        context.Reports.FailingController = Outcomes is null ? null : await Outcomes.RunAsync(context, cancellation);
         ConsulClusterStatus status = StatusWriter.Of(context);
         await RecordEventsAsync(context, status, cancellation);
         await WriteStatusAsync(cluster, status, cancellation);
@@ -246,7 +246,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             problems.Add(low);
         }
 
-        if (context.Overlap is { } overlap)
+        if (context.Reports.Overlap is { } overlap)
         {
             problems.Add(overlap);
         }

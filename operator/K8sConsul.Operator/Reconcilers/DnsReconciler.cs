@@ -16,9 +16,9 @@ internal sealed class DnsReconciler(DnsForwarder forwarder) : ISubReconciler
 
         ClusterState state = context.State;
         bool isConsulUp = state.Consul is not null && (state.Agents is null || state.AgentPods.Any(ClusterReader.IsReady));
-        context.Forwarding = await forwarder.EnsureAsync(context.Layout, isConsulUp, cancellation);
-        ReportOutcome(context, context.Forwarding);
-        if (context.Forwarding is { IsWarning: true } warning)
+        context.Reports.Forwarding = await forwarder.EnsureAsync(context.Layout, isConsulUp, cancellation);
+        ReportOutcome(context, context.Reports.Forwarding);
+        if (context.Reports.Forwarding is { IsWarning: true } warning)
         {
             context.Warnings.Add(new Problem(warning.Reason, warning.Summary));
         }

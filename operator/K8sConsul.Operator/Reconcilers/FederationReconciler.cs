@@ -19,7 +19,7 @@ internal sealed class FederationReconciler(IConsulGateway consul, TimeProvider t
 
     public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
     {
-        if (context.Wan is not { } view)
+        if (context.Reports.Wan is not { } view)
         {
             return;
         }
@@ -44,7 +44,7 @@ internal sealed class FederationReconciler(IConsulGateway consul, TimeProvider t
             seen = seen with { Failure = failure, Others = members is null ? null : Others(members, state.Cluster.Spec.Datacenter) };
         }
 
-        context.Federation = (
+        context.Reports.Federation = (
             new FederationStatus
             {
                 Addresses = [.. announced.Select(pod => AddressOf(pod, layout, view)).OfType<string>()],

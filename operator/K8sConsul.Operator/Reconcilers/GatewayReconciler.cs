@@ -23,11 +23,11 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
 
         try
         {
-            context.Gateways = await SyncAsync(context, cancellationToken);
+            context.Reports.Gateways = await SyncAsync(context, cancellationToken);
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
-            context.Gateways = Fail(context, failure);
+            context.Reports.Gateways = Fail(context, failure);
         }
     }
 

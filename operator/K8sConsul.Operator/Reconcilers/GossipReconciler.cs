@@ -39,7 +39,7 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
         if (!hasKeyInUse && wanted.Stage == GossipStage.Off)
         {
             context.Layout = context.Layout with { Gossip = wanted };
-            context.GossipKeyId = null;
+            context.Reports.GossipKeyId = null;
             return;
         }
 
@@ -50,9 +50,9 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
             ? await _rotation.EnsureSecretAsync(context.Layout, cancellation)
             : await api.RequireSecretAsync(context.Layout, source.SecretName, cancellation);
         string key = ValidKey(secret, source.SecretKey);
-        if (present.Stage == GossipStage.Off || (context.GossipKeyId is null && (context.IsNew || source == present)))
+        if (present.Stage == GossipStage.Off || (context.Reports.GossipKeyId is null && (context.IsNew || source == present)))
         {
-            context.GossipKeyId = GossipRotation.IdOf(key);
+            context.Reports.GossipKeyId = GossipRotation.IdOf(key);
         }
 
         V1Secret? generated = isGenerated ? secret : null;
@@ -80,7 +80,7 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
         ReconcileContext context, V1Secret? generated, string key, CancellationToken cancellationToken)
     {
         // Turning encryption off deletes the stored keyrings, so the key in use must be that of the Secret.
-        bool checksKeyring = context.GossipKeyId != GossipRotation.IdOf(key) || PodGossip.Wanted(context.Cluster).Stage == GossipStage.Off;
+        bool checksKeyring = context.Reports.GossipKeyId != GossipRotation.IdOf(key) || PodGossip.Wanted(context.Cluster).Stage == GossipStage.Off;
         try
         {
             return await _rotation.ContinueRequestAsync(context, generated, cancellationToken)

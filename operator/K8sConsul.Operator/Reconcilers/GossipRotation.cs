@@ -104,7 +104,9 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
 
         GossipKeys keys = await KeysAsync(context.State, key, key, cancellation);
         bool isShared = IsShared(context.Cluster);
-        string? former = isShared ? null : keys.Installed.Keys.FirstOrDefault(other => other != key && IdOf(other) == context.GossipKeyId);
+        string? former = isShared
+            ? null
+            : keys.Installed.Keys.FirstOrDefault(other => other != key && IdOf(other) == context.Reports.GossipKeyId);
         keys = keys with { Former = former };
         GossipStep step = GossipPlan.Next(isWanted: false, keys);
         if (step != GossipStep.Finish && isShared)
@@ -114,7 +116,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
             return false;
         }
 
-        if (step != GossipStep.Finish || context.GossipKeyId != IdOf(key))
+        if (step != GossipStep.Finish || context.Reports.GossipKeyId != IdOf(key))
         {
             await ExecuteAsync(context, step, keys, cancellation);
             context.Rollout ??= new Wait(Operations.ChangeGossip, "the gossip key changes");
@@ -162,7 +164,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
                 break;
             case GossipStep.Finish:
                 await api.DeletePodsAsync(AgentsOutsidePool(context.State), cancellation);
-                context.GossipKeyId = IdOf(keys.Key);
+                context.Reports.GossipKeyId = IdOf(keys.Key);
                 break;
         }
 

@@ -37,23 +37,23 @@ internal sealed class MeshCaReconciler(IConsulGateway consul, TimeProvider time)
         string? server = context.Layout.Access == AccessStage.Off ? context.State.Consul?.Address : AclReconciler.ServerOf(context.State);
         if (server is null || context.Step is not Rest || context.State.Observed.Pods.Any(pod => pod.IsOutdated))
         {
-            context.MeshCa = vaultProblem is null
+            context.Reports.MeshCa = vaultProblem is null
                 ? new MeshCaReport("WaitingForServers", "the servers are starting or being updated")
                 : new MeshCaReport("VaultUnavailable", vaultProblem);
             return;
         }
 
         string? refusal = spec is null ? null : await SyncAsync(context, spec, server, former, cancellationToken);
-        context.MeshCa = (vaultProblem, refusal) switch
+        context.Reports.MeshCa = (vaultProblem, refusal) switch
         {
             (_, not null) => new MeshCaReport(NotApplied, refusal),
             (not null, _) => new MeshCaReport("VaultUnavailable", vaultProblem),
             _ when spec is null => new MeshCaReport("NotManaged", "spec.mesh.ca is left out, so the CA keeps its settings", IsReady: true),
             _ => new MeshCaReport("Configured", $"the CA has the provider {MeshCaSettings.ProviderOf(spec)}", IsReady: true),
         };
-        if (!context.MeshCa.IsReady)
+        if (!context.Reports.MeshCa.IsReady)
         {
-            context.Warnings.Add(new Problem(context.MeshCa.Reason, context.MeshCa.Message));
+            context.Warnings.Add(new Problem(context.Reports.MeshCa.Reason, context.Reports.MeshCa.Message));
         }
     }
 

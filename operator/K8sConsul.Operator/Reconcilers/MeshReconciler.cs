@@ -35,14 +35,14 @@ internal sealed class MeshReconciler(KubeApi api, IConsulGateway consul, ObjectA
             await objects.SetAsync(layout, MeshObjects.LocalAgent(layout), isWanted: layout.Mesh is not null, cancellation);
             await PublishCaAsync(context, cancellation);
             bool isLoginSynced = layout.Access == AccessStage.Off || await TrySyncLoginAsync(context, cancellation);
-            context.Mesh ??= isLoginSynced
+            context.Reports.Mesh ??= isLoginSynced
                 ? await ReportAsync(context, cancellation)
                 : new MeshReport("WaitingForServers", "the auth method is updated when the servers have a leader and ACLs");
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
             var problem = Problem.Of(Name, failure);
-            context.Mesh = new MeshReport(problem.Reason, problem.Message);
+            context.Reports.Mesh = new MeshReport(problem.Reason, problem.Message);
             throw;
         }
     }

@@ -21,8 +21,8 @@ internal sealed class MeshStageReconciler(KubeApi api, TimeProvider time) : ISub
         {
             if (await MissingPrerequisiteAsync(context, cancellation) is { } missing)
             {
-                context.Mesh = new MeshReport("MeshUnavailable", "mesh.enabled needs " + missing);
-                throw new ReconcileException(context.Mesh.Reason, context.Mesh.Message);
+                context.Reports.Mesh = new MeshReport("MeshUnavailable", "mesh.enabled needs " + missing);
+                throw new ReconcileException(context.Reports.Mesh.Reason, context.Reports.Mesh.Message);
             }
 
             context.Refusals.AddRange(InvalidNames(mesh).Take(1).Select(message => new Problem("InvalidSpec", message)));
@@ -41,11 +41,11 @@ internal sealed class MeshStageReconciler(KubeApi api, TimeProvider time) : ISub
         PodCount? pods = await _injected.CountAsync(context.Layout, $"{context.Cluster.Metadata.Generation}", IsMember, cancellationToken);
         if (pods is null)
         {
-            context.Mesh = new MeshReport("Draining", "the mesh runs until its pods are gone, which are being counted");
+            context.Reports.Mesh = new MeshReport("Draining", "the mesh runs until its pods are gone, which are being counted");
         }
         else if (pods.Count > 0)
         {
-            context.Mesh = new MeshReport(
+            context.Reports.Mesh = new MeshReport(
                 "Draining", $"the mesh runs until its {pods.Count} pods are gone: restart them, for example {pods.First}");
         }
         else
@@ -76,7 +76,7 @@ internal sealed class MeshStageReconciler(KubeApi api, TimeProvider time) : ISub
         if (mesh.InjectByDefault == true)
         {
             fault += ". Until then, injectByDefault uses the last valid selector, or is off without one";
-            context.Mesh = new MeshReport("InvalidSpec", fault);
+            context.Reports.Mesh = new MeshReport("InvalidSpec", fault);
         }
 
         context.Refusals.Add(new Problem("InvalidSpec", fault));

@@ -30,7 +30,7 @@ internal sealed partial class OutcomeExchange(IConsulGateway consul, TimeProvide
     /// <summary>The routes and policies of the Gateway API that do not take effect in a cluster's mesh.</summary>
     public Func<ConsulCluster, IEnumerable<(string Subject, string Text)>> GatewayWarnings { get; init; } = static _ => [];
 
-    /// <returns>The value for <see cref="ReconcileContext.FailingController"/>.</returns>
+    /// <returns>The value for <see cref="StatusReports.FailingController"/>.</returns>
     public async Task<Problem?> RunAsync(ReconcileContext context, CancellationToken cancellationToken)
     {
         string uid = context.Cluster.Metadata.Uid;

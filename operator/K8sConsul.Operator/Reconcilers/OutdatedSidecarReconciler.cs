@@ -18,7 +18,7 @@ internal sealed class OutdatedSidecarReconciler(KubeApi api, TimeProvider time) 
     {
         if (context.Layout.Mesh is not { } mesh)
         {
-            context.OutdatedSidecars = null;
+            context.Reports.OutdatedSidecars = null;
             return;
         }
 
@@ -27,7 +27,7 @@ internal sealed class OutdatedSidecarReconciler(KubeApi api, TimeProvider time) 
             context.Layout, image, pod => MeshPod.ClusterOf(pod) == mesh.Cluster && IsOutdated(pod, image), cancellationToken);
 
         // Until there is a count, that of the status stays.
-        context.OutdatedSidecars = outdated?.Count ?? context.OutdatedSidecars;
+        context.Reports.OutdatedSidecars = outdated?.Count ?? context.Reports.OutdatedSidecars;
     }
 
     private static bool IsOutdated(V1Pod pod, string image) =>

@@ -1,8 +1,6 @@
 using k8s.Models;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
-using K8sConsul.Operator.Forwarding;
-using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 using K8sConsul.Outcomes;
@@ -88,33 +86,11 @@ internal sealed class ReconcileContext(ClusterState state, string image)
     /// <summary>The error of each job that <c>consul status</c> should show as failing. Null, or no entry, is a success.</summary>
     public Dictionary<JobKind, string?> Outcomes { get; } = [];
 
-    /// <summary>A registrator or service sync that fails, according to the leader. No step depends on it.</summary>
-    public Problem? FailingController { get; set; }
+    public StatusReports Reports { get; } = new(state.Cluster.Status);
 
     public Recovery? Recovery { get; set; } = Recovery.Of(state.Servers?.Spec.Template.Metadata);
 
     public V1Secret? AclSecret { get; set; }
-
-    public string? GossipKeyId { get; set; } = state.Cluster.Status?.GossipKeyId;
-
-    public (DateTime Certificates, DateTime Ca)? Expiry { get; set; }
-
-    public WanView? Wan { get; set; }
-
-    public (FederationStatus Status, FederationReport Report)? Federation { get; set; }
-
-    public ForwardingState? Forwarding { get; set; }
-
-    public MeshReport? Mesh { get; set; }
-
-    public GatewayReport? Gateways { get; set; }
-
-    public MeshCaReport? MeshCa { get; set; }
-
-    /// <summary>The result of <see cref="MeshOverlap"/>. A paused cluster reports it too.</summary>
-    public Problem? Overlap { get; set; }
-
-    public int? OutdatedSidecars { get; set; } = state.Cluster.Status?.OutdatedSidecars;
 
     public void Block(Workloads workloads) => _blocked |= workloads;
 

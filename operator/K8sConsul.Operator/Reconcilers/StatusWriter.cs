@@ -39,9 +39,11 @@ internal static class StatusWriter
             AccessControl = context.Layout.Access != AccessStage.Off,
             AclStage = context.Layout.Access.ToString(),
             GossipStage = context.Layout.Gossip.Stage.ToString(),
-            GossipKeyId = context.GossipKeyId,
+            GossipKeyId = context.Reports.GossipKeyId,
             Tls = TlsOf(context),
-            Federation = cluster.Spec is { Federation: null, Paused: false } ? null : context.Federation?.Status ?? former?.Federation,
+            Federation = cluster.Spec is { Federation: null, Paused: false }
+                ? null
+                : context.Reports.Federation?.Status ?? former?.Federation,
             Members = consensus?.Peers.OrderBy(peer => peer.Name, StringComparer.Ordinal).Select(MemberOf).ToList() ?? former?.Members,
             Operation = summary.Operation.Length == 0 ? null : new OperationStatus
             {
@@ -50,8 +52,8 @@ internal static class StatusWriter
                 StartedAt = former?.Operation?.Name == summary.Operation ? former.Operation.StartedAt : state.Now,
             },
             UnavailableNodes = state.AgentRollout.UnavailableNodes is { Count: > 0 } nodes ? [.. nodes] : null,
-            OutdatedSidecars = context.OutdatedSidecars,
-            DnsInstructions = context.Forwarding?.Instructions,
+            OutdatedSidecars = context.Reports.OutdatedSidecars,
+            DnsInstructions = context.Reports.Forwarding?.Instructions,
             Conditions = ConditionsOf(context, summary, agents).All,
         };
     }
@@ -75,12 +77,12 @@ internal static class StatusWriter
     private static IEnumerable<Problem> ProblemsOutsideConsul(ReconcileContext context, Summary summary)
     {
         // Names may fail to resolve only because Consul is not ready.
-        if (summary.IsReady && context.Forwarding is { } forwarding && forwarding.IsBrokenFor(context.Cluster))
+        if (summary.IsReady && context.Reports.Forwarding is { } forwarding && forwarding.IsBrokenFor(context.Cluster))
         {
             yield return new Problem(forwarding.Reason, forwarding.Summary);
         }
 
-        if (context.FailingController is { IsNotice: false } controller)
+        if (context.Reports.FailingController is { IsNotice: false } controller)
         {
             yield return controller;
         }
@@ -123,12 +125,12 @@ internal static class StatusWriter
             return problem.Message;
         }
 
-        if ((AgentHealth.Unavailable(context.State) ?? context.FailingController) is { } notice)
+        if ((AgentHealth.Unavailable(context.State) ?? context.Reports.FailingController) is { } notice)
         {
             return notice.Message;
         }
 
-        return context.OutdatedSidecars is > 0 and var count
+        return context.Reports.OutdatedSidecars is > 0 and var count
             ? $"{count} pods have a sidecar with another image than {context.Image}: restart them"
             : null;
     }
@@ -213,7 +215,7 @@ internal static class StatusWriter
         conditions.Set("Progressing", isProgressing, isProgressing ? operation : "Idle", WithWaitingChange(context, summary));
         ReportDegraded(conditions, context, summary);
         conditions.Set("ReconcilePaused", isPaused, isPaused ? "Paused" : "Active", $"spec.paused is {(isPaused ? "true" : "false")}");
-        ReportOverlap(conditions, context.Overlap);
+        ReportOverlap(conditions, context.Reports.Overlap);
         if (isPaused)
         {
             return conditions;
@@ -222,7 +224,7 @@ internal static class StatusWriter
         Problem[] problems = [.. context.Failures, .. context.Refusals];
         string messages = string.Join('\n', problems.Select(problem => problem.Message).DefaultIfEmpty("nothing failed or was refused"));
         conditions.Set("SpecApplied", problems.Length == 0, problems.FirstOrDefault()?.Reason ?? "Applied", messages);
-        if (context.Forwarding is { } forwarding)
+        if (context.Reports.Forwarding is { } forwarding)
         {
             bool? resolves = forwarding.IsUnknown ? null : forwarding.IsTrue;
             conditions.Set(ForwardingState.Condition, resolves, forwarding.Reason, forwarding.Message);
@@ -232,22 +234,22 @@ internal static class StatusWriter
             conditions.Set(ForwardingState.Condition, false, "Off", "DNS forwarding is turned off");
         }
 
-        if (context.Mesh is { } mesh)
+        if (context.Reports.Mesh is { } mesh)
         {
             conditions.Set(MeshReport.Condition, mesh.IsReady, mesh.Reason, mesh.Message);
         }
 
-        if (context.Gateways is { } gateways)
+        if (context.Reports.Gateways is { } gateways)
         {
             conditions.Set(GatewayReport.Condition, gateways.IsReady, gateways.Reason, gateways.Message);
         }
 
-        if (context.MeshCa is { } ca)
+        if (context.Reports.MeshCa is { } ca)
         {
             conditions.Set(MeshCaReport.Condition, ca.IsReady, ca.Reason, ca.Message);
         }
 
-        if (context.Federation?.Report is { } federation)
+        if (context.Reports.Federation?.Report is { } federation)
         {
             conditions.Set("Federated", federation.IsTrue, federation.Reason, federation.Message);
         }
@@ -266,8 +268,8 @@ internal static class StatusWriter
         return context.Layout.Tls == TlsStage.Off && former is null ? null : new TlsStatus
         {
             Stage = context.Layout.Tls.ToString(),
-            CertificatesExpire = context.Expiry?.Certificates ?? former?.CertificatesExpire,
-            AuthorityExpires = context.Expiry?.Ca ?? former?.AuthorityExpires,
+            CertificatesExpire = context.Reports.Expiry?.Certificates ?? former?.CertificatesExpire,
+            AuthorityExpires = context.Reports.Expiry?.Ca ?? former?.AuthorityExpires,
         };
     }
 

@@ -49,7 +49,7 @@ internal sealed class TlsReconciler(KubeApi api, IConsulGateway consul, ObjectAp
         MountedCertificates mounted = await _store.ReadAsync(layout, cancellation);
         CertificateInUse servers = mounted.Servers ?? throw new InvalidOperationException("the servers' certificate was just deleted");
         context.Layout = layout with { TrustRevision = mounted.TrustRevision };
-        context.Expiry = (
+        context.Reports.Expiry = (
             new[] { servers, mounted.Agents ?? servers }.Min(used => used.Certificate.Validity.To).UtcDateTime,
             CertificateCheck.ExpiryOf(servers.TrustedCas));
 

@@ -39,7 +39,7 @@ internal sealed class WanServiceReconciler(KubeApi api, ObjectApplier objects) :
         if (count == 0)
         {
             await objects.SetAsync(layout, WanObjects.Files(layout, Announcements.None), isWanted: false, cancellation);
-            context.Wan = federation is null ? null : new WanView([], null);
+            context.Reports.Wan = federation is null ? null : new WanView([], null);
             return;
         }
 
@@ -64,7 +64,7 @@ internal sealed class WanServiceReconciler(KubeApi api, ObjectApplier objects) :
         string? lacks = isNextMissing ? $"the address of the load balancer {layout.WanServiceName(present)}" : null;
         context.Layout = context.Layout with { Wan = isComplete ? new ServersWan(federation!.Expose, next.Revision) : null };
         context.State = state with { Observed = state.Observed with { NextServerLacks = lacks } };
-        context.Wan = new WanView(endpoints, refusal, context.Layout.Wan);
+        context.Reports.Wan = new WanView(endpoints, refusal, context.Layout.Wan);
     }
 
     /// <summary>Applies the Service of each server, and deletes those of removed servers.</summary>

@@ -49,7 +49,7 @@ public sealed class StatusTests
         ClusterState state = await reader.ReadAsync(cluster.Entity, Platform.Default, isCached: false, default);
         var failing = new Problem("RegistratorFailing", "node2: It fails.");
 
-        ConsulClusterStatus status = StatusWriter.Of(new ReconcileContext(state, "k8s-consul") { FailingController = failing });
+        ConsulClusterStatus status = StatusWriter.Of(new ReconcileContext(state, "k8s-consul") { Reports = { FailingController = failing } });
 
         Assert.Equal(("Degraded", failing.Message), (status.Phase, status.Message));
         Assert.Contains(status.Conditions!, found => found is { Type: "Degraded", Status: "True", Reason: "RegistratorFailing" });
@@ -68,7 +68,7 @@ public sealed class StatusTests
 
         ConsulClusterStatus status = StatusWriter.Of(new ReconcileContext(state, "k8s-consul")
         {
-            FailingController = new Problem("ServiceSyncFailing", "Sync fails."),
+            Reports = { FailingController = new Problem("ServiceSyncFailing", "Sync fails.") },
             Rollout = new Wait(Operations.ChangeAcl, "ACLs are turned on"),
         });
 
