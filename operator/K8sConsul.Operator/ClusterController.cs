@@ -10,7 +10,7 @@ using K8sConsul.Operator.Reconcilers;
 
 namespace K8sConsul.Operator;
 
-/// <summary>Reconciles a ConsulCluster: observes it, runs the sub-reconcilers in order, and reports the result.</summary>
+/// <summary>Reconciles a ConsulCluster: observes it, makes one plan, lets the sub-reconcilers carry it out, and reports the result.</summary>
 /// <remarks>A sub-reconciler that fails stops no other one. It can only block changes to the workloads that depend on it.</remarks>
 public sealed partial class ClusterController : IController<ConsulCluster>, IFinalizer<ConsulCluster>
 {
@@ -72,12 +72,11 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new GossipReconciler(api, consul),
             new TlsReconciler(api, consul, objects, time),
             new LabelReconciler(api, time),
-            new RecoveryReconciler(api),
 
             // The workloads.
-            new StatefulSetReconciler(objects, fitter),
+            new StatefulSetReconciler(api, objects, fitter),
             new AgentReconciler(api, objects, fitter),
-            new ServerReplacementReconciler(api, consul),
+            new RequestReconciler(api),
             new ServerReconciler(api, consul),
             new VolumeReconciler(api),
 
@@ -140,7 +139,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         ConsulClusterStatus status = StatusWriter.Of(context);
         await RecordEventsAsync(context, status, cancellation);
         await WriteStatusAsync(cluster, status, cancellation);
-        _notes.Write(context.State, context.ReportedStep, status, cancellation);
+        _notes.Write(context.State, context.Plan.ReportedStep, status, cancellation);
 
         if (context.IsBusy || context.Failures.Count > 0)
         {

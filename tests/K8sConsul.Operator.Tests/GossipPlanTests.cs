@@ -1,5 +1,4 @@
 using K8sConsul.Operator.Planning;
-using K8sConsul.Operator.Reconcilers;
 
 namespace K8sConsul.Operator.Tests;
 
@@ -19,7 +18,7 @@ public sealed class GossipPlanTests
             Consensus = new Consensus { Peers = [new Peer { Name = "server", IsHealthy = isHealthy }] },
         };
 
-        Assert.Equal(expected, GossipRotation.AreServersUp(observed));
+        Assert.Equal(expected, ClusterPlan.Of(new Wanted { Replicas = 1 }, observed, new()).Keyring == KeyringAccess.Change);
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class PlanPropertyTests
             }
 
             servers.WantedVolumeSize = wanted.VolumeSize;
-            Step step = VolumePlan.Next(wanted, servers.Look()) ?? ServerPlan.Next(wanted, servers.Look());
+            Step step = VolumePlan.Next(wanted, servers.Look()) ?? ServerPlan.Next(wanted, new(servers.Look()));
             bool isLost = isTroubled && random.Next(10) == 0;
             if (!isLost)
             {
@@ -53,7 +53,7 @@ public sealed class PlanPropertyTests
             servers.Tick();
         }
 
-        Step last = VolumePlan.Next(wanted, servers.Look()) ?? ServerPlan.Next(wanted, servers.Look());
+        Step last = VolumePlan.Next(wanted, servers.Look()) ?? ServerPlan.Next(wanted, new(servers.Look()));
         Assert.True(last is Rest, $"seed {seed}: after the troubles it does not come to rest: {last}");
         Assert.True(servers.Replicas == wanted.Replicas && servers.IsUpToDate, $"seed {seed}: {servers.Replicas} servers, {wanted.Replicas} were wanted");
     }

@@ -28,7 +28,7 @@ public sealed class PlanTests
             .WithTypeMapping<IReadOnlyList<Peer>, List<Peer>>().WithTypeMapping<IReadOnlyList<LogPosition>, List<LogPosition>>()
             .WithTypeMapping<IReadOnlyList<string>, List<string>>().Build()
             .Deserialize<Situation>(File.ReadAllText(Path.Combine(s_folder, name, "in.yaml")));
-        Step step = VolumePlan.Next(situation.Wanted, situation.Observed) ?? ServerPlan.Next(situation.Wanted, situation.Observed);
+        Step step = VolumePlan.Next(situation.Wanted, situation.Observed) ?? ServerPlan.Next(situation.Wanted, new(situation.Observed));
         string text = step + "\n";
         string expected = Path.Combine(s_folder, name, "step.txt");
         if (Environment.GetEnvironmentVariable("K8SCONSUL_REWRITE") == "1")

@@ -1,9 +1,4 @@
-using k8s.Models;
-using K8sConsul.Entities;
-using K8sConsul.Operator.Execution;
-using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
-using K8sConsul.Operator.Reconcilers;
 
 namespace K8sConsul.Operator.Tests;
 
@@ -14,15 +9,31 @@ public sealed class ReportedStepTests
     [InlineData(false, "")]
     public void A_step_that_tidies_up_does_not_hide_a_restart_that_is_still_to_come(bool isOutdated, string operation)
     {
-        var state = new ClusterState
-        {
-            Layout = new ClusterLayout(new ConsulCluster { Metadata = new V1ObjectMeta { Name = "consul" } }, "consul"),
-            Now = DateTime.UnixEpoch,
-            Observed = new Observed { Pods = [new ServerPod { IsReady = true, IsOutdated = isOutdated }] },
-        };
+        var plan = ClusterPlan.Of(new Wanted { Replicas = 1 }, OneServer(isOutdated), new ObservedStages());
 
-        var context = new ReconcileContext(state, "image") { Step = new SetMinQuorum(1) };
-
-        Assert.Equal(operation, context.ReportedStep.Operation);
+        Assert.IsType<SetMinQuorum>(plan.Step);
+        Assert.Equal(operation, plan.ReportedStep.Operation);
     }
+
+    [Fact]
+    public void Waiting_changes_have_one_order_whichever_reconciler_reports_first()
+    {
+        var wanted = new Wanted { Replicas = 1, Stages = new Stages(AccessStage.On, TlsStage.Certificates, GossipStage.Off) };
+
+        ClusterPlan plan = ClusterPlan.Of(wanted, OneServer(isOutdated: true), new ObservedStages())
+            .WaitingFor(new Wait(Operations.ExpandVolumes, "a volume grows"))
+            .WaitingFor(new Wait(Operations.ChangeGossip, "the key changes"));
+
+        Assert.Equal(
+            [Operations.ChangeAcl, Operations.ChangeGossip, Operations.ChangeTls, Operations.Restart, Operations.ExpandVolumes],
+            plan.Waiting.Select(change => change.Operation));
+    }
+
+    private static Observed OneServer(bool isOutdated) => new()
+    {
+        IsBootstrapped = true,
+        Replicas = 1,
+        Pods = [new ServerPod { IsReady = true, IsOutdated = isOutdated }],
+        Consensus = new Consensus(),
+    };
 }

@@ -34,7 +34,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         state = state with
         {
             Layout = layout with { TrustRevision = certificate?.Metadata.Annotation(ClusterCertificates.TrustAnnotation) },
-            Observed = ObservedOf(state),
+            Observed = ObservedOf(state) with { NextServerLacks = await NextServerLacksAsync(state, cancellation) },
             AgentPods = await AgentPodsAsync(state, certificate, cancellation),
         };
         state = await ReadConsulAsync(state, certificate.Entry(ClusterCertificates.CaBundleEntry), cancellation);
@@ -113,6 +113,22 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             : await AgentPodProjection.ListAsync(api, state.Layout, cancellationToken);
     }
 
+    /// <summary>A server that advertises the address of its Service does not start without the file that has it.</summary>
+    private async Task<string?> NextServerLacksAsync(ClusterState state, CancellationToken cancellationToken)
+    {
+        ClusterLayout layout = state.Layout;
+        if (state.Servers?.Spec is not { Replicas: { } next } servers || next >= state.Cluster.Spec.Servers.Replicas
+            || WanObjects.RevisionOf(servers.Template.Metadata) is null)
+        {
+            return null;
+        }
+
+        V1ConfigMap? files = await api.GetAsync(KubeResources.ConfigMaps, layout.Namespace, layout.WanConfigName, cancellationToken);
+        return WanObjects.Read(files).Files.ContainsKey(layout.ServerName(next))
+            ? null
+            : $"the address of the load balancer {layout.WanServiceName(next)}";
+    }
+
     private async Task<ClusterState> ReadConsulAsync(ClusterState state, string? authorities, CancellationToken cancellation)
     {
         V1Pod[] running =
@@ -134,9 +150,10 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             }
         }
 
-        // Servers that reject the token have a leader, so an election after that gets its full time.
+        // Servers that reject the token have a leader, so an election after that gets its full time. So does one after a stop.
         TimeSpan denied = LackingFor(state.Cluster.Metadata.Uid, "token", isLacking: isDenied);
-        TimeSpan silent = LackingFor(state.Cluster.Metadata.Uid, "leader", isLacking: state.Consul is null && !isDenied);
+        bool isSilent = state.Consul is null && !isDenied && state.Observed.Replicas != 0;
+        TimeSpan silent = LackingFor(state.Cluster.Metadata.Uid, "leader", isLacking: isSilent);
         TimeSpan leaderless = isDenied ? denied : silent;
         return state with
         {
@@ -181,6 +198,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
                 || state.Servers?.Metadata.Annotation(ServerObjects.BootstrappedAnnotation) == "true",
             Replicas = state.Servers?.Spec.Replicas,
             IsTerminating = state.Servers?.Metadata.DeletionTimestamp is not null,
+            IsRecovering = Recovery.Of(state.Servers?.Spec.Template.Metadata) is not null,
             KnownReplicas = status?.Members?.Max(member => Ownership.OrdinalOf(member.Name, state.Layout.ServersName) + 1) ?? 0,
             VolumeTemplateSize = template is null ? 0 : SizeOf(template),
             VolumeTemplateClass = template?.Spec.StorageClassName,
@@ -202,9 +220,6 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         IsPending = pod.Status?.ContainerStatuses?.Any(it => it is { Name: PodParts.AgentContainer, State.Running: not null }) != true,
         IsUnscheduled = string.IsNullOrEmpty(pod.Spec.NodeName),
         IsLost = PodTrouble.IsLost(pod, state.Now),
-        PredatesAcls = !HasAcls(pod),
-        OutlivesTls = HasCertificate(pod) && state.Servers is { } servers
-            && ClusterCertificates.StageOf(servers.Spec.Template.Metadata) == TlsStage.Off,
     };
 
     /// <summary>While the StatefulSet's controller has not seen the newest template, nobody can tell which pods have it.</summary>
@@ -217,6 +232,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
     {
         Number = Ownership.OrdinalOf(claim, state.Layout)!.Value,
         Claim = claim.Metadata.Name,
+        Uid = claim.Metadata.Uid,
         Size = SizeOf(claim),
         Class = claim.Spec.StorageClassName,
         IsUnbound = claim.Spec is { VolumeName: null or "", DataSource: null, DataSourceRef: null, Selector: null },

@@ -42,6 +42,14 @@ public sealed record ClusterState
     /// <summary>The servers' pods, except for the absent ones, which return as new pods.</summary>
     public IEnumerable<V1Pod> PresentServerPods => ServerPods.Where(pod => !IsAbsentServer(pod));
 
+    /// <summary>True also for a datacenter that manages its own ACLs.</summary>
+    public bool IsPrimaryJoined =>
+        Layout.Primary is not { } primary
+        || Cluster.Status?.Federation?.Datacenters?.Any(other => other.Name == primary && other.Servers > 0) == true;
+
+    /// <summary>Whether other datacenters use the gossip key. They keep it in Secrets that this operator does not know.</summary>
+    public bool IsKeyShared => Cluster.Status?.Federation?.Datacenters is { Count: > 0 };
+
     public V1PersistentVolumeClaim? ClaimOf(string server) => Claims.FirstOrDefault(claim => claim.Metadata.Name == "data-" + server);
 
     public ClusterState With(AgentRollout rollout) =>

@@ -19,6 +19,12 @@ public sealed record Wanted
 
     /// <summary>The user confirmed that the servers which cannot come back are given up.</summary>
     public bool RecoversQuorum { get; init; }
+
+    /// <summary>The value of <see cref="ReplacementPlan.RequestAnnotation"/>, or null.</summary>
+    public string? Replacement { get; init; }
+
+    /// <summary>The stages that the cluster is to have in the end.</summary>
+    public Stages Stages { get; init; }
 }
 
 /// <summary>The servers as Kubernetes and Consul tell of them, at one moment.</summary>
@@ -40,6 +46,9 @@ public sealed record Observed
 
     /// <summary>The StatefulSet is being deleted, and cannot be created again yet.</summary>
     public bool IsTerminating { get; init; }
+
+    /// <summary>The pod template has a quorum recovery, which not all servers have run.</summary>
+    public bool IsRecovering { get; init; }
 
     /// <summary>How many pods it takes to run all Raft peers of the last status.</summary>
     public int KnownReplicas { get; init; }
@@ -94,12 +103,6 @@ public sealed record ServerPod
     /// <summary>Its node has not responded for <see cref="ServerPlan.LostAfter"/>. No template causes that, and no restart helps.</summary>
     /// <remarks>It may still run and vote, but its kubelet can return and stop it at any time, so no step relies on that vote.</remarks>
     public bool IsLost { get; init; }
-
-    /// <summary>It was made without ACLs. If its container starts again, it reads them from the ConfigMap, but gets no token.</summary>
-    public bool PredatesAcls { get; init; }
-
-    /// <summary>It was made with TLS, which is now off. If its container starts again, it reads that, but is asked by HTTPS.</summary>
-    public bool OutlivesTls { get; init; }
 }
 
 public sealed record Volume
@@ -107,6 +110,12 @@ public sealed record Volume
     public int Number { get; init; }
 
     public string Claim { get; init; } = "";
+
+    /// <summary>That of the claim.</summary>
+    public string Uid { get; init; } = "";
+
+    /// <summary>The name of the pod that mounts it.</summary>
+    public string Server => Claim["data-".Length..];
 
     /// <summary>Bytes asked for.</summary>
     public long Size { get; init; }

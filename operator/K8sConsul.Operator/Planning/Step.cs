@@ -17,10 +17,13 @@ public record Wait(string Operation, string Reason) : Step(Operation, Reason);
 /// <summary>Only servers on lost nodes keep the cluster from being as wanted, and the quorum allows restarts without them.</summary>
 public sealed record WaitForNode(string Reason) : Wait("", Reason);
 
+/// <summary>A change that cannot begin while a server is unhealthy. The status reports that server first.</summary>
+public sealed record WaitForServers(string Operation, string Reason) : Wait(Operation, Reason);
+
 /// <summary>Waits for what will not come by itself.</summary>
 public sealed record Stuck(string Operation, string Reason) : Step(Operation, Reason);
 
-/// <summary>Makes the StatefulSet, or gives it more servers while there is no leader.</summary>
+/// <summary>Makes the StatefulSet, or starts several servers that have been in it before.</summary>
 public sealed record CreateServers(int Replicas, string Operation, string Reason) : Step(Operation, Reason);
 
 public sealed record AddServer(int Replicas, string Reason) : Step(Operations.ScaleUp, Reason)
@@ -44,6 +47,17 @@ public sealed record TransferLeadership(string ToId, string ToName, string Opera
 public sealed record RestartServer(string Name, string Uid, string Reason) : Step(Operations.Restart, Reason)
 {
     public override bool IsDisruptive => true;
+}
+
+/// <summary>Removes a server's Raft peer, claim and pod. It comes back with an empty volume, and copies the data from the leader.</summary>
+/// <param name="PeerId">Null: it is no peer.</param>
+/// <param name="PodUid">Null: it has no pod.</param>
+public sealed record ReplaceServer(string Name, string? PeerId, string? PodUid, string Claim)
+    : Step(Operations.ReplaceServer, $"{Name} is replaced by a server with an empty volume")
+{
+    public override bool IsDisruptive => true;
+
+    public static ReplaceServer Of(Server server) => new(server.Volume!.Server, server.Peer?.Id, server.Pod?.Uid, server.Volume.Claim);
 }
 
 public sealed record ForgetMember(string Name) : Step("", $"{Name} is gone for good");
@@ -76,6 +90,7 @@ public static class Operations
     public const string Connect = "Connect";
     public const string ScaleUp = "ScaleUp";
     public const string ScaleDown = "ScaleDown";
+    public const string Resume = "Resume";
     public const string Restart = "Restart";
     public const string ExpandVolumes = "ExpandVolumes";
     public const string RecoverQuorum = "RecoverQuorum";

@@ -6,7 +6,8 @@ public static class VolumePlan
     /// <returns>Null: there is nothing to do.</returns>
     public static Step? Next(Wanted wanted, Observed observed)
     {
-        if (observed.Replicas is null || observed.IsTerminating)
+        // A recovery is recorded only in the StatefulSet.
+        if (observed.Replicas is null || observed.IsTerminating || observed.IsRecovering)
         {
             return null;
         }

@@ -6,7 +6,7 @@ using K8sConsul.Operator.Snapshots;
 
 namespace K8sConsul.Operator.Reconcilers;
 
-/// <summary>Creates the cluster's own tokens in Consul, and advances the stage of ACLs.</summary>
+/// <summary>Creates the cluster's own tokens in Consul, and then takes the planned stage of ACLs.</summary>
 internal sealed class AclReconciler(IConsulGateway consul, TimeProvider time) : ISubReconciler
 {
     /// <summary>Its lifetime is how long a deleted token stays missing.</summary>
@@ -19,9 +19,8 @@ internal sealed class AclReconciler(IConsulGateway consul, TimeProvider time) : 
     public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
     {
         ClusterState state = context.State;
-        bool isWanted = context.Cluster.Spec.Acl.Enabled;
-        AccessStage present = state.Layout.Access;
-        if (!isWanted && present != AccessStage.Off && !context.IsNew)
+        SecurityPlan security = context.Plan.Security;
+        if (security.Target.Access != context.Wanted.Stages.Access)
         {
             context.Refusals.Add(
                 new Problem("AccessControlUnchanged", "acl.enabled cannot be turned off again: this cluster goes on with access control"));
@@ -32,34 +31,21 @@ internal sealed class AclReconciler(IConsulGateway consul, TimeProvider time) : 
             await EnsureTokensAsync(state.Layout, address, secret, cancellation);
         }
 
-        bool isReached = IsRolledOut(state) && context is { AclSecret: not null, Step: Rest or WaitForNode } && IsPrimaryJoined(state);
-        AccessStage next = AccessPlan.Next(isWanted, present, context.IsNew, isReached);
-        context.Layout = context.Layout with { Access = next };
-        if (!context.IsNew && present != AccessStage.On && (isWanted || present != AccessStage.Off))
+        // Pods of the next stage could not start without the Secret.
+        if (context.AclSecret is not null || context.IsNew)
         {
-            context.Rollout ??= new Wait(Operations.ChangeAcl, $"servers and agents change to the stage {next} of ACLs");
+            context.Layout = context.Layout with { Access = security.Next.Access };
         }
     }
 
     /// <summary>The address of a server that can write tokens, or null. A server without ACLs might be the leader.</summary>
     public static string? ServerOf(ClusterState state) =>
-        state.PresentServerPods.All(pod => ClusterTokens.ModeOf(pod.Metadata) != AccessMode.Off) && IsPrimaryJoined(state)
+        state.PresentServerPods.All(pod => ClusterTokens.ModeOf(pod.Metadata) != AccessMode.Off) && state.IsPrimaryJoined
             ? state.Consul?.Address
             : null;
 
     public static string Description(string token, ClusterLayout layout) =>
         $"{token} of {layout.Namespace}/{layout.Name}, made by consul-operator";
-
-    private static bool IsPrimaryJoined(ClusterState state) =>
-        state.Layout.Primary is not { } primary
-        || state.Cluster.Status?.Federation?.Datacenters?.Any(other => other.Name == primary && other.Servers > 0) == true;
-
-    private static bool IsRolledOut(ClusterState state)
-    {
-        static bool Has(V1Pod pod, AccessMode mode) => ClusterReader.IsReady(pod) && ClusterTokens.ModeOf(pod.Metadata) == mode;
-        return state.PresentServerPods.All(pod => Has(pod, AccessPlan.OfServers(state.Layout.Access)))
-            && state.AgentPods.All(pod => state.IsAbsent(pod) || Has(pod, AccessPlan.OfAgents(state.Layout.Access)));
-    }
 
     private async Task EnsureTokensAsync(ClusterLayout layout, string address, V1Secret secret, CancellationToken cancellation)
     {

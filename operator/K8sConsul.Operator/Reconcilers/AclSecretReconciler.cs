@@ -42,7 +42,7 @@ internal sealed class AclSecretReconciler(KubeApi api, IConsulGateway consul) : 
             {
                 string description = AclReconciler.Description("management", layout);
                 await consul.EnsureTokenAsync(address, layout.Primary, management, TokenPolicy.GlobalManagement, description, cancellation);
-                context.Rollout = new Wait(Operations.ChangeAcl, "the servers do not accept the new token as a management token yet");
+                context.WaitFor(new Wait(Operations.ChangeAcl, "the servers do not accept the new token as a management token yet"));
                 context.Block(Workloads.Servers);
             }
             else if (management != last && isOwned)

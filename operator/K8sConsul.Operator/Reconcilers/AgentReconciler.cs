@@ -33,11 +33,10 @@ internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFit
         await objects.RemoveForeignProbesAsync(agents, context.State.Agents, static set => set.Spec.Template, cancellation);
         await objects.ApplyWorkloadAsync(layout, configuration, agents, exists: context.State.Agents is not null, cancellation);
 
-        // The status must describe the generation that was just written.
         V1DaemonSet? written = await api.Cache.GetAsync(KubeResources.DaemonSets, layout.Namespace, layout.AgentsName, cancellation);
         if (written?.Metadata.Generation != context.State.Agents?.Metadata.Generation)
         {
-            context.State = context.State.With(context.State.AgentRollout.BeforeNewTemplate()) with { Agents = written };
+            context.NoteAgentsChanged(written);
         }
 
         Report(context);

@@ -8,7 +8,7 @@ using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
 
-/// <summary>Keeps the gossip key, and advances the stage of gossip encryption.</summary>
+/// <summary>Keeps the gossip key, and then takes the planned stage of gossip encryption.</summary>
 internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISubReconciler
 {
     private readonly GossipRotation _rotation = new(api, consul);
@@ -21,16 +21,15 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
     {
         PodGossip present = context.State.Layout.Gossip;
         PodGossip wanted = PodGossip.Wanted(context.Cluster);
-        if (wanted.Stage != present.Stage && present.Stage is GossipStage.Off or GossipStage.On && GossipRotation.IsShared(context.Cluster))
+        SecurityPlan security = context.Plan.Security;
+        if (security.Target.Gossip != wanted.Stage && context.State.IsKeyShared)
         {
             context.Refusals.Add(new Problem(
                 "GossipUnchanged", "gossip.encryption cannot change while other datacenters are joined: set it back"));
             return;
         }
 
-        // A server that has started keeps its keyring even without a first leader, and only the stages delete it.
-        bool mayHaveStarted = context.State.Servers is not null || context.State.Observed.Volumes.Count > 0;
-        if (context.IsNew && mayHaveStarted && present.Stage != GossipStage.Off && wanted.Stage == GossipStage.Off)
+        if (security.Target.Gossip != wanted.Stage)
         {
             wanted = present;
         }
@@ -58,29 +57,18 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
         V1Secret? generated = isGenerated ? secret : null;
         if (hasKeyInUse && present.Stage == GossipStage.On && await IsKeyChangingAsync(context, generated, key, cancellation))
         {
-            if (wanted.Stage == GossipStage.Off)
-            {
-                context.Rollout ??= new Wait(Operations.ChangeGossip, "gossip encryption is turned off once all members use one key");
-            }
-
             return;
         }
 
-        // Unlike the stages of TLS and ACLs, these wait for a server on a lost node: its volume keeps a keyring.
-        StageMember<GossipStage>[] members = context.State.Members(pod => PodGossip.Of(pod.Spec).Stage, withAgents: true);
-        GossipStage next = context.IsNew ? wanted.Stage : StagePlan.Next(wanted.Stage, present.Stage, context.Step is Rest, members);
+        GossipStage next = security.Next.Gossip;
         context.Layout = context.Layout with { Gossip = (next == GossipStage.Off ? wanted : source) with { Stage = next } };
-        if (present.Stage != wanted.Stage)
-        {
-            context.Rollout ??= new Wait(Operations.ChangeGossip, $"servers and agents change to the stage {next} of gossip encryption");
-        }
     }
 
     private async Task<bool> IsKeyChangingAsync(
         ReconcileContext context, V1Secret? generated, string key, CancellationToken cancellationToken)
     {
         // Turning encryption off deletes the stored keyrings, so the key in use must be that of the Secret.
-        bool checksKeyring = context.Reports.GossipKeyId != GossipRotation.IdOf(key) || PodGossip.Wanted(context.Cluster).Stage == GossipStage.Off;
+        bool checksKeyring = context.Reports.GossipKeyId != GossipRotation.IdOf(key) || context.Wanted.Stages.Gossip == GossipStage.Off;
         try
         {
             return await _rotation.ContinueRequestAsync(context, generated, cancellationToken)
@@ -89,7 +77,7 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
         catch (ConsulException failure) when (failure.StatusCode is 0 or 500 && ArePodsRestarting(context))
         {
             // Every member must respond to a request about the keyring, and one that has just stopped still counts as a member.
-            context.Rollout ??= new Wait(Operations.ChangeGossip, $"the gossip key changes when all members respond: {failure.Message}");
+            context.WaitFor(new Wait(Operations.ChangeGossip, $"the gossip key changes when all members respond: {failure.Message}"));
             return true;
         }
     }

@@ -20,12 +20,10 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
     private const string NextEntry = "next";
     private const string FormerEntry = "former";
 
-    public static readonly Wait WaitForServers = new(Operations.ChangeGossip, "gossip keys change only when all servers are healthy");
+    private static readonly WaitForServers _waitForServers =
+        new(Operations.ChangeGossip, "gossip keys change only when all servers are healthy");
 
     public static string IdOf(string key) => Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(key)))[..16];
-
-    /// <summary>Whether other datacenters use the key. They keep it in Secrets that this operator does not know.</summary>
-    public static bool IsShared(ConsulCluster cluster) => cluster.Status?.Federation?.Datacenters is { Count: > 0 };
 
     public Task<V1Secret> EnsureSecretAsync(ClusterLayout layout, CancellationToken cancellation) =>
         api.EnsureRetainedSecretAsync(layout, layout.GossipSecretName, "gossip", [(KeyEntry, NewKey())], cancellation);
@@ -45,9 +43,8 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         }
 
         string? next = generated.Entry(NextEntry);
-        bool areServersUp = AreServersCalm(context);
-        bool mayStore = context.State.Consul is not null && !MayStopServer(context)
-            && next is not null && next != generated.Entry(KeyEntry);
+        bool areServersUp = context.Plan.Keyring == KeyringAccess.Change;
+        bool mayStore = context.Plan.Keyring != KeyringAccess.None && next is not null && next != generated.Entry(KeyEntry);
         if (generated is null || (!isWanted && next is null))
         {
             return false;
@@ -55,7 +52,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
 
         if (!areServersUp)
         {
-            context.Rollout ??= WaitForServers;
+            context.WaitFor(_waitForServers);
         }
 
         if (!areServersUp && !mayStore)
@@ -96,14 +93,14 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
     public async Task<bool> ChangeToAsync(ReconcileContext context, string key, CancellationToken cancellation)
     {
         // A server that is down would keep only the old key on its volume, and could not rejoin.
-        if (!AreServersCalm(context))
+        if (context.Plan.Keyring != KeyringAccess.Change)
         {
-            context.Rollout ??= WaitForServers;
+            context.WaitFor(_waitForServers);
             return false;
         }
 
         GossipKeys keys = await KeysAsync(context.State, key, key, cancellation);
-        bool isShared = IsShared(context.Cluster);
+        bool isShared = context.State.IsKeyShared;
         string? former = isShared
             ? null
             : keys.Installed.Keys.FirstOrDefault(other => other != key && IdOf(other) == context.Reports.GossipKeyId);
@@ -119,23 +116,11 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         if (step != GossipStep.Finish || context.Reports.GossipKeyId != IdOf(key))
         {
             await ExecuteAsync(context, step, keys, cancellation);
-            context.Rollout ??= new Wait(Operations.ChangeGossip, "the gossip key changes");
+            context.WaitFor(new Wait(Operations.ChangeGossip, "the gossip key changes"));
         }
 
         return step == GossipStep.Finish;
     }
-
-    /// <summary>The pod of a server whose node has failed stays ready for most of a minute, so autopilot must agree.</summary>
-    internal static bool AreServersUp(Observed observed) =>
-        observed.Consensus is { } consensus
-        && observed.Pods.Count(pod => pod.IsReady && consensus.Peers.Any(peer => peer.Name == pod.Name && peer.IsHealthy))
-            == observed.Replicas;
-
-    private static bool AreServersCalm(ReconcileContext context) => AreServersUp(context.State.Observed) && !MayStopServer(context);
-
-    /// <summary>A request about the keyring can take many seconds, and no server may be stopped on an observation of that age.</summary>
-    private static bool MayStopServer(ReconcileContext context) =>
-        context.Step.IsDisruptive || context.Cluster.Metadata.Annotation(ServerReplacementReconciler.RequestAnnotation) is not null;
 
     private async Task<GossipKeys> KeysAsync(ClusterState state, string key, string? next, CancellationToken cancellation)
     {

@@ -68,7 +68,7 @@ internal static class PodDiagnosis
         bool waitsLong = PodTrouble.NotReadyFor(server, state.Now) >= ServerPlan.LostAfter;
         return isOutside && runsLong && waitsLong && state.ClaimOf(name) is { } claim
             ? $"{name} runs, but does not join; see kubectl logs {name}. If the gossip key or encryption has changed since its volume "
-                + "was last used, replace the server with the annotation " + ServerReplacementReconciler.RequestFor(claim)
+                + "was last used, replace the server with the annotation " + ReplacementPlan.RequestFor(claim.Name(), claim.Uid())
             : null;
     }
 
@@ -126,7 +126,7 @@ internal static class PodDiagnosis
             { Spec.VolumeName: null or "" } => $"{pending}; {claim.Metadata.Name} has no volume yet "
                 + $"(StorageClass: {claim.Spec.StorageClassName ?? "none"}), check servers.storage.storageClassName",
             _ => $"{pending}; if the node with its volume is lost, replace the server with the annotation "
-                + ServerReplacementReconciler.RequestFor(claim),
+                + ReplacementPlan.RequestFor(claim.Name(), claim.Uid()),
         };
     }
 

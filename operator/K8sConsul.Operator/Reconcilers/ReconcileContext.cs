@@ -8,23 +8,33 @@ using K8sConsul.Outcomes;
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>The state of one reconcile, which each sub-reconciler passes to the next and finally to the status.</summary>
-internal sealed class ReconcileContext(ClusterState state, string image)
+internal sealed class ReconcileContext
 {
     private Workloads _blocked;
-    private Step? _step;
 
-    public ClusterState State { get; set; } = state;
+    public ReconcileContext(ClusterState state, string image)
+    {
+        State = state;
+        Image = image;
+        Layout = state.Layout;
+        Reports = new StatusReports(state.Cluster.Status);
+        Wanted = PlanInputs.WantedOf(state.Cluster);
+        ObservedStages stages = PlanInputs.StagesOf(state);
+        Plan = Cluster.Spec.Paused ? ClusterPlan.Unchanged(state.Observed, stages.Present) : ClusterPlan.Of(Wanted, state.Observed, stages);
+    }
+
+    public ClusterState State { get; private set; }
 
     public ConsulCluster Cluster => State.Cluster;
 
-    public string Image { get; } = image;
+    public string Image { get; }
 
     /// <summary>The names of the servers whose release shows what <see cref="Image"/> can do.</summary>
     public IEnumerable<string> ReadyServersOfImage =>
         State.ServerPods.Where(pod => ClusterReader.IsReady(pod) && IsOfImage(pod)).Select(pod => pod.Name());
 
     /// <summary>What objects are rendered from. It starts as observed, and sub-reconcilers advance its stages.</summary>
-    public ClusterLayout Layout { get; set; } = state.Layout;
+    public ClusterLayout Layout { get; set; }
 
     /// <summary>No leader was ever elected, so settings need no staging.</summary>
     public bool IsNew => !State.Observed.IsBootstrapped;
@@ -32,35 +42,16 @@ internal sealed class ReconcileContext(ClusterState state, string image)
     /// <summary>For a failed security setting: a running cluster keeps its stage, and a new one must not start without it.</summary>
     public Workloads AllIfNew => IsNew ? Workloads.All : Workloads.None;
 
-    public Wanted Wanted { get; } = new()
-    {
-        Replicas = state.Cluster.Spec.Servers.Replicas,
-        UpdatePartition = state.Cluster.Spec.Servers.UpdatePartition,
-        VolumeSize = state.Cluster.Spec.Servers.Storage.Size.ToInt64(),
-        StorageClass = state.Cluster.Spec.Servers.Storage.StorageClassName is { Length: > 0 } name ? name : null,
-        DeletesVolumes = state.Cluster.Spec.Servers.Storage.Retention == "Delete",
-        RecoversQuorum = state.Cluster.Metadata.Annotation(Recovery.ConsentAnnotation) == state.Cluster.Metadata.Uid,
-    };
+    public Wanted Wanted { get; }
 
-    /// <summary>The one change to the servers in this reconcile: that of <see cref="ServerPlan"/>, unless another was set.</summary>
-    public Step Step
-    {
-        get => _step ?? (Cluster.Spec.Paused ? new Rest() : ServerPlan.Next(Wanted, State.Observed));
-        set => _step = value;
-    }
+    /// <summary>Its decisions never change during the reconcile. Only <see cref="WaitFor"/> adds to it.</summary>
+    public ClusterPlan Plan { get; private set; }
 
-    /// <summary>A change in progress that needs no step of the servers right now.</summary>
-    public Wait? Rollout { get; set; }
+    /// <summary>The one change to the servers in this reconcile.</summary>
+    public Step Step => Plan.Step;
 
-    /// <summary>A step that only tidies up does not hide a change that is still to come, and no change hides what it waits for.</summary>
-    public Step ReportedStep => Step switch
-    {
-        Rest when Rollout == GossipRotation.WaitForServers && ServerHealth.Unhealthy(State) is not null => Step,
-        Rest or WaitForNode or ForgetMember or SetMinQuorum when Rollout is not null => Rollout,
-        ForgetMember or SetMinQuorum when ServerPlan.Outdated(Wanted, State.Observed) is [_, ..] outdated =>
-            new Wait(Operations.Restart, $"{outdated.Length} servers are still to be restarted"),
-        var step => step,
-    };
+    /// <summary>The plan was made without knowledge of something that has happened since, so no server stops in this reconcile.</summary>
+    public bool IsPlanStale { get; private set; }
 
     /// <summary>A sub-reconciler waits for something that no watch reports.</summary>
     public bool IsPolling { get; set; }
@@ -69,7 +60,7 @@ internal sealed class ReconcileContext(ClusterState state, string image)
     public bool NeedsListedAgents { get; set; }
 
     public bool IsBusy =>
-        IsPolling || ReportedStep is not Rest || State.Observed.Consensus?.Peers.All(peer => peer.IsHealthy) == false
+        IsPolling || Step is not Rest || Plan.Waiting.Count > 0 || State.Observed.Consensus?.Peers.All(peer => peer.IsHealthy) == false
         || (State.AgentRollout.Replace.Count > 0 && !Cluster.Spec.Paused);
 
     /// <summary>Sub-reconcilers that failed. The cluster is not Ready.</summary>
@@ -86,15 +77,24 @@ internal sealed class ReconcileContext(ClusterState state, string image)
     /// <summary>The error of each job that <c>consul status</c> should show as failing. Null, or no entry, is a success.</summary>
     public Dictionary<JobKind, string?> Outcomes { get; } = [];
 
-    public StatusReports Reports { get; } = new(state.Cluster.Status);
-
-    public Recovery? Recovery { get; set; } = Recovery.Of(state.Servers?.Spec.Template.Metadata);
+    public StatusReports Reports { get; }
 
     public V1Secret? AclSecret { get; set; }
 
     public void Block(Workloads workloads) => _blocked |= workloads;
 
     public bool IsBlocked(Workloads workload) => (_blocked & workload) != Workloads.None;
+
+    public void WaitFor(Wait change) => Plan = Plan.WaitingFor(change);
+
+    public void MarkPlanStale() => IsPlanStale = true;
+
+    /// <summary>The status must describe the generation of the DaemonSet that was just written.</summary>
+    public void NoteAgentsChanged(V1DaemonSet? written)
+    {
+        State = State.With(State.AgentRollout.BeforeNewTemplate()) with { Agents = written };
+        MarkPlanStale();
+    }
 
     public void Record(Step step) => Events.Add((step.GetType().Name, step.Reason));
 

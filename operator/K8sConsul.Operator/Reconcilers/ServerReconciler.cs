@@ -7,33 +7,44 @@ using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
 
-/// <summary>Carries out one step of <see cref="ServerPlan"/>. A step may be repeated or interrupted.</summary>
+/// <summary>Carries out the step of the <see cref="ClusterPlan"/>. A step may be repeated or interrupted.</summary>
 internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISubReconciler
 {
     public string Name => "Servers";
 
     public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
     {
-        Step step = context.Step;
-
-        // Creation and recovery are changes of the StatefulSet. A server stops only if a valid template will bring it back.
-        if (step is Rest or Wait or Stuck or CreateServers or RecoverQuorum
-            || (context.IsBlocked(Workloads.Servers) && step is RestartBootstrap or { Operation: Operations.Restart }))
+        if (CarriesOut(context))
         {
-            return;
+            await ExecuteAsync(context.Step, context.State, cancellation);
+            context.Record(context.Step);
         }
-
-        await ExecuteAsync(step, context.State, cancellation);
-        context.Record(step);
     }
+
+    private static bool CarriesOut(ReconcileContext context) => context.Step switch
+    {
+        Rest or Wait or Stuck => false,
+
+        // These are written with the StatefulSet. Servers that have been in it start again even if its template cannot change.
+        RecoverQuorum => false,
+        CreateServers => context.State.Servers is not null && !(context.IsNew && context.IsBlocked(Workloads.Servers)),
+
+        { IsDisruptive: true } when context.IsPlanStale => false,
+
+        // A server stops only if a valid template will bring it back.
+        RestartBootstrap or { Operation: Operations.Restart or Operations.ReplaceServer } => !context.IsBlocked(Workloads.Servers),
+        _ => true,
+    };
 
     private Task ExecuteAsync(Step step, ClusterState state, CancellationToken cancellation)
     {
         ClusterLayout layout = state.Layout;
         return step switch
         {
+            CreateServers create => ScaleAsync(layout, create.Replicas, cancellation),
             AddServer add => ScaleAsync(layout, add.Replicas, cancellation),
             RemoveServer remove => RemoveAsync(state, remove, cancellation),
+            ReplaceServer replace => ReplaceAsync(state, replace, cancellation),
             TransferLeadership transfer => consul.TransferLeadershipAsync(AddressOf(state), transfer.ToId, cancellation),
             RestartServer restart => api.DeleteAsync(KubeResources.Pods, layout.Namespace, restart.Name, cancellation, restart.Uid),
             ForgetMember forget => consul.ForgetAsync(AddressOf(state), forget.Name, cancellation),
@@ -55,6 +66,25 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISu
 
         // At once: the leader would add a live server again.
         await ScaleAsync(state.Layout, remove.Replicas, cancellation);
+    }
+
+    private async Task ReplaceAsync(ClusterState state, ReplaceServer replace, CancellationToken cancellationToken)
+    {
+        if (replace.PeerId is not null)
+        {
+            await consul.RemovePeerAsync(AddressOf(state), replace.PeerId, cancellationToken);
+        }
+
+        await DeleteClaimAsync(state, replace.Claim, cancellationToken);
+        if (replace.PodUid is not null)
+        {
+            await api.DeleteAsync(KubeResources.Pods, state.Layout.Namespace, replace.Name, cancellationToken, replace.PodUid);
+        }
+
+        if (state.Cluster.Metadata.Annotation(ReplacementPlan.RequestAnnotation) is not null)
+        {
+            await api.RemoveAnnotationAsync(state.Cluster, ReplacementPlan.RequestAnnotation, cancellationToken);
+        }
     }
 
     private async Task ScaleAsync(ClusterLayout layout, int replicas, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using k8s.Models;
+using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
@@ -7,7 +8,7 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Writes the servers' StatefulSet and configuration. That restarts no server.</summary>
-internal sealed class StatefulSetReconciler(ObjectApplier objects, PodFitter fitter) : ISubReconciler
+internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, PodFitter fitter) : ISubReconciler
 {
     public string Name => "StatefulSet";
 
@@ -27,14 +28,20 @@ internal sealed class StatefulSetReconciler(ObjectApplier objects, PodFitter fit
         }
 
         DesiredObject<V1StatefulSet> servers =
-            ServerObjects.StatefulSet(layout, context.Image, replicas.Value, state.Servers, context.Recovery, !context.IsNew);
+            ServerObjects.StatefulSet(layout, context.Image, replicas.Value, state.Servers, RecoveryOf(context), !context.IsNew);
         DesiredObject configuration = ServerObjects.Configuration(layout, expected: context.IsNew ? replicas : null);
         await fitter.FitAsync(servers.Typed, state.Servers, context.Cluster, cancellation);
+        if (context.Step is RecoverQuorum)
+        {
+            // The consent goes first: after a crash in between, the user is asked again rather than the recovery run twice.
+            await api.RemoveAnnotationAsync(context.Cluster, Recovery.ConsentAnnotation, cancellation);
+        }
+
         await objects.RemoveForeignProbesAsync(servers, state.Servers, static set => set.Spec.Template, cancellation);
         await objects.ApplyWorkloadAsync(layout, configuration, servers, exists: state.Servers is not null, cancellation);
         context.Layout = layout;
 
-        if (context.Step is CreateServers or RecoverQuorum)
+        if (context.Step is RecoverQuorum || state.Servers is null)
         {
             context.Record(context.Step);
         }
@@ -45,8 +52,23 @@ internal sealed class StatefulSetReconciler(ObjectApplier objects, PodFitter fit
         if (state.Servers is { } before
             && (before.Status?.ObservedGeneration != before.Metadata.Generation || HashOf(before) != HashOf(servers.Typed)))
         {
-            context.Rollout ??= new Wait(Operations.Restart, "the servers' StatefulSet has changed");
+            context.WaitFor(new Wait(Operations.Restart, "the servers' StatefulSet has changed"));
+            context.MarkPlanStale();
         }
+    }
+
+    /// <summary>The recovery for the template. It makes every server outdated, and ends when all of them have run it.</summary>
+    private static Recovery? RecoveryOf(ReconcileContext context)
+    {
+        if (context.Step is RecoverQuorum recover)
+        {
+            return new Recovery(Guid.NewGuid().ToString("N")[..12], recover.Survivor);
+        }
+
+        ClusterState state = context.State;
+        var running = Recovery.Of(state.Servers?.Spec.Template.Metadata);
+        int recovered = state.ServerPods.Count(pod => ClusterReader.IsReady(pod) && Recovery.Of(pod.Metadata) == running);
+        return state.Consul is not null && recovered == state.Observed.Replicas ? null : running;
     }
 
     private static string? HashOf(V1StatefulSet servers) => servers.Metadata.Annotation(Recovery.BaseTemplateAnnotation);

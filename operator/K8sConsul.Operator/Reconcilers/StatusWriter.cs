@@ -26,7 +26,7 @@ internal static class StatusWriter
         {
             ObservedGeneration = cluster.Metadata.Generation,
             Phase = cluster.Spec.Paused ? "Paused" : phase,
-            Message = summary.IsReady ? outside?.Message ?? RemarkOf(context) : WithWaitingChange(context, summary),
+            Message = summary.IsReady ? outside?.Message ?? RemarkOf(context) : WithWaitingChanges(context, summary),
             Ready = $"{ready}/{context.Wanted.Replicas}",
             Replicas = state.Observed.Pods.Count,
             ReadyReplicas = ready,
@@ -88,21 +88,16 @@ internal static class StatusWriter
         }
     }
 
-    /// <summary>A change that cannot go on until something more urgent has ended.</summary>
-    private static Wait? WaitingChange(ReconcileContext context, Summary summary)
+    /// <summary>The changes that cannot go on until something more urgent has ended.</summary>
+    private static Wait[] WaitingChanges(ReconcileContext context, Summary summary) =>
+        [.. context.Plan.Waiting.Where(change => change.Operation != summary.Operation)];
+
+    private static string WithWaitingChanges(ReconcileContext context, Summary summary) => WaitingChanges(context, summary) switch
     {
-        if (summary.Operation.Length > 0)
-        {
-            return null;
-        }
-
-        return context.Step is WaitForNode && context.State.Observed.Replicas > context.Wanted.Replicas
-            ? new Wait(Operations.ScaleDown, $"the cluster is scaled down to {context.Wanted.Replicas}")
-            : context.Rollout;
-    }
-
-    private static string WithWaitingChange(ReconcileContext context, Summary summary) =>
-        WaitingChange(context, summary) is { } change ? $"{summary.Message}. A change is waiting: {change.Reason}" : summary.Message;
+        [] => summary.Message,
+        [var change] => $"{summary.Message}. A change is waiting: {change.Reason}",
+        var changes => $"{summary.Message}. Changes are waiting: {string.Join("; ", changes.Select(static change => change.Reason))}",
+    };
 
     /// <summary>The reason is that of the most urgent problem, and the message has a line for each.</summary>
     private static void ReportDegraded(Conditions conditions, ReconcileContext context, Summary summary)
@@ -139,7 +134,7 @@ internal static class StatusWriter
     private static Summary Summarize(ReconcileContext context, AgentHealth agents, int ready)
     {
         const string NotReady = "ServersNotReady";
-        Step step = context.ReportedStep;
+        Step step = context.Plan.ReportedStep;
         int wanted = context.Wanted.Replicas;
         string count = $"{ready} of {wanted} servers are ready";
         string? diagnosis = PodDiagnosis.OfServers(context.State);
@@ -210,9 +205,9 @@ internal static class StatusWriter
         string quorum = hasLeader ? ServerHealth.Tolerance(consensus!) : summary.Message;
         conditions.Set("QuorumHealthy", hasLeader, hasLeader ? "HasLeader" : "NoLeader", quorum);
         conditions.Set("AgentsReady", agents.AreAllReady, agents.Reason, agents.Message);
-        string operation = WaitingChange(context, summary)?.Operation ?? summary.Operation;
+        string operation = summary.Operation.Length == 0 && context.Plan.Waiting is [var next, ..] ? next.Operation : summary.Operation;
         bool isProgressing = operation.Length > 0;
-        conditions.Set("Progressing", isProgressing, isProgressing ? operation : "Idle", WithWaitingChange(context, summary));
+        conditions.Set("Progressing", isProgressing, isProgressing ? operation : "Idle", WithWaitingChanges(context, summary));
         ReportDegraded(conditions, context, summary);
         conditions.Set("ReconcilePaused", isPaused, isPaused ? "Paused" : "Active", $"spec.paused is {(isPaused ? "true" : "false")}");
         ReportOverlap(conditions, context.Reports.Overlap);

@@ -7,7 +7,7 @@ using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
 
-/// <summary>Keeps the certificates, and advances the stage of TLS.</summary>
+/// <summary>Keeps the certificates, and then takes the planned stage of TLS.</summary>
 internal sealed class TlsReconciler(KubeApi api, IConsulGateway consul, ObjectApplier objects, TimeProvider time) : ISubReconciler
 {
     private readonly CertificateStore _store = new(api, consul, time);
@@ -18,22 +18,14 @@ internal sealed class TlsReconciler(KubeApi api, IConsulGateway consul, ObjectAp
 
     public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
     {
-        TlsStage present = context.State.Layout.Tls;
-        TlsStage wanted = ClusterCertificates.Wanted(context.Cluster.Spec.Tls);
+        SecurityPlan security = context.Plan.Security;
         ReportUnusedFields(context);
-        if (wanted != TlsStage.Off)
+        if (security.Target.Tls != TlsStage.Off)
         {
             await EnsureCertificatesAsync(context, cancellation);
         }
 
-        StageMember<TlsStage>[] members = context.State.Members(
-            pod => ClusterCertificates.StageOf(pod.Metadata), withAgents: context.Cluster.Spec.Agents.Join is null or []);
-        TlsStage next = context.IsNew ? wanted : StagePlan.Next(wanted, present, context.Step is Rest or WaitForNode, members);
-        context.Layout = context.Layout with { Tls = next };
-        if (present != wanted || context.State.PresentServerPods.Any(pod => ClusterCertificates.StageOf(pod.Metadata) != wanted))
-        {
-            context.Rollout ??= new Wait(Operations.ChangeTls, $"servers and agents change to the stage {next} of TLS");
-        }
+        context.Layout = context.Layout with { Tls = security.Next.Tls };
     }
 
     private async Task EnsureCertificatesAsync(ReconcileContext context, CancellationToken cancellation)

@@ -16,8 +16,8 @@ internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
 
     public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
     {
-        // The observation is out of date after a step of the servers.
-        if (context.Step is not (Rest or Wait or Stuck) || context.Step.Operation == Operations.ReplaceServer)
+        // A step of the servers may have deleted a claim.
+        if (context.Step is not (Rest or Wait or Stuck))
         {
             return;
         }
@@ -32,10 +32,9 @@ internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
             }
         }
 
-        switch (VolumePlan.Next(context.Wanted, state.Observed))
+        switch (context.Plan.VolumeStep)
         {
-            // A recovery is recorded only in the StatefulSet.
-            case ReplaceStatefulSet replace when !context.IsBlocked(Workloads.Servers) && context.Recovery is null:
+            case ReplaceStatefulSet replace when !context.IsBlocked(Workloads.Servers):
                 await api.DeleteAsync(
                     KubeResources.StatefulSets, layout.Namespace, layout.ServersName, cancellation, state.Servers!.Metadata.Uid, "Orphan");
                 Record(context, replace);
@@ -69,12 +68,12 @@ internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
     private static void Record(ReconcileContext context, Step step)
     {
         context.Record(step);
-        context.Rollout ??= new Wait(step.Operation, step.Reason);
+        context.WaitFor(new Wait(step.Operation, step.Reason));
     }
 
     private static void Refuse(ReconcileContext context, string claim, string cause)
     {
-        string request = ServerReplacementReconciler.RequestFor(context.State.Claims.Single(other => other.Metadata.Name == claim));
+        string request = ReplacementPlan.RequestFor(claim, context.State.Observed.Volumes.Single(volume => volume.Claim == claim).Uid);
         context.Refusals.Add(new Problem(
             "VolumeUnchanged", $"{claim} {cause}: set servers.storage back, or replace the volume with the annotation {request}"));
     }

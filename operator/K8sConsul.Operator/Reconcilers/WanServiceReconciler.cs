@@ -60,10 +60,7 @@ internal sealed class WanServiceReconciler(KubeApi api, ObjectApplier objects) :
         // A server without its file would not start.
         int present = state.Observed.Replicas ?? wanted;
         bool isComplete = Enumerable.Range(0, present).All(i => next.Files.ContainsKey(layout.ServerName(i)));
-        bool isNextMissing = isComplete && present < wanted && !next.Files.ContainsKey(layout.ServerName(present));
-        string? lacks = isNextMissing ? $"the address of the load balancer {layout.WanServiceName(present)}" : null;
         context.Layout = context.Layout with { Wan = isComplete ? new ServersWan(federation!.Expose, next.Revision) : null };
-        context.State = state with { Observed = state.Observed with { NextServerLacks = lacks } };
         context.Reports.Wan = new WanView(endpoints, refusal, context.Layout.Wan);
     }
 

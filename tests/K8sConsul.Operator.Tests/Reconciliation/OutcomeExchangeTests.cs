@@ -96,7 +96,7 @@ public sealed class OutcomeExchangeTests : IAsyncLifetime
     {
         await RunAsync(Context());
         ReconcileContext other = Context("other");
-        other.State = other.State with { Consul = null };
+        other = new ReconcileContext(other.State with { Consul = null }, "image");
 
         Assert.Null(await RunAsync(other));
         Assert.Single(_server.Reports);

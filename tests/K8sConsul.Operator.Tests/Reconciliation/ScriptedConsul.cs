@@ -88,7 +88,7 @@ internal sealed class ScriptedConsul : IConsulGateway
 
     public Task<IReadOnlyList<LogPosition>> LogsAsync(
         IReadOnlyList<(string Name, string Address)> servers, CancellationToken cancellation) =>
-        Task.FromResult<IReadOnlyList<LogPosition>>([.. servers.Select(server => new LogPosition { Name = server.Name })]);
+        Task.FromResult<IReadOnlyList<LogPosition>>([.. servers.Select(server => new LogPosition { Name = server.Name, Index = 1 })]);
 
     public Task TransferLeadershipAsync(string address, string toId, CancellationToken cancellation) => Do(() => _leader = toId);
 

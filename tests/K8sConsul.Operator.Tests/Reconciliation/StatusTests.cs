@@ -66,11 +66,10 @@ public sealed class StatusTests
         var reader = new ClusterReader(cluster.Api, cluster.Consul, cluster.Time);
         ClusterState state = await reader.ReadAsync(cluster.Entity, Platform.Default, isCached: false, default);
 
-        ConsulClusterStatus status = StatusWriter.Of(new ReconcileContext(state, "k8s-consul")
-        {
-            Reports = { FailingController = new Problem("ServiceSyncFailing", "Sync fails.") },
-            Rollout = new Wait(Operations.ChangeAcl, "ACLs are turned on"),
-        });
+        var context = new ReconcileContext(state, "k8s-consul");
+        context.Reports.FailingController = new Problem("ServiceSyncFailing", "Sync fails.");
+        context.WaitFor(new Wait(Operations.ChangeAcl, "ACLs are turned on"));
+        ConsulClusterStatus status = StatusWriter.Of(context);
 
         Assert.EndsWith("A change is waiting: ACLs are turned on", status.Message, StringComparison.Ordinal);
         Assert.Contains(status.Conditions!, found => found is { Type: "Progressing", Status: "True", Reason: Operations.ChangeAcl });

@@ -1,0 +1,109 @@
+namespace K8sConsul.Operator.Planning;
+
+/// <summary>Which steps of a change of the gossip key a reconcile may take.</summary>
+public enum KeyringAccess
+{
+    /// <summary>A request about the keyring can take many seconds, and no server may be stopped on an observation of that age.</summary>
+    None,
+
+    /// <summary>A server is down, and would miss a change. The key that the members use may still be stored for new pods.</summary>
+    Read,
+
+    Change,
+}
+
+/// <summary>Everything that one reconcile decides about the servers and the stages. The reconcilers only carry it out. Pure.</summary>
+/// <remarks>It is made once for each observation. A reconciler that cannot carry out its part leaves it undone, and chooses no other.</remarks>
+public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Security)
+{
+    /// <summary>The order in which the status lists the changes.</summary>
+    private static readonly string[] _order =
+    [
+        Operations.ScaleDown, Operations.ChangeAcl, Operations.ChangeGossip, Operations.ChangeTls, Operations.Restart,
+        Operations.ExpandVolumes, Operations.UpdateAgents,
+    ];
+
+    /// <summary>The step of <see cref="VolumePlan"/>, which stops no server. Null: there is none.</summary>
+    public Step? VolumeStep { get; private init; }
+
+    public KeyringAccess Keyring { get; private init; }
+
+    /// <summary>Why the request to replace a server is refused, or null.</summary>
+    public string? ReplacementRefusal { get; private init; }
+
+    /// <summary>Why a consent to a quorum recovery would be refused now, or null.</summary>
+    public string? RecoveryRefusal { get; private init; }
+
+    /// <summary>The changes that have begun or are still to come, one for each operation, in a fixed order.</summary>
+    public IReadOnlyList<Wait> Waiting { get; private init; } = [];
+
+    /// <summary>What the status shows. A step that only tidies up does not hide a change that is still to come.</summary>
+    public Step ReportedStep => Step is Rest or WaitForNode or ForgetMember or SetMinQuorum
+        ? Waiting.FirstOrDefault(static change => change is not WaitForServers) ?? Step
+        : Step;
+
+    public static ClusterPlan Of(Wanted wanted, Observed observed, ObservedStages stages)
+    {
+        var servers = new ServerSet(observed);
+        (Step? replacement, string? replacementRefusal) = ReplacementPlan.Next(wanted, servers);
+        Step step = replacement ?? ServerPlan.Next(wanted, servers);
+        var security = SecurityPlan.Of(wanted.Stages, observed, stages, step);
+        return new ClusterPlan(servers, step, security)
+        {
+            // The observation is out of date after a step of the servers.
+            VolumeStep = step is Rest or Wait or Stuck ? VolumePlan.Next(wanted, observed) : null,
+            Keyring = KeyringAccessOf(servers, step),
+            ReplacementRefusal = replacementRefusal,
+            RecoveryRefusal = RecoveryRefusalOf(servers, step),
+            Waiting = Ordered(security.Changes().Concat(ChangesOfServers(wanted, servers, step))),
+        };
+    }
+
+    /// <summary>The plan that changes nothing, for a paused cluster.</summary>
+    public static ClusterPlan Unchanged(Observed observed, Stages present) =>
+        new(new ServerSet(observed), new Rest(), new SecurityPlan(present, present, present));
+
+    /// <summary>Adds what a reconciler waits for. That is more exact than what the plan knew about the same operation.</summary>
+    public ClusterPlan WaitingFor(Wait change) => this with { Waiting = Ordered(Waiting.Prepend(change)) };
+
+    private static Wait[] Ordered(IEnumerable<Wait> changes) =>
+    [
+        .. changes.DistinctBy(static change => change.Operation, StringComparer.Ordinal)
+            .OrderBy(static change => Array.IndexOf(_order, change.Operation)),
+    ];
+
+    private static IEnumerable<Wait> ChangesOfServers(Wanted wanted, ServerSet servers, Step step)
+    {
+        if (step is WaitForNode && servers.Observed.Replicas > wanted.Replicas)
+        {
+            yield return new WaitForServers(Operations.ScaleDown, $"the cluster is scaled down to {wanted.Replicas}");
+        }
+
+        if (RestartPlan.Due(wanted, servers) is [_, ..] due)
+        {
+            yield return new Wait(Operations.Restart, $"{due.Length} servers are still to be restarted");
+        }
+    }
+
+    private static KeyringAccess KeyringAccessOf(ServerSet servers, Step step)
+    {
+        if (!servers.HasLeader || step.IsDisruptive)
+        {
+            return KeyringAccess.None;
+        }
+
+        return servers.AreAllUp ? KeyringAccess.Change : KeyringAccess.Read;
+    }
+
+    /// <summary>Consent is for the outage at hand, never for a later one.</summary>
+    private static string? RecoveryRefusalOf(ServerSet servers, Step step)
+    {
+        if (step.Operation == Operations.RecoverQuorum)
+        {
+            return null;
+        }
+
+        bool hasLeader = servers.HasLeader || servers.Observed.IsDenied || step.Operation == Operations.Connect;
+        return hasLeader || !servers.Observed.IsBootstrapped ? "the quorum is not lost" : QuorumPlan.ObjectionToRecovery(servers);
+    }
+}

@@ -1,0 +1,70 @@
+namespace K8sConsul.Operator.Planning;
+
+/// <summary>The part of <see cref="ServerPlan"/> that gives servers a new pod, and with it the present template. Pure.</summary>
+public static class RestartPlan
+{
+    /// <summary>The servers that need a new pod, for a new template or for a new volume.</summary>
+    public static Server[] Due(Wanted wanted, ServerSet servers) =>
+    [
+        .. servers.All.Where(server => server.Pod is { IsLost: false } pod
+            && (server.LosesDataOnStop || (pod.IsOutdated && pod.Number >= wanted.UpdatePartition))),
+    ];
+
+    /// <summary>Restarts a server that is down and that a new pod may repair. It needs no leader, or no bad image could be undone.</summary>
+    public static Step? Repair(Wanted wanted, ServerSet servers)
+    {
+        foreach (Server server in servers.All.Where(static server => server.IsDown))
+        {
+            string? fault = server switch
+            {
+                { Pod.IsOutdated: true } => "does not work and is not up to date",
+                { LosesDataOnStop: true } => "does not work",
+
+                // Older Kubernetes versions create a claim only together with its pod.
+                { Pod.IsUnscheduled: true, Volume: null } => "has no PersistentVolumeClaim",
+                _ => null,
+            };
+            if (fault is not null && StopRule.Objection(servers, server, StopKind.Restart) is null)
+            {
+                return NewPodFor(server, fault);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The rolling restart: the followers from the highest number down, and the leader last.</summary>
+    /// <returns>Null: no server is due.</returns>
+    public static Step? Next(Wanted wanted, ServerSet servers)
+    {
+        Server[] due = Due(wanted, servers);
+        if (due.MaxBy(static server => (server.LosesDataOnStop, !server.IsLeader, server.Number)) is not { } next)
+        {
+            return null;
+        }
+
+        if (StopRule.Objection(servers, next, StopKind.Restart) is { } objection)
+        {
+            return new Wait(Operations.Restart, $"{objection}; {due.Length} servers are still to be restarted");
+        }
+
+        if (!next.IsLeader)
+        {
+            return NewPodFor(next, "is not up to date");
+        }
+
+        if (servers.Voters > 1)
+        {
+            string turn = due.Length == 1 ? "last" : "next";
+            return servers.TransferLeadership(Operations.Restart, $"{next.Name} leads and is the {turn} to be restarted");
+        }
+
+        return servers.Observed.AreAgentsRolling
+            ? new Wait(Operations.Restart, $"{next.Name} is the only server, and restarts after the agents")
+            : NewPodFor(next, "is not up to date, and there is no other server");
+    }
+
+    private static Step NewPodFor(Server server, string fault) => server.LosesDataOnStop
+        ? ReplaceServer.Of(server)
+        : new RestartServer(server.Name, server.Pod!.Uid, $"{server.Name} {fault}");
+}
