@@ -236,7 +236,11 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         }
 
         List<Problem> problems = [.. context.Failures, .. context.Refusals, .. context.Warnings];
-        if (context.Failures.Count == 0 && status.Conditions?.FirstOrDefault(IsDegraded) is { } degraded)
+        if (ServerHealth.DeletedClaims(context.Plan.Servers) is { } deleted)
+        {
+            problems.Add(deleted);
+        }
+        else if (context.Failures.Count == 0 && status.Conditions?.FirstOrDefault(IsDegraded) is { } degraded)
         {
             problems.Add(new Problem(degraded.Reason, degraded.Message));
         }

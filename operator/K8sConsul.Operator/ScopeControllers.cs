@@ -101,6 +101,8 @@ public sealed class ScopeControllers
         agents.Changed = clusterHost.WakeSoon;
         Waking(_services, clusterHost);
         Namespaces?.Changed += change => WakeMeshes(change, clusterHost);
+        Informer<V1PersistentVolumeClaim> volumes = Followed(KubeResources.PersistentVolumeClaims, $"{ClusterLayout.NameLabel}=consul");
+        volumes.Changed += change => WakeForDeletedClaim(change, clusterHost);
         Loop[] parts =
         [
             Waking(Followed(KubeResources.Pods, PodsExceptAgents), clusterHost).Loop,
@@ -108,7 +110,7 @@ public sealed class ScopeControllers
             Waking(Followed(KubeResources.DaemonSets, ClusterLayout.ClusterLabel), clusterHost).Loop,
             Waking(Followed(KubeResources.Deployments, ClusterLayout.ClusterLabel), clusterHost).Loop,
             Followed(KubeResources.ConfigMaps, ClusterLayout.ClusterLabel).Loop,
-            Followed(KubeResources.PersistentVolumeClaims, $"{ClusterLayout.NameLabel}=consul").Loop,
+            volumes.Loop,
             _backups.Loop,
             restores.Loop,
             new("deletion of namespaces", deletions.RunAsync),
@@ -151,6 +153,18 @@ public sealed class ScopeControllers
         if (change.Before is null)
         {
             foreach (ConsulCluster cluster in OwnClusters.Where(cluster => cluster.Spec.Mesh is { Enabled: true }))
+            {
+                host.Wake(ObjectKey.Of(cluster));
+            }
+        }
+    }
+
+    /// <summary>A claim lacks the label of its cluster, so all clusters of its namespace are reconciled.</summary>
+    private void WakeForDeletedClaim(ObjectChange<V1PersistentVolumeClaim> change, EntityHost<ConsulCluster> host)
+    {
+        if (change.After?.Metadata.DeletionTimestamp is not null)
+        {
+            foreach (ConsulCluster cluster in OwnClusters.Where(cluster => cluster.Namespace() == change.Key.Namespace))
             {
                 host.Wake(ObjectKey.Of(cluster));
             }

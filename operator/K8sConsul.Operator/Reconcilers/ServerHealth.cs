@@ -21,6 +21,24 @@ internal static class ServerHealth
             $"the leader cannot reach {names}, or finds the log there far behind; {Tolerance(consensus)}");
     }
 
+    /// <returns>Null: no running server's claim is being deleted.</returns>
+    public static Problem? DeletedClaims(ServerSet servers)
+    {
+        string claims = string.Join(", ", servers.All.Where(server => server.LosesDataOnStop).Select(server => server.Volume!.Claim));
+        if (claims.Length == 0)
+        {
+            return null;
+        }
+
+        string advice = servers switch
+        {
+            { HasLeader: false } => "If no leader returns, save its data with consul snapshot save -stale, and only then delete its pod",
+            { Observed.Replicas: < 3 } => "Keep its pod, and set servers.replicas to 3. The operator then gives it a new volume",
+            _ => "Keep its pod. The operator gives it a new volume as soon as the other servers are healthy",
+        };
+        return new Problem("ClaimDeleted", $"a server loses its data when it stops, because its claim is being deleted: {claims}. {advice}");
+    }
+
     public static string Tolerance(Consensus consensus) => consensus.FailureTolerance switch
     {
         0 => "no more servers may fail",

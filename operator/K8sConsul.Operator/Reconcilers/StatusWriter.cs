@@ -19,7 +19,7 @@ internal static class StatusWriter
         Consensus? consensus = state.Observed.Consensus;
         int ready = state.Observed.Pods.Count(pod => pod.IsReady);
         var agents = AgentHealth.Of(state);
-        Summary summary = Summarize(context, agents, ready);
+        Summary summary = WithDeletedClaims(Summarize(context, agents, ready), context.Plan.Servers);
         Problem? outside = ProblemsOutsideConsul(context, summary).FirstOrDefault();
         string phase = summary.IsReady && outside is not null ? "Degraded" : summary.Phase;
         return new ConsulClusterStatus
@@ -128,6 +128,18 @@ internal static class StatusWriter
         return context.Reports.OutdatedSidecars is > 0 and var count
             ? $"{count} pods have a sidecar with another image than {context.Image}: restart them"
             : null;
+    }
+
+    /// <summary>Data that is about to be lost comes before everything else, and hides nothing.</summary>
+    private static Summary WithDeletedClaims(Summary summary, ServerSet servers)
+    {
+        if (ServerHealth.DeletedClaims(servers) is not { } problem)
+        {
+            return summary;
+        }
+
+        string phase = summary.Phase == "QuorumLost" ? summary.Phase : "Degraded";
+        return new Summary(phase, problem.Reason, $"{problem.Message}. Now: {summary.Message}", summary.Operation, problem.Reason);
     }
 
     /// <summary>Reports the most urgent thing: a lost quorum, then a failure, then the servers, then the agents.</summary>
