@@ -37,6 +37,7 @@ internal static class AgentPodProjection
                 Affinity = string.IsNullOrEmpty(pod.Spec.NodeName) ? pod.Spec.Affinity : null,
                 Containers = template.Spec.Containers,
                 ReadinessGates = template.Spec.ReadinessGates,
+                Volumes = template.Spec.Volumes,
             },
             Status = pod.Status is { } status ? StatusOf(status, ClusterReader.IsReady(pod)) : null,
         };
@@ -54,7 +55,12 @@ internal static class AgentPodProjection
                     ?.Where(static annotation => annotation.Key.StartsWith(OwnAnnotations, StringComparison.Ordinal))
                     .ToDictionary(StringComparer.Ordinal),
             },
-            Spec = new V1PodSpec { Containers = [.. pod.Spec.Containers.Select(ContainerOf)], ReadinessGates = pod.Spec.ReadinessGates },
+            Spec = new V1PodSpec
+            {
+                Containers = [.. pod.Spec.Containers.Select(ContainerOf)],
+                ReadinessGates = pod.Spec.ReadinessGates,
+                Volumes = pod.Spec.Volumes?.Where(static volume => volume.ConfigMap is not null).ToArray(),
+            },
         };
         return _templates.Share(KubeJson.Serialize(template), template);
     }

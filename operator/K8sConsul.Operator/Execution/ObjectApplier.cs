@@ -33,6 +33,26 @@ internal sealed class ObjectApplier(KubeApi api, Func<ClusterLayout, bool> isAtR
         await SetAsync(layout, workload, isWanted: true, cancellation);
     }
 
+    /// <summary>Deletes the ConfigMaps that nothing mounts any more, and lists the others in the workload that is applied next.</summary>
+    /// <param name="next">The name of the ConfigMap that the wanted workload mounts.</param>
+    public async Task PruneAsync(
+        ClusterLayout layout, ConfigMaps maps, string next, V1ObjectMeta wanted, V1ObjectMeta? live, CancellationToken cancellationToken)
+    {
+        await DeleteConfigMapsAsync(layout, maps.Unused(live, next), wanted.Labels[ClusterLayout.ComponentLabel], cancellationToken);
+        wanted.Annotations[ConfigMaps.Annotation] = string.Join(' ', maps.InUse(next));
+    }
+
+    public async Task DeleteConfigMapsAsync(
+        ClusterLayout layout, IEnumerable<string> names, string component, CancellationToken cancellationToken)
+    {
+        foreach (string name in names)
+        {
+            var unused = new DesiredObject<V1ConfigMap>(KubeResources.ConfigMaps, new() { Metadata = layout.Metadata(name, component) });
+            _written.Remove(KeyOf(layout, unused));
+            await unused.DeleteAsync(api, cancellationToken);
+        }
+    }
+
     /// <summary>
     /// Removes TCP probes that another field manager has set, such as the chart that created the workload before there was an operator.
     /// An apply would keep them beside the new handlers, and a probe with two handlers is invalid.

@@ -10,12 +10,15 @@ public static class AgentObjects
 {
     private static V1EnvVar RegistratorWait => PodParts.Variable("K8SCONSUL_REGISTRATOR_WAIT", "30s");
 
-    public static DesiredObject Configuration(ClusterLayout layout)
+    public static string Fingerprint(ClusterLayout layout) =>
+        AgentConfiguration.Fingerprint(AgentConfiguration.Agent(layout), layout.Cluster.Spec.Agents.Config);
+
+    public static DesiredObject<V1ConfigMap> Configuration(ClusterLayout layout)
     {
         AgentsSpec agents = layout.Cluster.Spec.Agents;
         return new DesiredObject<V1ConfigMap>(KubeResources.ConfigMaps, new V1ConfigMap
         {
-            Metadata = layout.Metadata(layout.AgentsName + "-config", "client"),
+            Metadata = layout.Metadata(layout.AgentsConfigName, "client"),
             Data = new Dictionary<string, string>(StringComparer.Ordinal)
             {
                 ["client.json"] = AgentConfiguration.Text(AgentConfiguration.Agent(layout)),
@@ -43,10 +46,9 @@ public static class AgentObjects
     public static V1PodTemplateSpec Template(ClusterLayout layout, string image)
     {
         AgentsSpec agents = layout.Cluster.Spec.Agents;
-        string fingerprint = AgentConfiguration.Fingerprint(AgentConfiguration.Agent(layout), agents.Config);
         var generated = new V1PodTemplateSpec
         {
-            Metadata = PodParts.TemplateMetadata(layout, "client", agents, fingerprint, layout.AgentsTls),
+            Metadata = PodParts.TemplateMetadata(layout, "client", agents, Fingerprint(layout), layout.AgentsTls),
             Spec = Pod(layout, image),
         };
         V1PodTemplateSpec template = PodTemplateOverride.Apply(generated, agents.PodTemplate, "agents.podTemplate");
@@ -122,7 +124,7 @@ public static class AgentObjects
             Affinity = NoVirtualNodes(),
             PriorityClassName = agents.PriorityClassName,
             Containers = containers,
-            Volumes = [data, .. PodParts.Volumes(layout.AgentsName + "-config"), .. ClusterCertificates.Volumes(layout.AgentsTls, layout.AgentCertificateSecretName)],
+            Volumes = [data, .. PodParts.Volumes(layout.AgentsConfigName), .. ClusterCertificates.Volumes(layout.AgentsTls, layout.AgentCertificateSecretName)],
         };
     }
 

@@ -73,6 +73,12 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
 
     public string AgentsName => Name + "-client";
 
+    /// <summary>The ConfigMap that new servers mount. See <see cref="ConfigMaps"/>.</summary>
+    public string ServersConfigName { get => field ?? ConfigMaps.PlainName(ServersName); init; }
+
+    /// <summary>The ConfigMap that new agents mount.</summary>
+    public string AgentsConfigName { get => field ?? ConfigMaps.PlainName(AgentsName); init; }
+
     public string DnsName => Name + "-dns";
 
     public string GossipSecretName => Name + "-gossip";

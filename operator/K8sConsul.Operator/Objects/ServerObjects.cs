@@ -17,12 +17,15 @@ public static class ServerObjects
     /// </summary>
     private const string HandOver = "if consul info | grep -q 'leader = true'; then consul operator raft transfer-leader; fi || true";
 
-    public static DesiredObject Configuration(ClusterLayout layout, int? expected)
+    public static string Fingerprint(ClusterLayout layout) =>
+        AgentConfiguration.Fingerprint(AgentConfiguration.Server(layout, expected: null), layout.Cluster.Spec.Servers.Config);
+
+    public static DesiredObject<V1ConfigMap> Configuration(ClusterLayout layout, int? expected)
     {
         ServersSpec servers = layout.Cluster.Spec.Servers;
         return new DesiredObject<V1ConfigMap>(KubeResources.ConfigMaps, new V1ConfigMap
         {
-            Metadata = layout.Metadata(layout.ServersName + "-config", "server"),
+            Metadata = layout.Metadata(layout.ServersConfigName, "server"),
             Data = new Dictionary<string, string>(StringComparer.Ordinal)
             {
                 ["server.json"] = AgentConfiguration.Text(AgentConfiguration.Server(layout, expected)),
@@ -113,10 +116,9 @@ public static class ServerObjects
     public static V1PodTemplateSpec Template(ClusterLayout layout, string image)
     {
         ServersSpec servers = layout.Cluster.Spec.Servers;
-        string fingerprint = AgentConfiguration.Fingerprint(AgentConfiguration.Server(layout, expected: null), servers.Config);
         var generated = new V1PodTemplateSpec
         {
-            Metadata = PodParts.TemplateMetadata(layout, "server", servers, fingerprint, layout.ServersTls),
+            Metadata = PodParts.TemplateMetadata(layout, "server", servers, Fingerprint(layout), layout.ServersTls),
             Spec = Pod(layout, image),
         };
         V1PodTemplateSpec template = PodTemplateOverride.Apply(generated, servers.PodTemplate, "servers.podTemplate");
@@ -182,7 +184,7 @@ public static class ServerObjects
             ],
             Volumes =
             [
-                .. PodParts.Volumes(layout.ServersName + "-config"), .. ClusterCertificates.Volumes(layout.ServersTls, layout.ServerCertificateSecretName),
+                .. PodParts.Volumes(layout.ServersConfigName), .. ClusterCertificates.Volumes(layout.ServersTls, layout.ServerCertificateSecretName),
                 .. WanObjects.Volumes(layout), .. MeshCaSettings.Volumes(spec.Mesh?.Ca),
             ],
         };

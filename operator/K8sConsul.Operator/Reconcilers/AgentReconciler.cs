@@ -19,22 +19,26 @@ internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFit
             return;
         }
 
-        ClusterLayout layout = context.Layout;
-        DesiredObject configuration = AgentObjects.Configuration(layout);
-        DesiredObject<V1DaemonSet> agents = AgentObjects.DaemonSet(layout, context.Image, context.State.Agents);
+        V1DaemonSet? live = context.State.Agents;
+        var maps = new ConfigMaps(context.Layout.AgentsName, live?.Spec.Template, context.State.AgentPods);
+        ClusterLayout layout = context.Layout with { AgentsConfigName = maps.NameFor(AgentObjects.Fingerprint(context.Layout)) };
+        DesiredObject<V1ConfigMap> configuration = AgentObjects.Configuration(layout);
+        DesiredObject<V1DaemonSet> agents = AgentObjects.DaemonSet(layout, context.Image, live);
         if (!context.Cluster.Spec.Agents.Enabled)
         {
+            await objects.DeleteConfigMapsAsync(layout, maps.ListedIn(live?.Metadata), "client", cancellation);
             await objects.SetAsync(layout, agents, isWanted: false, cancellation);
             await objects.SetAsync(layout, configuration, isWanted: false, cancellation);
             return;
         }
 
-        await fitter.FitAsync(agents.Typed, context.State.Agents, context.Cluster, cancellation);
-        await objects.RemoveForeignProbesAsync(agents, context.State.Agents, static set => set.Spec.Template, cancellation);
-        await objects.ApplyWorkloadAsync(layout, configuration, agents, exists: context.State.Agents is not null, cancellation);
+        await fitter.FitAsync(agents.Typed, live, context.Cluster, cancellation);
+        await objects.PruneAsync(layout, maps, layout.AgentsConfigName, agents.Typed.Metadata, live?.Metadata, cancellation);
+        await objects.RemoveForeignProbesAsync(agents, live, static set => set.Spec.Template, cancellation);
+        await objects.ApplyWorkloadAsync(layout, configuration, agents, exists: live is not null, cancellation);
 
         V1DaemonSet? written = await api.Cache.GetAsync(KubeResources.DaemonSets, layout.Namespace, layout.AgentsName, cancellation);
-        if (written?.Metadata.Generation != context.State.Agents?.Metadata.Generation)
+        if (written?.Metadata.Generation != live?.Metadata.Generation)
         {
             context.NoteAgentsChanged(written);
         }

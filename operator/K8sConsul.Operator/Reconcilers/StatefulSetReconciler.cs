@@ -27,9 +27,11 @@ internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, 
             return;
         }
 
+        var maps = new ConfigMaps(layout.ServersName, state.Servers?.Spec.Template, state.ServerPods);
+        layout = layout with { ServersConfigName = maps.NameFor(ServerObjects.Fingerprint(layout)) };
         DesiredObject<V1StatefulSet> servers =
             ServerObjects.StatefulSet(layout, context.Image, replicas.Value, state.Servers, RecoveryOf(context), !context.IsNew);
-        DesiredObject configuration = ServerObjects.Configuration(layout, expected: context.IsNew ? replicas : null);
+        DesiredObject<V1ConfigMap> configuration = ServerObjects.Configuration(layout, expected: context.IsNew ? replicas : null);
         await fitter.FitAsync(servers.Typed, state.Servers, context.Cluster, cancellation);
         if (context.Step is RecoverQuorum)
         {
@@ -37,6 +39,7 @@ internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, 
             await api.RemoveAnnotationAsync(context.Cluster, Recovery.ConsentAnnotation, cancellation);
         }
 
+        await objects.PruneAsync(layout, maps, layout.ServersConfigName, servers.Typed.Metadata, state.Servers?.Metadata, cancellation);
         await objects.RemoveForeignProbesAsync(servers, state.Servers, static set => set.Spec.Template, cancellation);
         await objects.ApplyWorkloadAsync(layout, configuration, servers, exists: state.Servers is not null, cancellation);
         context.Layout = layout;
