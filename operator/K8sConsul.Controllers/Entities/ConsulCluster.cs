@@ -101,6 +101,10 @@ public sealed class ConsulClusterSpec
     [JsonPropertyName("paused")]
     public bool Paused { get; set; }
 
+    /// <summary>How a change of the pods is proven before it reaches all of them.</summary>
+    [JsonPropertyName("rollout")]
+    public RolloutSpec? Rollout { get; set; }
+
     /// <summary>Labels for all objects and pods of the cluster.</summary>
     [JsonPropertyName("labels")]
     public IDictionary<string, string>? Labels { get; set; }

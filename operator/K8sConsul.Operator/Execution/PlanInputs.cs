@@ -15,6 +15,7 @@ internal static class PlanInputs
         {
             Replicas = spec.Servers.Replicas,
             UpdatePartition = spec.Servers.UpdatePartition,
+            CanaryPeriod = TimeSpan.FromSeconds((spec.Rollout ?? new RolloutSpec()).CanarySeconds),
             VolumeSize = spec.Servers.Storage.Size.ToInt64(),
             StorageClass = spec.Servers.Storage.StorageClassName is { Length: > 0 } name ? name : null,
             DeletesVolumes = spec.Servers.Storage.Retention == "Delete",

@@ -1,4 +1,5 @@
 using k8s.Models;
+using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Execution;
@@ -41,6 +42,15 @@ internal static class PodTrouble
     /// <summary>A terminating pod counts from its deadline, so the result can be negative.</summary>
     public static TimeSpan NotReadyFor(V1Pod pod, DateTime now) =>
         ClusterReader.IsReady(pod) ? TimeSpan.Zero : now - NotReadySince(pod, now);
+
+    public static TimeSpan ReadyFor(V1Pod pod, DateTime now) =>
+        ClusterReader.IsReady(pod) && ConditionOf(pod, "Ready")!.LastTransitionTime is { } since && since < now
+            ? now - since
+            : TimeSpan.Zero;
+
+    /// <returns>Consul's container if it has last ended with an error of its own, or null.</returns>
+    public static V1ContainerStatus? CrashedAgentOf(V1Pod pod) => ContainersOf(pod).FirstOrDefault(container =>
+        container.Name == PodParts.AgentContainer && EndOf(container) is { ExitCode: not 0 } && !EndedWithNode(container));
 
     /// <summary>See <see cref="ServerPod.IsLost"/>.</summary>
     public static bool IsLost(V1Pod server, DateTime now) => NotReadyFor(server, now) >= ServerPlan.LostAfter && IsNodeLost(server, now);

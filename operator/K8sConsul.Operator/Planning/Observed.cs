@@ -8,6 +8,9 @@ public sealed record Wanted
     /// <summary>Servers with a number below this are not restarted.</summary>
     public int UpdatePartition { get; init; }
 
+    /// <summary>How long one server must be ready with a template before another gets it.</summary>
+    public TimeSpan CanaryPeriod { get; init; }
+
     /// <summary>Bytes.</summary>
     public long VolumeSize { get; init; }
 
@@ -89,6 +92,20 @@ public sealed record ServerPod
 
     /// <summary>Since it was last ready, or since it was made.</summary>
     public TimeSpan NotReadyFor { get; init; }
+
+    /// <summary>Since it last became ready. Zero if it is not ready.</summary>
+    public TimeSpan ReadyFor { get; init; }
+
+    public TimeSpan Age { get; init; }
+
+    /// <summary>Identifies the template from which it was made.</summary>
+    public string Revision { get; init; } = "";
+
+    /// <summary>Its server has ended with an error at some time, although it may work now.</summary>
+    public bool HasCrashed { get; init; }
+
+    /// <summary>It is not ready, and crashes, lacks its image or fits no node.</summary>
+    public bool CannotStart { get; init; }
 
     /// <summary>Its template or configuration is not the present one.</summary>
     public bool IsOutdated { get; init; }

@@ -24,7 +24,8 @@ public static class RestartPlan
                 { Pod.IsUnscheduled: true, Volume: null } => "has no PersistentVolumeClaim",
                 _ => null,
             };
-            if (fault is not null && StopRule.Objection(servers, server, StopKind.Restart) is null)
+            if (fault is not null && StopRule.Objection(servers, server, StopKind.Restart) is null
+                && Canary.Objection(wanted, servers, server) is null)
             {
                 return NewPodFor(server, fault);
             }
@@ -33,19 +34,27 @@ public static class RestartPlan
         return null;
     }
 
-    /// <summary>The rolling restart: the followers from the highest number down, and the leader last.</summary>
+    /// <summary>The rolling restart. Servers at risk go first, then the followers from the highest number down, then the leader.</summary>
     /// <returns>Null: no server is due.</returns>
     public static Step? Next(Wanted wanted, ServerSet servers)
     {
         Server[] due = Due(wanted, servers);
-        if (due.MaxBy(static server => (server.LosesDataOnStop, !server.IsLeader, server.Number)) is not { } next)
+        Server? next = due.MaxBy(
+            server => (Canary.HasUnfinishedChange(servers, server), server.LosesDataOnStop, !server.IsLeader, server.Number));
+        if (next is null)
         {
             return null;
         }
 
-        if (StopRule.Objection(servers, next, StopKind.Restart) is { } objection)
+        Wait? unproven = Canary.Objection(wanted, servers, next);
+        if (unproven is not RolloutStopped && StopRule.Objection(servers, next, StopKind.Restart) is { } objection)
         {
             return new Wait(Operations.Restart, $"{objection}; {due.Length} servers are still to be restarted");
+        }
+
+        if (unproven is not null)
+        {
+            return unproven;
         }
 
         if (!next.IsLeader)

@@ -9,12 +9,26 @@ public static class ScalePlan
     {
         if (replicas < wanted.Replicas)
         {
-            return ObstacleToAdding(servers, replicas) is { } obstacle
-                ? new Wait(Operations.ScaleUp, obstacle)
-                : new AddServer(replicas + 1, $"server {replicas + 1}");
+            return AddOne(wanted, servers, replicas);
         }
 
         return replicas > wanted.Replicas ? RemoveLast(servers, replicas) : null;
+    }
+
+    private static Step AddOne(Wanted wanted, ServerSet servers, int replicas)
+    {
+        if (ObstacleToAdding(servers, replicas) is { } obstacle)
+        {
+            return new Wait(Operations.ScaleUp, obstacle);
+        }
+
+        // A new server gets the template too, so it waits for the same proof as an outdated one.
+        if (servers.All.Select(server => Canary.Objection(wanted, servers, server)).OfType<Wait>().FirstOrDefault() is { } unproven)
+        {
+            return unproven with { Operation = Operations.ScaleUp };
+        }
+
+        return new AddServer(replicas + 1, $"server {replicas + 1}");
     }
 
     /// <summary>Each server has to become a voter before the next one comes, or an outage would find most of them without data.</summary>

@@ -20,6 +20,11 @@ public sealed record WaitForNode(string Reason) : Wait("", Reason);
 /// <summary>A change that cannot begin while a server is unhealthy. The status reports that server first.</summary>
 public sealed record WaitForServers(string Operation, string Reason) : Wait(Operation, Reason);
 
+/// <summary>A server has crashed with the new template, so no other one gets it.</summary>
+public sealed record RolloutStopped(string Name) : Wait(
+    Operations.Restart,
+    $"the other servers are not updated, because {Name} has crashed with the change. Set the change back, or delete that pod to try again");
+
 /// <summary>Waits for what will not come by itself.</summary>
 public sealed record Stuck(string Operation, string Reason) : Step(Operation, Reason);
 

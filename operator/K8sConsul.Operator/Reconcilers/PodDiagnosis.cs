@@ -59,6 +59,13 @@ internal static class PodDiagnosis
             .FirstOrDefault(found => found is not null);
     }
 
+    /// <summary>Explains a stopped rollout, also while the server that has crashed is ready again.</summary>
+    public static Problem Of(RolloutStopped stopped, ClusterState state)
+    {
+        V1Pod pod = state.ServerPods.First(server => server.Name() == stopped.Name);
+        return new Problem(nameof(RolloutStopped), $"{stopped.Reason}. The cause: {Crash(pod, PodTrouble.CrashedAgentOf(pod)!)}");
+    }
+
     /// <summary>A volume kept after a scale-down has the gossip keys of that time, which its server prefers to the Secret.</summary>
     private static string? NotJoining(V1Pod server, ClusterState state)
     {

@@ -14,7 +14,11 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISu
 
     public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
     {
-        if (CarriesOut(context))
+        if (context.Step is RolloutStopped stopped)
+        {
+            context.Failures.Add(PodDiagnosis.Of(stopped, context.State));
+        }
+        else if (CarriesOut(context))
         {
             await ExecuteAsync(context.Step, context.State, cancellation);
             context.Record(context.Step);

@@ -55,7 +55,11 @@ internal sealed class TestCluster : IDisposable
     {
         var cluster = new TestCluster(await KubeApiServer.SharedAsync(), inNamespace ?? $"cluster-{Guid.NewGuid():N}", name);
         await cluster.Api.ApplyAsync(KubeResources.Namespaces, Yaml.To<V1Namespace>($"metadata: {{name: {cluster.Namespace}}}"), default);
-        cluster.Entity = await cluster.CreateAsync(ConsulCluster.Resource, $"{{metadata: {{name: {name}}}, spec: {{{spec}}}}}");
+        ConsulCluster entity = Yaml.To<ConsulCluster>($"{{metadata: {{name: {name}}}, spec: {{{spec}}}}}");
+
+        // These nodes run no Jobs, and each round costs requests. The simulation has the defaults.
+        entity.Spec.Rollout ??= new RolloutSpec { CanarySeconds = 0 };
+        cluster.Entity = await cluster.CreateAsync(ConsulCluster.Resource, entity);
         return cluster;
     }
 

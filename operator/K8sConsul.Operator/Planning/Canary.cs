@@ -1,0 +1,53 @@
+namespace K8sConsul.Operator.Planning;
+
+/// <summary>The first server proves a template before the second gets it. Pure.</summary>
+/// <remarks>The pods are the only record: their age, their time of readiness and the last end of their container.</remarks>
+public static class Canary
+{
+    /// <param name="next">The server that would get the template.</param>
+    /// <returns>What it has to wait for, or null.</returns>
+    public static Wait? Objection(Wanted wanted, ServerSet servers, Server next)
+    {
+        // A new cluster has nothing to lose, and a recovery needs all servers to run its template.
+        if (next.Pod is not { IsOutdated: true } pod || HasNothingToLose(pod)
+            || servers.Observed is { IsBootstrapped: false } or { IsRecovering: true, Consensus: null })
+        {
+            return null;
+        }
+
+        Server[] updated = [.. servers.All.Where(static server => server.Pod is { IsOutdated: false, IsDeleting: false, IsLost: false })];
+
+        // An older pod has the template because a change was set back. Its crash of long ago must not prevent that.
+        Server[] canaries = [.. updated.Where(server => server.Pod!.Age <= pod.Age)];
+        if (Array.Find(canaries, static server => server.Pod!.HasCrashed) is { } crashed)
+        {
+            return new RolloutStopped(crashed.Name);
+        }
+
+        if (canaries.Length == 0)
+        {
+            return WaitForFirst(servers);
+        }
+
+        return Array.Exists(updated, server => Proves(server, wanted.CanaryPeriod, servers.HasLeader))
+            ? null
+            : new Wait(Operations.Restart, $"{canaries[0].Name} must work with the change for {wanted.CanaryPeriod.TotalSeconds:0} s first");
+    }
+
+    /// <summary>Whether a server has an earlier change that did not reach all servers. It is the canary of the next change too.</summary>
+    public static bool HasUnfinishedChange(ServerSet servers, Server server) =>
+        server.Pod!.Revision != servers.Observed.Pods.Where(static pod => !pod.IsLost).MaxBy(static pod => pod.Age)?.Revision;
+
+    private static bool HasNothingToLose(ServerPod pod) => pod.CannotStart || (pod.IsPending && pod.NotReadyFor >= ServerPlan.LostAfter);
+
+    /// <summary>A server that is between two pods will be the canary.</summary>
+    private static Wait? WaitForFirst(ServerSet servers) =>
+        servers.All.FirstOrDefault(static server => server.State is ServerState.Stopping or ServerState.Missing) is { } first
+            ? new Wait(Operations.Restart, $"{first.Name} gets the change first")
+            : null;
+
+    /// <summary>Without a leader no server is ready, and the change may be what brings the quorum back. Running is then enough.</summary>
+    private static bool Proves(Server server, TimeSpan period, bool hasLeader) => hasLeader
+        ? server.IsUp && server.Pod!.ReadyFor >= period
+        : !server.Pod!.IsPending && server.Pod.Age >= period;
+}
