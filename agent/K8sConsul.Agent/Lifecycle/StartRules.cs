@@ -28,6 +28,9 @@ public static class StartRules
             ?? (CanReadFiles(config.Tls) ? TlsMistake(config.Tls) : null);
     }
 
+    /// <summary>As <see cref="FindError"/>, for the machine and the user that will run the agent. Its TLS files must be there.</summary>
+    public static string? FindErrorHere(RuntimeConfig config) => FindError(config) ?? TlsMistake(config.Tls);
+
     /// <summary>The warnings of the agent's start, and the TLS files that could not be checked.</summary>
     public static IEnumerable<string> FindWarnings(RuntimeConfig config, DateTimeOffset now)
     {

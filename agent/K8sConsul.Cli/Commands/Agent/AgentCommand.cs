@@ -1,5 +1,7 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Logging;
+using K8sConsul.Cli.GoFlags;
 using K8sConsul.Logging;
 
 namespace K8sConsul.Cli.Commands.Agent;
@@ -8,6 +10,7 @@ namespace K8sConsul.Cli.Commands.Agent;
 internal sealed class AgentCommand : Command
 {
     private readonly AgentFlags _flags;
+    private readonly Flag<bool> _validate;
     private readonly IAgentProcessFactory _factory;
     private readonly ConfigHost _host;
     private readonly Func<IAgentSignals> _takeSignals;
@@ -24,6 +27,7 @@ internal sealed class AgentCommand : Command
         _host = host;
         _takeSignals = takeSignals;
         _flags = new AgentFlags(Flags);
+        _validate = Flags.Bool("validate", "Checks these options and the files that they name, and exits without starting.");
     }
 
     protected override string UsageText => """
@@ -63,6 +67,11 @@ internal sealed class AgentCommand : Command
             return Refuse(outcome.Error);
         }
 
+        if (_validate.Value)
+        {
+            return Validate(config);
+        }
+
         // The log and the audit log write from two threads, and a pipe keeps only small writes whole.
         Stream output = Stream.Synchronized(Terminal.Output);
         if (!AgentLog.TryCreate(config.Log, output, Terminal.Clock, out AgentLog? log, out string error))
@@ -90,6 +99,17 @@ internal sealed class AgentCommand : Command
             reloader.Process = process;
             return await new AgentRun(config, process!, reloader, log, signals, Terminal).RunAsync(outcome.Warnings);
         }
+    }
+
+    private int Validate(RuntimeConfig config)
+    {
+        if (StartRules.FindErrorHere(config) is { } mistake)
+        {
+            return Refuse(mistake);
+        }
+
+        Terminal.Print("Configuration is valid!");
+        return ExitCode.Success;
     }
 
     private int Refuse(string message)
