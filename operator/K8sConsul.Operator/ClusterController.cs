@@ -54,6 +54,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         _atRest = new ExpiringCache(TimeSpan.FromMinutes(1), time);
         var objects = new ObjectApplier(api, layout => IsAtRest(layout.Cluster), time);
         var fitter = new PodFitter(api, events);
+        var trial = new TemplateTrial(api, objects);
         var forwarder = new DnsForwarder(api, time);
         _reader = new ClusterReader(api, consul, time);
         _finalizer = new ClusterFinalizer(api, forwarder);
@@ -74,8 +75,8 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new LabelReconciler(api, time),
 
             // The workloads.
-            new StatefulSetReconciler(api, objects, fitter),
-            new AgentReconciler(api, objects, fitter),
+            new StatefulSetReconciler(api, objects, fitter, trial),
+            new AgentReconciler(api, objects, fitter, trial),
             new RequestReconciler(api),
             new ServerReconciler(api, consul),
             new VolumeReconciler(api),

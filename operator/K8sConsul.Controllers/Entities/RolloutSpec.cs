@@ -12,4 +12,8 @@ public sealed class RolloutSpec
     [JsonPropertyName("canarySeconds")]
     [Between(0, 86400)]
     public int CanarySeconds { get; set; } = 60;
+
+    /// <summary>Whether a Job checks the image and the configuration of a change before any server or agent stops for it.</summary>
+    [JsonPropertyName("trial")]
+    public bool Trial { get; set; } = true;
 }

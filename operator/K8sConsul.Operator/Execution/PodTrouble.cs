@@ -74,6 +74,9 @@ internal static class PodTrouble
     /// <summary>Whether the container ended without its runtime seeing how, as it does when the node loses power.</summary>
     public static bool EndedWithNode(V1ContainerStatus container) => EndOf(container)?.Reason is "Unknown" or "ContainerStatusUnknown";
 
+    public static bool CannotPull(V1ContainerStatus container) =>
+        container.State?.Waiting?.Reason is "ErrImagePull" or "ImagePullBackOff" or "ErrImageNeverPull" or "InvalidImageName";
+
     public static V1ContainerStateTerminated? EndOf(V1ContainerStatus container) =>
         container.State?.Terminated ?? container.LastState?.Terminated;
 

@@ -43,6 +43,9 @@ internal sealed class PodFitter(KubeApi api, EventRecorder events)
         }
     }
 
+    /// <summary>Identifies the template of a workload, as it was before it was fitted.</summary>
+    public static string TemplateHashOf(V1ObjectMeta workload) => workload.Annotation(Annotation)?.Split(' ')[0] ?? "";
+
     private static V1PodTemplateSpec TemplateOf(object workload) => workload switch
     {
         V1StatefulSet set => set.Spec.Template,

@@ -8,7 +8,7 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Writes the agents' DaemonSet and configuration. It also carries out <see cref="RolloutPlan"/>.</summary>
-internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFitter fitter) : ISubReconciler
+internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFitter fitter, TemplateTrial trial) : ISubReconciler
 {
     public string Name => "Agents";
 
@@ -26,6 +26,7 @@ internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFit
         DesiredObject<V1DaemonSet> agents = AgentObjects.DaemonSet(layout, context.Image, live);
         if (!context.Cluster.Spec.Agents.Enabled)
         {
+            await trial.EndAsync(layout, layout.AgentsName, cancellation);
             await objects.DeleteConfigMapsAsync(layout, maps.ListedIn(live?.Metadata), "client", cancellation);
             await objects.SetAsync(layout, agents, isWanted: false, cancellation);
             await objects.SetAsync(layout, configuration, isWanted: false, cancellation);
@@ -33,6 +34,15 @@ internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFit
         }
 
         await fitter.FitAsync(agents.Typed, live, context.Cluster, cancellation);
+        string hash = PodFitter.TemplateHashOf(agents.Typed.Metadata);
+        V1PodTemplateSpec? replaced = live is not null && PodFitter.TemplateHashOf(live.Metadata) != hash ? live.Spec.Template : null;
+        var next = new NewTemplate(layout.AgentsName, agents.Typed.Spec.Template, hash, configuration.Typed, replaced);
+        if (!await trial.AdmitsAsync(context, next, Operations.UpdateAgents, cancellation))
+        {
+            Report(context);
+            return;
+        }
+
         await objects.PruneAsync(layout, maps, layout.AgentsConfigName, agents.Typed.Metadata, live?.Metadata, cancellation);
         await objects.RemoveForeignProbesAsync(agents, live, static set => set.Spec.Template, cancellation);
         await objects.ApplyWorkloadAsync(layout, configuration, agents, exists: live is not null, cancellation);

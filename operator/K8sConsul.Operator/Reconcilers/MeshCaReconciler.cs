@@ -35,7 +35,8 @@ internal sealed class MeshCaReconciler(IConsulGateway consul, TimeProvider time)
 
         // Servers read Vault's files only after they have been restarted with the new settings.
         string? server = context.Layout.Access == AccessStage.Off ? context.State.Consul?.Address : AclReconciler.ServerOf(context.State);
-        if (server is null || context.Step is not Rest || context.State.Observed.Pods.Any(pod => pod.IsOutdated))
+        bool hasTemplate = !context.IsPlanStale && !context.IsBlocked(Workloads.Servers);
+        if (server is null || !hasTemplate || context.Step is not Rest || context.State.Observed.Pods.Any(pod => pod.IsOutdated))
         {
             context.Reports.MeshCa = vaultProblem is null
                 ? new MeshCaReport("WaitingForServers", "the servers are starting or being updated")

@@ -124,12 +124,12 @@ internal sealed class MeshReconciler(KubeApi api, IConsulGateway consul, ObjectA
 
     private async Task<MeshReport> ReportAsync(ReconcileContext context, CancellationToken cancellation)
     {
-        if (context.Layout.Mesh is not { } mesh)
+        if (context.Layout.Mesh is null && context.Cluster.Spec.Mesh is not { Enabled: true })
         {
             return MeshReport.Off;
         }
 
-        if (context.State is not { Consul: not null, Layout.Mesh: not null }
+        if (context.Layout.Mesh is not { } mesh || context.State is not { Consul: not null, Layout.Mesh: not null }
             || context.State.Observed.Pods.Any(pod => pod.IsOutdated && !context.State.IsAbsent(pod)))
         {
             return new MeshReport("WaitingForServers", "the servers are starting or being updated");

@@ -82,8 +82,7 @@ internal static class PodDiagnosis
     private static string? OfContainer(V1Pod pod, V1ContainerStatus container) => container.State switch
     {
         { Waiting.Reason: "CrashLoopBackOff" } or { Terminated.ExitCode: not 0 } => Crash(pod, container),
-        { Waiting.Reason: "ErrImagePull" or "ImagePullBackOff" or "ErrImageNeverPull" or "InvalidImageName" } =>
-            $"{pod.Metadata.Name} cannot pull {container.Image}; check image and imagePullSecrets",
+        _ when PodTrouble.CannotPull(container) => $"{pod.Metadata.Name} cannot pull {container.Image}; check image and imagePullSecrets",
         { Waiting: { Reason: not ("ContainerCreating" or "PodInitializing") } waiting } =>
             $"{pod.Metadata.Name} cannot start ({waiting.Reason}): {waiting.Message}",
         _ => null,

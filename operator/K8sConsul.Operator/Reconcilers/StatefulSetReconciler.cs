@@ -8,7 +8,7 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Writes the servers' StatefulSet and configuration. That restarts no server.</summary>
-internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, PodFitter fitter) : ISubReconciler
+internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, PodFitter fitter, TemplateTrial trial) : ISubReconciler
 {
     public string Name => "StatefulSet";
 
@@ -33,6 +33,16 @@ internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, 
             ServerObjects.StatefulSet(layout, context.Image, replicas.Value, state.Servers, RecoveryOf(context), !context.IsNew);
         DesiredObject<V1ConfigMap> configuration = ServerObjects.Configuration(layout, expected: context.IsNew ? replicas : null);
         await fitter.FitAsync(servers.Typed, state.Servers, context.Cluster, cancellation);
+        bool isChanged = state.Servers is not null && HashOf(state.Servers) != HashOf(servers.Typed);
+        V1PodTemplateSpec? replaced = isChanged ? state.Servers!.Spec.Template : null;
+        var next = new NewTemplate(layout.ServersName, servers.Typed.Spec.Template, HashOf(servers.Typed)!, configuration.Typed, replaced);
+        if (!await trial.AdmitsAsync(context, next, Operations.Restart, cancellation))
+        {
+            // The agents would restart once without the new stages, and again with them.
+            context.Block(Workloads.Agents);
+            return;
+        }
+
         if (context.Step is RecoverQuorum)
         {
             // The consent goes first: after a crash in between, the user is asked again rather than the recovery run twice.
@@ -52,8 +62,7 @@ internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, 
         RecordStage(context, Operations.ChangeAcl, "access control", state.Layout.Access, layout.Access);
         RecordStage(context, Operations.ChangeTls, "TLS", state.Layout.Tls, layout.Tls);
         RecordStage(context, Operations.ChangeGossip, "gossip encryption", state.Layout.Gossip.Stage, layout.Gossip.Stage);
-        if (state.Servers is { } before
-            && (before.Status?.ObservedGeneration != before.Metadata.Generation || HashOf(before) != HashOf(servers.Typed)))
+        if (isChanged || state.Servers?.Status?.ObservedGeneration != state.Servers?.Metadata.Generation)
         {
             context.WaitFor(new Wait(Operations.Restart, "the servers' StatefulSet has changed"));
             context.MarkPlanStale();

@@ -34,7 +34,8 @@ internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
 
         switch (context.Plan.VolumeStep)
         {
-            case ReplaceStatefulSet replace when !context.IsBlocked(Workloads.Servers):
+            // A new StatefulSet would get its template without a trial.
+            case ReplaceStatefulSet replace when !context.IsBlocked(Workloads.Servers) && !context.IsPlanStale:
                 await api.DeleteAsync(
                     KubeResources.StatefulSets, layout.Namespace, layout.ServersName, cancellation, state.Servers!.Metadata.Uid, "Orphan");
                 Record(context, replace);

@@ -58,7 +58,7 @@ internal sealed class TestCluster : IDisposable
         ConsulCluster entity = Yaml.To<ConsulCluster>($"{{metadata: {{name: {name}}}, spec: {{{spec}}}}}");
 
         // These nodes run no Jobs, and each round costs requests. The simulation has the defaults.
-        entity.Spec.Rollout ??= new RolloutSpec { CanarySeconds = 0 };
+        entity.Spec.Rollout ??= new RolloutSpec { CanarySeconds = 0, Trial = false };
         cluster.Entity = await cluster.CreateAsync(ConsulCluster.Resource, entity);
         return cluster;
     }

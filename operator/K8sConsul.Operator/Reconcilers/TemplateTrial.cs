@@ -1,0 +1,146 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>A pod template that is about to be written.</summary>
+/// <param name="Workload">The name of the StatefulSet or the DaemonSet.</param>
+/// <param name="Hash">Identifies the template.</param>
+/// <param name="Replaced">The template that it changes. Null: it changes none.</param>
+internal sealed record NewTemplate(
+    string Workload, V1PodTemplateSpec Template, string Hash, V1ConfigMap Configuration, V1PodTemplateSpec? Replaced);
+
+/// <summary>Runs a <see cref="TrialJob"/> before a changed template is written, so that no pod stops for one that cannot start.</summary>
+internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
+{
+    /// <summary>On the Job: why it has refused the template. That still holds if its next pod cannot run.</summary>
+    private const string RefusalAnnotation = "k8sconsul.io/refusal";
+
+    /// <param name="operation">What the status shows while the trial runs.</param>
+    /// <returns>Whether the template may be written now.</returns>
+    /// <exception cref="ReconcileException">The trial has refused it.</exception>
+    public async Task<bool> AdmitsAsync(ReconcileContext context, NewTemplate next, string operation, CancellationToken cancellationToken)
+    {
+        if (next.Replaced is null || context.IsNew || context.Cluster.Spec.Rollout is { Trial: false })
+        {
+            await EndAsync(context.Layout, next.Workload, cancellationToken);
+            return true;
+        }
+
+        TrialResult result = await RunAsync(context.State, next, cancellationToken);
+        switch (result.Verdict)
+        {
+            case TrialVerdict.Running:
+                context.WaitFor(new Wait(operation, $"a Job tries the change of {next.Workload}"));
+                context.MarkPlanStale();
+                return false;
+            case TrialVerdict.Refused:
+                throw new ReconcileException(
+                    "TrialFailed",
+                    $"{next.Workload} is not changed, because its pods would not start: {result.Cause}. Correct the change, or set it back");
+            case TrialVerdict.Skipped:
+                context.Warnings.Add(new Problem("TrialSkipped", $"{next.Workload} is changed without a trial: {result.Cause}"));
+                return true;
+            default:
+                return true;
+        }
+    }
+
+    public async Task EndAsync(ClusterLayout layout, string workload, CancellationToken cancellationToken)
+    {
+        foreach (DesiredObject part in new TrialJob(layout, workload).Objects)
+        {
+            await objects.SetAsync(layout, part, isWanted: false, cancellationToken);
+        }
+    }
+
+    private async Task<TrialResult> RunAsync(ClusterState state, NewTemplate next, CancellationToken cancellationToken)
+    {
+        if (await MissingVolumeAsync(state.Layout, next, cancellationToken) is { } missing)
+        {
+            return new TrialResult(TrialVerdict.Refused, $"{missing} does not exist");
+        }
+
+        if (TrialJob.WhyImpossible(next.Template.Spec) is { } obstacle)
+        {
+            return new TrialResult(TrialVerdict.Skipped, obstacle);
+        }
+
+        var trial = new TrialJob(state.Layout, next.Workload);
+        V1Job? job = await api.GetAsync(KubeResources.Jobs, state.Layout.Namespace, trial.Name, cancellationToken);
+        return job?.Metadata.Annotation(TrialJob.TemplateAnnotation) == next.Hash
+            ? await ResultAsync(state, next, job, cancellationToken)
+            : await StartAsync(state.Layout, trial, next, cancellationToken);
+    }
+
+    private async Task<TrialResult> StartAsync(ClusterLayout layout, TrialJob trial, NewTemplate next, CancellationToken cancellationToken)
+    {
+        // The template of a Job cannot change.
+        await EndAsync(layout, next.Workload, cancellationToken);
+        try
+        {
+            DesiredObject job = trial.Job(next.Template, next.Hash, next.Configuration.Name());
+            await objects.SetAsync(layout, trial.Configuration(next.Configuration), isWanted: true, cancellationToken);
+            await objects.SetAsync(layout, job, isWanted: true, cancellationToken);
+            return TrialResult.Running;
+        }
+        catch (Exception refused) when (refused is ReconcileException
+            or KubeApiException { Code: HttpStatusCode.BadRequest or HttpStatusCode.Forbidden or HttpStatusCode.UnprocessableEntity })
+        {
+            return new TrialResult(TrialVerdict.Skipped, Problem.Of("Trial", refused).Message);
+        }
+    }
+
+    private async Task<TrialResult> ResultAsync(ClusterState state, NewTemplate next, V1Job job, CancellationToken cancellationToken)
+    {
+        if (job.Status?.Succeeded > 0)
+        {
+            return new TrialResult(TrialVerdict.Passed);
+        }
+
+        var selection = new Selection(state.Layout.Selector(TrialJob.Component));
+        ResourceList<V1Pod> pods = await api.ListAsync(KubeResources.Pods, job.Namespace(), selection, cancellationToken);
+        V1Pod? latest = pods.Items
+            .Where(pod => pod.Metadata.DeletionTimestamp is null && pod.OwnerReferences()?.Any(owner => owner.Uid == job.Uid()) == true)
+            .MaxBy(static pod => pod.CreationTimestamp());
+        bool isImageNew = PodParts.AgentOf(next.Template.Spec).Image != PodParts.AgentOf(next.Replaced!.Spec).Image;
+        var result = TrialResult.Of(latest, state.Now - job.CreationTimestamp() ?? TimeSpan.Zero, isImageNew);
+
+        string? earlier = job.Metadata.Annotation(RefusalAnnotation);
+        if (result.Verdict == TrialVerdict.Refused && earlier is null)
+        {
+            var metadata = new JsonObject { ["annotations"] = new JsonObject { [RefusalAnnotation] = result.Cause } };
+            await api.MergeAsync(KubeResources.Jobs, job.Namespace(), job.Name(), new() { ["metadata"] = metadata }, cancellationToken);
+        }
+
+        return result.Verdict is TrialVerdict.Running or TrialVerdict.Skipped && earlier is not null
+            ? new TrialResult(TrialVerdict.Refused, earlier)
+            : result;
+    }
+
+    /// <summary>A pod without the source of a volume only waits, and its status does not say why.</summary>
+    private async Task<string?> MissingVolumeAsync(ClusterLayout layout, NewTemplate next, CancellationToken cancellationToken)
+    {
+        foreach (V1Volume volume in next.Template.Spec.Volumes ?? [])
+        {
+            if (volume.Secret is { Optional: not true, SecretName: { Length: > 0 } secret }
+                && await api.GetSecretAsync(layout, secret, cancellationToken) is null)
+            {
+                return "the Secret " + secret;
+            }
+
+            if (volume.ConfigMap is { Optional: not true, Name: { Length: > 0 } map } && map != next.Configuration.Name()
+                && await api.GetAsync(KubeResources.ConfigMaps, layout.Namespace, map, cancellationToken) is null)
+            {
+                return "the ConfigMap " + map;
+            }
+        }
+
+        return null;
+    }
+}
