@@ -14,7 +14,7 @@ data:
     for _, condition in ipairs(status.conditions or {}) do
       conditions[condition.type] = condition
     end
-    if status.phase == "Paused" then
+    if status.phase == "Paused" or status.phase == "Hibernated" then
       return {status = "Suspended", message = status.phase}
     elseif conditions.Degraded.status == "True" then
       return {status = "Degraded", message = conditions.Degraded.message}

@@ -6,6 +6,7 @@ using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Forwarding;
 using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
 using K8sConsul.Operator.Reconcilers;
 
 namespace K8sConsul.Operator;
@@ -34,6 +35,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
     private readonly ClusterFinalizer _finalizer;
     private readonly MeshReconciler _mesh;
     private readonly ISubReconciler[] _reconcilers;
+    private readonly ISubReconciler[] _whileHibernated;
     private readonly ExpiringCache _warnings;
 
     /// <summary>By UID, the resource version of each cluster whose last reconcile had nothing to do.</summary>
@@ -60,6 +62,9 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         _finalizer = new ClusterFinalizer(api, forwarder);
         _mesh = new MeshReconciler(api, consul, objects, time);
         _warnings = new ExpiringCache(TimeSpan.FromMinutes(1), time);
+        var hibernation = new HibernationReconciler(api, trial);
+        var requests = new RequestReconciler(api);
+        _whileHibernated = [hibernation, requests];
         _reconcilers =
         [
             // What the pod templates depend on.
@@ -75,9 +80,10 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new LabelReconciler(api, time),
 
             // The workloads.
+            hibernation,
             new StatefulSetReconciler(api, objects, fitter, trial),
             new AgentReconciler(api, objects, fitter, trial),
-            new RequestReconciler(api),
+            requests,
             new ServerReconciler(api, consul),
             new VolumeReconciler(api),
 
@@ -126,7 +132,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
 
         ReconcileContext context = await ObserveAsync(cluster, cancellation);
         context.Reports.Overlap = MeshOverlap.Of(cluster, Clusters(), Claims());
-        foreach (ISubReconciler reconciler in cluster.Spec.Paused ? [] : _reconcilers)
+        foreach (ISubReconciler reconciler in ReconcilersOf(context))
         {
             await RunAsync(reconciler, context, cancellation);
         }
@@ -192,6 +198,13 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             throw new ReportedFailureException(problem.Message, IdleInterval);
         }
     }
+
+    private ISubReconciler[] ReconcilersOf(ReconcileContext context) => context switch
+    {
+        { Cluster.Spec.Paused: true } => [],
+        { Step: Hibernate } => _whileHibernated,
+        _ => _reconcilers,
+    };
 
     private bool IsAtRest(ConsulCluster cluster) => _atRest.Has(cluster.Metadata.Uid, cluster.Metadata.ResourceVersion);
 

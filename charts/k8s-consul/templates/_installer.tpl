@@ -103,7 +103,7 @@ if jq -e "$is_ours" /tmp/answer >/dev/null; then
   # "helm template" calls every revision an installation, so a cluster that is older than its installer is not waited for.
   if jq -e ".metadata.creationTimestamp <= $created" /tmp/answer >/dev/null; then
     echo "Waiting until the ConsulCluster {{ .Consul.cluster.name }} is ready."
-    until cluster_has 'any(.status.conditions[]?; .type == "Ready" and .status == "True")'; do
+    until cluster_has '.status.phase == "Hibernated" or any(.status.conditions[]?; .type == "Ready" and .status == "True")'; do
       sleep 2
     done
   fi

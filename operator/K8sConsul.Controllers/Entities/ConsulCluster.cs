@@ -101,6 +101,10 @@ public sealed class ConsulClusterSpec
     [JsonPropertyName("paused")]
     public bool Paused { get; set; }
 
+    /// <summary>Stops the servers, agents and gateways of this cluster, and keeps its data. Clear it to start them again.</summary>
+    [JsonPropertyName("hibernated")]
+    public bool? Hibernated { get; set; }
+
     /// <summary>How a change of the pods is proven before it reaches all of them.</summary>
     [JsonPropertyName("rollout")]
     public RolloutSpec? Rollout { get; set; }

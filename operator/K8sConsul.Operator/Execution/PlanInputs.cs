@@ -14,6 +14,7 @@ internal static class PlanInputs
         return new Wanted
         {
             Replicas = spec.Servers.Replicas,
+            IsHibernated = spec.Hibernated == true,
             UpdatePartition = spec.Servers.UpdatePartition,
             CanaryPeriod = TimeSpan.FromSeconds((spec.Rollout ?? new RolloutSpec()).CanarySeconds),
             VolumeSize = spec.Servers.Storage.Size.ToInt64(),

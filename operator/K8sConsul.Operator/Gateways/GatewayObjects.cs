@@ -28,6 +28,9 @@ internal sealed class GatewayObjects(ClusterLayout layout, GatewaySpec spec)
     /// <summary>With one pod, a budget would block every drain of its node.</summary>
     public bool HasDisruptionBudget => spec.Replicas > 1;
 
+    /// <summary>Selects the objects of all gateways of a cluster.</summary>
+    public static Selection SelectionOf(ClusterLayout layout) => new($"{ClusterLayout.ClusterLabel}={layout.Name},{GatewayLabel}");
+
     private Dictionary<string, string> Selector =>
         new(layout.SelectorLabels(spec.Kind()), StringComparer.Ordinal) { [GatewayLabel] = spec.Name };
 

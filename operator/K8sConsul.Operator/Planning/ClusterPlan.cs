@@ -28,6 +28,9 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
 
     public KeyringAccess Keyring { get; private init; }
 
+    /// <summary>Why the cluster keeps running although it is to be hibernated, or null.</summary>
+    public string? HibernationRefusal { get; private init; }
+
     /// <summary>Why the request to replace a server is refused, or null.</summary>
     public string? ReplacementRefusal { get; private init; }
 
@@ -45,6 +48,14 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
     public static ClusterPlan Of(Wanted wanted, Observed observed, ObservedStages stages)
     {
         var servers = new ServerSet(observed);
+        string? hibernationRefusal = wanted.IsHibernated ? StopRule.ObjectionToAll(servers) : null;
+        if (wanted.IsHibernated && hibernationRefusal is null)
+        {
+            const string Refusal = "the cluster is hibernated";
+            ClusterPlan unchanged = Unchanged(observed, stages.Present);
+            return unchanged with { Step = new Hibernate(), ReplacementRefusal = Refusal, RecoveryRefusal = Refusal };
+        }
+
         (Step? replacement, string? replacementRefusal) = ReplacementPlan.Next(wanted, servers);
         Step step = replacement ?? ServerPlan.Next(wanted, servers);
         var security = SecurityPlan.Of(wanted.Stages, observed, stages, step);
@@ -53,6 +64,7 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
             // The observation is out of date after a step of the servers.
             VolumeStep = step is Rest or Wait or Stuck ? VolumePlan.Next(wanted, observed) : null,
             Keyring = KeyringAccessOf(servers, step),
+            HibernationRefusal = hibernationRefusal,
             ReplacementRefusal = replacementRefusal,
             RecoveryRefusal = RecoveryRefusalOf(servers, step),
             Waiting = Ordered(security.Changes().Concat(ChangesOfServers(wanted, servers, step))),

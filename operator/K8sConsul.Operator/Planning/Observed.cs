@@ -5,6 +5,8 @@ public sealed record Wanted
 {
     public int Replicas { get; init; } = 3;
 
+    public bool IsHibernated { get; init; }
+
     /// <summary>Servers with a number below this are not restarted.</summary>
     public int UpdatePartition { get; init; }
 

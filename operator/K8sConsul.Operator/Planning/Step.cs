@@ -65,6 +65,12 @@ public sealed record ReplaceServer(string Name, string? PeerId, string? PodUid, 
     public static ReplaceServer Of(Server server) => new(server.Volume!.Server, server.Peer?.Id, server.Pod?.Uid, server.Volume.Claim);
 }
 
+/// <summary>Stops all pods at once, so that no leader sees a server fail and removes its Raft peer.</summary>
+public sealed record Hibernate() : Step(Operations.Hibernate, "all pods stop, and the servers' volumes are kept")
+{
+    public override bool IsDisruptive => true;
+}
+
 public sealed record ForgetMember(string Name) : Step("", $"{Name} is gone for good");
 
 public sealed record SetMinQuorum(int Servers) : Step("", $"autopilot keeps at least {Servers} servers");
@@ -95,6 +101,7 @@ public static class Operations
     public const string Connect = "Connect";
     public const string ScaleUp = "ScaleUp";
     public const string ScaleDown = "ScaleDown";
+    public const string Hibernate = "Hibernate";
     public const string Resume = "Resume";
     public const string Restart = "Restart";
     public const string ExpandVolumes = "ExpandVolumes";

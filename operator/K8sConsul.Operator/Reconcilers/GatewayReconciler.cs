@@ -125,9 +125,8 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
 
     private async Task RemoveOthersAsync(ClusterLayout layout, GatewayObjects[] declared, CancellationToken cancellationToken)
     {
-        var labelled = new Selection($"{ClusterLayout.ClusterLabel}={layout.Name},{GatewayObjects.GatewayLabel}");
         ResourceList<V1Deployment> found =
-            await api.Cache.ListAsync(KubeResources.Deployments, layout.Namespace, labelled, cancellationToken);
+            await api.Cache.ListAsync(KubeResources.Deployments, layout.Namespace, GatewayObjects.SelectionOf(layout), cancellationToken);
         foreach (V1Deployment live in found.Items)
         {
             if (GatewayObjects.Of(layout, live) is not { } gateway || declared.Any(one => one.AccountName == gateway.AccountName))

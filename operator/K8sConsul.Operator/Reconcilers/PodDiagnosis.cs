@@ -24,7 +24,8 @@ internal static class PodDiagnosis
         string? problem = state.ServerPods.Where(pod => Of(pod, state) is null).Select(pod => NotJoining(pod, state))
             .Concat(state.ServerPods.Select(pod => Of(pod, state)))
             .FirstOrDefault(found => found is not null);
-        return problem is null && state is { ServerPods.Count: 0, Servers.Metadata: { } servers } && IsOld(servers.CreationTimestamp, state)
+        return problem is null && state is { ServerPods.Count: 0, Servers: { Spec.Replicas: not 0, Metadata: { } servers } }
+            && IsOld(servers.CreationTimestamp, state)
             ? $"no pod was created; the Events of the StatefulSet {servers.Name} say why"
             : problem;
     }

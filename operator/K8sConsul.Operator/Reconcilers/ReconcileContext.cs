@@ -60,7 +60,8 @@ internal sealed class ReconcileContext
     public bool NeedsListedAgents { get; set; }
 
     public bool IsBusy =>
-        IsPolling || Step is not Rest || Plan.Waiting.Count > 0 || State.Observed.Consensus?.Peers.All(peer => peer.IsHealthy) == false
+        IsPolling || Step is not (Rest or Hibernate) || Plan.Waiting.Count > 0
+        || State.Observed.Consensus?.Peers.All(peer => peer.IsHealthy) == false
         || (State.AgentRollout.Replace.Count > 0 && !Cluster.Spec.Paused);
 
     /// <summary>Sub-reconcilers that failed. The cluster is not Ready.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.Json.Nodes;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
@@ -45,8 +44,8 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISu
         ClusterLayout layout = state.Layout;
         return step switch
         {
-            CreateServers create => ScaleAsync(layout, create.Replicas, cancellation),
-            AddServer add => ScaleAsync(layout, add.Replicas, cancellation),
+            CreateServers create => ScaleAsync(state, create.Replicas, cancellation),
+            AddServer add => ScaleAsync(state, add.Replicas, cancellation),
             RemoveServer remove => RemoveAsync(state, remove, cancellation),
             ReplaceServer replace => ReplaceAsync(state, replace, cancellation),
             TransferLeadership transfer => consul.TransferLeadershipAsync(AddressOf(state), transfer.ToId, cancellation),
@@ -69,7 +68,7 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISu
         }
 
         // At once: the leader would add a live server again.
-        await ScaleAsync(state.Layout, remove.Replicas, cancellation);
+        await ScaleAsync(state, remove.Replicas, cancellation);
     }
 
     private async Task ReplaceAsync(ClusterState state, ReplaceServer replace, CancellationToken cancellationToken)
@@ -91,11 +90,8 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISu
         }
     }
 
-    private async Task ScaleAsync(ClusterLayout layout, int replicas, CancellationToken cancellation)
-    {
-        var patch = new JsonObject { ["spec"] = new JsonObject { ["replicas"] = replicas } };
-        await api.MergeAsync(KubeResources.StatefulSets, layout.Namespace, layout.ServersName, patch, cancellation);
-    }
+    private Task ScaleAsync(ClusterState state, int replicas, CancellationToken cancellation) =>
+        api.ScaleAsync(KubeResources.StatefulSets, state.Servers!, replicas, cancellation);
 
     private Task<bool> DeleteClaimAsync(ClusterState state, string name, CancellationToken cancellation)
     {

@@ -18,7 +18,9 @@ internal static class StatusWriter
         ConsulClusterStatus? former = cluster.Status;
         Consensus? consensus = state.Observed.Consensus;
         int ready = state.Observed.Pods.Count(pod => pod.IsReady);
-        var agents = AgentHealth.Of(state);
+        AgentHealth agents = context.Step is Hibernate
+            ? new AgentHealth(IsReady: false, HibernationReconciler.Hibernated, HibernationReconciler.Message)
+            : AgentHealth.Of(state);
         Summary summary = WithDeletedClaims(Summarize(context, agents, ready), context.Plan.Servers);
         Problem? outside = ProblemsOutsideConsul(context, summary).FirstOrDefault();
         string phase = summary.IsReady && outside is not null ? "Degraded" : summary.Phase;
@@ -41,7 +43,7 @@ internal static class StatusWriter
             GossipStage = context.Layout.Gossip.Stage.ToString(),
             GossipKeyId = context.Reports.GossipKeyId,
             Tls = TlsOf(context),
-            Federation = cluster.Spec is { Federation: null, Paused: false }
+            Federation = cluster.Spec is { Federation: null, Paused: false, Hibernated: not true }
                 ? null
                 : context.Reports.Federation?.Status ?? former?.Federation,
             Members = consensus?.Peers.OrderBy(peer => peer.Name, StringComparer.Ordinal).Select(MemberOf).ToList() ?? former?.Members,
@@ -159,6 +161,13 @@ internal static class StatusWriter
         if (context.Failures is [var failure, ..])
         {
             return new Summary("Degraded", failure.Reason, failure.Message, DegradedBy: failure.Reason);
+        }
+
+        if (step is Hibernate)
+        {
+            return HibernationReconciler.IsComplete(context.State)
+                ? new Summary(HibernationReconciler.Hibernated, HibernationReconciler.Hibernated, HibernationReconciler.Message)
+                : new Summary(step.Operation, HibernationReconciler.Hibernated, step.Reason, step.Operation);
         }
 
         if (step.Operation.Length > 0)
