@@ -28,17 +28,21 @@ internal static class Secrets
         await api.GetSecretAsync(layout, name, cancellation)
         ?? throw new ReconcileException("SecretMissing", $"the Secret {name} does not exist: create it, or correct its name in the spec");
 
-    /// <summary>Gets or creates a Secret that lives as long as the servers' volumes. The user may have created it in advance.</summary>
-    public static async Task<V1Secret> EnsureRetainedSecretAsync(
-        this KubeApi api, ClusterLayout layout, string name, string component, (string, string)[] initial, CancellationToken cancellation)
+    /// <summary>Creates a Secret that lives as long as the servers' volumes.</summary>
+    public static Task<V1Secret> CreateRetainedSecretAsync(
+        this KubeApi api, ClusterLayout layout, string name, string component, (string, string)[] entries, CancellationToken cancellation)
     {
-        if (await api.GetSecretAsync(layout, name, cancellation) is not { } secret)
-        {
-            var created = new V1Secret { Metadata = layout.OwnerlessMetadata(layout.Namespace, name, component), Data = Data(initial) };
-            return await api.CreateAsync(KubeResources.Secrets, created, cancellation);
-        }
+        var created = new V1Secret { Metadata = layout.OwnerlessMetadata(layout.Namespace, name, component), Data = Data(entries) };
+        return api.CreateAsync(KubeResources.Secrets, created, cancellation);
+    }
 
-        if (!Ownership.IsOwned(secret, layout.Name, component) || Ownership.RetentionPatch(secret.Metadata) is not { } patch)
+    /// <summary>Gets such a Secret, which the user may have created in advance, or null.</summary>
+    public static async Task<V1Secret?> GetRetainedSecretAsync(
+        this KubeApi api, ClusterLayout layout, string name, string component, CancellationToken cancellation)
+    {
+        V1Secret? secret = await api.GetSecretAsync(layout, name, cancellation);
+        if (secret is null || !Ownership.IsOwned(secret, layout.Name, component)
+            || Ownership.RetentionPatch(secret.Metadata) is not { } patch)
         {
             return secret;
         }

@@ -17,7 +17,7 @@ public static class QuorumPlan
             string cause = observed.IsDenied
                 ? "the servers reject the operator's ACL token: restore its Secret, or name a management token in acl.secretName"
                 : "the servers are ready, but the operator cannot query them: check NetworkPolicies, certificates and servers.config";
-            return new Stuck(Operations.Connect, cause);
+            return new Stuck(Operations.Connect, $"{cause}. If a Secret was replaced, set and then clear spec.hibernated");
         }
 
         if (!observed.IsBootstrapped && Bootstrap(wanted, servers, readyPods) is { } bootstrap)

@@ -24,7 +24,15 @@ internal sealed class AclSecretReconciler(KubeApi api, IConsulGateway consul) : 
         }
 
         string[] entries = [ClusterTokens.Bootstrap, .. ClusterTokens.Policies(context.Cluster.Spec).Keys];
-        V1Secret secret = await api.EnsureRetainedSecretAsync(
+        V1Secret? found = await api.GetRetainedSecretAsync(layout, layout.AclSecretName, "acl", cancellation);
+
+        // With a management token that works, the operator can create every other one.
+        if (found.Entry(ClusterTokens.Bootstrap) is null && context.State is not { Consul: not null, Token.Length: > 0 })
+        {
+            LostSecrets.RequireUnused(context, layout.AclSecretName, static pod => ClusterTokens.ModeOf(pod.Metadata) != AccessMode.Off);
+        }
+
+        V1Secret secret = found ?? await api.CreateRetainedSecretAsync(
             layout, layout.AclSecretName, "acl", [.. entries.Select(entry => (entry, NewToken()))], cancellation);
         bool isOwned = Ownership.IsOwned(secret, layout.Name, "acl");
         foreach (string entry in entries.Where(entry => secret.Entry(entry) is null && (isOwned || entry != ClusterTokens.Metrics)))

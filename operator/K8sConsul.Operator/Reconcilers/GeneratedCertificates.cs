@@ -31,6 +31,17 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
         {
             MountedCertificates mounted = await store.ReadAsync(state.Layout, cancellation);
             V1Secret? ca = await api.GetSecretAsync(state.Layout, state.Layout.CaKeySecretName, cancellation);
+
+            // The CA can issue lost certificates again. With both certificates, the pods can be brought to a new CA.
+            if (ca is null && mounted.Servers is null)
+            {
+                LostSecrets.RequireUnused(context, state.Layout.CaKeySecretName, ClusterReader.HasCertificate);
+            }
+            else if (ca is null && mounted.Agents is null)
+            {
+                LostSecrets.RequireUnused(context, state.Layout.CaKeySecretName, IsAgentWithCertificate);
+            }
+
             CertificateStep step = CertificatePlan.Next(new DateTimeOffset(state.Now), isRotationWanted, new Certificates
             {
                 CaCertificate = CaOf(ca?.RequiredEntry(CertificateEntry)),
@@ -107,6 +118,9 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
         };
         return api.CreateAsync(KubeResources.Secrets, secret, cancellation);
     }
+
+    private static bool IsAgentWithCertificate(V1Pod pod) =>
+        pod.Metadata.Label(ClusterLayout.ComponentLabel) == "client" && ClusterReader.HasCertificate(pod);
 
     private static CaCertificate? CaOf(string? pem)
     {

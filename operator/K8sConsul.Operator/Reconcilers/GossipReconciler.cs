@@ -12,6 +12,7 @@ namespace K8sConsul.Operator.Reconcilers;
 internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISubReconciler
 {
     private readonly GossipRotation _rotation = new(api, consul);
+    private readonly GossipSecret _secret = new(api, consul);
 
     public string Name => "Gossip";
 
@@ -46,12 +47,14 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
         PodGossip source = !hasKeyInUse || (present.Stage == GossipStage.On && wanted.Stage == GossipStage.On) ? wanted : present;
         bool isGenerated = source.SecretName == context.Layout.GossipSecretName && IsGenerated(context);
         V1Secret secret = isGenerated
-            ? await _rotation.EnsureSecretAsync(context.Layout, cancellation)
+            ? await _secret.EnsureAsync(context, cancellation)
             : await api.RequireSecretAsync(context.Layout, source.SecretName, cancellation);
         string key = ValidKey(secret, source.SecretKey);
         if (present.Stage == GossipStage.Off || (context.Reports.GossipKeyId is null && (context.IsNew || source == present)))
         {
-            context.Reports.GossipKeyId = GossipRotation.IdOf(key);
+            // Kept volumes may have another key than this Secret. The members are then asked, and brought to this one.
+            bool isUnknown = context.IsNew && context.State.Observed.Volumes.Any(volume => volume is { IsKept: true, IsUnbound: false });
+            context.Reports.GossipKeyId = isUnknown ? "unknown" : GossipRotation.IdOf(key);
         }
 
         V1Secret? generated = isGenerated ? secret : null;

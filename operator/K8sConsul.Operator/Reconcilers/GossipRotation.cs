@@ -3,10 +3,10 @@ using System.Text;
 using k8s.Models;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Controllers.Api;
-using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
+using static K8sConsul.Operator.Reconcilers.GossipSecret;
 
 namespace K8sConsul.Operator.Reconcilers;
 
@@ -16,17 +16,10 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
     /// <summary>On the ConsulCluster, with any value: requests another key. It is removed when the rotation begins.</summary>
     private const string RequestAnnotation = "k8sconsul.io/rotate-gossip-key";
 
-    private const string KeyEntry = "key";
-    private const string NextEntry = "next";
-    private const string FormerEntry = "former";
-
     private static readonly WaitForServers _waitForServers =
         new(Operations.ChangeGossip, "gossip keys change only when all servers are healthy");
 
     public static string IdOf(string key) => Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(key)))[..16];
-
-    public Task<V1Secret> EnsureSecretAsync(ClusterLayout layout, CancellationToken cancellation) =>
-        api.EnsureRetainedSecretAsync(layout, layout.GossipSecretName, "gossip", [(KeyEntry, NewKey())], cancellation);
 
     /// <summary>Continues a rotation that the annotation requested.</summary>
     /// <param name="generated">The operator's Secret. Null: the key is the user's.</param>
@@ -167,6 +160,4 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         HashSet<string> failed = new(state.Consul!.Consensus.FailedAgents, StringComparer.OrdinalIgnoreCase);
         return state.AgentPods.Where(agent => !ClusterReader.IsReady(agent) || failed.Contains(agent.Spec.NodeName));
     }
-
-    private static string NewKey() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
 }

@@ -153,8 +153,16 @@ internal static class StatusWriter
         string count = $"{ready} of {wanted} servers are ready";
         string? diagnosis = PodDiagnosis.OfServers(context.State);
         string message = (step is Rest ? count : step.Reason) + (diagnosis is null ? "" : $". {diagnosis}");
+
+        // Without its credentials, the operator cannot tell whether there is a quorum.
+        if (context.Failures.Find(static failure => failure.Reason == LostSecrets.Reason) is { } lost)
+        {
+            return new Summary("Degraded", lost.Reason, lost.Message, DegradedBy: lost.Reason);
+        }
+
         if (step is Stuck)
         {
+            message += context.IsBlocked(Workloads.Servers) && context.Failures is [var cause, ..] ? $". First, {cause.Message}" : "";
             return new Summary(step.Operation == Operations.Connect ? "Degraded" : "QuorumLost", NotReady, message, DegradedBy: "Stuck");
         }
 

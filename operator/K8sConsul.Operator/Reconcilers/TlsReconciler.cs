@@ -24,8 +24,26 @@ internal sealed class TlsReconciler(KubeApi api, IConsulGateway consul, ObjectAp
         {
             await EnsureCertificatesAsync(context, cancellation);
         }
+        else if (!context.IsNew
+            && (security.Present.Tls != TlsStage.Off || context.State.PresentServerPods.Any(ClusterReader.HasCertificate)))
+        {
+            await RequireCertificatesAsync(context, cancellation);
+        }
 
         context.Layout = context.Layout with { Tls = security.Next.Tls };
+    }
+
+    /// <summary>Pods need their certificates until the last stage of turning TLS off, but the spec no longer says who issues them.</summary>
+    private async Task RequireCertificatesAsync(ReconcileContext context, CancellationToken cancellationToken)
+    {
+        ClusterLayout layout = context.Layout;
+        MountedCertificates mounted = await _store.ReadAsync(layout, cancellationToken);
+        bool lacksAgents = mounted.Agents is null && context.State.Agents is not null && layout.AgentsTls.Stage != TlsStage.Off;
+        if (mounted.Servers is null || lacksAgents)
+        {
+            string secret = mounted.Servers is null ? layout.ServerCertificateSecretName : layout.AgentCertificateSecretName;
+            throw LostSecrets.Refuse(context, secret, "set tls.mode back until the cluster is Ready");
+        }
     }
 
     private async Task EnsureCertificatesAsync(ReconcileContext context, CancellationToken cancellation)

@@ -1,0 +1,32 @@
+using k8s.Models;
+using K8sConsul.Operator.Objects;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>The rule for every generated Secret: new credentials are made only while no pod runs with the former ones.</summary>
+/// <remarks>They would not fit such a pod, and would keep a backup of the Secret from being restored.</remarks>
+internal static class LostSecrets
+{
+    public const string Reason = "SecretLost";
+
+    /// <param name="usesIt">Whether a server's or an agent's pod was made with the Secret.</param>
+    /// <exception cref="ReconcileException">Pods run with the lost credentials.</exception>
+    public static void RequireUnused(ReconcileContext context, string secret, Func<V1Pod, bool> usesIt)
+    {
+        IEnumerable<V1Pod> running = context.State.ServerPods.Concat(context.State.AgentPods)
+            .Where(static pod => pod is { Metadata.DeletionTimestamp: null, Status.Phase: "Running" });
+        if (running.Any(usesIt))
+        {
+            throw Refuse(context, secret, "set spec.hibernated until all pods have stopped, and clear it to start them with a new one");
+        }
+    }
+
+    /// <summary>Also blocks the workloads, because a pod that is stopped now could not return.</summary>
+    /// <param name="remedy">What helps without a copy of the Secret.</param>
+    public static ReconcileException Refuse(ReconcileContext context, string secret, string remedy)
+    {
+        context.Block(Workloads.All);
+        return new ReconcileException(
+            Reason, $"the Secret {secret} is missing, and running pods depend on it. Restore it from a copy. Without one, {remedy}");
+    }
+}
