@@ -10,11 +10,15 @@ public sealed class PeeringSpec
 
     /// <summary>
     /// How peers reach the HTTP API of the servers. NodePort: at a port of their nodes. LoadBalancer: through one load balancer. Both
-    /// expose the whole API, so use ACLs and TLS. PodIP: at the addresses of their pods, which must be routable from there.
+    /// expose the whole API without dedicatedPort. PodIP: at the addresses of their pods, which must be routable from there.
     /// </summary>
     [JsonPropertyName("expose")]
     [OneOf("NodePort", "LoadBalancer", "PodIP")]
     public string Expose { get; set; } = "PodIP";
+
+    /// <summary>Whether peers use port 8505, which serves nothing else. It needs an image of version 2.4 or later.</summary>
+    [JsonPropertyName("dedicatedPort")]
+    public bool? DedicatedPort { get; set; }
 
     /// <summary>The addresses that peers are given, such as ["consul.example.org:8501"]. Default: those that expose results in.</summary>
     [JsonPropertyName("addresses")]

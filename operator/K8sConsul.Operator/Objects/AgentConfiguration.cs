@@ -27,6 +27,12 @@ public static class AgentConfiguration
         ClusterCertificates.Configure(file, layout.ServersTls);
         file["server"] = true;
         file["retry_join"] = new JsonArray(RetryJoin(layout));
+        if (PeeringObjects.HasDedicatedPort(layout.Cluster.Spec))
+        {
+            file["ports"] ??= new JsonObject();
+            file["ports"]!["peering"] = PeeringObjects.DedicatedPort;
+        }
+
         if (expected is not null)
         {
             file["bootstrap_expect"] = expected;

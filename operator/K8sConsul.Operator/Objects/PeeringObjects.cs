@@ -9,6 +9,10 @@ namespace K8sConsul.Operator.Objects;
 /// <summary>How peers reach the HTTP API of the servers. Any server can answer them, so one Service is enough. Pure.</summary>
 internal static class PeeringObjects
 {
+    public const int DedicatedPort = 8505;
+
+    public static bool HasDedicatedPort(ConsulClusterSpec spec) => spec.Peering is { Enabled: true, DedicatedPort: true };
+
     public static string ServiceName(ClusterLayout layout) => layout.Name + "-peering";
 
     public static bool HasService(ConsulClusterSpec spec) => spec.Peering is { Enabled: true, Expose: not "PodIP" };
@@ -17,6 +21,7 @@ internal static class PeeringObjects
     {
         PeeringSpec? peering = layout.Cluster.Spec.Peering;
         (string scheme, int port) = ApiOf(layout);
+        IntOrString target = HasDedicatedPort(layout.Cluster.Spec) ? DedicatedPort : scheme;
         return new DesiredObject<V1Service>(KubeResources.Services, new V1Service
         {
             Metadata = layout.Metadata(ServiceName(layout), "peering", peering?.Annotations),
@@ -24,7 +29,7 @@ internal static class PeeringObjects
             {
                 Type = peering?.Expose,
                 Selector = layout.SelectorLabels("server"),
-                Ports = [new V1ServicePort { Name = scheme, Port = port, TargetPort = scheme, Protocol = "TCP" }],
+                Ports = [new V1ServicePort { Name = scheme, Port = port, TargetPort = target, Protocol = "TCP" }],
             },
         });
     }
@@ -56,10 +61,12 @@ internal static class PeeringObjects
             CultureInfo.InvariantCulture, $"{scheme}://{(host!.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{port}");
     }
 
-    /// <summary>The scheme is also the name of the container's port.</summary>
+    /// <summary>The scheme is also the name of the API's port.</summary>
     private static (string Scheme, int Port) ApiOf(ClusterLayout layout)
     {
         string scheme = layout.Tls == TlsStage.Off ? "http" : "https";
-        return (scheme, ClusterCertificates.ApiPorts(layout.ServersTls).First(port => port.Name == scheme).Number);
+        return HasDedicatedPort(layout.Cluster.Spec)
+            ? (scheme, DedicatedPort)
+            : (scheme, ClusterCertificates.ApiPorts(layout.ServersTls).First(port => port.Name == scheme).Number);
     }
 }

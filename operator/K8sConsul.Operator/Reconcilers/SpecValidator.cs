@@ -71,10 +71,13 @@ internal sealed partial class SpecValidator : ISubReconciler
                 "ImageTooOld", $"{context.Image} writes no audit log: set image to version 2.3 or later, or remove audit"));
         }
 
-        if (PeeringObjects.HasService(spec) && spec is not { Acl: { Enabled: true, DefaultPolicy: "deny" }, Tls.Mode: not "off" })
+        if (PeeringObjects.HasService(spec) && !PeeringObjects.HasDedicatedPort(spec)
+            && spec is not { Acl: { Enabled: true, DefaultPolicy: "deny" }, Tls.Mode: not "off" })
         {
             context.Warnings.Add(new Problem(
-                "ApiExposed", "peering.expose opens the whole HTTP API of the servers: turn on TLS, and ACLs with defaultPolicy deny"));
+                "ApiExposed",
+                "peering.expose opens the whole HTTP API of the servers: set peering.dedicatedPort, "
+                + "or turn on TLS, and ACLs with defaultPolicy deny"));
         }
 
         return Task.CompletedTask;
