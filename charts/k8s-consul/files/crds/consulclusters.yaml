@@ -132,6 +132,24 @@ spec:
                   description: Pauses the operator for this cluster. While this is true, it changes nothing but the status.
                   type: boolean
                   default: false
+                hibernated:
+                  description: Stops the servers, agents and gateways of this cluster, and keeps its data. Clear it to start them again.
+                  type: boolean
+                rollout:
+                  description: How a change of the pods is proven before it reaches all of them.
+                  type: object
+                  properties:
+                    canarySeconds:
+                      description: How long the first server must be ready with a change before the second gets it. Each rolling restart of the servers takes this much longer. A crash with the change stops the rollout at any time.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 86400
+                      default: 60
+                    trial:
+                      description: Whether a Job checks the image and the configuration of a change before any server or agent stops for it.
+                      type: boolean
+                      default: true
                 labels:
                   description: Labels for all objects and pods of the cluster.
                   type: object
@@ -2819,13 +2837,16 @@ spec:
                       type: boolean
                       default: false
                     expose:
-                      description: 'How peers reach the HTTP API of the servers. NodePort: at a port of their nodes. LoadBalancer: through one load balancer. Both expose the whole API, so use ACLs and TLS. PodIP: at the addresses of their pods, which must be routable from there.'
+                      description: 'How peers reach the HTTP API of the servers. NodePort: at a port of their nodes. LoadBalancer: through one load balancer. Both expose the whole API without dedicatedPort. PodIP: at the addresses of their pods, which must be routable from there.'
                       type: string
                       enum:
                         - NodePort
                         - LoadBalancer
                         - PodIP
                       default: PodIP
+                    dedicatedPort:
+                      description: Whether peers use port 8505, which serves nothing else. It needs an image of version 2.4 or later.
+                      type: boolean
                     addresses:
                       description: 'The addresses that peers are given, such as ["consul.example.org:8501"]. Default: those that expose results in.'
                       type: array
