@@ -224,6 +224,9 @@ public sealed partial class KubernetesTests
               servers: {replicas: {{servers}}, storage: {size: 1Gi} }
               {{spec}}
             """);
+
+        // Each stage would take a minute longer. The CRD of an earlier release drops the field, so an upgrade has the default.
+        await ChangeSpecAsync("rollout: {canarySeconds: 5}");
         await _cluster.RunAsync(Ready);
         string address = await _cluster.RunAsync("kubectl get service consul -o jsonpath={.spec.clusterIP}");
         string host = address.Contains(':') ? $"[{address}]" : address;
