@@ -71,7 +71,7 @@ internal static class PodDiagnosis
     private static string? NotJoining(V1Pod server, ClusterState state)
     {
         string name = server.Metadata.Name;
-        bool isOutside = state.Observed.Consensus?.Peers.All(peer => peer.Name != name) == true;
+        bool isOutside = state.Observed.Consensus?.Peers.Any(peer => peer.Name == name && peer.IsHealthy) == false;
         bool runsLong = PodTrouble.ContainersOf(server).Any(it => state.Now - it.State?.Running?.StartedAt >= ServerPlan.LostAfter);
         bool waitsLong = PodTrouble.NotReadyFor(server, state.Now) >= ServerPlan.LostAfter;
         return isOutside && runsLong && waitsLong && state.ClaimOf(name) is { } claim
