@@ -12,11 +12,16 @@ internal static class BadTemplates
     /// <summary>It runs, and never becomes ready.</summary>
     public const string IdleImage = "idle";
 
+    /// <summary>A server works for <see cref="LeakTime"/>, and is then killed for its memory. Agents work.</summary>
+    public const string LeakingImage = "leaking";
+
     /// <summary>In a configuration file, it makes the process exit.</summary>
     public const string UnknownSetting = "unknown_setting";
 
     /// <summary>No node has this many.</summary>
     public const int TooManyCpus = 1000;
+
+    public static readonly TimeSpan LeakTime = TimeSpan.FromSeconds(40);
 
     public static bool IsTooLarge(V1PodSpec pod) =>
         PodParts.AgentOf(pod).Resources?.Requests is { } requests && requests.TryGetValue("cpu", out ResourceQuantity? cpus)

@@ -116,9 +116,14 @@ internal sealed record TlsFiles(string Fingerprint, string Issuer, string[] Trus
     public static TlsFiles Parse(string certificate, string bundle)
     {
         using var own = X509Certificate2.CreateFromPem(certificate);
+        return new TlsFiles(own.GetCertHashString(HashAlgorithmName.SHA256), own.Issuer, SubjectsIn(bundle));
+    }
+
+    public static string[] SubjectsIn(string bundle)
+    {
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(bundle);
-        return new TlsFiles(own.GetCertHashString(HashAlgorithmName.SHA256), own.Issuer, [.. authorities.Select(static ca => ca.Subject)]);
+        return [.. authorities.Select(static ca => ca.Subject)];
     }
 
     public bool Trusts(TlsFiles other) => Trusted.Contains(other.Issuer);

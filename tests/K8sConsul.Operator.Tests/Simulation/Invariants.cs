@@ -1,4 +1,5 @@
 using System.Globalization;
+using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 
@@ -8,6 +9,11 @@ namespace K8sConsul.Operator.Tests.Simulation;
 internal sealed class Invariants(World world)
 {
     private bool _wasReady;
+
+    /// <summary>Whether every acknowledged write is on a volume that stays, or that a pod keeps from being deleted.</summary>
+    public bool KeepsData => world.Volumes.Exists(volume => volume.Data.Index >= Math.Max(1, world.Consul.Acknowledged)
+        && (!world.IsDeleted(volume)
+            || world.ServerPods.Any(pod => pod is { Node: not null, DeletedAt: null } && pod.Volume == volume && !world.IsSurplus(pod))));
 
     /// <summary>No change cuts a member off that was working. A new cluster gets its settings without stages.</summary>
     /// <remarks>No change waits for an agent without a kubelet, so that one may be cut off. A server may not, because it votes.</remarks>
@@ -39,14 +45,23 @@ internal sealed class Invariants(World world)
     /// <summary>A bad template stops early: no working pod is replaced while a whole batch fails with it on healthy nodes.</summary>
     public void CheckReplacement(SimulatedPod pod)
     {
-        if (!pod.Works)
+        V1PodTemplateSpec? template = pod.IsServer
+            ? world.Api.Find(KubeResources.StatefulSets, World.Servers)?.Spec.Template
+            : world.Api.Find(KubeResources.DaemonSets, World.Agents)?.Spec.Template;
+        if (!pod.Works || template is null || SimulatedPod.RevisionOf(template) == pod.Revision)
         {
             return;
         }
 
-        string revision = SimulatedPod.RevisionOf(pod.IsServer
-            ? world.Api.Find(KubeResources.StatefulSets, World.Servers)!.Spec.Template
-            : world.Api.Find(KubeResources.DaemonSets, World.Agents)!.Spec.Template);
+        string revision = SimulatedPod.RevisionOf(template);
+        if (pod is { IsServer: true, Container.Image: not BadTemplates.LeakingImage }
+            && template.Spec.Containers[0].Image == BadTemplates.LeakingImage)
+        {
+            bool isFirst = !world.ServerPods.Any(
+                static other => other is { DeletedAt: null, Node.HasKubelet: true, Container.Image: BadTemplates.LeakingImage });
+            world.Require(isFirst, $"a bad change costs a second server, {pod.Name}");
+        }
+
         int failing = world.Pods.Count(other => other.Revision == revision && other.DeletedAt is null && HasBadTemplate(other));
         int pace = pod.IsServer ? 1 : int.Parse(world.Cluster.Spec.Agents.MaxUnavailable!.Value, CultureInfo.InvariantCulture);
         world.Require(failing < pace, $"the working {pod.Name} is replaced, although {failing} pods show that the template is bad");
@@ -78,7 +93,7 @@ internal sealed class Invariants(World world)
         SimulatedNode? node = pod.Node ?? pod.Target;
         bool isBad = pod.Container.Image is BadTemplates.MissingImage or BadTemplates.CrashingImage or BadTemplates.IdleImage
             || BadTemplates.IsTooLarge(pod.Content.Spec)
-            || (pod.IsServer ? (PodsSpec)world.Cluster.Spec.Servers : world.Cluster.Spec.Agents).Config is { Count: > 0 };
+            || world.ConfigurationOf(pod.Content.Spec)?.ContainsKey(BadTemplates.UnknownSetting) == true;
         return isBad && !pod.IsReady && node is null or { IsHealthy: true, IsSuspect: false };
     }
 }

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using k8s.Models;
-using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Tests.Simulation;
 
@@ -65,12 +65,18 @@ internal sealed class Kubelets(World world)
                 world.Remove(pod);
             }
         }
+        else if (pod is { IsServer: true, Process: not null, Container.Image: BadTemplates.LeakingImage }
+            && world.Now - pod.StartedAt >= BadTemplates.LeakTime)
+        {
+            pod.Process = null;
+            Crash(pod, "OOMKilled");
+        }
         else if (pod.Process is { } process)
         {
             // The kubelet updates a mounted Secret at its next sync of the pod.
             if (process.Certificate is not null && world.Random.Next(3) == 0)
             {
-                process.MountedCertificate = CertificateOf(pod);
+                process.MountedCertificate = CertificateOf(pod) ?? process.MountedCertificate;
             }
         }
         else if (world.Now >= pod.StartsAt)
@@ -101,10 +107,15 @@ internal sealed class Kubelets(World world)
     /// <summary>A container reads the present ConfigMap and Secrets at each start, however old its pod is.</summary>
     private void Start(SimulatedPod pod)
     {
-        JsonObject file = ConfigurationOf(pod);
+        if (world.ConfigurationOf(pod.Content.Spec) is not { } file || (file.ContainsKey("cert_file") && CertificateOf(pod) is null))
+        {
+            Fail(pod, "ContainerCreating");
+            return;
+        }
+
         JsonObject? secrets = SecretConfigurationOf(pod);
         TlsFiles? certificate = file.ContainsKey("cert_file") ? CertificateOf(pod) : null;
-        bool exits = file.ContainsKey(BadTemplates.UnknownSetting) || (file.ContainsKey("cert_file") && certificate is null);
+        bool exits = file.ContainsKey(BadTemplates.UnknownSetting);
         if (pod.Container.Image == BadTemplates.MissingImage)
         {
             Fail(pod, "ImagePullBackOff");
@@ -116,16 +127,23 @@ internal sealed class Kubelets(World world)
         else if (exits || pod.Container.Image == BadTemplates.CrashingImage)
         {
             pod.Starts++;
-            Fail(pod, "CrashLoopBackOff");
+            Crash(pod, "Error");
         }
         else
         {
             pod.Starts++;
+            pod.StartedAt = world.Now;
             pod.Process = new ConsulProcess(pod, DataOf(pod), file, secrets, certificate);
             pod.Content.Status.PodIP = $"10.0.{++_addresses / 256}.{_addresses % 256}";
             world.Log($"{pod.Name} starts on {pod.Node!.Name}: {pod.Process}");
             Report(pod, new V1ContainerState { Running = new() { StartedAt = world.Now } });
         }
+    }
+
+    private void Crash(SimulatedPod pod, string reason)
+    {
+        pod.LastEnd = new V1ContainerStateTerminated { ExitCode = 1, Reason = reason, FinishedAt = world.Now };
+        Fail(pod, "CrashLoopBackOff");
     }
 
     private void Fail(SimulatedPod pod, string reason)
@@ -144,6 +162,7 @@ internal sealed class Kubelets(World world)
         pod.Content.Status.StartTime ??= world.Now;
         pod.Content.Status.ContainerStatuses =
             [new() { Name = container.Name, Image = container.Image, State = state, RestartCount = Math.Max(0, pod.Starts - 1) }];
+        pod.Content.Status.ContainerStatuses[0].LastState = new V1ContainerState { Terminated = pod.LastEnd };
         pod.SetCondition("ContainersReady", isTrue: false, world.Now, "ContainersNotReady");
         pod.SetCondition("Ready", isTrue: false, world.Now, "ContainersNotReady");
         world.Publish(pod);
@@ -167,15 +186,13 @@ internal sealed class Kubelets(World world)
             data.LastKey = key;
         }
 
-        return data;
-    }
+        if (Recovery.Of(pod.Content.Metadata) is { } recovery && data.Recovery != recovery.Id)
+        {
+            data.Recovery = recovery.Id;
+            world.Consul.Recover(pod.Name, data, isSurvivor: recovery.Survivor == pod.Name);
+        }
 
-    private JsonObject ConfigurationOf(SimulatedPod pod)
-    {
-        string name = pod.Content.Spec.Volumes.Single(static volume => volume.Name == "config").ConfigMap.Name;
-        IEnumerable<KeyValuePair<string, JsonNode?>> settings =
-            world.Api.Find(KubeResources.ConfigMaps, name)!.Data.Values.SelectMany(static text => JsonNode.Parse(text)!.AsObject());
-        return new JsonObject(settings.Select(static pair => KeyValuePair.Create(pair.Key, pair.Value?.DeepClone())));
+        return data;
     }
 
     /// <returns>The configuration in the environment. Null: a Secret that it needs is missing.</returns>

@@ -40,6 +40,29 @@ public sealed class OperatorSimulationTests
         Assert.StartsWith("a change does not reach the healthy nodes: consul-client-", found.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public Task It_finds_that_a_bad_change_reaches_more_servers_without_a_canary() =>
+        AssertFindsAsync(seed: 1, SkipCanary, "a bad change costs a second server");
+
+    [Fact]
+    public Task It_finds_that_an_operator_which_overlooks_a_deleted_claim_destroys_the_data() =>
+        AssertFindsAsync(seed: 1, HideDeletedClaims, "destroys the last copy");
+
+    internal static void SkipCanary(World world) => world.Change("rollout: {canarySeconds: 0}");
+
+    internal static void HideDeletedClaims(World world) => world.Api.Distort = static text =>
+        text.Contains("pvc-protection", StringComparison.Ordinal) ? text.Replace("deletionTimestamp", "hidden", StringComparison.Ordinal) : text;
+
+    private static async Task AssertFindsAsync(ulong seed, Action<World> plant, string violation)
+    {
+        await using var scenario = new Scenario(seed);
+        plant(scenario.World);
+
+        ViolationException found = await Assert.ThrowsAsync<ViolationException>(scenario.RunAsync);
+
+        Assert.Contains(violation, found.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Plants the fault of release 2.2, whose operator replaced no working agent.</summary>
     private static void LeaveAgentsToKubernetes(World world)
     {

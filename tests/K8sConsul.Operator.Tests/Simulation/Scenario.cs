@@ -7,12 +7,13 @@ internal sealed class Scenario : IAsyncDisposable
 {
     private const int TroubledSteps = 150;
     private const int StepsPerTrouble = 10;
+    private const int StepsPerMistake = 30;
 
     /// <summary>Longer than any grace period of the operator.</summary>
     private const int StepsWithBadSpec = 80;
 
-    /// <summary>About an hour, which is enough for all stages of TLS, ACLs and gossip, each with a wait for absent pods.</summary>
-    private const int StepsToGoalMax = 700;
+    /// <summary>About two hours, which is enough for all stages of TLS, ACLs and gossip, each with a wait for absent pods.</summary>
+    private const int StepsToGoalMax = 1400;
 
     /// <summary>A goal must last for this long, so that one between two stages does not count.</summary>
     private const int StepsAtGoal = 5;
@@ -21,6 +22,11 @@ internal sealed class Scenario : IAsyncDisposable
 
     /// <summary>Only in some runs, so that the others keep their density of power failures.</summary>
     private readonly bool _losesKubelets;
+
+    /// <summary>Only in some runs. The cluster must then work only when all nodes are well and the advice has been followed.</summary>
+    private readonly bool _makesMistakes;
+
+    private readonly SimulatedUser _user;
 
     private int _image = 1;
 
@@ -35,6 +41,9 @@ internal sealed class Scenario : IAsyncDisposable
             + $"tls: {{mode: {Pick("auto", "'off'")}}}, gossip: {{encryption: {Pick("true", "true", "false")}}}, "
             + $"agents: {{dataDirectoryHostPath: {Pick("/data", "null", "null")}, maxUnavailable: {(seed % 4 == 3 ? 2 : 1)}}}";
         World = new World(_random, nodes: 3 + _random.Next(4), hasLocalVolumes: Pick(true, false), spec);
+        World.Jobs.IsBlocked = seed % 7 is 0 or 1;
+        _makesMistakes = seed % 3 != 2;
+        _user = new SimulatedUser(World);
     }
 
     public World World { get; }
@@ -49,6 +58,11 @@ internal sealed class Scenario : IAsyncDisposable
                 Pick<Action>(ChangeSpec, ChangeSpec, ChangeSpec, ChangeNode, ChangeNode, KillOperator)();
             }
 
+            if (_makesMistakes && _random.Next(StepsPerMistake) == 0)
+            {
+                _user.MakeMistake();
+            }
+
             await World.StepAsync();
         }
 
@@ -59,7 +73,10 @@ internal sealed class Scenario : IAsyncDisposable
 
         Correct();
         var goals = new Goals(World);
-        await ReachAsync(goals.LackOnHealthyNodes, "a change does not reach the healthy nodes");
+        if (!_makesMistakes)
+        {
+            await ReachAsync(goals.LackOnHealthyNodes, "a change does not reach the healthy nodes");
+        }
 
         World.Nodes.Where(static node => node is { IsVirtual: false, IsHealthy: false }).ToList().ForEach(World.Heal);
         await ReachAsync(goals.LackOfRest, "the cluster does not catch up");
@@ -75,7 +92,7 @@ internal sealed class Scenario : IAsyncDisposable
             string? lack = lackOf();
             reachedFor = lack is null ? reachedFor + 1 : 0;
             World.Require(lack is null || step < StepsToGoalMax, $"{violation}: {lack}. The status says: {World.Cluster.Status?.Message}");
-            FollowAdvice();
+            _user.FollowAdvice();
             await World.StepAsync();
         }
     }
@@ -105,6 +122,7 @@ internal sealed class Scenario : IAsyncDisposable
         string image = Pick(BadTemplates.MissingImage, BadTemplates.CrashingImage, BadTemplates.IdleImage);
         (string mistake, _correction) = Pick(
             ($"image: {image}", $"image: v{_image}"),
+            ($"image: {BadTemplates.LeakingImage}", $"image: v{_image}"),
             ($"{pods}: {{config: {{{BadTemplates.UnknownSetting}: true}}}}", $"{pods}: {{config: null}}"),
             ($"{pods}: {{resources: {{requests: {{cpu: '{BadTemplates.TooManyCpus}'}}}}}}", $"{pods}: {{resources: null}}"));
         World.Change(mistake);
@@ -157,22 +175,9 @@ internal sealed class Scenario : IAsyncDisposable
     /// <summary>Without the data of a majority, or before the operator has seen a leader, only the user can recover the quorum.</summary>
     private bool CanVanish(SimulatedNode node)
     {
-        int intact = World.Volumes.Count(volume => World.Consul.IsVoter(volume.Data) && volume.Node != node && !IsLost(volume));
+        int intact = World.Volumes.Count(volume => World.Consul.IsVoter(volume.Data) && volume.Node != node && !World.IsLost(volume));
         return World.Nodes.Count(static other => !other.IsVirtual) > 2 && intact >= World.Consul.Majority
             && World.Cluster.Status?.Bootstrapped == true;
-    }
-
-    private bool IsLost(SimulatedVolume volume) => volume.Node is not null && !World.Nodes.Contains(volume.Node);
-
-    /// <summary>Replaces a server if the status advises it, unless its volume is on a node that will return.</summary>
-    private void FollowAdvice()
-    {
-        if (World.Cluster.Status?.Message?.Split("k8sconsul.io/replace-server=") is [_, var advice] && _random.Next(StepsPerTrouble) == 0
-            && World.ServerPods.FirstOrDefault(pod => advice.StartsWith(pod.Name + ":", StringComparison.Ordinal)) is { } server
-            && (IsLost(server.Volume!) || server.Process is not null))
-        {
-            World.Annotate("replace-server", advice.Split(' ', '.', ';')[0]);
-        }
     }
 
     private void KillOperator() => World.Operator.KillAfter(writes: 1 + _random.Next(6));

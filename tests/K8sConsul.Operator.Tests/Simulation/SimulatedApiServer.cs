@@ -28,6 +28,9 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
     /// <summary>Called when a client's write has had its effect.</summary>
     public Action OnWrite { get; set; } = static () => { };
 
+    /// <summary>Changes each response, to plant a fault in what the operator sees.</summary>
+    public Func<string, string> Distort { get; set; } = static text => text;
+
     /// <summary>The label selector of each list.</summary>
     public List<string> Lists { get; } = [];
 
@@ -39,6 +42,13 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
 
     public JsonObject? FindJson<T>(KubeResource<T> resource, string name)
         where T : class, IKubernetesObject<V1ObjectMeta> => _entries.GetValueOrDefault(resource.Path(Namespace, name))?.Json;
+
+    public string[] NamesOf<T>(KubeResource<T> resource)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        string prefix = resource.Path(Namespace) + "/";
+        return [.. _entries.Keys.Where(path => path.StartsWith(prefix, StringComparison.Ordinal)).Select(path => path[prefix.Length..])];
+    }
 
     /// <summary>Creates or replaces an object, with its status.</summary>
     public void Put<T>(KubeResource<T> resource, T content)
@@ -89,7 +99,7 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
                 OnWrite();
             }
 
-            return new HttpResponseMessage(code) { Content = new StringContent(text) };
+            return new HttpResponseMessage(code) { Content = new StringContent(Distort(text)) };
         }
     }
 

@@ -16,6 +16,9 @@ internal sealed class SimulatedConsul(World world)
 
     public int MinQuorum { get; set; }
 
+    /// <summary>The last write that a leader has acknowledged. A client writes once in each step.</summary>
+    public long Acknowledged { get; private set; }
+
     /// <summary>Plants a fault: the operator takes every server on a lost node for dead.</summary>
     public bool HidesLiveServers { get; set; }
 
@@ -54,7 +57,7 @@ internal sealed class SimulatedConsul(World world)
             world.Log($"{Leader.Pod.Name} no longer leads");
             Leader = null;
         }
-        else if (Leader is null && servers.FirstOrDefault(server => CanLead(server, servers)) is { } elected)
+        else if (Leader is null && servers.Where(server => CanLead(server, servers)).MaxBy(server => server.Data.Index) is { } elected)
         {
             Lead(elected);
         }
@@ -63,6 +66,7 @@ internal sealed class SimulatedConsul(World world)
         {
             Admit(Leader);
             Autopilot(Leader);
+            Write(Leader);
         }
     }
 
@@ -73,6 +77,22 @@ internal sealed class SimulatedConsul(World world)
         if (server is { AclPolicy: not null, ManagementToken: { } token })
         {
             Tokens.Add(token);
+        }
+    }
+
+    /// <summary>What the init container of a quorum recovery does. The user has given up the writes that the survivor lacks.</summary>
+    public void Recover(string name, DataDirectory data, bool isSurvivor)
+    {
+        world.Log($"{name} {(isSurvivor ? "survives" : "is emptied")}, with write {data.Index} of {Acknowledged}");
+        if (!isSurvivor)
+        {
+            data.Index = 0;
+        }
+        else if (data.Index > 0)
+        {
+            Acknowledged = data.Index;
+            Peers.Clear();
+            Peers.Add(new RaftPeer($"id-{++_peerIds}", name, data) { IsVoter = true, StableSince = world.Now });
         }
     }
 
@@ -91,7 +111,7 @@ internal sealed class SimulatedConsul(World world)
 
     public bool IsHealthy(RaftPeer peer) => Leader is not null && ProcessOf(peer) is { } server && server.ObstacleTo(Leader) is null;
 
-    public bool IsVoter(DataDirectory data) => Peers.Exists(peer => peer.IsVoter && peer.Data == data);
+    public bool IsVoter(DataDirectory data) => data.Index > 0 && Peers.Exists(peer => peer.IsVoter && peer.Data == data);
 
     public Consensus View()
     {
@@ -130,6 +150,18 @@ internal sealed class SimulatedConsul(World world)
         if (Peers.Count == 0 && servers.All(AgreesWithAll))
         {
             Peers.AddRange(servers.Select(server => NewPeer(server, isVoter: true)));
+            Acknowledged = 1;
+            Peers.ForEach(static peer => peer.Data.Index = 1);
+        }
+    }
+
+    private void Write(ConsulProcess leader)
+    {
+        world.Require(leader.Data.Index >= Acknowledged, $"{leader.Pod.Name} leads without an acknowledged write");
+        Acknowledged = leader.Data.Index + 1;
+        foreach (RaftPeer peer in Peers.Where(IsHealthy))
+        {
+            peer.Data.Index = Acknowledged;
         }
     }
 

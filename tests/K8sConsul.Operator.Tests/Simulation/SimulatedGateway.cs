@@ -10,6 +10,7 @@ namespace K8sConsul.Operator.Tests.Simulation;
 internal sealed class SimulatedGateway(World world) : IConsulGateway
 {
     private readonly Dictionary<string, AgentAccess> _access = [];
+    private readonly Dictionary<string, string[]> _authorities = [];
 
     private SimulatedConsul Consul => world.Consul;
 
@@ -30,7 +31,7 @@ internal sealed class SimulatedGateway(World world) : IConsulGateway
     public Task<IReadOnlyList<LogPosition>> LogsAsync(
         IReadOnlyList<(string Name, string Address)> servers, CancellationToken cancellation) =>
         Task.FromResult<IReadOnlyList<LogPosition>>(
-            [.. servers.Select(server => At(server.Address)).OfType<ConsulProcess>().Select(LogOf)]);
+            [.. servers.Select(server => Connect(server.Address)).OfType<ConsulProcess>().Select(LogOf)]);
 
     public Task TransferLeadershipAsync(string address, string toId, CancellationToken cancellation) =>
         WriteAsync(() => Consul.Lead(Consul.ProcessOf(Consul.Peers.Single(peer => peer.Id == toId))!), cancellation);
@@ -104,12 +105,26 @@ internal sealed class SimulatedGateway(World world) : IConsulGateway
 
     private ConsulProcess? At(string address) => Consul.Processes.FirstOrDefault(process => process.Pod.Content.Status.PodIP == address);
 
-    private LogPosition LogOf(ConsulProcess server) =>
-        new() { Name = server.Pod.Name, Index = Consul.Peers.Exists(peer => peer.Data == server.Data) ? 1 : 0 };
+    private static LogPosition LogOf(ConsulProcess server) => new() { Name = server.Pod.Name, Index = server.Data.Index };
 
-    private bool KnowsLeader(string address) =>
-        At(address) is { } server && Consul.Leader is not null && Consul.IsReady(server)
-        && (_access[address].TrustedCas is null || server.Certificate is not null);
+    private bool KnowsLeader(string address) => Connect(address) is { } server && Consul.Leader is not null && Consul.IsReady(server);
+
+    /// <returns>The server, if it runs and the operator trusts its certificate.</returns>
+    private ConsulProcess? Connect(string address)
+    {
+        ConsulProcess? server = At(address);
+        if (_access[address].TrustedCas is not { } bundle)
+        {
+            return server;
+        }
+
+        if (!_authorities.TryGetValue(bundle, out string[]? trusted))
+        {
+            _authorities[bundle] = trusted = TlsFiles.SubjectsIn(bundle);
+        }
+
+        return trusted.Contains(server?.Certificate?.Issuer) ? server : null;
+    }
 
     private List<string>[] KeyringsSeenBy(string address) =>
     [

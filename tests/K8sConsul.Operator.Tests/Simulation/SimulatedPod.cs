@@ -49,6 +49,11 @@ internal sealed class SimulatedPod
 
     public int Starts { get; set; }
 
+    public DateTime StartedAt { get; set; }
+
+    /// <summary>How its container has last ended, or null.</summary>
+    public V1ContainerStateTerminated? LastEnd { get; set; }
+
     public DateTime? DeletedAt { get; set; }
 
     /// <summary>Null: the container does not run.</summary>
@@ -101,6 +106,12 @@ internal sealed class SimulatedVolume(string claim)
 /// <summary>What outlasts a process of Consul. A server's identity in Raft is that of its directory.</summary>
 internal sealed class DataDirectory
 {
+    /// <summary>The last write that it has. Zero: it has no Raft state.</summary>
+    public long Index { get; set; }
+
+    /// <summary>The ID of the last quorum recovery that has run on it.</summary>
+    public string? Recovery { get; set; }
+
     /// <summary>The primary key is the first. Null: there is no such file.</summary>
     public List<string>? Keyring { get; set; }
 

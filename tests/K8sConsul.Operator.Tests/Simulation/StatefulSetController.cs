@@ -59,7 +59,7 @@ internal sealed class StatefulSetController(World world)
             });
         }
 
-        if (!IsDeleted(volume))
+        if (!world.IsDeleted(volume))
         {
             world.Add(new SimulatedPod(name, set.Spec.Template, world.Now) { Volume = volume });
         }
@@ -68,7 +68,7 @@ internal sealed class StatefulSetController(World world)
     /// <summary>Only a scheduled pod protects its claim.</summary>
     private void ReleaseClaims()
     {
-        foreach (SimulatedVolume volume in world.Volumes.Where(IsDeleted).ToList())
+        foreach (SimulatedVolume volume in world.Volumes.Where(world.IsDeleted).ToList())
         {
             if (!world.ServerPods.Any(pod => pod.Volume == volume && pod.Node is not null))
             {
@@ -77,7 +77,4 @@ internal sealed class StatefulSetController(World world)
             }
         }
     }
-
-    private bool IsDeleted(SimulatedVolume volume) =>
-        world.Api.Find(KubeResources.PersistentVolumeClaims, volume.Claim)!.Metadata.DeletionTimestamp is not null;
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Gossip;
@@ -25,7 +26,7 @@ internal sealed class World : IAsyncDisposable
     private readonly DaemonSetController _daemonSets;
     private readonly Scheduler _scheduler;
     private readonly Kubelets _kubelets;
-    private readonly Invariants _invariants;
+    private Invariants _invariants;
     private string? _violation;
     private string? _phase;
     private int _nodes;
@@ -39,6 +40,7 @@ internal sealed class World : IAsyncDisposable
         Operator = new SimulatedOperator(this);
         _statefulSets = new StatefulSetController(this);
         _daemonSets = new DaemonSetController(this);
+        Jobs = new JobController(this);
         _scheduler = new Scheduler(this, hasLocalVolumes);
         _kubelets = new Kubelets(this);
         _invariants = new Invariants(this);
@@ -62,7 +64,9 @@ internal sealed class World : IAsyncDisposable
 
     public SimulatedApiServer Api { get; }
 
-    public SimulatedConsul Consul { get; }
+    public SimulatedConsul Consul { get; private set; }
+
+    public JobController Jobs { get; }
 
     public SimulatedOperator Operator { get; }
 
@@ -88,14 +92,17 @@ internal sealed class World : IAsyncDisposable
         _kubelets.Step();
         _statefulSets.Step();
         _daemonSets.Step();
+        Jobs.Step();
         _scheduler.Step();
         Consul.Step();
         _kubelets.Probe();
         _invariants.CheckMembers();
 
         bool hadQuorum = Consul is { KeepsQuorum: true, Voters: > 2 };
+        bool hadData = _invariants.KeepsData;
         bool hasNewStatus = await Operator.StepAsync();
-        Require(!hadQuorum || Consul.KeepsQuorum, "a step of the operator costs the quorum");
+        Require(!hadData || _invariants.KeepsData, "a step of the operator destroys the last copy of the data");
+        Require(!hadQuorum || Consul.KeepsQuorum || Cluster.Spec.Hibernated == true, "a step of the operator costs the quorum");
         if (hasNewStatus)
         {
             LogPhase();
@@ -244,8 +251,56 @@ internal sealed class World : IAsyncDisposable
 
     public string? SecretEntry(string secret, string entry) => Api.Find(KubeResources.Secrets, secret).Entry(entry);
 
-    public TlsFiles CertificateIn(string secret)
+    public bool IsLost(SimulatedVolume volume) => volume.Node is not null && !Nodes.Contains(volume.Node);
+
+    public bool IsDeleted(SimulatedVolume volume) =>
+        Api.Find(KubeResources.PersistentVolumeClaims, volume.Claim)!.Metadata.DeletionTimestamp is not null;
+
+    /// <returns>The settings of the ConfigMap that the pod mounts. Null: it does not exist.</returns>
+    public JsonObject? ConfigurationOf(V1PodSpec pod)
     {
+        if (Api.Find(KubeResources.ConfigMaps, pod.Volumes.Single(static volume => volume.Name == "config").ConfigMap.Name) is not { } map)
+        {
+            return null;
+        }
+
+        IEnumerable<KeyValuePair<string, JsonNode?>> settings = map.Data.Values.SelectMany(static text => JsonNode.Parse(text)!.AsObject());
+        return new JsonObject(settings.Select(static pair => KeyValuePair.Create(pair.Key, pair.Value?.DeepClone())));
+    }
+
+    /// <summary>Deletes the ConsulCluster with all that it owns, and applies it again.</summary>
+    public void Recreate(bool keepsVolumes)
+    {
+        Log($"USER: the cluster is created again, {(keepsVolumes ? "over its" : "with new")} volumes");
+        ConsulClusterSpec spec = Cluster.Spec;
+        Api.Remove(ConsulCluster.Resource, Name);
+        Api.Remove(KubeResources.StatefulSets, Servers);
+        Api.Remove(KubeResources.DaemonSets, Agents);
+        Pods.ToList().ForEach(Remove);
+        foreach (string secret in Api.NamesOf(KubeResources.Secrets).Except(["consul-acl", "consul-gossip"]))
+        {
+            Api.Remove(KubeResources.Secrets, secret);
+        }
+
+        if (!keepsVolumes)
+        {
+            Volumes.ForEach(volume => Api.Remove(KubeResources.PersistentVolumeClaims, volume.Claim));
+            Volumes.Clear();
+            Consul = new SimulatedConsul(this);
+        }
+
+        _invariants = new Invariants(this);
+        Api.Put(ConsulCluster.Resource, new ConsulCluster { Metadata = { Name = Name }, Spec = spec });
+    }
+
+    /// <returns>Null: the Secret does not exist.</returns>
+    public TlsFiles? CertificateIn(string secret)
+    {
+        if (Api.Find(KubeResources.Secrets, secret) is null)
+        {
+            return null;
+        }
+
         (string Own, string Bundle) files = (SecretEntry(secret, "tls.crt")!, SecretEntry(secret, "ca.crt")!);
         if (!_certificates.TryGetValue(files, out TlsFiles? parsed))
         {

@@ -1,0 +1,209 @@
+using K8sConsul.Controllers.Api;
+using K8sConsul.Gossip;
+
+namespace K8sConsul.Operator.Tests.Simulation;
+
+/// <summary>One mistake at a time, and its undoing. <see cref="Invariants"/> are checked at every step.</summary>
+public sealed class MistakeTests
+{
+    private const string Secured = "acl: {enabled: true}, tls: {mode: auto}";
+
+    [Fact]
+    public async Task A_template_that_fails_late_stops_at_one_server_and_setting_it_back_restarts_only_that_one()
+    {
+        await using World world = await StartAsync();
+        SimulatedPod[] before = [.. world.ServerPods];
+
+        world.Change($"image: {BadTemplates.LeakingImage}");
+        await RunAsync(world, minutes: 10);
+        AssertDegraded(world, "RolloutStopped", "runs out of memory");
+
+        world.Change("image: v1");
+        await SettleAsync(world);
+        Assert.Equal(2, world.ServerPods.Intersect(before).Count());
+    }
+
+    [Theory]
+    [InlineData("agents: {config: {unknown_setting: true}}", "agents: {config: null}", "unknown_setting")]
+    [InlineData("servers: {config: {unknown_setting: true}}", "servers: {config: null}", "unknown_setting")]
+    [InlineData("image: missing", "image: v1", "missing cannot be pulled")]
+    [InlineData("servers: {podTemplate: {spec: {volumes: [{name: a, secret: {secretName: b}}]}}}", "servers: {podTemplate: null}", "Secret b")]
+    public async Task A_change_that_cannot_start_stops_no_pod(string mistake, string correction, string cause)
+    {
+        await using World world = await StartAsync();
+        SimulatedPod[] before = [.. world.Pods];
+
+        world.Change(mistake);
+        await RunAsync(world, minutes: 5);
+        AssertDegraded(world, "TrialFailed", cause);
+
+        world.Change(correction);
+        await SettleAsync(world);
+        Assert.Equal(before, world.Pods);
+        Assert.Empty(world.Api.NamesOf(KubeResources.Jobs));
+    }
+
+    [Fact]
+    public async Task A_refusal_holds_when_the_trial_cannot_run_again()
+    {
+        await using World world = await StartAsync();
+        world.Change("agents: {config: {unknown_setting: true}}");
+        await RunAsync(world, minutes: 1);
+
+        world.Jobs.IsBlocked = true;
+        world.Api.Remove(KubeResources.Pods, "consul-client-trial");
+        await RunAsync(world, minutes: 5);
+
+        AssertDegraded(world, "TrialFailed", "unknown_setting");
+    }
+
+    [Fact]
+    public async Task A_change_goes_on_with_a_warning_if_no_trial_can_run_and_leaves_no_ConfigMap_behind()
+    {
+        await using World world = await StartAsync();
+        world.Jobs.IsBlocked = true;
+
+        world.Change("logLevel: debug");
+        await SettleAsync(world);
+
+        Assert.Contains("TrialSkipped", world.History, StringComparison.Ordinal);
+        Assert.Matches("^consul-client-config-[0-9a-f]+ consul-server-config-[0-9a-f]+$", string.Join(' ', world.Api.NamesOf(KubeResources.ConfigMaps)));
+    }
+
+    [Fact]
+    public async Task A_container_that_restarts_in_an_old_pod_reads_its_old_configuration()
+    {
+        await using World world = await StartAsync("rollout: {trial: false}");
+        world.Change("servers: {config: {unknown_setting: true}}");
+        await RunAsync(world, minutes: 2);
+        SimulatedPod old = world.ServerPods.First(static pod => pod.Works);
+
+        world.Stop(old.Node!);
+        world.Heal(old.Node!);
+        await RunAsync(world, minutes: 3);
+
+        Assert.True(old.Works, world.History);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task The_data_outlasts_the_deletion_of_all_claims_and_a_change(int servers)
+    {
+        await using World world = await StartAsync($"servers: {{replicas: {servers}}}");
+        SimulatedConsul consul = world.Consul;
+
+        world.Volumes.ForEach(new SimulatedUser(world).DeleteClaim);
+        await world.StepAsync();
+        AssertDegraded(world, "ClaimDeleted", "data-consul-server-0");
+
+        world.Change("logLevel: debug, hibernated: true");
+        await SettleAsync(world);
+        Assert.DoesNotContain(world.Volumes, world.IsDeleted);
+        Assert.Same(consul, world.Consul);
+    }
+
+    [Theory]
+    [InlineData(2, "recover-quorum")]
+    [InlineData(3, "restore a snapshot")]
+    public async Task A_recovery_is_offered_only_while_a_server_has_data(int destroyed, string advice)
+    {
+        await using World world = await StartAsync();
+
+        world.ServerPods.Take(destroyed).ToList().ForEach(new SimulatedUser(world).Destroy);
+        await RunAsync(world, minutes: 3);
+
+        AssertDegraded(world, "Stuck", advice);
+        await SettleAsync(world);
+    }
+
+    [Theory]
+    [InlineData("consul-acl")]
+    [InlineData("consul-ca-key consul-ca-cert consul-server-cert consul-client-cert")]
+    public async Task Lost_credentials_stay_missing_until_all_pods_have_stopped(string names)
+    {
+        await using World world = await StartAsync(Secured);
+        string[] secrets = names.Split(' ');
+        SimulatedPod[] before = [.. world.Pods];
+
+        Array.ForEach(secrets, name => world.Api.Remove(KubeResources.Secrets, name));
+        world.Change("logLevel: debug");
+        await RunAsync(world, minutes: 5);
+
+        AssertDegraded(world, "SecretLost", secrets[0]);
+        Assert.Empty(world.Api.NamesOf(KubeResources.Secrets).Intersect(secrets));
+        Assert.Equal(before, world.Pods);
+        await SettleAsync(world);
+    }
+
+    [Fact]
+    public async Task A_cluster_over_kept_volumes_gets_their_gossip_key_back()
+    {
+        await using World world = await StartAsync();
+        string? key = world.SecretEntry("consul-gossip", "key");
+
+        world.Api.Remove(KubeResources.Secrets, "consul-gossip");
+        world.Recreate(keepsVolumes: true);
+        await SettleAsync(world);
+
+        Assert.Equal(key, world.SecretEntry("consul-gossip", "key"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Stopped_servers_return_with_their_volumes_and_peers(bool hibernates)
+    {
+        await using World world = await StartAsync(Secured + ", servers: {storage: {retention: Delete}}");
+        RaftPeer[] peers = [.. world.Consul.Peers];
+        if (hibernates)
+        {
+            world.Change("hibernated: true");
+            await RunAsync(world, minutes: 10);
+            Assert.Equal(("Hibernated", 0), (world.Cluster.Status!.Phase, world.Pods.Count));
+        }
+        else
+        {
+            new SimulatedUser(world).Scale(0);
+        }
+
+        await SettleAsync(world);
+
+        Assert.Equal(peers, world.Consul.Peers);
+        Assert.Equal(peers.Select(static peer => peer.Data), world.Volumes.Select(static volume => volume.Data));
+        Assert.DoesNotContain("QuorumLost", world.History, StringComparison.Ordinal);
+    }
+
+    private static async Task<World> StartAsync(string spec = "")
+    {
+        var world = new World(new SeededRandom(1), nodes: 3, hasLocalVolumes: true, "image: v1, agents: {maxUnavailable: 1}, " + spec);
+        await SettleAsync(world);
+        return world;
+    }
+
+    private static Task RunAsync(World world, int minutes)
+    {
+        DateTime end = world.Now.AddMinutes(minutes);
+        return world.RunUntilAsync(() => world.Now >= end);
+    }
+
+    /// <summary>Follows the status's advice until the cluster is as its spec says.</summary>
+    private static async Task SettleAsync(World world)
+    {
+        var user = new SimulatedUser(world);
+        await RunAsync(world, minutes: 1);
+        await world.RunUntilAsync(() =>
+        {
+            user.FollowAdvice();
+            return new Goals(world).LackOfRest() is null;
+        });
+    }
+
+    private static void AssertDegraded(World world, string reason, string text)
+    {
+        k8s.Models.V1Condition degraded = world.Cluster.Status!.Conditions!.Single(static condition => condition.Type == "Degraded");
+        Assert.Equal(reason, degraded.Reason);
+        Assert.Contains(text, degraded.Message, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,155 @@
+using System.Text.Json.Nodes;
+using k8s;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Tests.Reconciliation;
+
+namespace K8sConsul.Operator.Tests.Simulation;
+
+/// <summary>Deletes, scales and edits the cluster's objects, and repairs the cluster only as its status advises.</summary>
+internal sealed class SimulatedUser(World world)
+{
+    /// <summary>A message that passes by itself is no advice.</summary>
+    private static readonly TimeSpan _readingTime = TimeSpan.FromMinutes(3);
+
+    private string _message = "";
+    private DateTime _messageSince;
+
+    public void MakeMistake() => Pick<Action>(
+        () => WithAny([.. world.Pods], pod => world.Delete(pod, "USER")),
+        () => WithAny([.. world.Volumes], DeleteClaim),
+        () => world.Volumes.ForEach(DeleteClaim),
+        () => WithAny([.. world.ServerPods], Destroy),
+        () => WithAny(world.Api.NamesOf(KubeResources.Secrets), name => Delete(KubeResources.Secrets, name)),
+        () => Array.ForEach(world.Api.NamesOf(KubeResources.Secrets), name => Delete(KubeResources.Secrets, name)),
+        () => WithAny(world.Api.NamesOf(KubeResources.ConfigMaps), name => Delete(KubeResources.ConfigMaps, name)),
+        () => WithAny(world.Api.NamesOf(KubeResources.Jobs), name => Delete(KubeResources.Jobs, name)),
+        () => DeleteWorkload(KubeResources.StatefulSets, World.Servers, Pick(true, false) ? [.. world.ServerPods] : []),
+        () => DeleteWorkload(KubeResources.DaemonSets, World.Agents, [.. world.AgentPods]),
+        () => Scale(Pick(0, 0, 1, 2, 6)),
+        () => Edit(KubeResources.StatefulSets, World.Servers, "template: {spec: {terminationGracePeriodSeconds: 10}}"),
+        () => Edit(KubeResources.DaemonSets, World.Agents, "template: {spec: {terminationGracePeriodSeconds: 10}}"),
+        () => world.Change("servers: {storage: {retention: Delete}}"),
+        () => world.Change($"hibernated: {(world.Cluster.Spec.Hibernated == true ? "null" : "true")}"))();
+
+    public void DeleteClaim(SimulatedVolume volume)
+    {
+        world.Log($"USER: deletes {volume.Claim}");
+        var patch = new JsonObject { ["metadata"] = new JsonObject { ["deletionTimestamp"] = world.Now } };
+        world.Api.Patch(KubeResources.PersistentVolumeClaims, volume.Claim, patch);
+    }
+
+    public void Destroy(SimulatedPod server)
+    {
+        WithAny([.. world.Volumes.Where(volume => volume == server.Volume)], DeleteClaim);
+        world.Delete(server, "USER");
+    }
+
+    public void Scale(int replicas) => Edit(KubeResources.StatefulSets, World.Servers, $"replicas: {replicas}");
+
+    public void Delete<T>(KubeResource<T> kind, string name)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        world.Log($"USER: deletes the {kind.Kind} {name}");
+        world.Api.Remove(kind, name);
+    }
+
+    /// <summary>This user has no copy of any Secret, and knows only which nodes will return.</summary>
+    public void FollowAdvice()
+    {
+        string message = world.Cluster.Status?.Message ?? "";
+        if (message != _message)
+        {
+            _message = message;
+            _messageSince = world.Now;
+        }
+
+        if (world.Now - _messageSince < _readingTime)
+        {
+            return;
+        }
+
+        _messageSince = world.Now;
+        if (!ReplacesServer() && world.Nodes.TrueForAll(static node => node.IsHealthy || node.IsVirtual))
+        {
+            Repair();
+        }
+    }
+
+    /// <summary>Replaces a server unless its volume is on a node that will return.</summary>
+    private bool ReplacesServer()
+    {
+        if (_message.Split("k8sconsul.io/replace-server=") is not [_, var advice]
+            || world.ServerPods.FirstOrDefault(pod => advice.StartsWith(pod.Name + ":", StringComparison.Ordinal)) is not { } server
+            || !(world.IsLost(server.Volume!) || server.Process is not null))
+        {
+            return false;
+        }
+
+        world.Annotate("replace-server", advice.Split(' ', '.', ';')[0]);
+        return world.Cluster.Status!.Leader is not null;
+    }
+
+    private void Repair()
+    {
+        if (Says("spec.hibernated is true"))
+        {
+            world.Change("hibernated: null");
+        }
+        else if (Says("set servers.replicas to 3") && world.Cluster.Spec.Servers.Replicas < 3)
+        {
+            world.Change("servers: {replicas: 3}");
+        }
+        else if (Says("and only then delete its pod"))
+        {
+            world.Delete(world.ServerPods.First(pod => Says(pod.Volume!.Claim)), "USER");
+        }
+        else if (Says("set tls.mode back"))
+        {
+            world.Change("tls: {mode: auto}");
+        }
+        else if (Says("spec.hibernated"))
+        {
+            world.Change("hibernated: true");
+        }
+        else if (Says("k8sconsul.io/recover-quorum"))
+        {
+            world.Annotate("recover-quorum", world.Cluster.Uid());
+        }
+        else if (Says("restore a snapshot"))
+        {
+            bool hasData = world.Volumes.Exists(volume => volume.Data.Index >= world.Consul.Acknowledged && !world.IsLost(volume));
+            world.Require(!hasData, "the status advises a restore, although a volume has all data");
+            world.Recreate(keepsVolumes: false);
+        }
+    }
+
+    private bool Says(string advice) => _message.Contains(advice, StringComparison.Ordinal);
+
+    private void DeleteWorkload<T>(KubeResource<T> kind, string name, List<SimulatedPod> pods)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        Delete(kind, name);
+        pods.ForEach(pod => world.Delete(pod, "the garbage collector"));
+    }
+
+    private void Edit<T>(KubeResource<T> kind, string name, string spec)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        if (world.Api.Find(kind, name) is not null)
+        {
+            world.Log($"USER: edits {name}: {spec}");
+            world.Api.Patch(kind, name, Yaml.ToJson($"spec: {{{spec}}}"));
+        }
+    }
+
+    private void WithAny<T>(T[] choices, Action<T> act)
+    {
+        if (choices.Length > 0)
+        {
+            act(Pick(choices));
+        }
+    }
+
+    private T Pick<T>(params T[] choices) => choices[world.Random.Next(choices.Length)];
+}
