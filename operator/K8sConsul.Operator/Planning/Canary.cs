@@ -9,16 +9,26 @@ public static class Canary
     public static Wait? Objection(Wanted wanted, ServerSet servers, Server next)
     {
         // A new cluster has nothing to lose, and a recovery needs all servers to run its template.
-        if (next.Pod is not { IsOutdated: true } pod || HasNothingToLose(pod)
+        if (next.Pod is not { IsOutdated: true } pod
             || servers.Observed is { IsBootstrapped: false } or { IsRecovering: true, Consensus: null })
         {
             return null;
         }
 
-        Server[] updated = [.. servers.All.Where(static server => server.Pod is { IsOutdated: false, IsDeleting: false, IsLost: false })];
+        // Without a leader, a pod that finds no node must not hold back a change that the quorum may need.
+        Server[] updated =
+        [
+            .. servers.All.Where(server => server.Pod is { IsOutdated: false, IsDeleting: false, IsLost: false }
+                && (servers.HasLeader || !server.Pod.IsUnscheduled)),
+        ];
 
         // An older pod has the template because a change was set back. Its crash of long ago must not prevent that.
         Server[] canaries = [.. updated.Where(server => server.Pod!.Age <= pod.Age)];
+        if (HasNothingToLose(pod, canaries))
+        {
+            return null;
+        }
+
         if (Array.Find(canaries, static server => server.Pod!.HasCrashed) is { } crashed)
         {
             return new RolloutStopped(crashed.Name);
@@ -31,14 +41,24 @@ public static class Canary
 
         return Array.Exists(updated, server => Proves(server, wanted.CanaryPeriod, servers.HasLeader))
             ? null
-            : new Wait(Operations.Restart, $"{canaries[0].Name} must work with the change for {wanted.CanaryPeriod.TotalSeconds:0} s first");
+            : new Wait(
+                Operations.Restart, $"{canaries[0].Name} must work with the change for {wanted.CanaryPeriod.TotalSeconds:0} s first");
     }
+
+    /// <summary>For a step that gives the template to further pods at once, such as new servers.</summary>
+    public static Wait? ObjectionToAny(Wanted wanted, ServerSet servers) =>
+        servers.All.Select(server => Objection(wanted, servers, server)).FirstOrDefault(static found => found is not null);
 
     /// <summary>Whether a server has an earlier change that did not reach all servers. It is the canary of the next change too.</summary>
     public static bool HasUnfinishedChange(ServerSet servers, Server server) =>
         server.Pod!.Revision != servers.Observed.Pods.Where(static pod => !pod.IsLost).MaxBy(static pod => pod.Age)?.Revision;
 
-    private static bool HasNothingToLose(ServerPod pod) => pod.CannotStart || (pod.IsPending && pod.NotReadyFor >= ServerPlan.LostAfter);
+    /// <summary>A container that has just crashed may be back in seconds, so it is not given up for a template that fails too.</summary>
+    private static bool HasNothingToLose(ServerPod pod, Server[] canaries)
+    {
+        bool isTemplateSuspect = Array.Exists(canaries, static server => server.Pod is { HasCrashed: true } or { CannotStart: true });
+        return pod.NotReadyFor >= ServerPlan.LostAfter ? pod.IsPending || pod.CannotStart : pod.CannotStart && !isTemplateSuspect;
+    }
 
     /// <summary>A server that is between two pods will be the canary.</summary>
     private static Wait? WaitForFirst(ServerSet servers) =>

@@ -13,7 +13,7 @@ public enum KeyringAccess
 }
 
 /// <summary>Everything that one reconcile decides about the servers and the stages. The reconcilers only carry it out. Pure.</summary>
-/// <remarks>It is made once for each observation. A reconciler that cannot carry out its part leaves it undone, and chooses no other.</remarks>
+/// <remarks>It is made once for each observation. A reconciler that cannot carry out its part leaves it undone.</remarks>
 public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Security)
 {
     /// <summary>The order in which the status lists the changes.</summary>
@@ -48,7 +48,7 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
     public static ClusterPlan Of(Wanted wanted, Observed observed, ObservedStages stages)
     {
         var servers = new ServerSet(observed);
-        string? hibernationRefusal = wanted.IsHibernated ? StopRule.ObjectionToAll(servers) : null;
+        string? hibernationRefusal = wanted.IsHibernated ? HibernationRefusalOf(wanted, servers) : null;
         if (wanted.IsHibernated && hibernationRefusal is null)
         {
             const string Refusal = "the cluster is hibernated";
@@ -95,6 +95,13 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
         {
             yield return new Wait(Operations.Restart, $"{due.Length} servers are still to be restarted");
         }
+    }
+
+    /// <summary>All servers return with the present template, so a working cluster first proves it.</summary>
+    private static string? HibernationRefusalOf(Wanted wanted, ServerSet servers)
+    {
+        bool isWorking = servers.HasLeader && servers.Observed.Replicas > 0;
+        return StopRule.ObjectionToAll(servers) ?? (isWorking ? Canary.ObjectionToAny(wanted, servers)?.Reason : null);
     }
 
     private static KeyringAccess KeyringAccessOf(ServerSet servers, Step step)

@@ -23,7 +23,7 @@ public static class ScalePlan
         }
 
         // A new server gets the template too, so it waits for the same proof as an outdated one.
-        if (servers.All.Select(server => Canary.Objection(wanted, servers, server)).OfType<Wait>().FirstOrDefault() is { } unproven)
+        if (Canary.ObjectionToAny(wanted, servers) is { } unproven)
         {
             return unproven with { Operation = Operations.ScaleUp };
         }
