@@ -38,15 +38,17 @@ internal sealed record TrialResult(TrialVerdict Verdict, string Cause = "")
             return age < PodTrouble.GracePeriod ? Running : new TrialResult(TrialVerdict.Skipped, cause);
         }
 
-        return PodTrouble.ContainersOf(pod).Select(container => Of(container, isImageNew)).FirstOrDefault(static found => found is not null)
-            ?? (age < DurationMax ? Running : new TrialResult(TrialVerdict.Skipped, $"it did not finish on the node {pod.Spec.NodeName}"));
+        string node = pod.Spec.NodeName;
+        return PodTrouble.ContainersOf(pod).Select(it => Of(it, node, isImageNew)).FirstOrDefault(static found => found is not null)
+            ?? (age < DurationMax ? Running : new TrialResult(TrialVerdict.Skipped, $"it did not finish on the node {node}"));
     }
 
-    private static TrialResult? Of(V1ContainerStatus container, bool isImageNew)
+    private static TrialResult? Of(V1ContainerStatus container, string node, bool isImageNew)
     {
         if (PodTrouble.CannotPull(container))
         {
-            return new TrialResult(isImageNew ? TrialVerdict.Refused : TrialVerdict.Skipped, $"{container.Image} cannot be pulled");
+            TrialVerdict verdict = isImageNew ? TrialVerdict.Refused : TrialVerdict.Skipped;
+            return new TrialResult(verdict, $"{container.Image} cannot be pulled on the node {node}");
         }
 
         if (container.State?.Waiting is { Reason: "CreateContainerConfigError" } waiting)
@@ -60,6 +62,8 @@ internal sealed record TrialResult(TrialVerdict Verdict, string Cause = "")
             null => null,
             { ExitCode: 0 } => isAgent ? new TrialResult(TrialVerdict.Passed) : null,
             { Reason: "OOMKilled" } when isAgent => new TrialResult(TrialVerdict.Refused, "the memory limit is too low for a start"),
+            { Message: { } output } when output.Contains("/consul/data/", StringComparison.Ordinal) =>
+                new TrialResult(TrialVerdict.Skipped, $"it lacks the files of the data directory ({OneLine(output)})"),
             { ExitCode: TrialJob.RefusedExitCode } end when isAgent => new TrialResult(TrialVerdict.Refused, OneLine(end.Message)),
             var end => new TrialResult(TrialVerdict.Skipped, $"{container.Name} exited with {end.ExitCode} ({OneLine(end.Message)})"),
         };

@@ -4,7 +4,7 @@ using K8sConsul.Controllers.Api;
 namespace K8sConsul.Operator.Objects;
 
 /// <summary>The Job in which the program of a new pod template checks its own configuration. Pure.</summary>
-/// <remarks>Its pod has the template's mounts and environment, but no data and no port. It starts no agent, and no Service selects it.</remarks>
+/// <remarks>Its pod has the template's mounts and environment, but no data and no port. No Service selects it.</remarks>
 /// <param name="workload">The name of the StatefulSet or the DaemonSet.</param>
 internal sealed class TrialJob(ClusterLayout layout, string workload)
 {
@@ -18,9 +18,9 @@ internal sealed class TrialJob(ClusterLayout layout, string workload)
 
     /// <summary>It gets the agent's flags. Images before 2.4 can check only files, so they give no verdict with other flags.</summary>
     private const string Script = """
+        data=${CONSUL_DATA_DIR:-/consul/data} config=${CONSUL_CONFIG_DIR:-/consul/config}
         if consul agent -h 2>&1 | grep -q '^ *-validate'; then
-          consul agent -validate -data-dir="${CONSUL_DATA_DIR:-/consul/data}" -config-dir="${CONSUL_CONFIG_DIR:-/consul/config}" "$@" ||
-            exit 78
+          consul agent -validate -data-dir="$data" -config-dir="$config" "$@" || exit 78
           exit 0
         fi
         for flag; do
@@ -31,8 +31,8 @@ internal sealed class TrialJob(ClusterLayout layout, string workload)
             *) echo "this image cannot check extraArgs"; exit 69 ;;
           esac
         done
-        printf '{"data_dir": "/consul/data", "advertise_addr": "%s"}' "$POD_IP" >/consul/data/flags.json || exit 69
-        consul validate -quiet "${CONSUL_CONFIG_DIR:-/consul/config}" "$@" /consul/data/flags.json || exit 78
+        printf '{"data_dir": "%s", "advertise_addr": "%s"}' "$data" "$POD_IP" >"$data/flags.json" || exit 69
+        consul validate -quiet "$config" "$@" "$data/flags.json" || exit 78
         """;
 
     /// <summary>Of the Job and of its ConfigMap.</summary>
@@ -97,7 +97,8 @@ internal sealed class TrialJob(ClusterLayout layout, string workload)
         Volumes =
         [
             new V1Volume { Name = "data", EmptyDir = new V1EmptyDirVolumeSource() },
-            .. VolumesOf(pod).Select(it => it.ConfigMap?.Name == configMap ? it with { ConfigMap = it.ConfigMap with { Name = Name } } : it),
+            .. VolumesOf(pod)
+                .Select(it => it.ConfigMap?.Name == configMap ? it with { ConfigMap = it.ConfigMap with { Name = Name } } : it),
         ],
 
         // It preempts no pod, and need not keep away from the servers.

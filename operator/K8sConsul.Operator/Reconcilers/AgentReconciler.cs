@@ -35,8 +35,8 @@ internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFit
 
         await fitter.FitAsync(agents.Typed, live, context.Cluster, cancellation);
         string hash = PodFitter.TemplateHashOf(agents.Typed.Metadata);
-        V1PodTemplateSpec? replaced = live is not null && PodFitter.TemplateHashOf(live.Metadata) != hash ? live.Spec.Template : null;
-        var next = new NewTemplate(layout.AgentsName, agents.Typed.Spec.Template, hash, configuration.Typed, replaced);
+        string? liveHash = live is null ? null : PodFitter.TemplateHashOf(live.Metadata);
+        var next = new NewTemplate(layout.AgentsName, agents.Typed.Spec.Template, configuration.Typed, hash, liveHash);
         if (!await trial.AdmitsAsync(context, next, Operations.UpdateAgents, cancellation))
         {
             Report(context);

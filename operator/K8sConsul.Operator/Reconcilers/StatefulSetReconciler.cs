@@ -33,9 +33,8 @@ internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, 
             ServerObjects.StatefulSet(layout, context.Image, replicas.Value, state.Servers, RecoveryOf(context), !context.IsNew);
         DesiredObject<V1ConfigMap> configuration = ServerObjects.Configuration(layout, expected: context.IsNew ? replicas : null);
         await fitter.FitAsync(servers.Typed, state.Servers, context.Cluster, cancellation);
-        bool isChanged = state.Servers is not null && HashOf(state.Servers) != HashOf(servers.Typed);
-        V1PodTemplateSpec? replaced = isChanged ? state.Servers!.Spec.Template : null;
-        var next = new NewTemplate(layout.ServersName, servers.Typed.Spec.Template, HashOf(servers.Typed)!, configuration.Typed, replaced);
+        string? liveHash = state.Servers is null ? null : HashOf(state.Servers);
+        var next = new NewTemplate(layout.ServersName, servers.Typed.Spec.Template, configuration.Typed, HashOf(servers.Typed), liveHash);
         if (!await trial.AdmitsAsync(context, next, Operations.Restart, cancellation))
         {
             // The agents would restart once without the new stages, and again with them.
@@ -62,7 +61,7 @@ internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, 
         RecordStage(context, Operations.ChangeAcl, "access control", state.Layout.Access, layout.Access);
         RecordStage(context, Operations.ChangeTls, "TLS", state.Layout.Tls, layout.Tls);
         RecordStage(context, Operations.ChangeGossip, "gossip encryption", state.Layout.Gossip.Stage, layout.Gossip.Stage);
-        if (isChanged || state.Servers?.Status?.ObservedGeneration != state.Servers?.Metadata.Generation)
+        if (state.Servers is { } before && (before.Status?.ObservedGeneration != before.Metadata.Generation || liveHash != next.Hash))
         {
             context.WaitFor(new Wait(Operations.Restart, "the servers' StatefulSet has changed"));
             context.MarkPlanStale();
@@ -83,7 +82,7 @@ internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, 
         return state.Consul is not null && recovered == state.Observed.Replicas ? null : running;
     }
 
-    private static string? HashOf(V1StatefulSet servers) => servers.Metadata.Annotation(Recovery.BaseTemplateAnnotation);
+    private static string HashOf(V1StatefulSet servers) => servers.Metadata.Annotation(Recovery.BaseTemplateAnnotation) ?? "";
 
     private static void RecordStage(ReconcileContext context, string operation, string subject, Enum before, Enum after)
     {

@@ -168,7 +168,10 @@ internal static class StatusWriter
 
         if (context.Failures is [var failure, ..])
         {
-            return new Summary("Degraded", failure.Reason, failure.Message, DegradedBy: failure.Reason);
+            // A refused change may stand for days, and must not hide a server that fails meanwhile.
+            string? other = step is RolloutStopped ? null : diagnosis ?? ServerHealth.Unhealthy(context.State)?.Message;
+            string both = other is null ? failure.Message : $"{failure.Message}. Also, {other}";
+            return new Summary("Degraded", failure.Reason, both, DegradedBy: failure.Reason);
         }
 
         if (step is Hibernate)

@@ -11,9 +11,8 @@ namespace K8sConsul.Operator.Reconcilers;
 /// <summary>A pod template that is about to be written.</summary>
 /// <param name="Workload">The name of the StatefulSet or the DaemonSet.</param>
 /// <param name="Hash">Identifies the template.</param>
-/// <param name="Replaced">The template that it changes. Null: it changes none.</param>
-internal sealed record NewTemplate(
-    string Workload, V1PodTemplateSpec Template, string Hash, V1ConfigMap Configuration, V1PodTemplateSpec? Replaced);
+/// <param name="LiveHash">That of the workload's present template. Null: the workload does not exist.</param>
+internal sealed record NewTemplate(string Workload, V1PodTemplateSpec Template, V1ConfigMap Configuration, string Hash, string? LiveHash);
 
 /// <summary>Runs a <see cref="TrialJob"/> before a changed template is written, so that no pod stops for one that cannot start.</summary>
 internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
@@ -26,7 +25,7 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
     /// <exception cref="ReconcileException">The trial has refused it.</exception>
     public async Task<bool> AdmitsAsync(ReconcileContext context, NewTemplate next, string operation, CancellationToken cancellationToken)
     {
-        if (next.Replaced is null || context.IsNew || context.Cluster.Spec.Rollout is { Trial: false })
+        if (!await IsNeededAsync(context, next, cancellationToken))
         {
             await EndAsync(context.Layout, next.Workload, cancellationToken);
             return true;
@@ -42,7 +41,7 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
             case TrialVerdict.Refused:
                 throw new ReconcileException(
                     "TrialFailed",
-                    $"{next.Workload} is not changed, because its pods would not start: {result.Cause}. Correct the change, or set it back");
+                    $"{next.Workload} is not changed, because its pods would not start: {result.Cause}. Correct that, or set it back");
             case TrialVerdict.Skipped:
                 context.Warnings.Add(new Problem("TrialSkipped", $"{next.Workload} is changed without a trial: {result.Cause}"));
                 return true;
@@ -59,6 +58,24 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
         }
     }
 
+    /// <summary>A missing workload is created at once, unless its template was on trial when it was deleted.</summary>
+    private async Task<bool> IsNeededAsync(ReconcileContext context, NewTemplate next, CancellationToken cancellationToken)
+    {
+        if (next.Hash == next.LiveHash || context.IsNew || context.Cluster.Spec.Rollout is { Trial: false })
+        {
+            return false;
+        }
+
+        return next.LiveHash is not null || await FindJobAsync(context.Layout, next, cancellationToken) is not null;
+    }
+
+    /// <returns>The Job that tries this template, or null.</returns>
+    private async Task<V1Job?> FindJobAsync(ClusterLayout layout, NewTemplate next, CancellationToken cancellationToken)
+    {
+        V1Job? job = await api.GetAsync(KubeResources.Jobs, layout.Namespace, new TrialJob(layout, next.Workload).Name, cancellationToken);
+        return job?.Metadata.Annotation(TrialJob.TemplateAnnotation) == next.Hash ? job : null;
+    }
+
     private async Task<TrialResult> RunAsync(ClusterState state, NewTemplate next, CancellationToken cancellationToken)
     {
         if (await MissingVolumeAsync(state.Layout, next, cancellationToken) is { } missing)
@@ -71,19 +88,18 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
             return new TrialResult(TrialVerdict.Skipped, obstacle);
         }
 
-        var trial = new TrialJob(state.Layout, next.Workload);
-        V1Job? job = await api.GetAsync(KubeResources.Jobs, state.Layout.Namespace, trial.Name, cancellationToken);
-        return job?.Metadata.Annotation(TrialJob.TemplateAnnotation) == next.Hash
+        return await FindJobAsync(state.Layout, next, cancellationToken) is { } job
             ? await ResultAsync(state, next, job, cancellationToken)
-            : await StartAsync(state.Layout, trial, next, cancellationToken);
+            : await StartAsync(state.Layout, next, cancellationToken);
     }
 
-    private async Task<TrialResult> StartAsync(ClusterLayout layout, TrialJob trial, NewTemplate next, CancellationToken cancellationToken)
+    private async Task<TrialResult> StartAsync(ClusterLayout layout, NewTemplate next, CancellationToken cancellationToken)
     {
         // The template of a Job cannot change.
         await EndAsync(layout, next.Workload, cancellationToken);
         try
         {
+            var trial = new TrialJob(layout, next.Workload);
             DesiredObject job = trial.Job(next.Template, next.Hash, next.Configuration.Name());
             await objects.SetAsync(layout, trial.Configuration(next.Configuration), isWanted: true, cancellationToken);
             await objects.SetAsync(layout, job, isWanted: true, cancellationToken);
@@ -108,7 +124,8 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
         V1Pod? latest = pods.Items
             .Where(pod => pod.Metadata.DeletionTimestamp is null && pod.OwnerReferences()?.Any(owner => owner.Uid == job.Uid()) == true)
             .MaxBy(static pod => pod.CreationTimestamp());
-        bool isImageNew = PodParts.AgentOf(next.Template.Spec).Image != PodParts.AgentOf(next.Replaced!.Spec).Image;
+        string image = PodParts.AgentOf(next.Template.Spec).Image;
+        bool isImageNew = !state.ServerPods.Any(pod => pod.Status?.Phase == "Running" && PodParts.AgentOf(pod.Spec).Image == image);
         var result = TrialResult.Of(latest, state.Now - job.CreationTimestamp() ?? TimeSpan.Zero, isImageNew);
 
         string? earlier = job.Metadata.Annotation(RefusalAnnotation);
@@ -118,7 +135,8 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
             await api.MergeAsync(KubeResources.Jobs, job.Namespace(), job.Name(), new() { ["metadata"] = metadata }, cancellationToken);
         }
 
-        return result.Verdict is TrialVerdict.Running or TrialVerdict.Skipped && earlier is not null
+        bool hasRun = latest?.Status?.ContainerStatuses?.Any(static container => PodTrouble.EndOf(container) is not null) == true;
+        return result.Verdict is TrialVerdict.Running or TrialVerdict.Skipped && earlier is not null && !hasRun
             ? new TrialResult(TrialVerdict.Refused, earlier)
             : result;
     }
