@@ -37,7 +37,10 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
         GatewaySpec[] listed = [.. context.Cluster.Spec.Gateways?.All() ?? []];
         bool hasMesh = context.Cluster.Spec.Mesh is { Enabled: true };
         GatewayObjects[] declared = [.. listed.Where(_ => hasMesh).Select(spec => new GatewayObjects(layout, spec))];
-        await RemoveOthersAsync(layout, declared, cancellationToken);
+        ResourceList<V1Deployment> found =
+            await api.Cache.ListAsync(KubeResources.Deployments, layout.Namespace, GatewayObjects.SelectionOf(layout), cancellationToken);
+        await RemoveOthersAsync(layout, declared, found.Items, cancellationToken);
+        await ResumeAsync(declared, found.Items, cancellationToken);
         if (declared.Length > 0 && WhyNotRunnable(context) is { } obstacle)
         {
             return obstacle;
@@ -123,11 +126,22 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
             await api.Cache.GetAsync(KubeResources.Services, layout.Namespace, gateway.Name, cancellationToken));
     }
 
-    private async Task RemoveOthersAsync(ClusterLayout layout, GatewayObjects[] declared, CancellationToken cancellationToken)
+    /// <summary>After a hibernation, gateways start with the template that they had, even while they cannot get a new one.</summary>
+    private async Task ResumeAsync(GatewayObjects[] declared, IEnumerable<V1Deployment> found, CancellationToken cancellationToken)
     {
-        ResourceList<V1Deployment> found =
-            await api.Cache.ListAsync(KubeResources.Deployments, layout.Namespace, GatewayObjects.SelectionOf(layout), cancellationToken);
-        foreach (V1Deployment live in found.Items)
+        foreach (V1Deployment stopped in found.Where(static live => live.Spec.Replicas == 0))
+        {
+            if (Array.Find(declared, one => one.Name == stopped.Name()) is { Spec.Replicas: > 0 and var replicas })
+            {
+                await api.ScaleAsync(KubeResources.Deployments, stopped, replicas, cancellationToken);
+            }
+        }
+    }
+
+    private async Task RemoveOthersAsync(
+        ClusterLayout layout, GatewayObjects[] declared, IEnumerable<V1Deployment> found, CancellationToken cancellationToken)
+    {
+        foreach (V1Deployment live in found)
         {
             if (GatewayObjects.Of(layout, live) is not { } gateway || declared.Any(one => one.AccountName == gateway.AccountName))
             {

@@ -8,7 +8,7 @@ using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
 
-/// <summary>Carries out <see cref="Hibernate"/>, and starts the agents again after it. The servers return as after any scale to zero.</summary>
+/// <summary>Carries out <see cref="Hibernate"/>, and starts the agents after it. Servers return as after any scale to zero.</summary>
 /// <remarks>It only patches the workloads. They keep their stages and templates, and an invalid spec prevents neither direction.</remarks>
 internal sealed class HibernationReconciler(KubeApi api, TemplateTrial trial) : ISubReconciler
 {
@@ -53,7 +53,6 @@ internal sealed class HibernationReconciler(KubeApi api, TemplateTrial trial) : 
         await StopGatewaysAsync(context, cancellation);
         await trial.EndAsync(layout, layout.ServersName, cancellation);
         await trial.EndAsync(layout, layout.AgentsName, cancellation);
-        context.Reports.Mesh = MeshReport.Concerns(context.Cluster) ? new MeshReport(Hibernated, Message) : null;
         context.IsPolling = !IsComplete(context.State);
     }
 
@@ -86,7 +85,5 @@ internal sealed class HibernationReconciler(KubeApi api, TemplateTrial trial) : 
         {
             await api.ScaleAsync(KubeResources.Deployments, gateway, replicas: 0, cancellationToken);
         }
-
-        context.Reports.Gateways = new GatewayReport(Hibernated, Message);
     }
 }

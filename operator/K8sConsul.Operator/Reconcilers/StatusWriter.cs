@@ -214,6 +214,16 @@ internal static class StatusWriter
             : new Summary("Degraded", agents.Reason, agents.Message, DegradedBy: agents.Reason);
     }
 
+    /// <summary>No feature works, and its reconciler does not run to say so.</summary>
+    private static void ReportHibernation(Conditions conditions)
+    {
+        string[] features = [ForwardingState.Condition, MeshReport.Condition, GatewayReport.Condition, MeshCaReport.Condition, "Federated"];
+        foreach (string feature in features.Where(type => conditions.All.Any(known => known.Type == type && known.Status == "True")))
+        {
+            conditions.Set(feature, false, HibernationReconciler.Hibernated, HibernationReconciler.Message);
+        }
+    }
+
     private static void ReportOverlap(Conditions conditions, Problem? overlap)
     {
         if (overlap is null)
@@ -251,6 +261,12 @@ internal static class StatusWriter
         Problem[] problems = [.. context.Failures, .. context.Refusals];
         string messages = string.Join('\n', problems.Select(problem => problem.Message).DefaultIfEmpty("nothing failed or was refused"));
         conditions.Set("SpecApplied", problems.Length == 0, problems.FirstOrDefault()?.Reason ?? "Applied", messages);
+        if (context.Step is Hibernate)
+        {
+            ReportHibernation(conditions);
+            return conditions;
+        }
+
         if (context.Reports.Forwarding is { } forwarding)
         {
             bool? resolves = forwarding.IsUnknown ? null : forwarding.IsTrue;
