@@ -11,7 +11,16 @@ internal static class PeeringObjects
 {
     public const int DedicatedPort = 8505;
 
+    private const string PortName = "peering";
+
     public static bool HasDedicatedPort(ConsulClusterSpec spec) => spec.Peering is { Enabled: true, DedicatedPort: true };
+
+    public static IEnumerable<V1ContainerPort> Ports(ConsulClusterSpec spec) =>
+        HasDedicatedPort(spec) ? [PodParts.Port(PortName, DedicatedPort)] : [];
+
+    /// <summary>The Service has a named target port, so it selects only the servers that listen there. One is enough.</summary>
+    public static bool UsesDedicatedPort(ConsulClusterSpec spec, IReadOnlyList<V1Pod> servers) => HasDedicatedPort(spec)
+        && (servers.Count == 0 || servers.Any(static pod => PodParts.AgentOf(pod.Spec).Ports?.Any(port => port.Name == PortName) == true));
 
     public static string ServiceName(ClusterLayout layout) => layout.Name + "-peering";
 
@@ -21,7 +30,7 @@ internal static class PeeringObjects
     {
         PeeringSpec? peering = layout.Cluster.Spec.Peering;
         (string scheme, int port) = ApiOf(layout);
-        IntOrString target = HasDedicatedPort(layout.Cluster.Spec) ? DedicatedPort : scheme;
+        IntOrString target = layout.UsesPeeringPort ? PortName : scheme;
         return new DesiredObject<V1Service>(KubeResources.Services, new V1Service
         {
             Metadata = layout.Metadata(ServiceName(layout), "peering", peering?.Annotations),
@@ -65,7 +74,7 @@ internal static class PeeringObjects
     private static (string Scheme, int Port) ApiOf(ClusterLayout layout)
     {
         string scheme = layout.Tls == TlsStage.Off ? "http" : "https";
-        return HasDedicatedPort(layout.Cluster.Spec)
+        return layout.UsesPeeringPort
             ? (scheme, DedicatedPort)
             : (scheme, ClusterCertificates.ApiPorts(layout.ServersTls).First(port => port.Name == scheme).Number);
     }

@@ -168,6 +168,7 @@ public static class ServerObjects
                         PodParts.Port("serflan-tcp", 8301), PodParts.Port("serflan-udp", 8301, "UDP"),
                         PodParts.Port("serfwan-tcp", 8302), PodParts.Port("serfwan-udp", 8302, "UDP"),
                         PodParts.Port("dns-tcp", 8600), PodParts.Port("dns-udp", 8600, "UDP"),
+                        .. PeeringObjects.Ports(spec),
                     ],
                     StartupProbe = probes.Startup,
                     LivenessProbe = probes.Liveness,

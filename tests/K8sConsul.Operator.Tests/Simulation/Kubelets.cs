@@ -68,7 +68,6 @@ internal sealed class Kubelets(World world)
         else if (pod is { IsServer: true, Process: not null, Container.Image: BadTemplates.LeakingImage }
             && world.Now - pod.StartedAt >= BadTemplates.LeakTime)
         {
-            pod.Process = null;
             Crash(pod, "OOMKilled");
         }
         else if (pod.Process is { } process)
@@ -140,8 +139,10 @@ internal sealed class Kubelets(World world)
         }
     }
 
-    private void Crash(SimulatedPod pod, string reason)
+    public void Crash(SimulatedPod pod, string reason)
     {
+        pod.Process = null;
+        pod.StartsAt = world.Now + _backOff;
         pod.LastEnd = new V1ContainerStateTerminated { ExitCode = 1, Reason = reason, FinishedAt = world.Now };
         Fail(pod, "CrashLoopBackOff");
     }

@@ -27,7 +27,8 @@ public sealed class MistakeTests
     [InlineData("agents: {config: {unknown_setting: true}}", "agents: {config: null}", "unknown_setting")]
     [InlineData("servers: {config: {unknown_setting: true}}", "servers: {config: null}", "unknown_setting")]
     [InlineData("image: missing", "image: v1", "missing cannot be pulled")]
-    [InlineData("servers: {podTemplate: {spec: {volumes: [{name: a, secret: {secretName: b}}]}}}", "servers: {podTemplate: null}", "Secret b")]
+    [InlineData(
+        "servers: {podTemplate: {spec: {volumes: [{name: a, secret: {secretName: b}}]}}}", "servers: {podTemplate: null}", "Secret b")]
     public async Task A_change_that_cannot_start_stops_no_pod(string mistake, string correction, string cause)
     {
         await using World world = await StartAsync();
@@ -44,6 +45,39 @@ public sealed class MistakeTests
     }
 
     [Fact]
+    public async Task Neither_a_crash_of_another_server_nor_hibernation_spreads_a_template_that_has_failed()
+    {
+        await using World world = await StartAsync();
+        world.Change($"image: {BadTemplates.CrashingImage}");
+        await RunAsync(world, minutes: 2);
+        SimulatedPod old = world.ServerPods.First(static pod => pod.Works);
+
+        world.Crash(old);
+        await RunAsync(world, minutes: 2);
+        world.Change("hibernated: true");
+        await RunAsync(world, minutes: 2);
+
+        Assert.True(old.Works, world.History);
+    }
+
+    [Fact]
+    public async Task Peers_are_sent_to_their_own_port_only_when_a_server_has_it()
+    {
+        await using World world = await StartAsync("peering: {enabled: true, expose: NodePort}");
+
+        world.Change("peering: {dedicatedPort: true}, image: missing");
+        await RunAsync(world, minutes: 2);
+        Assert.Equal(8500, Port());
+
+        world.Change("image: v2");
+        await SettleAsync(world);
+        Assert.Equal(8505, Port());
+        Assert.Equal(8505, (int?)world.ConfigurationOf(world.Consul.Leader!.Pod.Content.Spec)!["ports"]!["peering"]);
+
+        int Port() => world.Api.Find(KubeResources.Services, "consul-peering")!.Spec.Ports.Single().Port;
+    }
+
+    [Fact]
     public async Task A_refusal_holds_when_the_trial_cannot_run_again()
     {
         await using World world = await StartAsync();
@@ -52,6 +86,7 @@ public sealed class MistakeTests
 
         world.Jobs.IsBlocked = true;
         world.Api.Remove(KubeResources.Pods, "consul-client-trial");
+        world.Api.Remove(KubeResources.DaemonSets, World.Agents);
         await RunAsync(world, minutes: 5);
 
         AssertDegraded(world, "TrialFailed", "unknown_setting");
@@ -67,7 +102,8 @@ public sealed class MistakeTests
         await SettleAsync(world);
 
         Assert.Contains("TrialSkipped", world.History, StringComparison.Ordinal);
-        Assert.Matches("^consul-client-config-[0-9a-f]+ consul-server-config-[0-9a-f]+$", string.Join(' ', world.Api.NamesOf(KubeResources.ConfigMaps)));
+        string names = string.Join(' ', world.Api.NamesOf(KubeResources.ConfigMaps));
+        Assert.Matches("^consul-client-config-[0-9a-f]+ consul-server-config-[0-9a-f]+$", names);
     }
 
     [Fact]

@@ -177,6 +177,8 @@ internal sealed class World : IAsyncDisposable
         }
     }
 
+    public void Crash(SimulatedPod pod) => _kubelets.Crash(pod, "Error");
+
     public void Fill(SimulatedNode node)
     {
         Log($"NODE: {node.Name} is full");
