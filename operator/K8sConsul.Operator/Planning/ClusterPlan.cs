@@ -123,6 +123,7 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
         }
 
         bool hasLeader = servers.HasLeader || servers.Observed.IsDenied || step.Operation == Operations.Connect;
-        return hasLeader || !servers.Observed.IsBootstrapped ? "the quorum is not lost" : QuorumPlan.ObjectionToRecovery(servers);
+        bool isBootstrapping = !servers.Observed.IsBootstrapped && step is not Stuck;
+        return hasLeader || isBootstrapping ? "the quorum is not lost" : QuorumPlan.ObjectionToRecovery(servers);
     }
 }

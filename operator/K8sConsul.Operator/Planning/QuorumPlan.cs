@@ -3,7 +3,8 @@ namespace K8sConsul.Operator.Planning;
 /// <summary>The part of <see cref="ServerPlan"/> for servers at which the operator finds no leader. Pure.</summary>
 public static class QuorumPlan
 {
-    private const string Restore = "delete the ConsulCluster and the servers' claims, apply it again, and restore a snapshot";
+    private const string StartOver = "delete the ConsulCluster and the servers' claims, and apply it again";
+    private const string Restore = StartOver + ". Then restore a snapshot";
 
     public static Step Next(Wanted wanted, ServerSet servers)
     {
@@ -101,14 +102,18 @@ public static class QuorumPlan
             return new CreateServers(kept, Operations.Bootstrap, $"the {kept} servers with kept volumes start, and are then scaled down");
         }
 
-        if (kept > 0 && hadTime && hasData)
+        if (hadTime && hasData)
         {
             return null;
         }
 
         int started = observed.Pods.Count(pod => !pod.IsDeleting && !pod.IsPending);
+        string reason = $"{started} of {observed.Replicas} servers have started; they elect a leader when all see each other";
+
+        // Their volumes may have different gossip keys from earlier attempts.
+        bool isOverdue = hadTime && isEmpty && observed.Logs.Count >= observed.Replicas;
         return new Wait(
-            Operations.Bootstrap, $"{started} of {observed.Replicas} servers have started; they elect a leader when all see each other");
+            Operations.Bootstrap, isOverdue ? $"{reason}. See their logs. They have no data, so you can {StartOver}" : reason);
     }
 
     /// <summary>

@@ -116,9 +116,9 @@ internal sealed class SimulatedUser(World world)
         {
             world.Annotate("recover-quorum", world.Cluster.Uid());
         }
-        else if (Says("restore a snapshot"))
+        else if (Says("apply it again"))
         {
-            bool hasData = world.Volumes.Exists(volume => volume.Data.Index >= world.Consul.Acknowledged && !world.IsLost(volume));
+            bool hasData = world.Volumes.Exists(volume => volume.Data.Index >= Math.Max(1, world.Consul.Acknowledged) && !world.IsLost(volume));
             world.Require(!hasData, "the status advises a restore, although a volume has all data");
             world.Recreate(keepsVolumes: false);
         }
