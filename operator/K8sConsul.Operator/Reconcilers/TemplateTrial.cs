@@ -58,7 +58,7 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
         }
     }
 
-    /// <summary>A missing workload is created at once, unless its template was on trial when it was deleted.</summary>
+    /// <summary>A missing workload is created at once, unless a change was on trial when it was deleted.</summary>
     private async Task<bool> IsNeededAsync(ReconcileContext context, NewTemplate next, CancellationToken cancellationToken)
     {
         if (next.Hash == next.LiveHash || context.IsNew || context.Cluster.Spec.Rollout is { Trial: false })
@@ -69,12 +69,8 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
         return next.LiveHash is not null || await FindJobAsync(context.Layout, next, cancellationToken) is not null;
     }
 
-    /// <returns>The Job that tries this template, or null.</returns>
-    private async Task<V1Job?> FindJobAsync(ClusterLayout layout, NewTemplate next, CancellationToken cancellationToken)
-    {
-        V1Job? job = await api.GetAsync(KubeResources.Jobs, layout.Namespace, new TrialJob(layout, next.Workload).Name, cancellationToken);
-        return job?.Metadata.Annotation(TrialJob.TemplateAnnotation) == next.Hash ? job : null;
-    }
+    private Task<V1Job?> FindJobAsync(ClusterLayout layout, NewTemplate next, CancellationToken cancellationToken) =>
+        api.GetAsync(KubeResources.Jobs, layout.Namespace, new TrialJob(layout, next.Workload).Name, cancellationToken);
 
     private async Task<TrialResult> RunAsync(ClusterState state, NewTemplate next, CancellationToken cancellationToken)
     {
@@ -88,7 +84,8 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
             return new TrialResult(TrialVerdict.Skipped, obstacle);
         }
 
-        return await FindJobAsync(state.Layout, next, cancellationToken) is { } job
+        V1Job? job = await FindJobAsync(state.Layout, next, cancellationToken);
+        return job?.Metadata.Annotation(TrialJob.TemplateAnnotation) == next.Hash
             ? await ResultAsync(state, next, job, cancellationToken)
             : await StartAsync(state.Layout, next, cancellationToken);
     }

@@ -78,15 +78,16 @@ public sealed class MistakeTests
     }
 
     [Fact]
-    public async Task A_refusal_holds_when_the_trial_cannot_run_again()
+    public async Task A_refusal_holds_when_the_workload_is_deleted_and_when_the_trial_cannot_run_again()
     {
         await using World world = await StartAsync();
         world.Change("agents: {config: {unknown_setting: true}}");
         await RunAsync(world, minutes: 1);
 
+        world.Api.Remove(KubeResources.DaemonSets, World.Agents);
+        await RunAsync(world, minutes: 1);
         world.Jobs.IsBlocked = true;
         world.Api.Remove(KubeResources.Pods, "consul-client-trial");
-        world.Api.Remove(KubeResources.DaemonSets, World.Agents);
         await RunAsync(world, minutes: 5);
 
         AssertDegraded(world, "TrialFailed", "unknown_setting");
