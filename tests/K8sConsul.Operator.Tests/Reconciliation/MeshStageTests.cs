@@ -44,7 +44,7 @@ public sealed class MeshStageTests
 
         await cluster.DeleteAsync(KubeResources.Pods, "web");
         await cluster.ReconcileAsync();
-        Assert.Equal(("Off", without), (cluster.Condition("MeshReady").Reason, await TemplatesAsync()));
+        Assert.Equal(("Off", without), (cluster.Condition("MeshReady").Reason, TestCluster.WithoutHashes(await TemplatesAsync())));
         Assert.Null(await cluster.FindAsync(KubeResources.Services, "consul-local-agent"));
     }
 

@@ -43,6 +43,7 @@ public sealed class SpecChangeTests
     private static readonly string[] StagedFields =
     [
         "datacenter", "domain", "paused", "servers.updatePartition", "dns.clusterIP", "tls.verify",
+        "hibernated", "rollout.canarySeconds", "rollout.trial", "peering.dedicatedPort",
         "servers.replicas", "servers.storage.size", "servers.storage.storageClassName", "servers.storage.retention",
         "gossip.encryption", "gossip.secretName", "gossip.secretKey", "federation.join", "federation.primaryDatacenter",
         "acl.enabled", "acl.secretName", "acl.secretKey", "acl.serviceSync.nodeName",
@@ -75,7 +76,7 @@ public sealed class SpecChangeTests
         cluster.Entity.Spec = original;
         await cluster.ReplaceAsync(ConsulCluster.Resource, cluster.Entity);
         await cluster.SettleAsync();
-        Assert.Equal(initial, await ObjectsAsync(cluster));
+        Assert.Equal(initial, TestCluster.WithoutHashes(await ObjectsAsync(cluster)));
     }
 
     [Fact]

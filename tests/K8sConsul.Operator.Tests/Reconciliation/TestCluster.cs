@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -69,6 +70,9 @@ internal sealed class TestCluster : IDisposable
         await cluster.SettleAsync();
         return cluster;
     }
+
+    /// <summary>A configuration that was changed and set back has a hash in the name of its ConfigMap, unlike the first one.</summary>
+    public static string WithoutHashes(string objects) => Regex.Replace(objects, "-config-[0-9a-f]{16}", "-config");
 
     public void RestartOperator(string? kubeconfig = null, Platform? platform = null)
     {
