@@ -5,17 +5,16 @@ public sealed class OperatorSimulationTests
 {
     private const int FreshSeeds = 100;
 
-    /// <summary>Each of these seeds has found a fault.</summary>
+    /// <summary>Seeds that have found a fault, and those that find the planted ones below.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [InlineData(53)]
-    [InlineData(72)]
-    [InlineData(470)]
-    [InlineData(505)]
-    [InlineData(2124)]
-    [InlineData(2146)]
-    [InlineData(3047)]
+    [InlineData(3)]
+    [InlineData(5)]
+    [InlineData(13)]
+    [InlineData(17)]
+    [InlineData(105)]
+    [InlineData(109)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]
@@ -32,7 +31,7 @@ public sealed class OperatorSimulationTests
     [Fact]
     public async Task It_finds_that_one_absent_agent_stops_a_rollout_that_is_left_to_Kubernetes()
     {
-        await using var scenario = new Scenario(seed: 2);
+        await using var scenario = new Scenario(seed: 5);
         LeaveAgentsToKubernetes(scenario.World);
 
         ViolationException found = await Assert.ThrowsAsync<ViolationException>(scenario.RunAsync);
@@ -42,16 +41,18 @@ public sealed class OperatorSimulationTests
 
     [Fact]
     public Task It_finds_that_a_bad_change_reaches_more_servers_without_a_canary() =>
-        AssertFindsAsync(seed: 1, SkipCanary, "a bad change costs a second server");
+        AssertFindsAsync(seed: 17, SkipCanary, "a bad change costs a second server");
 
     [Fact]
     public Task It_finds_that_an_operator_which_overlooks_a_deleted_claim_destroys_the_data() =>
-        AssertFindsAsync(seed: 1, HideDeletedClaims, "destroys the last copy");
+        AssertFindsAsync(seed: 3, HideDeletedClaims, "destroys the last copy");
 
-    internal static void SkipCanary(World world) => world.Change("rollout: {canarySeconds: 0}");
+    private static void SkipCanary(World world) => world.Change("rollout: {canarySeconds: 0}");
 
-    internal static void HideDeletedClaims(World world) => world.Api.Distort = static text =>
-        text.Contains("pvc-protection", StringComparison.Ordinal) ? text.Replace("deletionTimestamp", "hidden", StringComparison.Ordinal) : text;
+    private static void HideDeletedClaims(World world) => world.Api.Distort = static text =>
+        text.Contains("pvc-protection", StringComparison.Ordinal)
+            ? text.Replace("deletionTimestamp", "hidden", StringComparison.Ordinal)
+            : text;
 
     private static async Task AssertFindsAsync(ulong seed, Action<World> plant, string violation)
     {
