@@ -11,7 +11,7 @@ using K8sConsul.Operator.Reconcilers;
 
 namespace K8sConsul.Operator;
 
-/// <summary>Reconciles a ConsulCluster: observes it, makes one plan, lets the sub-reconcilers carry it out, and reports the result.</summary>
+/// <summary>Reconciles a ConsulCluster: observes it, makes one plan, lets the sub-reconcilers carry it out, and reports.</summary>
 /// <remarks>A sub-reconciler that fails stops no other one. It can only block changes to the workloads that depend on it.</remarks>
 public sealed partial class ClusterController : IController<ConsulCluster>, IFinalizer<ConsulCluster>
 {

@@ -10,7 +10,7 @@ public static class RestartPlan
             && (server.LosesDataOnStop || (pod.IsOutdated && pod.Number >= wanted.UpdatePartition))),
     ];
 
-    /// <summary>Restarts a server that is down and that a new pod may repair. It needs no leader, or no bad image could be undone.</summary>
+    /// <summary>Restarts a server that is down and that a new pod may repair. That may bring a leader back, so it needs none.</summary>
     public static Step? Repair(Wanted wanted, ServerSet servers)
     {
         foreach (Server server in servers.All.Where(static server => server.IsDown))

@@ -36,7 +36,8 @@ internal static class ServerHealth
             { Observed.Replicas: < 3 } => "Keep its pod, and set servers.replicas to 3. The operator then gives it a new volume",
             _ => "Keep its pod. The operator gives it a new volume as soon as the other servers are healthy",
         };
-        return new Problem("ClaimDeleted", $"a server loses its data when it stops, because its claim is being deleted: {claims}. {advice}");
+        return new Problem(
+            "ClaimDeleted", $"a server loses its data when it stops, because its claim is being deleted: {claims}. {advice}");
     }
 
     public static string Tolerance(Consensus consensus) => consensus.FailureTolerance switch

@@ -33,7 +33,7 @@ internal sealed class TlsReconciler(KubeApi api, IConsulGateway consul, ObjectAp
         context.Layout = context.Layout with { Tls = security.Next.Tls };
     }
 
-    /// <summary>Pods need their certificates until the last stage of turning TLS off, but the spec no longer says who issues them.</summary>
+    /// <summary>Pods need their certificates until TLS is off in all of them, but the spec no longer says who issues them.</summary>
     private async Task RequireCertificatesAsync(ReconcileContext context, CancellationToken cancellationToken)
     {
         ClusterLayout layout = context.Layout;

@@ -49,7 +49,8 @@ public sealed class StatusTests
         ClusterState state = await reader.ReadAsync(cluster.Entity, Platform.Default, isCached: false, default);
         var failing = new Problem("RegistratorFailing", "node2: It fails.");
 
-        ConsulClusterStatus status = StatusWriter.Of(new ReconcileContext(state, "k8s-consul") { Reports = { FailingController = failing } });
+        ConsulClusterStatus status =
+            StatusWriter.Of(new ReconcileContext(state, "k8s-consul") { Reports = { FailingController = failing } });
 
         Assert.Equal(("Degraded", failing.Message), (status.Phase, status.Message));
         Assert.Contains(status.Conditions!, found => found is { Type: "Degraded", Status: "True", Reason: "RegistratorFailing" });

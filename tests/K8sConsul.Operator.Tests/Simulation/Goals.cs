@@ -58,7 +58,8 @@ internal sealed class Goals(World world)
             return $"{idle.Name} does not work";
         }
 
-        bool isStopped = world.Cluster.Status?.Conditions!.Any(static it => it is { Type: "SpecApplied", Reason: "RolloutStopped" }) == true;
+        bool isStopped =
+            world.Cluster.Status?.Conditions!.Any(static it => it is { Type: "SpecApplied", Reason: "RolloutStopped" }) == true;
         if (isStopped && world.AgentPods.Count(static pod => pod is { Node: null, Target.IsFull: true }) > 1)
         {
             return null;

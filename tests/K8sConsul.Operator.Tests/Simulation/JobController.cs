@@ -31,12 +31,13 @@ internal sealed class JobController(World world)
     {
         V1PodTemplateSpec template = job.Spec.Template;
         V1Container container = template.Spec.Containers[0];
+        var status = new V1ContainerStatus { Name = container.Name, Image = container.Image, State = StateOf(template.Spec) };
         bool fits = !BadTemplates.IsTooLarge(template.Spec);
         return new V1Pod
         {
             Metadata = template.Metadata with { Name = job.Name(), OwnerReferences = [Ownership.ControllerReference(job)] },
             Spec = template.Spec with { NodeName = fits ? "any" : null },
-            Status = new() { ContainerStatuses = [new() { Name = container.Name, Image = container.Image, State = StateOf(template.Spec) }] },
+            Status = new() { ContainerStatuses = [status] },
         };
     }
 

@@ -118,7 +118,8 @@ internal sealed class SimulatedUser(World world)
         }
         else if (Says("apply it again"))
         {
-            bool hasData = world.Volumes.Exists(volume => volume.Data.Index >= Math.Max(1, world.Consul.Acknowledged) && !world.IsLost(volume));
+            bool hasData =
+                world.Volumes.Exists(volume => volume.Data.Index >= Math.Max(1, world.Consul.Acknowledged) && !world.IsLost(volume));
             world.Require(!hasData, "the status advises a restore, although a volume has all data");
             world.Recreate(keepsVolumes: false);
         }
