@@ -101,7 +101,7 @@ public sealed partial class KubernetesTests
         await AssertDegradedAsync("SecretLost", "consul-acl");
 
         string page = await File.ReadAllTextAsync(Checkout.File("docs/operate/kubernetes-mistakes.md"));
-        await _cluster.RunAsync(page.Split("```").Single(block => block.Contains("printenv"))["sh".Length..]);
+        await _cluster.RunAsync(page.Split("```").Single(block => block.Contains("CONSUL_HTTP_TOKEN"))["sh".Length..]);
         await _cluster.RunAsync(Ready);
     }
 
