@@ -45,7 +45,10 @@ internal static class PresentStages
     private static AccessStage AclStageOf(ClusterState state, V1PodTemplateSpec[] servers)
     {
         ConsulClusterStatus? status = state.Cluster.Status;
-        AccessMode? agents = state.Agents is null ? null : ClusterTokens.ModeOf(state.Agents.Spec.Template.Metadata);
+
+        // A DaemonSet that was deleted must not count as one whose agents have their tokens.
+        AccessMode? absent = state.Cluster.Spec.Agents.Enabled ? AccessMode.Off : null;
+        AccessMode? agents = state.Agents is null ? absent : ClusterTokens.ModeOf(state.Agents.Spec.Template.Metadata);
         bool hadAcls = state.Cluster.Spec.Acl.Enabled || status?.AccessControl == true || agents == AccessMode.On;
         return Highest(
             status?.AclStage,
