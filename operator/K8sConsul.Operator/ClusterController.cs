@@ -250,7 +250,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         }
 
         List<Problem> problems = [.. context.Failures, .. context.Refusals, .. context.Warnings];
-        if (ServerHealth.DeletedClaims(context.Plan.Servers) is { } deleted)
+        if (ServerHealth.DeletedClaims(context) is { } deleted)
         {
             problems.Add(deleted);
         }

@@ -20,7 +20,7 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
     private static readonly string[] _order =
     [
         Operations.ScaleDown, Operations.ChangeAcl, Operations.ChangeGossip, Operations.ChangeTls, Operations.Restart,
-        Operations.ExpandVolumes, Operations.UpdateAgents,
+        Operations.ExpandVolumes, Operations.UpdateAgents, Operations.Hibernate,
     ];
 
     /// <summary>The step of <see cref="VolumePlan"/>, which stops no server. Null: there is none.</summary>
@@ -86,6 +86,11 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
 
     private static IEnumerable<Wait> ChangesOfServers(Wanted wanted, ServerSet servers, Step step)
     {
+        if (wanted.IsHibernated)
+        {
+            yield return new WaitForServers(Operations.Hibernate, "the cluster is hibernated as soon as that is safe");
+        }
+
         if (step is WaitForNode && servers.Observed.Replicas > wanted.Replicas)
         {
             yield return new WaitForServers(Operations.ScaleDown, $"the cluster is scaled down to {wanted.Replicas}");

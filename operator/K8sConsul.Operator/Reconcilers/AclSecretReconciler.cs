@@ -27,9 +27,14 @@ internal sealed class AclSecretReconciler(KubeApi api, IConsulGateway consul) : 
         V1Secret? found = await api.GetRetainedSecretAsync(layout, layout.AclSecretName, "acl", cancellation);
 
         // With a management token that works, the operator can create every other one.
-        if (found.Entry(ClusterTokens.Bootstrap) is null && context.State is not { Consul: not null, Token.Length: > 0 })
+        string[] ofPods = [ClusterTokens.Bootstrap, ClusterTokens.Agent, ClusterTokens.Dns, ClusterTokens.Registrator];
+        if (ofPods.Any(entry => found.Entry(entry) is null) && context.State is not { Consul: not null, Token.Length: > 0 })
         {
-            LostSecrets.RequireUnused(context, layout.AclSecretName, static pod => ClusterTokens.ModeOf(pod.Metadata) != AccessMode.Off);
+            LostSecrets.RequireUnused(
+                context,
+                layout.AclSecretName,
+                static pod => ClusterTokens.ModeOf(pod.Metadata) != AccessMode.Off,
+                LostSecrets.FromCopy + ", or from the management token of a running server, as the manual describes");
         }
 
         V1Secret secret = found ?? await api.CreateRetainedSecretAsync(

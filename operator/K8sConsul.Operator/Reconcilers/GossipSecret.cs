@@ -58,7 +58,8 @@ internal sealed class GossipSecret(KubeApi api, IConsulGateway consul)
             return rotates ? [(KeyEntry, key), (NextEntry, NewKey())] : [(KeyEntry, key)];
         }
 
-        LostSecrets.RequireUnused(context, name, pod => NeedsIt(PodGossip.Of(pod.Spec)));
+        LostSecrets.RequireUnused(
+            context, name, pod => NeedsIt(PodGossip.Of(pod.Spec)), "The operator restores it as soon as all members respond");
         bool mayBeStored = NeedsIt(state.Layout.Gossip) && state.Observed.Volumes.Any(static volume => !volume.IsUnbound);
         return mayBeStored ? [(KeyEntry, NewKey()), (ProvisionalEntry, "true")] : [(KeyEntry, NewKey())];
     }

@@ -8,25 +8,26 @@ namespace K8sConsul.Operator.Reconcilers;
 internal static class LostSecrets
 {
     public const string Reason = "SecretLost";
+    public const string FromCopy = "Restore it from a copy";
 
     /// <param name="usesIt">Whether a server's or an agent's pod was made with the Secret.</param>
+    /// <param name="restore">How it can come back without an outage.</param>
     /// <exception cref="ReconcileException">Pods run with the lost credentials.</exception>
-    public static void RequireUnused(ReconcileContext context, string secret, Func<V1Pod, bool> usesIt)
+    public static void RequireUnused(ReconcileContext context, string secret, Func<V1Pod, bool> usesIt, string restore = FromCopy)
     {
         IEnumerable<V1Pod> running = context.State.ServerPods.Concat(context.State.AgentPods)
             .Where(static pod => pod is { Metadata.DeletionTimestamp: null, Status.Phase: "Running" });
         if (running.Any(usesIt))
         {
-            throw Refuse(context, secret, "set spec.hibernated until all pods have stopped, and clear it to start them with a new one");
+            throw Refuse(
+                context, secret, $"{restore}. Otherwise, set spec.hibernated until all pods have stopped, and clear it to get a new one");
         }
     }
 
     /// <summary>Also blocks the workloads, because a pod that is stopped now could not return.</summary>
-    /// <param name="remedy">What helps without a copy of the Secret.</param>
     public static ReconcileException Refuse(ReconcileContext context, string secret, string remedy)
     {
         context.Block(Workloads.All);
-        return new ReconcileException(
-            Reason, $"the Secret {secret} is missing, and running pods depend on it. Restore it from a copy. Without one, {remedy}");
+        return new ReconcileException(Reason, $"the Secret {secret} is missing or incomplete, and running pods depend on it. {remedy}");
     }
 }

@@ -22,18 +22,22 @@ internal static class ServerHealth
     }
 
     /// <returns>Null: no running server's claim is being deleted.</returns>
-    public static Problem? DeletedClaims(ServerSet servers)
+    public static Problem? DeletedClaims(ReconcileContext context)
     {
+        ServerSet servers = context.Plan.Servers;
         string claims = string.Join(", ", servers.All.Where(server => server.LosesDataOnStop).Select(server => server.Volume!.Claim));
         if (claims.Length == 0)
         {
             return null;
         }
 
-        string advice = servers switch
+        const string GiveUp = "save its data with consul snapshot save -stale, and only then delete its pod";
+        string advice = context switch
         {
-            { HasLeader: false } => "If no leader returns, save its data with consul snapshot save -stale, and only then delete its pod",
-            { Observed.Replicas: < 3 } => "Keep its pod, and set servers.replicas to 3. The operator then gives it a new volume",
+            { LostSecret: not null } => $"If you cannot restore the missing Secret, {GiveUp}",
+            { Plan.Servers.HasLeader: false } => $"If no leader returns, {GiveUp}",
+            { Wanted.Replicas: < 3, State.Observed.Replicas: < 3 } =>
+                "Keep its pod, and set servers.replicas to 3. The operator then gives it a new volume",
             _ => "Keep its pod. The operator gives it a new volume as soon as the other servers are healthy",
         };
         return new Problem(

@@ -21,7 +21,7 @@ internal static class StatusWriter
         AgentHealth agents = context.Step is Hibernate
             ? new AgentHealth(IsReady: false, HibernationReconciler.Hibernated, HibernationReconciler.Message)
             : AgentHealth.Of(state);
-        Summary summary = WithDeletedClaims(Summarize(context, agents, ready), context.Plan.Servers);
+        Summary summary = WithDeletedClaims(Summarize(context, agents, ready), context);
         Problem? outside = ProblemsOutsideConsul(context, summary).FirstOrDefault();
         string phase = summary.IsReady && outside is not null ? "Degraded" : summary.Phase;
         return new ConsulClusterStatus
@@ -133,9 +133,9 @@ internal static class StatusWriter
     }
 
     /// <summary>Data that is about to be lost comes before everything else, and hides nothing.</summary>
-    private static Summary WithDeletedClaims(Summary summary, ServerSet servers)
+    private static Summary WithDeletedClaims(Summary summary, ReconcileContext context)
     {
-        if (ServerHealth.DeletedClaims(servers) is not { } problem)
+        if (ServerHealth.DeletedClaims(context) is not { } problem)
         {
             return summary;
         }
@@ -155,7 +155,7 @@ internal static class StatusWriter
         string message = (step is Rest ? count : step.Reason) + (diagnosis is null ? "" : $". {diagnosis}");
 
         // Without its credentials, the operator cannot tell whether there is a quorum.
-        if (context.Failures.Find(static failure => failure.Reason == LostSecrets.Reason) is { } lost)
+        if (context.LostSecret is { } lost)
         {
             return new Summary("Degraded", lost.Reason, lost.Message, DegradedBy: lost.Reason);
         }
@@ -224,6 +224,23 @@ internal static class StatusWriter
         }
     }
 
+    private static void ReportQuorum(Conditions conditions, ReconcileContext context, Summary summary)
+    {
+        const string Type = "QuorumHealthy";
+        if (context.State.Observed.Consensus is { } consensus && consensus.Peers.Any(static peer => peer.IsLeader))
+        {
+            conditions.Set(Type, true, "HasLeader", ServerHealth.Tolerance(consensus));
+        }
+        else if (context is { LostSecret: not null } or { State.Observed.IsDenied: true } or { Step.Operation: Operations.Connect })
+        {
+            conditions.Set(Type, null, "CannotQuery", summary.Message);
+        }
+        else
+        {
+            conditions.Set(Type, false, "NoLeader", summary.Message);
+        }
+    }
+
     private static void ReportOverlap(Conditions conditions, Problem? overlap)
     {
         if (overlap is null)
@@ -239,13 +256,10 @@ internal static class StatusWriter
     private static Conditions ConditionsOf(ReconcileContext context, Summary summary, AgentHealth agents)
     {
         ConsulCluster cluster = context.Cluster;
-        Consensus? consensus = context.State.Observed.Consensus;
-        bool hasLeader = consensus?.Peers.Any(peer => peer.IsLeader) == true;
         bool isPaused = cluster.Spec.Paused;
         var conditions = new Conditions(cluster.Status?.Conditions, cluster.Metadata.Generation, context.State.Now);
         conditions.Set("Ready", summary.IsReady, summary.Reason, summary.Message);
-        string quorum = hasLeader ? ServerHealth.Tolerance(consensus!) : summary.Message;
-        conditions.Set("QuorumHealthy", hasLeader, hasLeader ? "HasLeader" : "NoLeader", quorum);
+        ReportQuorum(conditions, context, summary);
         conditions.Set("AgentsReady", agents.AreAllReady, agents.Reason, agents.Message);
         string operation = summary.Operation.Length == 0 && context.Plan.Waiting is [var next, ..] ? next.Operation : summary.Operation;
         bool isProgressing = operation.Length > 0;

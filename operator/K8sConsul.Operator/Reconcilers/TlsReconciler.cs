@@ -42,7 +42,7 @@ internal sealed class TlsReconciler(KubeApi api, IConsulGateway consul, ObjectAp
         if (mounted.Servers is null || lacksAgents)
         {
             string secret = mounted.Servers is null ? layout.ServerCertificateSecretName : layout.AgentCertificateSecretName;
-            throw LostSecrets.Refuse(context, secret, "set tls.mode back until the cluster is Ready");
+            throw LostSecrets.Refuse(context, secret, $"{LostSecrets.FromCopy}, or set tls.mode back until the cluster is Ready");
         }
     }
 

@@ -1,5 +1,7 @@
+using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Gossip;
+using K8sConsul.Operator.Tests.Reconciliation;
 
 namespace K8sConsul.Operator.Tests.Simulation;
 
@@ -175,6 +177,19 @@ public sealed class MistakeTests
     }
 
     [Fact]
+    public async Task No_token_is_added_to_a_Secret_whose_management_token_does_not_work()
+    {
+        await using World world = await StartAsync(Secured);
+
+        world.Api.Patch(KubeResources.Secrets, "consul-acl", Yaml.ToJson("data: {bootstrap: d3Jvbmc=, dns: null}"));
+        await RunAsync(world, minutes: 2);
+
+        AssertDegraded(world, "SecretLost", "consul-acl");
+        Assert.Null(world.SecretEntry("consul-acl", "dns"));
+        Assert.Contains(world.Cluster.Status!.Conditions!, static found => found is { Type: "QuorumHealthy", Status: "Unknown" });
+    }
+
+    [Fact]
     public async Task A_cluster_over_kept_volumes_gets_their_gossip_key_back()
     {
         await using World world = await StartAsync();
@@ -239,7 +254,7 @@ public sealed class MistakeTests
 
     private static void AssertDegraded(World world, string reason, string text)
     {
-        k8s.Models.V1Condition degraded = world.Cluster.Status!.Conditions!.Single(static condition => condition.Type == "Degraded");
+        V1Condition degraded = world.Cluster.Status!.Conditions!.Single(static condition => condition.Type == "Degraded");
         Assert.Equal(reason, degraded.Reason);
         Assert.Contains(text, degraded.Message, StringComparison.Ordinal);
     }
