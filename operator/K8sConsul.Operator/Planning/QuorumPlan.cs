@@ -50,6 +50,11 @@ public static class QuorumPlan
             return new CreateServers(observed.KnownReplicas, Operations.ScaleDown, "removed servers start again to restore the quorum");
         }
 
+        if (observed.Pods.Count == 0)
+        {
+            return new Stuck("", "no server has a pod, perhaps because of a quota or a policy");
+        }
+
         if (HasNoData(observed))
         {
             return observed.Logs.Count >= observed.Replicas

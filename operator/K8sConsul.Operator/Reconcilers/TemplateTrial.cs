@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
@@ -124,6 +125,10 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
         string image = PodParts.AgentOf(next.Template.Spec).Image;
         bool isImageNew = !state.ServerPods.Any(pod => pod.Status?.Phase == "Running" && PodParts.AgentOf(pod.Spec).Image == image);
         var result = TrialResult.Of(latest, state.Now - job.CreationTimestamp() ?? TimeSpan.Zero, isImageNew);
+        if (latest is null && result.Verdict == TrialVerdict.Skipped && await ShortageAsync(state, next, cancellationToken) is { } shortage)
+        {
+            return new TrialResult(TrialVerdict.Refused, shortage);
+        }
 
         string? earlier = job.Metadata.Annotation(RefusalAnnotation);
         if (result.Verdict == TrialVerdict.Refused && earlier is null)
@@ -137,6 +142,13 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
             ? new TrialResult(TrialVerdict.Refused, earlier)
             : result;
     }
+
+    /// <summary>A quota without room for the trial may also refuse the pod that replaces a stopped one.</summary>
+    private async Task<string?> ShortageAsync(ClusterState state, NewTemplate next, CancellationToken cancellationToken) =>
+        QuotaRoom.Shortage(
+            await NamespacePolicies.ReadUsageAsync(api, state.Layout.Namespace, cancellationToken),
+            next.Template.Spec,
+            next.Workload == state.Layout.ServersName ? state.ServerPods : state.AgentPods);
 
     /// <summary>A pod without the source of a volume only waits, and its status does not say why.</summary>
     private async Task<string?> MissingVolumeAsync(ClusterLayout layout, NewTemplate next, CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Gossip;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Tests.Reconciliation;
 
 namespace K8sConsul.Operator.Tests.Simulation;
@@ -107,6 +108,23 @@ public sealed class MistakeTests
         Assert.Contains("TrialSkipped", world.History, StringComparison.Ordinal);
         string names = string.Join(' ', world.Api.NamesOf(KubeResources.ConfigMaps));
         Assert.Matches("^consul-client-config-[0-9a-f]+ consul-server-config-[0-9a-f]+$", names);
+    }
+
+    [Fact]
+    public async Task No_server_stops_for_a_pod_that_its_quota_would_refuse()
+    {
+        await using World world = await StartAsync("servers: {replicas: 1}");
+        world.Jobs.IsBlocked = true;
+        const string Quota = "{metadata: {name: q}, spec: {hard: {limits.memory: 800Mi}}, status: {used: {limits.memory: 512Mi}}}";
+        world.Api.Put(NamespacePolicies.Quotas, Yaml.To<V1ResourceQuota>(Quota));
+
+        world.Change("servers: {resources: {limits: {memory: 1Gi}}}");
+        await RunAsync(world, minutes: 2);
+        AssertDegraded(world, "TrialFailed", "the ResourceQuota q");
+
+        world.Change("servers: {resources: {limits: {memory: 800Mi}}}");
+        await SettleAsync(world);
+        Assert.Equal("800Mi", world.ServerPods.Single().Container.Resources.Limits["memory"].ToString());
     }
 
     [Fact]

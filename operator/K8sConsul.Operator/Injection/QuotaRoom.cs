@@ -1,0 +1,35 @@
+using k8s.Models;
+
+namespace K8sConsul.Operator.Injection;
+
+/// <summary>Whether the quotas of a namespace have room for a pod that takes the place of another. Pure.</summary>
+internal static class QuotaRoom
+{
+    /// <param name="present">The pods that are to be replaced. The largest counts, so that only a certain shortage is reported.</param>
+    /// <returns>Which quota would refuse the new pod, or null.</returns>
+    public static string? Shortage(IEnumerable<V1ResourceQuota> quotas, V1PodSpec next, IReadOnlyList<V1Pod> present)
+    {
+        var added = new V1Pod { Spec = next };
+        foreach (V1ResourceQuota quota in quotas.Where(it => it.Spec?.Hard is not null && QuotaScopes.Include(it.Spec, added)))
+        {
+            foreach ((string name, ResourceQuantity hard) in quota.Spec.Hard)
+            {
+                decimal? growth = AmountOf(next, name) - present.Max(pod => (decimal?)AmountOf(pod.Spec, name));
+                if (growth > 0 && ResourcePolicy.AmountOf(quota.Status?.Used, name) + growth > hard.ToDecimal())
+                {
+                    return $"the ResourceQuota {quota.Name()} has too little {name} for a larger pod";
+                }
+            }
+        }
+
+        return null;
+    }
+
+    /// <param name="name">As a quota has it. A name without a prefix means the requests.</param>
+    private static decimal AmountOf(V1PodSpec pod, string name) => pod.Containers.Sum(container => name.Split('.', 2) switch
+    {
+        ["limits", var resource] => ResourcePolicy.AmountOf(container.Resources?.Limits, resource) ?? 0,
+        ["requests", var resource] => ResourcePolicy.AmountOf(container.Resources?.Requests, resource) ?? 0,
+        _ => ResourcePolicy.AmountOf(container.Resources?.Requests, name) ?? 0,
+    });
+}
