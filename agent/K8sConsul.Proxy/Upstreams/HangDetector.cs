@@ -23,7 +23,8 @@ internal sealed class HangDetector<T>(int failuresMax)
 
     public bool HasSuspects => _silences.Count > 0;
 
-    public void NoteAbandoned(T backend, RequestKind kind, TimeSpan waited, TimeSpan now)
+    /// <returns>How many calls have been abandoned since the backend's last response.</returns>
+    public long NoteAbandoned(T backend, RequestKind kind, TimeSpan waited, TimeSpan now)
     {
         if (!_silences.TryGetValue(backend, out Silence? silence))
         {
@@ -38,6 +39,7 @@ internal sealed class HangDetector<T>(int failuresMax)
 
         silence.Calls.Add((kind, waited));
         silence.LastCallAt = now;
+        return ++silence.Abandoned;
     }
 
     /// <returns>Another backend, if this response shows that it hangs.</returns>
@@ -85,6 +87,8 @@ internal sealed class HangDetector<T>(int failuresMax)
         public TimeSpan Since => since;
 
         public TimeSpan LastCallAt { get; set; }
+
+        public long Abandoned { get; set; }
 
         /// <summary>The latest of those that do not count yet.</summary>
         public List<(RequestKind Kind, TimeSpan Waited)> Calls { get; } = [];

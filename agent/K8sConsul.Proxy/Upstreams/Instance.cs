@@ -22,6 +22,9 @@ internal class Backend(string name)
     /// <summary>The running score of weighted round robin.</summary>
     public long Credit { get; set; }
 
+    /// <summary>Once, round robin lets the next backend go first.</summary>
+    public bool DefersTurn { get; set; }
+
     public int ConsecutiveFailures { get; set; }
 
     public int Ejections { get; set; }

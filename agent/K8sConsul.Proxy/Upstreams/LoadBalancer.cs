@@ -17,6 +17,9 @@ internal sealed class LoadBalancer<T>(OutlierPolicy outliers, TimeProvider time,
     private T[] _backends = [];
     private ZonePreference? _zones;
 
+    /// <summary>It has let another backend go first, and has the next turn of round robin.</summary>
+    private T? _deferred;
+
     /// <summary>Whether a backend has left calls unanswered, so that responses must be noted. It may be read without the lock.</summary>
     public bool HasSuspects => _hangs.HasSuspects;
 
@@ -107,7 +110,11 @@ internal sealed class LoadBalancer<T>(OutlierPolicy outliers, TimeProvider time,
         lock (_lock)
         {
             backend.Latency = backend.Latency.WithoutResponse(waited, now);
-            _hangs.NoteAbandoned(backend, kind, waited, now);
+            long abandoned = _hangs.NoteAbandoned(backend, kind, waited, now);
+
+            // A caller that alternates between long polls and quick calls would give one of two backends all the polls, and no call
+            // that clears it. A deferred turn gives the backend another call of that cycle, and changes no share.
+            backend.DefersTurn |= abandoned == 2;
         }
     }
 
@@ -152,8 +159,27 @@ internal sealed class LoadBalancer<T>(OutlierPolicy outliers, TimeProvider time,
         return true;
     }
 
-    /// <summary>Smooth weighted round robin: the turns of a heavy backend are spread out.</summary>
     private T RoundRobin()
+    {
+        if (_deferred is { } deferred)
+        {
+            _deferred = null;
+            return _candidates.Contains(deferred) ? deferred : TakeTurn();
+        }
+
+        T next = TakeTurn();
+        if (!next.DefersTurn)
+        {
+            return next;
+        }
+
+        next.DefersTurn = false;
+        _deferred = next;
+        return TakeTurn();
+    }
+
+    /// <summary>Smooth weighted round robin: the turns of a heavy backend are spread out.</summary>
+    private T TakeTurn()
     {
         T best = _candidates[0];
         long total = 0;

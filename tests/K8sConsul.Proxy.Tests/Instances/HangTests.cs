@@ -61,6 +61,29 @@ public sealed class HangTests
         Assert.Null(RoundsUntilEjected(_ => Respond(_sibling, _item)));
     }
 
+    /// <param name="cycle">P is a long poll that is abandoned, and a dot the same request with a quick response.</param>
+    [Theory]
+    [InlineData(2, "P.")]
+    [InlineData(2, "P..")]
+    [InlineData(3, "P..")]
+    [InlineData(4, "P.")]
+    [InlineData(5, "P....")]
+    public void A_caller_whose_long_polls_are_in_step_with_round_robin_does_not_eject(int instances, string cycle)
+    {
+        _balancer.Update([.. Enumerable.Range(0, instances).Select(index => (new Backend($"{index}"), 1))]);
+
+        Assert.Null(RoundsUntilEjected(round => Call(isAnswered: _ => cycle[round % cycle.Length] == '.')));
+    }
+
+    [Fact]
+    public void Round_robin_loses_five_calls_to_an_instance_that_hangs()
+    {
+        int lost = 0;
+
+        Assert.NotNull(RoundsUntilEjected(_ => lost += Call(isAnswered: backend => backend == _sibling) ? 0 : 1));
+        Assert.Equal(5, lost);
+    }
+
     [Fact]
     public void Peak_EWMA_avoids_a_slow_or_failing_instance_and_tries_it_again()
     {
@@ -106,6 +129,20 @@ public sealed class HangTests
         }
 
         return null;
+    }
+
+    private bool Call(Func<Backend, bool> isAnswered)
+    {
+        Backend chosen = _balancer.Pick(config: null, hash: null, excluded: null, includeEjected: false)!;
+        _balancer.Release(chosen);
+        if (isAnswered(chosen))
+        {
+            Respond(chosen, _item);
+            return true;
+        }
+
+        Abandon(chosen, _item);
+        return false;
     }
 
     private void Abandon(Backend backend, RequestKind kind, TimeSpan? waited = null)
