@@ -36,7 +36,6 @@ internal static class PresentStages
             Mesh = state.Agents?.Spec.Template.Metadata.Annotation(MeshObjects.IdentitiesAnnotation) is { } mesh
                 ? MeshIdentities.Parse(mesh)
                 : null,
-            UsesPeeringPort = PeeringObjects.UsesDedicatedPort(state.Cluster.Spec, state.ServerPods),
             IsHttpClosed = all.Any(pod => PodParts.AgentOf(pod.Spec).Ports?.Any(port => port.Name == "http") == false),
         };
     }

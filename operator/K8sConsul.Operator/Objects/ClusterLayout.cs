@@ -41,9 +41,6 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
     /// <summary>Whether the pod template already has no HTTP port. A change of the TLS stage then does not reopen it.</summary>
     public bool IsHttpClosed { get; init; }
 
-    /// <summary>Whether peers are sent to the port that serves only them.</summary>
-    public bool UsesPeeringPort { get; init; }
-
     /// <summary>What pods are told about TLS at the moment.</summary>
     public TlsStage Tls { get; init; }
 

@@ -18,10 +18,6 @@ internal static class PeeringObjects
     public static IEnumerable<V1ContainerPort> Ports(ConsulClusterSpec spec) =>
         HasDedicatedPort(spec) ? [PodParts.Port(PortName, DedicatedPort)] : [];
 
-    /// <summary>The Service has a named target port, so it selects only the servers that listen there. One is enough.</summary>
-    public static bool UsesDedicatedPort(ConsulClusterSpec spec, IReadOnlyList<V1Pod> servers) => HasDedicatedPort(spec)
-        && (servers.Count == 0 || servers.Any(static pod => PodParts.AgentOf(pod.Spec).Ports?.Any(port => port.Name == PortName) == true));
-
     public static string ServiceName(ClusterLayout layout) => layout.Name + "-peering";
 
     public static bool HasService(ConsulClusterSpec spec) => spec.Peering is { Enabled: true, Expose: not "PodIP" };
@@ -30,7 +26,9 @@ internal static class PeeringObjects
     {
         PeeringSpec? peering = layout.Cluster.Spec.Peering;
         (string scheme, int port) = ApiOf(layout);
-        IntOrString target = layout.UsesPeeringPort ? PortName : scheme;
+
+        // Until a server has the dedicated port, the Service has no endpoint. It must never fall back to the whole API.
+        IntOrString target = HasDedicatedPort(layout.Cluster.Spec) ? PortName : scheme;
         return new DesiredObject<V1Service>(KubeResources.Services, new V1Service
         {
             Metadata = layout.Metadata(ServiceName(layout), "peering", peering?.Annotations),
@@ -74,7 +72,7 @@ internal static class PeeringObjects
     private static (string Scheme, int Port) ApiOf(ClusterLayout layout)
     {
         string scheme = layout.Tls == TlsStage.Off ? "http" : "https";
-        return layout.UsesPeeringPort
+        return HasDedicatedPort(layout.Cluster.Spec)
             ? (scheme, DedicatedPort)
             : (scheme, ClusterCertificates.ApiPorts(layout.ServersTls).First(port => port.Name == scheme).Number);
     }

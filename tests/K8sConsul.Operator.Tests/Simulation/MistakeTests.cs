@@ -64,20 +64,19 @@ public sealed class MistakeTests
     }
 
     [Fact]
-    public async Task Peers_are_sent_to_their_own_port_only_when_a_server_has_it()
+    public async Task The_dedicated_port_of_peers_exposes_no_API_while_the_servers_lack_it()
     {
-        await using World world = await StartAsync("peering: {enabled: true, expose: NodePort}");
+        await using World world = await StartAsync();
 
-        world.Change("peering: {dedicatedPort: true}, image: missing");
+        world.Change("peering: {enabled: true, expose: NodePort, dedicatedPort: true}, image: missing");
         await RunAsync(world, minutes: 2);
-        Assert.Equal(8500, Port());
+        Assert.Equal("peering", world.Api.Find(KubeResources.Services, "consul-peering")!.Spec.Ports.Single().TargetPort.Value);
 
         world.Change("image: v2");
         await SettleAsync(world);
-        Assert.Equal(8505, Port());
-        Assert.Equal(8505, (int?)world.ConfigurationOf(world.Consul.Leader!.Pod.Content.Spec)!["ports"]!["peering"]);
-
-        int Port() => world.Api.Find(KubeResources.Services, "consul-peering")!.Spec.Ports.Single().Port;
+        SimulatedPod leader = world.Consul.Leader!.Pod;
+        Assert.Contains(leader.Container.Ports, static port => port is { Name: "peering", ContainerPort: 8505 });
+        Assert.Equal(8505, (int?)world.ConfigurationOf(leader.Content.Spec)!["ports"]!["peering"]);
     }
 
     [Fact]
