@@ -218,6 +218,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         ReadyFor = PodTrouble.ReadyFor(pod, state.Now),
         Age = state.Now - pod.Metadata.CreationTimestamp ?? TimeSpan.Zero,
         Revision = pod.Metadata.Label("controller-revision-hash") ?? "",
+        Placement = PlacementOf(pod.Spec),
         HasCrashed = PodTrouble.CrashedAgentOf(pod) is not null,
         CannotStart = PodTrouble.Of(pod, state.Now) is AgentTrouble.Fails or AgentTrouble.NoRoom,
         IsOutdated = IsOutdated(pod, state.Servers),
@@ -226,6 +227,16 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         IsUnscheduled = string.IsNullOrEmpty(pod.Spec.NodeName),
         IsLost = PodTrouble.IsLost(pod, state.Now),
     };
+
+    private static string PlacementOf(V1PodSpec pod) => KubeJson.Serialize(new V1PodSpec
+    {
+        NodeSelector = pod.NodeSelector,
+        Affinity = pod.Affinity,
+        Tolerations = pod.Tolerations,
+        TopologySpreadConstraints = pod.TopologySpreadConstraints,
+        SchedulerName = pod.SchedulerName,
+        Containers = [.. pod.Containers.Select(static container => new V1Container { Resources = container.Resources })],
+    });
 
     /// <summary>While the StatefulSet's controller has not seen the newest template, nobody can tell which pods have it.</summary>
     private static bool IsOutdated(V1Pod pod, V1StatefulSet? servers) =>

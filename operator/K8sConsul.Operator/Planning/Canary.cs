@@ -15,11 +15,11 @@ public static class Canary
             return null;
         }
 
-        // Without a leader, a pod that finds no node must not hold back a change that the quorum may need.
+        // Without a leader, the quorum may need the change. A pod that lacks a node for another reason must not hold it back.
         Server[] updated =
         [
             .. servers.All.Where(server => server.Pod is { IsOutdated: false, IsDeleting: false, IsLost: false }
-                && (servers.HasLeader || !server.Pod.IsUnscheduled)),
+                && (servers.HasLeader || !server.Pod.IsUnscheduled || server.Pod.Placement != pod.Placement)),
         ];
 
         // An older pod has the template because a change was set back. Its crash of long ago must not prevent that.

@@ -103,6 +103,9 @@ public sealed record ServerPod
     /// <summary>Identifies the template from which it was made.</summary>
     public string Revision { get; init; } = "";
 
+    /// <summary>Equal for pods that ask the same of the scheduler, apart from their volumes.</summary>
+    public string Placement { get; init; } = "";
+
     /// <summary>Its server has ended with an error at some time, although it may work now.</summary>
     public bool HasCrashed { get; init; }
 

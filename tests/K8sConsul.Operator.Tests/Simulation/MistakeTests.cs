@@ -127,6 +127,22 @@ public sealed class MistakeTests
     }
 
     [Fact]
+    public async Task A_template_that_fits_no_node_stays_at_one_server_through_an_outage()
+    {
+        await using World world = await StartAsync();
+        world.Change($"servers: {{resources: {{requests: {{cpu: '{BadTemplates.TooManyCpus}'}}}}}}");
+        await RunAsync(world, minutes: 2);
+        SimulatedNode rebooted = world.ServerPods.First(static pod => pod.Works).Node!;
+
+        world.Stop(rebooted);
+        await RunAsync(world, minutes: 2);
+        world.Heal(rebooted);
+        await RunAsync(world, minutes: 2);
+
+        Assert.Equal(2, world.ServerPods.Count(static pod => pod.Works));
+    }
+
+    [Fact]
     public async Task A_container_that_restarts_in_an_old_pod_reads_its_old_configuration()
     {
         await using World world = await StartAsync("rollout: {trial: false}");
