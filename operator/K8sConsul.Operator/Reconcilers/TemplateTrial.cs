@@ -33,6 +33,12 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
         }
 
         TrialResult result = await RunAsync(context.State, next, cancellationToken);
+        if (result is { Verdict: TrialVerdict.Skipped, HasPod: false }
+            && await ShortageAsync(context.State, next, cancellationToken) is { } shortage)
+        {
+            result = new TrialResult(TrialVerdict.Refused, shortage);
+        }
+
         switch (result.Verdict)
         {
             case TrialVerdict.Running:
@@ -125,10 +131,6 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
         string image = PodParts.AgentOf(next.Template.Spec).Image;
         bool isImageNew = !state.ServerPods.Any(pod => pod.Status?.Phase == "Running" && PodParts.AgentOf(pod.Spec).Image == image);
         var result = TrialResult.Of(latest, state.Now - job.CreationTimestamp() ?? TimeSpan.Zero, isImageNew);
-        if (latest is null && result.Verdict == TrialVerdict.Skipped && await ShortageAsync(state, next, cancellationToken) is { } shortage)
-        {
-            return new TrialResult(TrialVerdict.Refused, shortage);
-        }
 
         string? earlier = job.Metadata.Annotation(RefusalAnnotation);
         if (result.Verdict == TrialVerdict.Refused && earlier is null)
@@ -140,7 +142,7 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
         bool hasRun = latest?.Status?.ContainerStatuses?.Any(static container => PodTrouble.EndOf(container) is not null) == true;
         return result.Verdict is TrialVerdict.Running or TrialVerdict.Skipped && earlier is not null && !hasRun
             ? new TrialResult(TrialVerdict.Refused, earlier)
-            : result;
+            : result with { HasPod = latest is not null };
     }
 
     /// <summary>A quota without room for the trial may also refuse the pod that replaces a stopped one.</summary>
