@@ -80,7 +80,8 @@ internal sealed class GatewayApiCache
     }
 
     /// <summary>Completes when every kind is listed or known to be missing.</summary>
-    public Task Synced => Task.WhenAll(_informers.Select(informer => informer.Synced));
+    /// <remarks>Routers only add warnings, so a role that may not list them stops no Gateway.</remarks>
+    public Task Synced => Task.WhenAll(_informers.Select(informer => informer.Synced).Where(synced => synced != _routers.Synced));
 
     /// <summary>Null while the API server does not have the kind.</summary>
     public KubeResource<GatewayClass>? ClassResource => _classSource.Served;
