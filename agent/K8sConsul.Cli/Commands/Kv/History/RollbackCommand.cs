@@ -230,7 +230,7 @@ internal sealed class RollbackCommand : WritingCommand
         if (page.SameMessageAt > 0)
         {
             Warn("Another change has the same message, as after a deployment that was repeated, and stays in effect. "
-                + $"To undo it too, run this again with -undo={page.SameMessageAt}.");
+                + $"If it is part of the same deployment, run this again with -undo={page.SameMessageAt}.");
         }
 
         foreach (string prefix in plan.Excluded)
