@@ -75,13 +75,14 @@ public sealed class HangTests
         Assert.Null(RoundsUntilEjected(round => Call(isAnswered: _ => cycle[round % cycle.Length] == '.')));
     }
 
+    /// <summary>Five calls must count, each by a later response of the sibling. The swap of turns puts two before one response.</summary>
     [Fact]
-    public void Round_robin_loses_five_calls_to_an_instance_that_hangs()
+    public void Round_robin_loses_six_calls_to_one_of_two_instances_that_hangs()
     {
         int lost = 0;
 
         Assert.NotNull(RoundsUntilEjected(_ => lost += Call(isAnswered: backend => backend == _sibling) ? 0 : 1));
-        Assert.Equal(5, lost);
+        Assert.Equal(6, lost);
     }
 
     [Fact]

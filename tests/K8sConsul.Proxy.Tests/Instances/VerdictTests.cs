@@ -35,7 +35,7 @@ public sealed class VerdictTests : MeshTest
             expired += hangs ? 1 : 0;
         }
 
-        Assert.Equal(5, expired);
+        Assert.Equal(6, expired);
         Assert.Contains("callers gave up waiting for it", Assert.Single(Ejections));
         Assert.Contains("callers gave up", Assert.Single(Web.Plane.Jobs.Read().Jobs, job => job.Name == JobKinds.Ejection.Name).Error);
         Time.Advance(30 * _second);
