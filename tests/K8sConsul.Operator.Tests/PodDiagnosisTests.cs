@@ -11,10 +11,12 @@ namespace K8sConsul.Operator.Tests;
 public sealed class PodDiagnosisTests
 {
     [Theory]
-    [InlineData("consul-server-0", 120, true)]
-    [InlineData("consul-server-0", 119, false)]
-    [InlineData("consul-server-1", 120, false)]
-    public void A_server_that_runs_without_joining_is_told_to_replace_its_kept_volume(string peer, int seconds, bool isAdvised)
+    [InlineData("consul-server-0", true, 120, true)]
+    [InlineData("consul-server-0", true, 119, false)]
+    [InlineData("consul-server-1", true, 120, false)]
+    [InlineData("consul-server-1", false, 120, true)]
+    public void A_server_that_runs_without_joining_is_told_to_replace_its_kept_volume(
+        string peer, bool isHealthy, int seconds, bool isAdvised)
     {
         V1Pod pod = Yaml.To<V1Pod>("""
             metadata: {name: consul-server-1, creationTimestamp: "1970-01-01T00:00:00Z"}
@@ -27,7 +29,7 @@ public sealed class PodDiagnosisTests
             Now = DateTime.UnixEpoch.AddSeconds(seconds),
             ServerPods = [pod],
             Claims = [new V1PersistentVolumeClaim { Metadata = new V1ObjectMeta { Name = "data-consul-server-1", Uid = "claim" } }],
-            Observed = new Observed { Consensus = new Consensus { Peers = [new Peer { Name = peer }] } },
+            Observed = new Observed { Consensus = new Consensus { Peers = [new Peer { Name = peer, IsHealthy = isHealthy }] } },
         };
 
         string diagnosis = PodDiagnosis.OfServers(state) ?? "";
