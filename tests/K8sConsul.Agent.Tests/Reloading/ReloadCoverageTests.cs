@@ -9,8 +9,12 @@ namespace K8sConsul.Agent.Tests.Reloading;
 public sealed class ReloadCoverageTests
 {
     /// <summary>These have no effect at the start either: Consul Enterprise has the first, and the two ports open no connections.</summary>
+    /// <remarks>The curves are accepted with a warning, and ignored.</remarks>
     private static readonly string[] _withoutEffect =
-        ["dns_config.prefer_namespace", "tls.grpc.verify_outgoing", "tls.https.verify_outgoing"];
+    [
+        "dns_config.prefer_namespace", "tls.defaults.tls_ecdh_curves", "tls.grpc.tls_ecdh_curves", "tls.grpc.verify_outgoing",
+        "tls.https.tls_ecdh_curves", "tls.https.verify_outgoing", "tls.internal_rpc.tls_ecdh_curves",
+    ];
 
     [Fact]
     public void Every_reloadable_key_has_a_test_of_its_effect()
