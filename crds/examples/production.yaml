@@ -29,7 +29,7 @@ spec:
   acl:
     enabled: true # The management token is the entry "bootstrap" of the Secret consul-acl.
   tls:
-    mode: auto # Clients trust the Secret consul-ca-cert. For cert-manager, see docs/operate/kubernetes.md.
+    mode: auto # Clients trust the Secret consul-ca-cert. For cert-manager, see docs/operate/kubernetes-tls.md.
     httpsOnly: true
   dns:
     forwarding: manage

@@ -44,7 +44,13 @@ public sealed class GuideTests
 
         IEnumerable<string> others = GuidePage.WithSession().Except(GuidePage.WithDevelopmentAgent(), StringComparer.Ordinal);
 
-        Assert.Equivalent(withOwnTests.Concat(withExamplesOnly), others.Select(Path.GetFileNameWithoutExtension), strict: true);
+        // These show the output of kubectl as examples. Both start/ and operate/ have a page "kubernetes".
+        string[] onKubernetes =
+        [
+            "kubernetes", "kubernetes", "kubernetes-changes", "kubernetes-hibernation", "kubernetes-mistakes", "kubernetes-recovery",
+        ];
+        string[] known = [.. withOwnTests, .. withExamplesOnly, .. onKubernetes];
+        Assert.Equivalent(known, others.Select(Path.GetFileNameWithoutExtension), strict: true);
     }
 
     private static bool IsSlow(string page) => _slowPages.Contains(Path.GetFileNameWithoutExtension(page), StringComparer.Ordinal);
