@@ -11,7 +11,7 @@ public sealed class GuideTests
     private static readonly string[] _documentedPorts = ["8080", "8443", "8500", "8600", "9001", "9002", "9102", "9191"];
 
     /// <summary>These need Vault, several datacenters or many proxies.</summary>
-    private static readonly string[] _slowPages = ["mesh-gateway", "peering", "terminating-gateway", "vault-ca", "zones"];
+    private static readonly string[] _slowPages = ["datacenters", "mesh-gateway", "peering", "terminating-gateway", "vault-ca", "zones"];
 
     private readonly int[] _ports = Ports.Take(_documentedPorts.Length + 3);
 
