@@ -81,5 +81,5 @@ spec:
   cluster: consul
   schedule: "0 * * * *"
   keep: 48
-  # On EKS, serviceAccountName can replace secretName: see docs/operate/backups.md.
+  # On EKS, serviceAccountName can replace secretName: see docs/operate/kubernetes-backups.md.
   s3: {bucket: consul-backups, prefix: production, region: eu-west-1, secretName: s3}
