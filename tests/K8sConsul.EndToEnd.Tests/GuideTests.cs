@@ -48,7 +48,7 @@ public sealed class GuideTests
         string[] onKubernetes =
         [
             "kubernetes", "kubernetes", "kubernetes-changes", "kubernetes-hibernation", "kubernetes-mistakes", "kubernetes-recovery",
-            "cluster-dns",
+            "cluster-dns", "registrator",
         ];
         string[] known = [.. withOwnTests, .. withExamplesOnly, .. onKubernetes];
         Assert.Equivalent(known, others.Select(Path.GetFileNameWithoutExtension), strict: true);
