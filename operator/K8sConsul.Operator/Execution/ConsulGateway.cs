@@ -127,7 +127,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
                 AutopilotConfiguration autopilot = await AskAsync(client, OperatorApi.Autopilot(), cancellation).ConfigureAwait(false);
                 List<AgentMember>? members = await MembersAsync(client, ServersAndDeparted, cancellation).ConfigureAwait(false);
                 string version = health.Servers.Find(server => server.Leader)?.Version ?? "";
-                Consensus consensus = View(raft, health, autopilot, members ?? []) with
+                Consensus consensus = View(raft, health, autopilot, new PoolServers(members ?? [], raft)) with
                 {
                     FailedAgents = await FailedAgentsAsync(client, members ?? [], cancellation).ConfigureAwait(false),
                 };
@@ -343,27 +343,15 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
         ];
     }
 
-    private static IEnumerable<AgentMember> LiveServers(List<AgentMember> members) =>
-        members.Where(static member => member.Status == (int)MemberStatus.Alive && member.Tags.GetValueOrDefault("role") == "consul");
-
-    private static Consensus View(RaftConfiguration raft, AutopilotHealth health, AutopilotConfiguration autopilot, List<AgentMember> members) => new()
+    private static Consensus View(RaftConfiguration raft, AutopilotHealth health, AutopilotConfiguration autopilot, PoolServers pool) => new()
     {
         FailureTolerance = health.FailureTolerance,
         MinQuorum = (int)autopilot.MinQuorum,
-        GoneMembers =
-        [
-            .. members
-                .Where(member => member.Status is (int)MemberStatus.Failed or (int)MemberStatus.Left && member.Tags.GetValueOrDefault("role") == "consul")
-                .Select(member => member.Name).Order(StringComparer.Ordinal),
-        ],
-        LiveServers = [.. LiveServers(members).Select(member => member.Name)],
-        ServersWithoutRelease =
-            [.. LiveServers(members).Where(member => !member.Tags.ContainsKey("release")).Select(member => member.Name)],
-        Releases =
-        [
-            .. LiveServers(members).Where(member => member.Tags.ContainsKey("release"))
-                .Select(member => (member.Name, member.Tags["release"])),
-        ],
+        GoneMembers = pool.Gone,
+        LiveServers = pool.Live,
+        ServersWithoutRelease = pool.WithoutRelease,
+        Releases = pool.Releases,
+        HasForeignServers = pool.HasForeign,
         Peers =
         [
             .. raft.Servers.Select(server =>

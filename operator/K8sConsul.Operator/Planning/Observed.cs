@@ -173,6 +173,9 @@ public sealed record Consensus
     /// <summary>Servers that gossip lists as alive.</summary>
     public IReadOnlyList<string> LiveServers { get; init; } = [];
 
+    /// <summary>Whether servers of HashiCorp's Consul are alive in the pool. No list in this record has them.</summary>
+    public bool HasForeignServers { get; init; }
+
     /// <summary>Client agents that gossip lists as failed.</summary>
     public IReadOnlyList<string> FailedAgents { get; init; } = [];
 
