@@ -69,6 +69,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         [
             // What the pod templates depend on.
             new SpecValidator(),
+            new MigrationReconciler(),
             new MeshStageReconciler(api, time),
             new ObjectsReconciler("ServiceAccounts", objects, ClusterObjects.ServiceAccounts, Workloads.All),
             new ObjectsReconciler("RegistratorRbac", objects, ClusterObjects.RegistratorRbac),
@@ -186,6 +187,13 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             if (state.Consul is { Address: var address })
             {
                 state = state with { Capacities = await _consul.CapacitiesAsync(address, cancellation) };
+            }
+
+            if (cluster.Spec.Migration is not null || MigrationReconciler.IsConfigured(state))
+            {
+                IEnumerable<string> servers = state.RunningServerPods.Select(static pod => pod.Status.PodIP);
+                state = state with { Observed = state.Observed with { Migration = await _consul.MigrationAsync(servers, cancellation) } };
+                MigrationReconciler.ProtectSource(state);
             }
 
             return new ReconcileContext(state, ClusterLayout.ImageOf(cluster, _ownImage)) { Refusals = refusals };

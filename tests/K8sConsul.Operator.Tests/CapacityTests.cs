@@ -40,8 +40,7 @@ public sealed class CapacityTests
         IReadOnlyList<ServerCapacity> report = [];
         await Eventually.TrueAsync("the server reports its memory", async () =>
         {
-            await using Stream body = await server.Http.GetStreamAsync("/v1/" + CapacityReport.Path);
-            report = await CapacityReport.ReadAsync(body, default);
+            report = CapacityReport.Parse(await server.Http.GetByteArrayAsync("/v1/" + CapacityReport.Path));
             return report is [{ DataBytesMax: > 0 }];
         });
         Assert.True(report[0] is { Name: "server", MemoryLimitBytes: > 0, DiskBytes: > 0, DiskFreeBytes: > 0 }, report[0].ToString());

@@ -1,4 +1,5 @@
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -35,6 +36,22 @@ public sealed class ConsulGatewayTests : IAsyncDisposable
             Assert.Equal(former.Append("failed").Order(StringComparer.Ordinal), consensus.FailedAgents.Order(StringComparer.Ordinal));
             Assert.Equal(["server"], consensus.LiveServers);
         }
+    }
+
+    [Fact]
+    public async Task A_policy_of_an_existing_datacenter_is_not_taken_over_by_its_name()
+    {
+        const string Acl = """-hcl=acl { enabled = true, tokens { initial_management = "root", default = "root" } }""";
+        await StartAsync("server", "-server", "-bootstrap", Acl);
+        await Server.PutAsync("acl/policy", """{"Name": "theirs"}""");
+
+        await EnsureAsync("ours");
+        await EnsureAsync("ours");
+
+        Assert.Equal("NameConflict", (await Assert.ThrowsAsync<ReconcileException>(() => EnsureAsync("theirs"))).Reason);
+
+        Task EnsureAsync(string name) => _gateway.EnsureTokenAsync(
+            Server.Address, null, $"{Guid.NewGuid()}", new(name, "") { MustBeOwn = true }, TokenPolicy.DescriptionSuffix, default);
     }
 
     public async ValueTask DisposeAsync()

@@ -41,6 +41,12 @@ public sealed class ConsulCluster : IKubernetesObject<V1ObjectMeta>
 }
 
 /// <summary>The desired state of the cluster. Every field has a default, so an empty spec gives a cluster of three servers.</summary>
+[Rule("!has(self.migration) || !self.gossip.encryption || has(self.gossip.secretName)", MigrationSpec.NeedsGossipKey)]
+[Rule("!has(self.migration) || !self.acl.enabled || has(self.acl.secretName)", MigrationSpec.NeedsToken)]
+[Rule("!has(self.migration) || self.tls.mode != 'auto'", MigrationSpec.NeedsCa)]
+[Rule(
+    "!has(self.migration) || !(has(self.federation) || (has(self.mesh) && (self.mesh.enabled || has(self.mesh.ca))))",
+    MigrationSpec.ExcludesFeatures)]
 public sealed class ConsulClusterSpec
 {
     /// <summary>
@@ -153,6 +159,13 @@ public sealed class ConsulClusterSpec
     /// <summary>Joins this datacenter with others. Default: no federation.</summary>
     [JsonPropertyName("federation")]
     public FederationSpec? Federation { get; set; }
+
+    /// <summary>
+    /// Makes a new cluster part of an existing datacenter of HashiCorp's Consul, whose servers keep the data until you run consul migrate
+    /// switch. It needs an image of version 2.4 or later. Default: the cluster is a datacenter of its own.
+    /// </summary>
+    [JsonPropertyName("migration")]
+    public MigrationSpec? Migration { get; set; }
 
     /// <summary>The service mesh: sidecar proxies with mutual TLS and intentions. Default: off.</summary>
     [JsonPropertyName("mesh")]

@@ -9,16 +9,9 @@ internal sealed partial record CapacityReport(List<CapacityReport.Server>? Serve
 {
     public const string Path = "operator/cluster";
 
-    private const int BytesMax = 16 * 1024 * 1024;
-
     /// <exception cref="JsonException">The body is not such a report.</exception>
-    /// <exception cref="HttpRequestException">The body is too large, or breaks off.</exception>
-    public static async Task<IReadOnlyList<ServerCapacity>> ReadAsync(Stream body, CancellationToken cancellationToken)
+    public static IReadOnlyList<ServerCapacity> Parse(byte[] json)
     {
-        // One call of DeserializeAsync would compile asynchronous code for every JSON type of the native program.
-        using var content = new StreamContent(body);
-        await content.LoadIntoBufferAsync(BytesMax, cancellationToken);
-        byte[] json = await content.ReadAsByteArrayAsync(cancellationToken);
         CapacityReport? report = JsonSerializer.Deserialize(json, Json.Default.CapacityReport);
         return [.. (report?.Servers ?? []).Select(CapacityOf)];
     }

@@ -131,8 +131,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
 
     private async Task<ClusterState> ReadConsulAsync(ClusterState state, string? authorities, CancellationToken cancellation)
     {
-        V1Pod[] running =
-            [.. state.ServerPods.Where(pod => pod.Status is { Phase: "Running", PodIP.Length: > 0 }).OrderByDescending(IsReady)];
+        V1Pod[] running = [.. state.RunningServerPods];
         (string Name, string Address)[] addresses = [.. running.Select(pod => (pod.Metadata.Name, pod.Status.PodIP))];
         bool isDenied = false;
         foreach (string token in await TokensAsync(state.Layout, cancellation))

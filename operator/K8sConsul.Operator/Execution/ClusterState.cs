@@ -42,13 +42,17 @@ public sealed record ClusterState
     /// <summary>The servers' pods, except for the absent ones, which return as new pods.</summary>
     public IEnumerable<V1Pod> PresentServerPods => ServerPods.Where(pod => !IsAbsentServer(pod));
 
+    /// <summary>The servers' pods that can be sent a request, the ready ones first.</summary>
+    public IEnumerable<V1Pod> RunningServerPods =>
+        ServerPods.Where(static pod => pod.Status is { Phase: "Running", PodIP.Length: > 0 }).OrderByDescending(ClusterReader.IsReady);
+
     /// <summary>True also for a datacenter that manages its own ACLs.</summary>
     public bool IsPrimaryJoined =>
         Layout.Primary is not { } primary
         || Cluster.Status?.Federation?.Datacenters?.Any(other => other.Name == primary && other.Servers > 0) == true;
 
-    /// <summary>Whether other datacenters use the gossip key. They keep it in Secrets that this operator does not know.</summary>
-    public bool IsKeyShared => Cluster.Status?.Federation?.Datacenters is { Count: > 0 };
+    /// <summary>Whether other datacenters or HashiCorp's agents use the gossip key. This operator does not know their copies.</summary>
+    public bool IsKeyShared => Cluster.Status?.Federation?.Datacenters is { Count: > 0 } || Cluster.Spec.Migration is not null;
 
     public V1PersistentVolumeClaim? ClaimOf(string server) => Claims.FirstOrDefault(claim => claim.Metadata.Name == "data-" + server);
 

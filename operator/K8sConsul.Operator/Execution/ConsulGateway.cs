@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
-using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
@@ -73,6 +72,10 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
         {
             await AskAsync(client, AclApi.CreatePolicy(wanted), cancellation).ConfigureAwait(false);
         }
+        else if (policy.MustBeOwn && !listed.Description.EndsWith(TokenPolicy.DescriptionSuffix, StringComparison.Ordinal))
+        {
+            throw new ReconcileException("NameConflict", $"the policy {policy.Name} exists in Consul and is not the operator's: rename it");
+        }
         else if (policy.IsUpdated
             && (await AskAsync(client, AclApi.Policy(listed.ID, there), cancellation).ConfigureAwait(false)).Rules != policy.Rules)
         {
@@ -94,8 +97,9 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
             await AskAsync(client, AclApi.TokenOfSecret(secret, there), cancellation).ConfigureAwait(false);
             return true;
         }
-        catch (ConsulException refusal) when (refusal.Code == RefusalCode.TokenNotFound)
+        catch (ConsulException refusal) when (refusal is { Code: RefusalCode.TokenNotFound } or { StatusCode: 404 })
         {
+            // The second is a relayed response of Consul 1.15 or later.
             return false;
         }
     }
@@ -141,25 +145,6 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
         }
 
         return (null, isDenied);
-    }
-
-    /// <summary>No plan depends on these, so a failure only leaves them out of the status.</summary>
-    public async Task<IReadOnlyList<ServerCapacity>> CapacitiesAsync(string address, CancellationToken cancellationToken)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(RequestTimeout);
-        try
-        {
-            ConsulClient client = ClientOf(address);
-            using ConsulStream response = await client.OpenAsync(RawApi.Get(CapacityReport.Path), limit.Token).ConfigureAwait(false);
-            return await CapacityReport.ReadAsync(response.Body, limit.Token).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is ConsulException or IOException or JsonException or OperationCanceledException
-            or HttpRequestException && !cancellationToken.IsCancellationRequested)
-        {
-            LogNoCapacities(address, failure.GetBaseException().Message);
-            return [];
-        }
     }
 
     public async Task<IReadOnlyList<string>> NodesAsync(string address, string metaKey, string metaValue, CancellationToken cancellation)
@@ -352,6 +337,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
         ServersWithoutRelease = pool.WithoutRelease,
         Releases = pool.Releases,
         HasForeignServers = pool.HasForeign,
+        HasForeignAcls = pool.HasForeignAcls,
         Peers =
         [
             .. raft.Servers.Select(server =>
@@ -419,9 +405,6 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
 
     [LoggerMessage(111, LogLevel.Debug, "the server at {Address} does not show what the operator does: {Reason}")]
     private partial void LogNotTold(string address, string reason);
-
-    [LoggerMessage(112, LogLevel.Debug, "the server at {Address} does not report memory and disks: {Reason}")]
-    private partial void LogNoCapacities(string address, string reason);
 
     [LoggerMessage(110, LogLevel.Warning, "the agent at {Address} does not read its files again: {Reason}")]
     private partial void LogNotReloaded(string address, string reason);

@@ -23,6 +23,9 @@ public interface IConsulGateway
     /// <returns>The memory and disks of all servers. Empty if the server at this address does not report them.</returns>
     Task<IReadOnlyList<ServerCapacity>> CapacitiesAsync(string address, CancellationToken cancellationToken);
 
+    /// <returns>What the first of these servers that knows a leader reports. Null if none does.</returns>
+    Task<ObservedMigration?> MigrationAsync(IEnumerable<string> addresses, CancellationToken cancellationToken);
+
     Task<IReadOnlyList<LogPosition>> LogsAsync(IReadOnlyList<(string Name, string Address)> servers, CancellationToken cancellation);
 
     Task TransferLeadershipAsync(string address, string toId, CancellationToken cancellation);

@@ -20,10 +20,14 @@ internal sealed class PoolServers
 
         _own = [.. servers.Where(server => !IsForeign(server))];
         HasForeign = servers.Any(server => IsForeign(server) && IsAlive(server));
+        HasForeignAcls = servers.Any(server => IsForeign(server) && IsAlive(server) && server.Tags.GetValueOrDefault("acls") == "1");
     }
 
     /// <summary>Whether a server of HashiCorp's Consul is alive in the pool.</summary>
     public bool HasForeign { get; }
+
+    /// <summary>Whether such a server has ACLs.</summary>
+    public bool HasForeignAcls { get; }
 
     public IReadOnlyList<string> Live => NamesOf(IsAlive);
 

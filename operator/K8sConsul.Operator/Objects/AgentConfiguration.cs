@@ -27,6 +27,7 @@ public static class AgentConfiguration
         ClusterCertificates.Configure(file, layout.ServersTls);
         file["server"] = true;
         file["retry_join"] = new JsonArray(RetryJoin(layout));
+        MigrationSettings.Configure(file, layout);
         if (PeeringObjects.HasDedicatedPort(layout.Cluster.Spec))
         {
             file["ports"] ??= new JsonObject();

@@ -7,8 +7,14 @@ namespace K8sConsul.Operator.Objects;
 /// <param name="IsUpdated">Whether an existing policy is updated to these rules. Otherwise users may edit it.</param>
 public sealed record TokenPolicy(string Name, string Rules, bool IsUpdated = false)
 {
+    /// <summary>Ends the description of each policy and token that the operator creates for the cluster itself.</summary>
+    public const string DescriptionSuffix = "made by consul-operator";
+
     /// <summary>Built into Consul.</summary>
     public static TokenPolicy GlobalManagement { get; } = new("global-management", "");
+
+    /// <summary>The datacenter is older than the cluster, so a policy of this name may have another purpose.</summary>
+    public bool MustBeOwn { get; init; }
 }
 
 /// <summary>The tokens of a cluster with access control: which there are, what they grant, and how pods get them.</summary>

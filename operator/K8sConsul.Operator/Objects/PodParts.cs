@@ -90,6 +90,11 @@ internal static class PodParts
             annotations[WanObjects.RevisionAnnotation] = wan.Revision;
         }
 
+        if (component == "server" && layout.Cluster.Spec.Migration is not null)
+        {
+            annotations[MigrationSettings.Annotation] = "true";
+        }
+
         if (tls.Stage != TlsStage.Off && layout.TrustRevision is { } trust)
         {
             annotations[ClusterCertificates.TrustAnnotation] = trust;

@@ -179,14 +179,14 @@ public static class ServerObjects
                     VolumeMounts =
                     [
                         .. PodParts.Mounts, .. ClusterCertificates.Mounts(layout.ServersTls), .. WanObjects.Mounts(layout.Wan),
-                        .. MeshCaSettings.Mounts(spec.Mesh?.Ca),
+                        .. MeshCaSettings.Mounts(spec.Mesh?.Ca), .. MigrationSettings.Mounts(layout),
                     ],
                 },
             ],
             Volumes =
             [
                 .. PodParts.Volumes(layout.ServersConfigName), .. ClusterCertificates.Volumes(layout.ServersTls, layout.ServerCertificateSecretName),
-                .. WanObjects.Volumes(layout), .. MeshCaSettings.Volumes(spec.Mesh?.Ca),
+                .. WanObjects.Volumes(layout), .. MeshCaSettings.Volumes(spec.Mesh?.Ca), .. MigrationSettings.Volumes(layout),
             ],
         };
     }

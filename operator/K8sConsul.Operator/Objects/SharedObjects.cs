@@ -129,7 +129,11 @@ public static class SharedObjects
         {
             SessionAffinity = "ClientIP",
             SessionAffinityConfig = new V1SessionAffinityConfig { ClientIP = new V1ClientIPConfig { TimeoutSeconds = AffinitySecondsMax } },
-            Selector = layout.DnsSelector,
+
+            // A relaying server is not in the catalog, so it can neither register a service nor be the node of a session.
+            Selector = layout.Cluster.Spec is { Migration: not null, Agents.Enabled: true }
+                ? layout.SelectorLabels("client")
+                : layout.DnsSelector,
             Ports =
             [
                 .. ClusterCertificates.ApiPorts(layout.ServersTls)

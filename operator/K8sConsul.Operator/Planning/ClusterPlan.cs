@@ -127,7 +127,8 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
             return null;
         }
 
-        bool hasLeader = servers.HasLeader || servers.Observed.IsDenied || step.Operation == Operations.Connect;
+        bool hasLeader = servers.HasLeader || servers.Observed is { IsDenied: true } or { Migration: not null }
+            || step.Operation == Operations.Connect;
         bool isBootstrapping = !servers.Observed.IsBootstrapped && step is not Stuck;
         return hasLeader || isBootstrapping ? "the quorum is not lost" : QuorumPlan.ObjectionToRecovery(servers);
     }

@@ -61,6 +61,9 @@ public sealed record Observed
     /// <summary>The servers have a leader, but reject the operator's ACL token.</summary>
     public bool IsDenied { get; init; }
 
+    /// <summary>Null: the cluster has no migration, or no server knows a leader.</summary>
+    public ObservedMigration? Migration { get; init; }
+
     /// <summary>What the next server needs and is not there yet, as words for people. Null: nothing.</summary>
     public string? NextServerLacks { get; init; }
 
@@ -175,6 +178,9 @@ public sealed record Consensus
 
     /// <summary>Whether servers of HashiCorp's Consul are alive in the pool. No list in this record has them.</summary>
     public bool HasForeignServers { get; init; }
+
+    /// <summary>Whether those servers have ACLs.</summary>
+    public bool HasForeignAcls { get; init; }
 
     /// <summary>Client agents that gossip lists as failed.</summary>
     public IReadOnlyList<string> FailedAgents { get; init; } = [];

@@ -11,6 +11,13 @@ public static class QuorumPlan
         Observed observed = servers.Observed;
         bool hadTime = observed.LeaderlessFor >= ServerPlan.LeaderlessLimit;
 
+        // Without their source, relaying servers are unready and fail requests, although they have a quorum.
+        if (observed is { IsDenied: false, Migration.SourceError: { } error })
+        {
+            string reason = $"the servers have a leader, but cannot relay: {error}. Check migration.source, and HashiCorp's servers";
+            return hadTime ? new Stuck(Operations.Connect, reason) : new Wait("", reason);
+        }
+
         // A ready server has a leader. These are no lost quorums, and must never lead to a recovery.
         int readyPods = observed.Pods.Count(static pod => pod.IsReady);
         if (hadTime && (observed.IsDenied || readyPods >= ServerPlan.Majority(observed.Replicas ?? 0)))

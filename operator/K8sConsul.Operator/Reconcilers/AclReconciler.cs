@@ -45,7 +45,7 @@ internal sealed class AclReconciler(IConsulGateway consul, TimeProvider time) : 
             : null;
 
     public static string Description(string token, ClusterLayout layout) =>
-        $"{token} of {layout.Namespace}/{layout.Name}, made by consul-operator";
+        $"{token} of {layout.Namespace}/{layout.Name}, {TokenPolicy.DescriptionSuffix}";
 
     private async Task EnsureTokensAsync(ClusterLayout layout, string address, V1Secret secret, CancellationToken cancellation)
     {
@@ -66,7 +66,8 @@ internal sealed class AclReconciler(IConsulGateway consul, TimeProvider time) : 
             }
 
             string token = secret.RequiredEntry(entry).Trim();
-            await consul.EnsureTokenAsync(address, layout.Primary, token, policy, Description(entry, layout), cancellation);
+            TokenPolicy wanted = policy with { MustBeOwn = layout.Cluster.Spec.Migration is not null };
+            await consul.EnsureTokenAsync(address, layout.Primary, token, wanted, Description(entry, layout), cancellation);
         }
 
         _ensured.Set(cluster.Uid, version);

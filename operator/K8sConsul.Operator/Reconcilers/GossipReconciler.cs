@@ -26,7 +26,7 @@ internal sealed class GossipReconciler(KubeApi api, IConsulGateway consul) : ISu
         if (security.Target.Gossip != wanted.Stage && context.State.IsKeyShared)
         {
             context.Refusals.Add(new Problem(
-                "GossipUnchanged", "gossip.encryption cannot change while other datacenters are joined: set it back"));
+                "GossipUnchanged", "gossip.encryption cannot change while other datacenters are joined, or with migration: set it back"));
             return;
         }
 

@@ -102,7 +102,7 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
         if (step != GossipStep.Finish && isShared)
         {
             context.Refusals.Add(new Problem(
-                "GossipKeyUnchanged", "other datacenters share the gossip key: install and use the new one with consul keyring first"));
+                "GossipKeyUnchanged", "agents elsewhere share the gossip key: install and use the new one with consul keyring first"));
             return false;
         }
 
@@ -118,6 +118,13 @@ internal sealed class GossipRotation(KubeApi api, IConsulGateway consul)
     private async Task<GossipKeys> KeysAsync(ClusterState state, string key, string? next, CancellationToken cancellation)
     {
         KeyringResponse ring = await consul.KeyringAsync(state.Consul!.Address, state.Cluster.Spec.Datacenter, cancellation);
+
+        // Consul 1.8 does not name its primary key. The command that changed ours has reached its agents too.
+        if (state.Cluster.Spec.Migration is not null && ring.PrimaryKeys is { Count: 1 } primary)
+        {
+            primary[primary.Keys.Single()] = ring.NumNodes;
+        }
+
         return new GossipKeys(key, next, Former: null, ring.NumNodes, ring.Keys ?? [], ring.PrimaryKeys ?? []);
     }
 

@@ -15,7 +15,7 @@ internal sealed partial class SpecValidator : ISubReconciler
     private static readonly string[] ReservedAnnotations =
     [
         ClusterTokens.ModeAnnotation, ClusterCertificates.StageAnnotation, ClusterCertificates.TrustAnnotation,
-        Recovery.TemplateAnnotation, Recovery.BaseTemplateAnnotation, MeshObjects.IdentitiesAnnotation,
+        Recovery.TemplateAnnotation, Recovery.BaseTemplateAnnotation, MeshObjects.IdentitiesAnnotation, MigrationSettings.Annotation,
     ];
 
     [GeneratedRegex("^[a-z][a-z0-9-]*$", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]

@@ -17,6 +17,8 @@ internal sealed class StatusReports(ConsulClusterStatus? former)
 
     public (FederationStatus Status, FederationReport Report)? Federation { get; set; }
 
+    public MigrationReport? Migration { get; set; }
+
     public ForwardingState? Forwarding { get; set; }
 
     public MeshReport? Mesh { get; set; }

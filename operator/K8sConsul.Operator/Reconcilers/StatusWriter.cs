@@ -217,7 +217,11 @@ internal static class StatusWriter
     /// <summary>No feature works, and its reconciler does not run to say so.</summary>
     private static void ReportHibernation(Conditions conditions)
     {
-        string[] features = [ForwardingState.Condition, MeshReport.Condition, GatewayReport.Condition, MeshCaReport.Condition, "Federated"];
+        string[] features =
+        [
+            ForwardingState.Condition, MeshReport.Condition, GatewayReport.Condition, MeshCaReport.Condition, MigrationReport.Condition,
+            "Federated",
+        ];
         foreach (string feature in features.Where(type => conditions.All.Any(known => known.Type == type && known.Status == "True")))
         {
             conditions.Set(feature, false, HibernationReconciler.Hibernated, HibernationReconciler.Message);
@@ -231,7 +235,8 @@ internal static class StatusWriter
         {
             conditions.Set(Type, true, "HasLeader", ServerHealth.Tolerance(consensus));
         }
-        else if (context is { LostSecret: not null } or { State.Observed.IsDenied: true } or { Step.Operation: Operations.Connect })
+        else if (context is { LostSecret: not null } or { State.Observed.IsDenied: true } or { Step.Operation: Operations.Connect }
+            or { State.Observed.Migration: not null })
         {
             conditions.Set(Type, null, "CannotQuery", summary.Message);
         }
@@ -250,6 +255,18 @@ internal static class StatusWriter
         else
         {
             conditions.Set(MeshOverlap.Condition, true, overlap.Reason, overlap.Message);
+        }
+    }
+
+    private static void ReportMigration(Conditions conditions, MigrationReport? migration)
+    {
+        if (migration is null)
+        {
+            conditions.Remove(MigrationReport.Condition);
+        }
+        else
+        {
+            conditions.Set(MigrationReport.Condition, migration.IsRelaying, migration.Reason, migration.Message);
         }
     }
 
@@ -281,6 +298,7 @@ internal static class StatusWriter
             return conditions;
         }
 
+        ReportMigration(conditions, context.Reports.Migration);
         if (context.Reports.Forwarding is { } forwarding)
         {
             bool? resolves = forwarding.IsUnknown ? null : forwarding.IsTrue;

@@ -16,6 +16,10 @@ internal sealed class ScriptedConsul : IConsulGateway
 
     public bool HasQuorum { get; set; } = true;
 
+    public ObservedMigration? Migration { get; set; }
+
+    public bool HasForeignServers { get; set; }
+
     public bool FailsTokenWrites { get; set; }
 
     public SortedSet<string> Peers { get; } = new(StringComparer.Ordinal);
@@ -77,11 +81,15 @@ internal sealed class ScriptedConsul : IConsulGateway
             Peers = [.. Peers.Select(id => voter with { Id = id, Name = id, IsLeader = id == _leader, IsHealthy = healthy.Contains(id) })],
             FailureTolerance = tolerance - Unreachable.Count,
             MinQuorum = _minQuorum,
+            HasForeignServers = HasForeignServers,
             ServersWithoutRelease = ServersWithoutRelease,
             FailedAgents = [.. FailedAgents.Keys],
         };
         return Task.FromResult<(ConsensusView?, bool)>((new ConsensusView(servers[0].Address, consensus, "1.0.0"), false));
     }
+
+    public Task<ObservedMigration?> MigrationAsync(IEnumerable<string> addresses, CancellationToken cancellationToken) =>
+        Task.FromResult(addresses.Any() ? Migration : null);
 
     public Task<IReadOnlyList<ServerCapacity>> CapacitiesAsync(string address, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<ServerCapacity>>(Capacities);

@@ -25,6 +25,9 @@ internal sealed class SimulatedGateway(World world) : IConsulGateway
         return Task.FromResult((view, isDenied));
     }
 
+    public Task<ObservedMigration?> MigrationAsync(IEnumerable<string> addresses, CancellationToken cancellationToken) =>
+        throw new NotSupportedException("the model has no migration");
+
     public Task<IReadOnlyList<ServerCapacity>> CapacitiesAsync(string address, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<ServerCapacity>>([]);
 

@@ -1114,6 +1114,29 @@ spec:
                       type: object
                       additionalProperties:
                         type: string
+                migration:
+                  description: "Makes a new cluster part of an existing datacenter of HashiCorp's Consul, whose servers keep the data until you run consul migrate switch. It needs an image of version 2.4 or later. Default: the cluster is a datacenter of its own."
+                  type: object
+                  properties:
+                    source:
+                      description: The URLs of the HTTP API of HashiCorp's servers, such as ["https://10.0.0.1:8501"].
+                      type: array
+                      items:
+                        type: string
+                      maxItems: 16
+                    join:
+                      description: 'Members of their LAN gossip pool, in the format of retry_join, such as ["10.0.0.1:8301"]. Default: the hosts of source.'
+                      type: array
+                      items:
+                        type: string
+                      maxItems: 16
+                    tlsServerName:
+                      description: 'The name in the HTTPS certificates of their servers. Default: server.DATACENTER.DOMAIN.'
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                  required:
+                    - source
                 mesh:
                   description: 'The service mesh: sidecar proxies with mutual TLS and intentions. Default: off.'
                   type: object
@@ -2922,6 +2945,15 @@ spec:
                       description: Where servers, agents and registrators send their traces by OTLP (gRPC), such as http://collector.monitoring:4317.
                       type: string
                       pattern: ^https?://.+$
+              x-kubernetes-validations:
+                - rule: '!has(self.migration) || !self.gossip.encryption || has(self.gossip.secretName)'
+                  message: migration needs the datacenter's gossip key in gossip.secretName, or gossip.encryption false
+                - rule: '!has(self.migration) || !self.acl.enabled || has(self.acl.secretName)'
+                  message: migration with ACLs needs a management token of the datacenter in acl.secretName
+                - rule: "!has(self.migration) || self.tls.mode != 'auto'"
+                  message: "migration needs the datacenter's CA: set tls.mode to secret, or to off if it has no TLS"
+                - rule: '!has(self.migration) || !(has(self.federation) || (has(self.mesh) && (self.mesh.enabled || has(self.mesh.ca))))'
+                  message: migration cannot be combined with federation, mesh.enabled or mesh.ca
               description: The desired state of the cluster. Every field has a default, so an empty spec gives a cluster of three servers.
               default: {}
             status:
