@@ -498,6 +498,9 @@ dns:
 # Joins the datacenter with others: spec.federation of the ConsulCluster, such as {expose: NodePort, join: ["192.0.2.10:30802"]}.
 federation: {}
 
+# Makes a new cluster part of a datacenter of HashiCorp's Consul: spec.migration, such as {source: ["https://192.0.2.10:8501"]}.
+migration: {}
+
 # Lets the servers run the health checks of external services: spec.externalChecks of the ConsulCluster,
 # such as {enabled: true, allowedTargets: [10.20.0.0/16]}.
 externalChecks: {}

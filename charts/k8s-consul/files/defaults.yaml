@@ -301,6 +301,7 @@ dns:
   annotations: null
   forwarding: null
 federation: {}
+migration: {}
 externalChecks: {}
 audit: {}
 monitoring:

@@ -52,6 +52,7 @@
     "labels" $global.extraLabels
     "openShift" ($global.openshift).enabled
     "federation" .Values.federation
+    "migration" .Values.migration
     "externalChecks" .Values.externalChecks
     "audit" .Values.audit
     "tracing" (and $global.tracing.endpoint (pick $global.tracing "endpoint"))

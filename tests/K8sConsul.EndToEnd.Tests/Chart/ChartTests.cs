@@ -99,6 +99,7 @@ public sealed partial class ChartTests
     [InlineData(Vault + ",global.secretsBackend.vault.ca.secretName=ca", "spec.mesh.ca.vault.caCert.secretName", "ca")]
     [InlineData("audit.enabled=true", "spec.audit.enabled", "true")]
     [InlineData("externalChecks.allowedTargets={10.20.0.0/16}", "spec.externalChecks.allowedTargets[0]", "10.20.0.0/16")]
+    [InlineData("migration.source={http://192.0.2.10:8500}", "spec.migration.source[0]", "http://192.0.2.10:8500")]
     [InlineData("federation.join={192.0.2.10:30802}", "spec.federation.join[0]", "192.0.2.10:30802")]
     public void Values_reach_the_cluster(string set, string path, string expected)
     {
