@@ -86,7 +86,7 @@ public static class ServerPlan
         }
 
         string? gone = consensus.GoneMembers.FirstOrDefault(
-            name => !observed.Pods.Any(pod => pod.Name == name) && ServerSet.NumberOf(name) >= replicas);
+            name => IsOfStatefulSet(name, observed) && !observed.Pods.Any(pod => pod.Name == name) && ServerSet.NumberOf(name) >= replicas);
         if (gone is not null)
         {
             return new ForgetMember(gone);
@@ -97,6 +97,13 @@ public static class ServerPlan
                 && volume.Number >= replicas && !observed.Pods.Any(pod => pod.Number == volume.Number))
             : null;
         return unused is null ? null : new DeleteVolume(unused.Claim);
+    }
+
+    /// <summary>The pool can also have servers on machines, or those of another cluster.</summary>
+    private static bool IsOfStatefulSet(string server, Observed observed)
+    {
+        static string PrefixOf(string name) => name[..(name.LastIndexOf('-') + 1)];
+        return observed.Pods.Any(pod => PrefixOf(pod.Name) == PrefixOf(server));
     }
 
     private static Step MissingOrRest(ServerSet servers, int replicas)

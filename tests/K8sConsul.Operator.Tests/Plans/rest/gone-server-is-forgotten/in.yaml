@@ -15,7 +15,7 @@ observed:
   consensus:
     failureTolerance: 1
     minQuorum: 3
-    goneMembers: [consul-server-3]
+    goneMembers: [machine, other-server-7, consul-server-3]
     peers:
       - {id: id-0, name: consul-server-0, isVoter: true, isHealthy: true, isLeader: false, stableFor: "00:01:00"}
       - {id: id-1, name: consul-server-1, isVoter: true, isHealthy: true, isLeader: true, stableFor: "00:01:00"}
