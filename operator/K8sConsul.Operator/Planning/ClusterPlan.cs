@@ -98,7 +98,7 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
 
         if (RestartPlan.Due(wanted, servers) is [_, ..] due)
         {
-            yield return new Wait(Operations.Restart, $"{due.Length} servers are still to be restarted");
+            yield return new Wait(Operations.Restart, RestartPlan.Describe(due));
         }
     }
 

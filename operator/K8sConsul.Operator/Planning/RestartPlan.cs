@@ -10,6 +10,9 @@ public static class RestartPlan
             && (server.LosesDataOnStop || (pod.IsOutdated && pod.Number >= wanted.UpdatePartition))),
     ];
 
+    public static string Describe(Server[] due) =>
+        due.Length == 1 ? "1 server is still to be restarted" : $"{due.Length} servers are still to be restarted";
+
     /// <summary>Restarts a server that is down and that a new pod may repair. That may bring a leader back, so it needs none.</summary>
     public static Step? Repair(Wanted wanted, ServerSet servers)
     {
@@ -49,7 +52,7 @@ public static class RestartPlan
         Wait? unproven = Canary.Objection(wanted, servers, next);
         if (unproven is not RolloutStopped && StopRule.Objection(servers, next, StopKind.Restart) is { } objection)
         {
-            return new Wait(Operations.Restart, $"{objection}; {due.Length} servers are still to be restarted");
+            return new Wait(Operations.Restart, $"{objection}; {Describe(due)}");
         }
 
         if (unproven is not null)

@@ -28,7 +28,7 @@ public static class ScalePlan
             return unproven with { Operation = Operations.ScaleUp };
         }
 
-        return new AddServer(replicas + 1, $"server {replicas + 1}");
+        return new AddServer(replicas + 1, $"server {replicas + 1} is added");
     }
 
     /// <summary>Each server has to become a voter before the next one comes, or an outage would find most of them without data.</summary>
