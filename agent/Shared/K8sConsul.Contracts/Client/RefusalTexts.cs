@@ -42,6 +42,8 @@ public static class RefusalTexts
             500 when Begins(cause, "No peering with the name ") => RefusalCode.UnknownPeer,
             500 when Begins(cause, "Unknown service ") => RefusalCode.UnknownService,
             500 when Begins(cause, "Invalid Auth Method: error decoding config: json: unknown field ") => RefusalCode.UnknownField,
+            500 when Begins(cause, "Invalid Auth Method: error decoding config: 1 error(s) decoding:\n\n* '' has invalid keys: ") =>
+                RefusalCode.UnknownField,
             500 when Begins(cause, "policy \"") || IsAboutOneToken(cause) => RefusalCode.UnreadableRules,
             500 when IsAboutNewerData(cause) => RefusalCode.UpgradeRequired,
             503 when Begins(cause, "rate limit exceeded, try again later") => RefusalCode.WriteRateLimit,

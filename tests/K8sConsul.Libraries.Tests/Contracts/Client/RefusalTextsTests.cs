@@ -15,6 +15,10 @@ public sealed class RefusalTextsTests
     [InlineData(500, "rpc error making call: No path to datacenter", RefusalCode.UnknownDatacenter)]
     [InlineData(500, "No peering with the name \"east\"", RefusalCode.UnknownPeer)]
     [InlineData(500, "Unknown service 'web' for check 'alive'", RefusalCode.UnknownService)]
+    [InlineData(
+        500,
+        "Invalid Auth Method: error decoding config: 1 error(s) decoding:\n\n* '' has invalid keys: MaxJWTAge",
+        RefusalCode.UnknownField)]
     [InlineData(400, "Request decode failed: json: unknown field \"Ports\"", RefusalCode.UnknownField)]
     [InlineData(500, "fields that are new in version 2.0 cannot be stored yet: s1 is older", RefusalCode.UpgradeRequired)]
     [InlineData(500, "service mesh records cannot be stored yet: s1 is older", RefusalCode.UpgradeRequired)]
