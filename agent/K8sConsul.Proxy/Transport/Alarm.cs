@@ -27,6 +27,9 @@ internal sealed class Alarm(TimeProvider time, IWakeable owner) : IDisposable
         if (!_isArmed || left < time.GetElapsedTime(now, _dueAt) - TimeSpan.FromMilliseconds(1))
         {
             Arm(now, TimeSpan.FromMilliseconds(Math.Ceiling(Math.Min(left.TotalMilliseconds, _longestWait.TotalMilliseconds))));
+
+            // A timer counts from now. If this thread was stopped since it read the clock, the timer is late by that time.
+            return time.GetElapsedTime(since) >= timeout;
         }
 
         return false;

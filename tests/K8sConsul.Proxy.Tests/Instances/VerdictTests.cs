@@ -57,6 +57,12 @@ public sealed class VerdictTests : MeshTest
             Task<string> call = CallGrpcAsync(deadline);
             await NextArrivalAsync();
             Time.Advance(_second);
+            if (route.Contains("IdleTimeout"))
+            {
+                // The proxy may note the request's progress only after it has arrived, which starts the idle timeout again.
+                await AdvanceUntilAsync(call, _second / 20);
+            }
+
             Assert.Equal("4", await call);
         }
 
@@ -84,13 +90,7 @@ public sealed class VerdictTests : MeshTest
 
         Apply(end == "deny" ? [Http, router, DenyIf("'PathPrefix':'/export'")] : [Http, router]);
         Task ended = Task.WhenAll(streams.Select(stream => Assert.ThrowsAnyAsync<IOException>(() => stream.CopyToAsync(Stream.Null))));
-        await Eventually.TrueAsync(
-            () =>
-            {
-                Time.Advance(end == "deny" ? TimeSpan.Zero : _second / 4);
-                return ended.IsCompleted;
-            },
-            "the streams end");
+        await AdvanceUntilAsync(ended, end == "deny" ? TimeSpan.Zero : _second / 4);
 
         await ended;
         Assert.Equal(ejections, Ejections.Length);
@@ -140,6 +140,14 @@ public sealed class VerdictTests : MeshTest
         Assert.Contains("the response had the status 503", Ejections[0]);
         Assert.Contains("retries_refused_total", await MetricsAsync());
     }
+
+    private Task AdvanceUntilAsync(Task ended, TimeSpan step) => Eventually.TrueAsync(
+        () =>
+        {
+            Time.Advance(step);
+            return ended.IsCompleted;
+        },
+        "the calls end");
 
     private Task<string> NextArrivalAsync() => _arrivals.Reader.ReadAsync().AsTask().InTimeAsync();
 
