@@ -67,7 +67,10 @@ public sealed record ClusterState
 
     public StageMember<TStage>[] Members<TStage>(Func<V1Pod, TStage> stageOf, bool withAgents) =>
     [
-        .. ServerPods.Select(pod => new StageMember<TStage>(stageOf(pod), ClusterReader.IsReady(pod), IsAbsentServer(pod))),
+        .. ServerPods.Select(pod => new StageMember<TStage>(stageOf(pod), ClusterReader.IsReady(pod), IsAbsentServer(pod))
+        {
+            IsLeader = Observed.Consensus?.Peers.Any(peer => peer.IsLeader && peer.Name == pod.Metadata.Name) == true,
+        }),
         .. AgentPods.Where(_ => withAgents)
             .Select(pod => new StageMember<TStage>(stageOf(pod), ClusterReader.IsReady(pod), IsAbsent(pod))),
     ];

@@ -17,6 +17,7 @@ public sealed class OperatorSimulationTests
     [InlineData(109)]
     [InlineData(7310158)]
     [InlineData(7310208)]
+    [InlineData(9530020)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]

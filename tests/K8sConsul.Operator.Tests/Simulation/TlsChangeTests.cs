@@ -20,4 +20,20 @@ public sealed class TlsChangeTests
 
         Assert.Equal(nameof(TlsStage.Off), world.Cluster.Status!.Tls!.Stage);
     }
+
+    [Theory]
+    [InlineData("tls: {mode: 'off'}", "tls: {mode: auto}")]
+    [InlineData("tls: {mode: auto}", "tls: {mode: 'off'}")]
+    [InlineData("gossip: {encryption: false}", "gossip: {encryption: true}")]
+    public async Task A_change_just_before_the_first_election_reaches_all_members(string first, string change)
+    {
+        string spec = $"image: v1, agents: {{maxUnavailable: 1}}, {first}";
+        await using var world = new World(new SeededRandom(1), nodes: 3, hasLocalVolumes: true, spec);
+        await world.RunUntilAsync(() => world.Cluster.Status is not null);
+
+        world.Change(change);
+
+        await world.RunUntilAsync(() => new Goals(world).LackOfRest() is null);
+        Assert.Equal("Ready", world.Cluster.Status!.Phase);
+    }
 }
