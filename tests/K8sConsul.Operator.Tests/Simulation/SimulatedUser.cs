@@ -9,6 +9,8 @@ namespace K8sConsul.Operator.Tests.Simulation;
 /// <summary>Deletes, scales and edits the cluster's objects, and repairs the cluster only as its status advises.</summary>
 internal sealed class SimulatedUser(World world)
 {
+    private const string GiveUpClaim = "and only then delete its pod";
+
     /// <summary>A message that passes by itself is no advice.</summary>
     private static readonly TimeSpan _readingTime = TimeSpan.FromMinutes(3);
 
@@ -58,6 +60,13 @@ internal sealed class SimulatedUser(World world)
     public void FollowAdvice()
     {
         string message = world.Cluster.Status?.Message ?? "";
+
+        // What follows this advice changes with each crash of a server.
+        if (message.IndexOf(GiveUpClaim, StringComparison.Ordinal) is >= 0 and var start)
+        {
+            message = message[..(start + GiveUpClaim.Length)];
+        }
+
         if (message != _message)
         {
             _message = message;
@@ -100,7 +109,7 @@ internal sealed class SimulatedUser(World world)
         {
             world.Change("servers: {replicas: 3}");
         }
-        else if (Says("and only then delete its pod"))
+        else if (Says(GiveUpClaim))
         {
             world.Delete(world.ServerPods.First(pod => Says(pod.Volume!.Claim)), "USER");
         }
