@@ -1,6 +1,6 @@
 namespace K8sConsul.EndToEnd.Tests.Image;
 
-/// <summary>The image starts as HashiCorp's does, so that a Compose file or a chart written for that works with ours.</summary>
+/// <summary>The image starts as HashiCorp's does, so that a Compose file or a script written for that works with ours.</summary>
 [RunsAgainIn(Part.Packages)]
 public sealed class ImageTests
 {
