@@ -45,7 +45,11 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
     public static IssuedCertificate Issue(ClusterState state, string caCertificate, string caKey, bool isServer)
     {
         using CertificateAuthority? ca = CertificateAuthority.TryOpen(caCertificate, caKey, out string error);
-        return ca?.TryIssue(ClusterCertificates.Wish(state.Layout, isServer, CertificateDays), new(state.Now - ClockSkew), out error)
+        CertificateWish wish = ClusterCertificates.Wish(state.Layout, isServer, CertificateDays);
+
+        // A CA that the user has just created cannot issue a backdated certificate.
+        return ca?.TryIssue(wish, new(state.Now - ClockSkew), out error)
+            ?? ca?.TryIssue(wish, new(state.Now), out error)
             ?? throw new ReconcileException("InvalidCertificate", "the CA cannot issue a certificate: " + error);
     }
 

@@ -75,8 +75,9 @@ public sealed class CertificateSourceTests
     {
         using TestCluster cluster = await TestCluster.CreateAsync(
             "tls: {mode: secret, caCert: {secretName: consul-ca-cert}, caKey: {secretName: consul-ca-key, secretKey: k}}");
-        await cluster.SetSecretAsync("consul-ca-cert", ("tls.crt", _ca.Certificate));
-        await cluster.SetSecretAsync("consul-ca-key", ("k", _ca.Key));
+        IssuedCertificate justCreated = CertificateAuthority.Create(1000, [], cluster.Time.GetUtcNow());
+        await cluster.SetSecretAsync("consul-ca-cert", ("tls.crt", justCreated.Certificate));
+        await cluster.SetSecretAsync("consul-ca-key", ("k", justCreated.Key));
         await cluster.SettleAsync();
         await cluster.ChangeAndSettleAsync("clusterDomain: corp, tls: {extraDnsNames: [a.example], extraIpAddresses: ['2001:db8::1']}");
 
