@@ -81,6 +81,18 @@ public sealed class SyncPlanTests
         Assert.Equal([new("consul-virtual", "240.0.0.1", 80)], marked.Services["web"].Record.TaggedAddresses);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_missing_interval_is_in_sync_only_if_the_catalog_cannot_store_it(bool hasOldChecks)
+    {
+        LocalCheck check = Check("c");
+        LocalSnapshot local = LocalSnapshot.Empty.WithCheck(check with { Record = check.Record with { Interval = "5s" } });
+        RemoteNode remote = new() { Info = Node, HasOldChecks = hasOldChecks };
+        remote = remote with { Checks = remote.Checks.Add("c", check.Record) };
+        Assert.Equal(hasOldChecks, SyncComparison.Reconcile(local, Node, remote, deferOutput: true).Checks["c"].InSync);
+    }
+
     [Fact]
     public void Checks_ride_with_their_service_under_the_same_token_only()
     {

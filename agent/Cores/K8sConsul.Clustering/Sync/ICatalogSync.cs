@@ -63,6 +63,9 @@ public sealed record RemoteNode
     /// <summary>ACLs have left something out of the response.</summary>
     public bool IsFiltered { get; init; }
 
+    /// <summary>The catalog stores only the fields of checks that Consul 1.8 has, so the others can never be in sync.</summary>
+    public bool HasOldChecks { get; init; }
+
     /// <summary>By id.</summary>
     public ImmutableSortedDictionary<string, ServiceRecord> Services { get; init; } =
         ImmutableSortedDictionary.Create<string, ServiceRecord>(StringComparer.Ordinal);

@@ -1,4 +1,5 @@
 using K8sConsul.Clustering.Members;
+using K8sConsul.Mesh;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Clustering.Sync;
@@ -35,7 +36,7 @@ internal static class SyncComparison
             bool same = !local.ChecksInDoubt.Contains(check.Id)
                 && !local.ServicesInDoubt.Contains(check.ServiceId)
                 && remote.Checks.TryGetValue(check.Id, out CheckRecord? there)
-                && Same(check, there, compareOutput: !(deferOutput && check.OutputDeferred));
+                && Same(AsStoredBy(remote, check), there, compareOutput: !(deferOutput && check.OutputDeferred));
             if (same != check.InSync || !ReferenceEquals(check, known))
             {
                 next = next.WithCheck(check with { InSync = same });
@@ -95,6 +96,9 @@ internal static class SyncComparison
 
     public static bool Same(LocalCheck local, CheckRecord remote, bool compareOutput) =>
         local.Record.IsSame(compareOutput ? remote : remote with { Output = local.Record.Output });
+
+    private static LocalCheck AsStoredBy(RemoteNode remote, LocalCheck check) =>
+        remote.HasOldChecks ? check with { Record = check.Record.ForVersion(FormatVersion.Initial) } : check;
 
     private static LocalService Reconcile(LocalService local, ServiceRecord remote, bool isInDoubt)
     {
