@@ -23,6 +23,12 @@ internal sealed class RuleFindings(StateStore store, TimeProvider time)
 
     public async Task<IEnumerable<PartFinding>> ReadAsync(Authorizer reader, CancellationToken cancellationToken)
     {
+        // The entries are then those of a copy that is not in use.
+        if (store.Current.Migration.UsesSource)
+        {
+            return [];
+        }
+
         (Task<Warned[]> review, Warned[] former) = Refresh();
         if (!review.IsCompleted)
         {

@@ -61,7 +61,7 @@ internal sealed class VitalsReader(
     /// <summary>The active root and its newest intermediate. Unlike the endpoint of the roots, this never creates the CA.</summary>
     public static IReadOnlyList<CertificateValidity> MeshCertificates(StateSnapshot state)
     {
-        if (state.Ca().Roots.FirstOrDefault(static root => root.Active) is not { } active)
+        if (state.Migration.UsesSource || state.Ca().Roots.FirstOrDefault(static root => root.Active) is not { } active)
         {
             return [];
         }
