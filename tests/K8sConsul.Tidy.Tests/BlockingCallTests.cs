@@ -21,7 +21,7 @@ public sealed partial class BlockingCallTests
         "ConfigValidation", "ConfigWatcher", "CredentialChain", "DataDirectoryProbe", "DefaultNodeName", "HostInformation", "HostMetrics",
         "JobProgram", "JobRunner", "KeyringFile", "KnownFormats", "PemFiles", "PrivateFile", "QuarantineKeeper", "RegistrationStore",
         "RestartCheck", "ServerMetadataFile", "SharedProfile", "SnapshotEndpoints", "SnapshotFile", "TlsMaterial", "VitalsReader",
-        "AuditFile", "InitialManagementWatch", "SourceTokens", "WebPage",
+        "AuditFile", "InitialManagementWatch", "RelayToken", "WebPage",
 
         // They run when a program starts or stops, or opens a listener.
         "ClusterRecovery", "ConfigHost", "ContainerCommand", "DirectoryOrigin", "HostIdentity", "KubeAccess", "KubeConnection",

@@ -88,6 +88,18 @@ public sealed partial class ForeignServers(Func<ServerParts, CancellationToken, 
         return known.Own;
     }
 
+    /// <summary>The Raft addresses of the servers that are known to be foreign.</summary>
+    public IEnumerable<string> AddressesIn(MemberList members)
+    {
+        foreach (Member member in members.All.Where(IsForeign))
+        {
+            if (ServerParts.TryParse(member, out ServerParts server))
+            {
+                yield return server.RpcAddress.ToString();
+            }
+        }
+    }
+
     /// <summary>A pool is foreign if most of its responding servers are, so a stray server does not lock our agents out.</summary>
     /// <returns>The reason to stay apart from the pool, or null.</returns>
     public async Task<string?> RefusePoolAsync(IEnumerable<Member> members)

@@ -174,6 +174,14 @@ public sealed class ApiRequest
         return copy;
     }
 
+    /// <summary>A copy with one parameter set, which must not be one of the <see cref="Options"/>.</summary>
+    internal ApiRequest WithParameter(string name, string value)
+    {
+        var copy = (ApiRequest)MemberwiseClone();
+        copy._query = ApiQuery.Of([.. Query.Parameters.Where(parameter => parameter.Key != name), new(name, value)]);
+        return copy;
+    }
+
     /// <summary>A copy of this request to forward to another datacenter.</summary>
     /// <param name="keepsToken">False for a local token, which only this datacenter knows.</param>
     public ApiRequest ForRemoteDatacenter(bool keepsToken) => new()

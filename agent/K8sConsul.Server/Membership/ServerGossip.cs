@@ -25,6 +25,9 @@ public sealed record ServerGossip(
     /// <summary>Whether a server of HashiCorp's Consul is alive in the LAN pool.</summary>
     public Func<bool> HasForeignServers { get; init; } = static () => false;
 
+    /// <summary>The Raft addresses of HashiCorp's servers in the LAN pool, in any status.</summary>
+    public Func<IReadOnlyCollection<string>> ForeignAddresses { get; init; } = static () => [];
+
     /// <summary>Completes when <see cref="Wan"/> changes next; never without that pool.</summary>
     public Func<Task> NextWanMembersAsync { get; init; } = static () => new TaskCompletionSource().Task;
 

@@ -29,7 +29,7 @@ internal sealed partial class HoldKeeper(
     /// <summary>Cancelled when the data next moves to the other side. Take it before the stage.</summary>
     public CancellationToken Moved => _moved.Token;
 
-    private static ApiRefusedException NotInForce => new(409, "the hold has ended, by its timeout or with a change of the leader");
+    private static ApiRefusedException NotInForce => new(409, "the hold has ended, by -hold-timeout or with a change of the leader");
 
     /// <summary>The loop of every server, which passes changes of the stage on.</summary>
     public async Task FollowAsync(Action onMoved, CancellationToken cancellationToken)

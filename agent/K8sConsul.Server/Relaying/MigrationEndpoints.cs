@@ -17,6 +17,9 @@ internal sealed class MigrationEndpoints(
     /// <summary>By default, a client agent waits 60 s for a response.</summary>
     private static readonly TimeSpan _holdMax = TimeSpan.FromSeconds(55);
 
+    /// <summary>See <see cref="RelayToken.FindFaultAsync"/>; null without ACLs or without <c>migration.source</c>.</summary>
+    public Func<CancellationToken, Task<string?>>? FindTokenFaultAsync { get; init; }
+
     public async ValueTask<ApiResponse> StatusAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         SourceStatus[] sources = probes is null ? [] : await probes.FindLeadersAsync(cancellationToken).ConfigureAwait(false);
@@ -27,7 +30,15 @@ internal sealed class MigrationEndpoints(
             stage.SourceIndex,
             [.. sources],
             RemainingClients: Lacking(ConsulTags.ClientRole, ConsulTags.ReleaseTag),
-            UnpreparedServers: Lacking(ConsulTags.ServerRole, ConsulTags.MigrationTag));
+            UnpreparedServers: Lacking(ConsulTags.ServerRole, ConsulTags.MigrationTag))
+        {
+            SourcesDiffer = SourceDigests().Count > 1,
+        };
+        if (!stage.UsesSource && FindTokenFaultAsync is not null)
+        {
+            status = status with { TokenError = await FindTokenFaultAsync(cancellationToken).ConfigureAwait(false) };
+        }
+
         return GeneratedJson.Respond(request, status, MigrationJsonContext.Default.MigrationStatus);
     }
 
@@ -82,6 +93,11 @@ internal sealed class MigrationEndpoints(
             : throw ApiRefusedException.BadRequest($"The parameter {name} must be a number");
 
     private SourceProbes RequireSource() => probes ?? throw ApiRefusedException.BadRequest("The leader has no migration.source");
+
+    private HashSet<string> SourceDigests() => members().All
+        .Where(static member => member.Status == MemberStatus.Alive && member.Tags.ContainsKey(ConsulTags.MigrationTag))
+        .Select(static member => member.Tag(ConsulTags.MigrationTag))
+        .ToHashSet(StringComparer.Ordinal);
 
     private List<string> Lacking(string role, string tag) =>
     [

@@ -17,8 +17,16 @@ public sealed record MigrationStatus(
     /// <summary>What follows <c>/v1/</c>.</summary>
     public const string Path = "operator/migration";
 
+    /// <summary>Whether our live servers differ in <c>migration.source</c>. <see cref="Sources"/> is about only one of them.</summary>
+    public bool SourcesDiffer { get; init; }
+
+    /// <summary>While our servers have the data, why the relay's token would not work after the way back; otherwise null.</summary>
+    public string? TokenError { get; init; }
+
     /// <inheritdoc cref="MigrationStage.UsesSource"/>
     public bool UsesSource => Is(MigrationMode.Relaying) || Is(MigrationMode.Switching);
+
+    public bool HoldsWrites => Is(MigrationMode.Switching) || Is(MigrationMode.Returning);
 
     public static string NameOf(MigrationMode mode) => mode switch
     {

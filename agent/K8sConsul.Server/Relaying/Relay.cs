@@ -16,6 +16,7 @@ namespace K8sConsul.Server.Relaying;
 internal sealed class Relay(
     SourceClient source,
     SourceTokens tokens,
+    SourceQueries queries,
     HoldKeeper holds,
     DataLocation location,
     ConsistencyGate gate,
@@ -188,6 +189,11 @@ internal sealed class Relay(
         if (RequestRules.FindUnrelayable(request) is { } feature)
         {
             return new(Refuse(501, feature));
+        }
+
+        if (SourceQueries.UsesStoredOrder(request))
+        {
+            return queries.ExecuteAsync(request, stop);
         }
 
         return request.Path == AclSystemEndpoints.GrantsPath

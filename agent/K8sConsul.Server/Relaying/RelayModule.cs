@@ -31,6 +31,7 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
     {
         TimeProvider time = server.Time;
         SourceProbes? probes = null;
+        RelayToken? reader = null;
         _snapshots = snapshots.Endpoints;
         _cluster = cluster;
         _holds = new HoldKeeper(cluster.Raft, server.Log, cluster.Gate, cluster.Location, time, server.Loggers.CreateLogger<HoldKeeper>());
@@ -44,15 +45,22 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
             {
                 OwnAge = () => cluster.Raft.Freshness.LastContact,
             };
-            var tokens = new SourceTokens(_source, options.TokenFile, server.Source, time);
+            _source.RequireIdentityAsync = new SourceIdentity(_source, cluster.Gossip.ForeignAddresses, server.Source, time).RequireAsync;
+            reader = new RelayToken(options.TokenFile);
+            var tokens = new SourceTokens(_source, reader, server.Source, time);
+            var queries = new SourceQueries(_source, reader);
             probes = new SourceProbes(_source, server.Source, time);
-            var relay = new Relay(_source, tokens, _holds, cluster.Location, cluster.Gate, cluster.Runner, time);
+            var relay = new Relay(_source, tokens, queries, _holds, cluster.Location, cluster.Gate, cluster.Runner, time);
             _tokens = new AclCache(relay.ResolveAsync, server.Options.Acl, time);
             cluster.Authorizers.Source = _tokens;
             cluster.Dispatcher.Relay = relay;
         }
 
-        _endpoints = new MigrationEndpoints(cluster.Location, _holds, probes, _snapshots.RestoreAsync, cluster.Gossip.Lan);
+        _endpoints = new MigrationEndpoints(cluster.Location, _holds, probes, _snapshots.RestoreAsync, cluster.Gossip.Lan)
+        {
+            FindTokenFaultAsync =
+                reader is not null && server.Options.Acl.IsEnabled ? stop => reader.FindFaultAsync(cluster.Authorizers, stop) : null,
+        };
     }
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<RelayModule> bind)

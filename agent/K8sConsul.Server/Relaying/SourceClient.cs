@@ -26,6 +26,9 @@ internal sealed class SourceClient(
     /// <summary>The age of this server's state. A switch may have happened within that time, so no stale read may claim less.</summary>
     public Func<TimeSpan> OwnAge { get; init; } = static () => TimeSpan.Zero;
 
+    /// <summary>Checks an address before a caller's request, and its token, go there. Set it before the first request.</summary>
+    public Func<Uri, CancellationToken, Task> RequireIdentityAsync { get; set; } = static (_, _) => Task.CompletedTask;
+
     /// <param name="isRepeatable">False for a write, which goes to another address only if it was not sent.</param>
     /// <returns>The source's response, whatever its status is.</returns>
     /// <exception cref="ApiRefusedException">500: there was none.</exception>
@@ -38,6 +41,7 @@ internal sealed class SourceClient(
             int chosen = (first + attempt - 1) % addresses.Count;
             try
             {
+                await RequireIdentityAsync(addresses[chosen], cancellationToken).ConfigureAwait(false);
                 ApiResponse response = await SendToAsync(addresses[chosen], request, cancellationToken).ConfigureAwait(false);
                 if (response.Code == RefusalCode.NoLeader)
                 {
@@ -67,7 +71,7 @@ internal sealed class SourceClient(
     /// <exception cref="IOException">There was no response.</exception>
     public async Task<ApiResponse> SendToAsync(Uri address, ApiRequest request, CancellationToken cancellationToken)
     {
-        TimeSpan? wait = request.MayBlock ? limits.WaitOf(request) : null;
+        TimeSpan? wait = WaitOf(request);
 
         // They add up to a sixteenth to a wait.
         TimeSpan timeout = request.Path == "/v1/snapshot" ? _snapshotTimeout : _timeout + (wait.GetValueOrDefault() * 17 / 16);
@@ -106,6 +110,19 @@ internal sealed class SourceClient(
     }
 
     public void Dispose() => _http.Dispose();
+
+    private TimeSpan? WaitOf(ApiRequest request)
+    {
+        try
+        {
+            return request.MayBlock ? limits.WaitOf(request) : null;
+        }
+        catch (ApiRefusedException)
+        {
+            // The source refuses the invalid parameter, or ignores it on a route that does not block.
+            return null;
+        }
+    }
 
     private void MoveOn(int failed) => Interlocked.CompareExchange(ref _preferred, (failed + 1) % addresses.Count, failed);
 }

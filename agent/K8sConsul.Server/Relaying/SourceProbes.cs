@@ -56,6 +56,7 @@ internal sealed class SourceProbes(SourceClient source, ApiSource self, TimeProv
                 return status with { Error = $"status {response.Status}: {Encoding.UTF8.GetString(response.Body.Span).Trim()}" };
             }
 
+            await source.RequireIdentityAsync(address, deadline.Token).ConfigureAwait(false);
             string leader = GoJsonParser.Parse(response.Body.Span).Text;
             return leader.Length > 0 ? status with { Leader = leader } : status with { Error = "it knows no leader" };
         }

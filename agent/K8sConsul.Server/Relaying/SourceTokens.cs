@@ -2,24 +2,19 @@ using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
-using K8sConsul.Go;
 using K8sConsul.Server.Acl.Endpoints;
 using K8sConsul.Server.Authorization;
 using K8sConsul.State.Acl;
-using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Relaying;
 
 /// <summary>
 /// Finds out what a token of HashiCorp's Consul grants, for the endpoints that our agents answer themselves. A token cannot read its own
-/// policies and roles, so the relay's token does that. This class is the only one that has it.
+/// policies and roles, so the relay's token does that.
 /// </summary>
-internal sealed class SourceTokens(SourceClient source, string tokenFile, ApiSource self, TimeProvider time)
+internal sealed class SourceTokens(SourceClient source, RelayToken own, ApiSource self, TimeProvider time)
 {
-    private const int TokenFileBytesMax = 64 * 1024;
-
     private readonly TokenGrants _grants = new(self.Datacenter);
-    private readonly LongWork _disk = new();
 
     /// <summary>Responds as <see cref="AclSystemEndpoints.GrantsPath"/> does.</summary>
     public async ValueTask<ApiResponse> ResolveAsync(string secret, CancellationToken cancellationToken)
@@ -55,7 +50,7 @@ internal sealed class SourceTokens(SourceClient source, string tokenFile, ApiSou
 
     private async Task<ResolvedToken> GatherAsync(TokenRecord token, CancellationToken cancellationToken)
     {
-        string reader = await _disk.QueueAsync(ReadOwnToken, cancellationToken).ConfigureAwait(false);
+        string reader = await own.ReadAsync(cancellationToken).ConfigureAwait(false);
         List<RoleRecord> roles = [];
         foreach (AclLink link in token.Roles)
         {
@@ -90,13 +85,8 @@ internal sealed class SourceTokens(SourceClient source, string tokenFile, ApiSou
         string reason = Encoding.UTF8.GetString(response.Body.Span);
         throw response.Status is 429 or >= 500
             ? ApiRefusedException.From(response)
-            : Unreadable($"cannot read {path} of HashiCorp's Consul with migration.token_file: {reason}");
+            : Unreadable($"migration.token_file cannot read {path} of HashiCorp's Consul: {reason}");
     }
-
-    /// <summary>It is read for each lookup, so that a new token needs no restart.</summary>
-    private string ReadOwnToken() => GoFile.TryReadAll(tokenFile, TokenFileBytesMax, out string error) is { } content
-        ? Encoding.UTF8.GetString(FileText.ToUtf8(content)).Trim()
-        : throw Unreadable($"migration.token_file: {error}");
 
     private ApiRequest Get(string path, string secret) => new() { Method = "GET", Path = "/v1/acl/" + path, Token = secret, Source = self };
 }

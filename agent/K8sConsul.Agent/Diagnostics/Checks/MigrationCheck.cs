@@ -21,7 +21,18 @@ internal static class MigrationCheck
         int healthy = status.Sources.Count(static source => source.Error.Length == 0);
         string summary = $"{status.Mode}; {Phrases.Number(healthy)} of {Phrases.Count(status.Sources.Count, "source")} healthy; "
             + $"{Phrases.Count(status.RemainingClients.Count, "client")} to move";
-        return new PartStatus(summary, [.. status.UsesSource ? WhileRelaying(status) : WithOwnData(status)], migration.Gap);
+        List<Problem> problems = [.. status.UsesSource ? WhileRelaying(status) : WithOwnData(status)];
+        if (status.HoldsWrites)
+        {
+            problems.Add(new Problem(
+                "migration-unfinished",
+                Severity.Notice,
+                "Writes wait while \"consul migrate switch\" copies the data.",
+                string.Empty,
+                "Wait for the command. If it was killed, the writes go on after its -hold-timeout."));
+        }
+
+        return new PartStatus(summary, [.. problems], migration.Gap);
     }
 
     private static IEnumerable<Problem> WhileRelaying(MigrationStatus status)
@@ -47,6 +58,21 @@ internal static class MigrationCheck
                 $"Requests fail at {Phrases.List(status.UnpreparedServers)}.",
                 "The cluster relays, but not every server has migration.source.",
                 "Add the setting, and restart each such server.");
+        }
+
+        if (status.SourcesDiffer)
+        {
+            yield return new Problem(
+                "migration-setting",
+                Severity.Degraded,
+                "The servers differ in migration.source.",
+                "Only the addresses of one server were checked, so requests may fail at the others.",
+                "Give all servers the same addresses, and restart those that you change.");
+        }
+
+        if (status.HoldsWrites)
+        {
+            yield break;
         }
 
         bool hasClients = status.RemainingClients.Count > 0;

@@ -110,6 +110,7 @@ internal sealed partial class GossipPools : IAgentPart
         Foreign.IsForeignAsync)
     {
         FindOwnRefusalAsync = Lan.FindIdentityRefusalAsync,
+        ForeignAddresses = () => [.. Foreign.AddressesIn(Lan.Members)],
         HasForeignServers = HasLiveForeignServer,
         NextWanMembersAsync = () => Wan?.NextMembersAsync() ?? new TaskCompletionSource().Task,
     };

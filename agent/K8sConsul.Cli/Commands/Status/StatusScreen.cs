@@ -68,6 +68,8 @@ internal static partial class StatusScreen
             Severity.Down => $"DOWN: {subject} does not accept writes through this agent.",
             Severity.Degraded => $"DEGRADED: {subject} has {problems}.",
             Severity.Unknown => Wrap("UNKNOWN: ", $"no problem was found, but these parts could not be checked: {unseen}."),
+            _ when unseen.Length > 0 && diagnosis.Observations.Migration is { Value.UsesSource: true } =>
+                Wrap("WELL ", $"as far as relaying servers can tell. Not checked: {unseen}."),
             _ when unseen.Length > 0 => Wrap("WELL ", $"as far as an older release reports. Not checked: {unseen}."),
             _ => $"WELL: {subject} has no problems.",
         };

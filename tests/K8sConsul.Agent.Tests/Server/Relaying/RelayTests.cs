@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Tests.Support;
+using K8sConsul.Server.Overview;
 using K8sConsul.Server.Relaying;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Tests.Support;
@@ -102,10 +103,26 @@ public sealed class RelayTests : IAsyncLifetime
         await RestartAsync();
         await OkAsync("GET", "/v1/kv/a");
         Assert.Equal(new MigrationStage(3, MigrationMode.Own, 9), _relay.Server.Location.Stage);
+        Assert.DoesNotContain("token_file", await OkAsync("GET", Migration), StringComparison.Ordinal);
+        await File.WriteAllTextAsync(TokenFile, "deleted");
+        Assert.Contains("token_file does not exist", await OkAsync("GET", Migration), StringComparison.Ordinal);
 
         using HttpResponseMessage restored = await _source.Http.PutAsync("/v1/snapshot", new ByteArrayContent(whileHeld));
         restored.EnsureSuccessStatusCode();
         Assert.Equal(MigrationStage.None, _source.Server.Location.Stage);
+    }
+
+    [Fact]
+    public async Task A_copy_that_is_not_in_use_gives_no_findings()
+    {
+        await OkAsync("GET", "/v1/connect/ca/roots");
+        await OkAsync("PUT", Migration + "/hold?stage=1&timeout=55s");
+        byte[] snapshot = (await _relay.SendAsync("GET", "/v1/snapshot")).Body;
+        Assert.Equal(200, (await _relay.SendAsync("PUT", Migration + "/state?stage=2", snapshot)).Status);
+
+        Assert.Empty(VitalsReader.MeshCertificates(_relay.Server.Store.Current));
+        await OkAsync("PUT", Migration + "/commit?stage=2&source-index=9");
+        Assert.NotEmpty(VitalsReader.MeshCertificates(_relay.Server.Store.Current));
     }
 
     [Fact]

@@ -91,8 +91,25 @@ public sealed class SourceClientTests : IDisposable
     public async Task A_token_that_is_not_found_is_no_outage(int theirs, int ours)
     {
         _source.Status = theirs;
-        using ApiResponse response = await new SourceTokens(_client, "unread", _caller, TimeProvider.System).ResolveAsync("t", default);
+        var tokens = new SourceTokens(_client, new RelayToken("unread"), _caller, TimeProvider.System);
+        using ApiResponse response = await tokens.ResolveAsync("t", default);
         Assert.Equal(ours, response.Status);
+    }
+
+    [Theory]
+    [InlineData("""["10.0.0.9:8300"]""", "belongs to another cluster")]
+    [InlineData("[]", "knows no Raft peers")]
+    [InlineData("<html>", "does not respond as the HTTP API")]
+    public async Task An_address_gets_no_request_until_it_leads_to_the_servers_of_the_pool(string peers, string reason)
+    {
+        _client.RequireIdentityAsync = new SourceIdentity(_client, () => ["10.0.0.1:8300"], _caller, TimeProvider.System).RequireAsync;
+        _source.Text = peers;
+        Assert.Contains(reason, (await Assert.ThrowsAsync<ApiRefusedException>(() => SendAsync("PUT", "kv/a"))).Message);
+        Assert.All(_source.Requests, request => Assert.Contains("/v1/status/peers", request));
+
+        _source.Text = """["10.0.0.1:8300"]""";
+        using ApiResponse response = await SendAsync("PUT", "kv/a");
+        Assert.Contains("/v1/kv/a", _source.Requests[^1]);
     }
 
     public void Dispose() => _client.Dispose();
@@ -120,6 +137,8 @@ public sealed class SourceClientTests : IDisposable
 
         public int Status { get; set; } = 200;
 
+        public string Text { get; set; } = "text";
+
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             string body = request.Content is null ? string.Empty : await request.Content.ReadAsStringAsync(cancellationToken);
@@ -127,7 +146,7 @@ public sealed class SourceClientTests : IDisposable
             Requests.Add($"{url.Host} {url.PathAndQuery} {request.Headers.GetValues("X-Consul-Token").Single()} {body}");
             return Failures.TryDequeue(out IOException? failure)
                 ? throw new HttpRequestException("failed", failure)
-                : new HttpResponseMessage((HttpStatusCode)Status) { Content = new StringContent("text") };
+                : new HttpResponseMessage((HttpStatusCode)Status) { Content = new StringContent(Text) };
         }
     }
 }
