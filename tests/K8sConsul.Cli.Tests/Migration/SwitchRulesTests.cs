@@ -1,5 +1,6 @@
 using K8sConsul.Cli.Commands.Migration;
 using K8sConsul.Server.Relaying;
+using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Tests.Migration;
@@ -16,6 +17,9 @@ public sealed class SwitchRulesTests
         Assert.StartsWith("Blocker: the mode is", Check(_ready, isBack: true));
         Assert.StartsWith("Blocker: client \"c\"", Check(_ready with { RemainingClients = ["c"] }));
         Assert.StartsWith("Blocker: server \"s\"", Check(_ready with { UnpreparedServers = ["s"] }));
+        Assert.StartsWith("Blocker: another switch", Check(_ready with { Mode = "switching" }));
+        Assert.StartsWith("Blocker: migration.source differs", Check(_ready with { SourcesDiffer = true }));
+        Assert.Equal("Blocker: deleted", Check(_ready with { Mode = "own", TokenError = "deleted" }, isBack: true));
         Assert.Contains("another cluster", Check(_ready with { Sources = [_healthy with { Leader = "z:8300" }] }));
     }
 
@@ -52,6 +56,27 @@ public sealed class SwitchRulesTests
             "0 {'Node':'external','Service':{'ID':'db','ModifyIndex':8}}");
 
         Assert.Equal(["written", "deleted", "db"], LaterWrites.In(state, 7).Select(id => id.Name));
+    }
+
+    [Fact]
+    public void A_session_that_the_source_has_ended_stays_only_if_the_switch_may_be_the_cause()
+    {
+        StateArchive state = Archives.Of(
+            "3 {'ID':'alive','TTL':'60s'}", "3 {'ID':'overdue','TTL':'60s'}", "3 {'ID':'destroyed'}", "3 {'ID':'short','TTL':'10s'}");
+
+        Assert.Equal(["overdue", "destroyed"], SwitchRules.EndedSessions(state, ["alive"], TimeSpan.FromSeconds(25)));
+    }
+
+    [Fact]
+    public void The_copy_raises_the_indexes_of_reads_and_no_counter()
+    {
+        StateArchive copy = ReadIndexes.Raise(Archives.Of(
+            "0 {'Node':'n','Service':{'ID':'a','Service':'web'}}",
+            "16 {'Key':'nodes','Value':5}",
+            "16 {'Key':'acl-token-bootstrap','Value':5}"));
+
+        Dictionary<string, string> rows = copy.All(CommandType.Index).ToDictionary(row => row.Text("Key"), row => $"{row["Value"]}");
+        Assert.Equal(($"{copy.LastIndex}", $"{copy.LastIndex}", "5"), (rows["nodes"], rows["service.web"], rows["acl-token-bootstrap"]));
     }
 
     private static string Check(MigrationStatus status, bool isBack = false)

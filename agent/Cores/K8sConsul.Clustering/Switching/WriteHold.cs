@@ -131,7 +131,9 @@ public sealed class WriteHold
             MigrationMode.Returning when !isWanted => MigrationMode.Own,
             _ => null,
         };
-        return next is { } mode ? new MigrationCommand(stage.Number, mode, stage.SourceIndex) : null;
+
+        // Even a way back that fails may replace the source's data, whose indexes then say nothing about direct writes.
+        return next is { } mode ? new MigrationCommand(stage.Number, mode, SourceIndex: 0) : null;
     }
 
     /// <returns>How long it takes until time alone changes a decision; null for never.</returns>

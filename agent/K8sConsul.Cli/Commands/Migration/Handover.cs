@@ -43,6 +43,26 @@ internal static class Handover
         return source with { Records = [.. records, .. source.Records.Where(static record => record.Type != CommandType.Register)] };
     }
 
+    /// <summary>Keeps the target's servers in its catalog. HashiCorp's leader would take up to a minute to register them again.</summary>
+    /// <remarks>A server is left out if the copy has a node with its name or ID, because their restore would fail.</remarks>
+    public static StateArchive WithServersOf(StateArchive target, StateArchive copy)
+    {
+        HashSet<string> taken = copy.All(CommandType.Register).SelectMany(NamesOf).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        List<StateRecord> catalog = [.. target.Records.Where(static record => record.Type == CommandType.Register)];
+        var inventory = new Inventory(catalog);
+        return copy with { Records = [.. catalog.Where(record => IsKept(record.Decode())), .. copy.Records] };
+
+        static IEnumerable<string> NamesOf(Fields node) => node.Has("ID") ? [node.Text("Node"), node.Text("ID")] : [node.Text("Node")];
+
+        bool IsKept(Fields registration)
+        {
+            ItemId id = ItemId.OfRegistration(registration).Last().Id;
+            return id is { Kind: ItemId.Service, Name: "consul" } or { Kind: ItemId.Check, Name: CheckRecord.SerfHealthId }
+                && inventory.IsServer(id.Node)
+                && !taken.Overlaps(NamesOf(registration));
+        }
+    }
+
     private static bool IsOfConsulService(ItemId id, Fields part) =>
         id is { Kind: ItemId.Service, Name: "consul" } || part.Text("ServiceID") == "consul";
 

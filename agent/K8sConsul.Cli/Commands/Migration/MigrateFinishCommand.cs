@@ -87,12 +87,18 @@ internal sealed class MigrateFinishCommand : MigrateCommand
     {
         if (target.ReadMigration() is not { UsesSource: false, SourceIndex: > 0 and ulong index })
         {
-            throw new CommandFailedException("-old-http-addr needs servers that got their data from 'consul migrate switch'.");
+            throw new CommandFailedException(
+                "-old-http-addr needs servers that got their data from 'consul migrate switch', and have not tried to go back since.");
         }
 
         using var old = new DatacenterClient("old server", Http.ToOptions(Terminal) with { Address = _oldAddress.Value });
         List<ItemId> written = [.. LaterWrites.In(old.Save(), index)];
         written.ForEach(id => Terminal.Error(EscapedText.Of($"Written to the old servers after the switch: {id}")));
+        if (written.Count == 0)
+        {
+            PrintText("No write to the old servers was found after the switch.");
+        }
+
         return written.Count > 0;
     }
 

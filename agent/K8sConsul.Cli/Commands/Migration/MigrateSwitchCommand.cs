@@ -1,9 +1,11 @@
+using K8sConsul.Cli.Commands.Handlers;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Api;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.Relaying;
 using K8sConsul.State.Migration;
 using K8sConsul.State.Records;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -55,7 +57,9 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
         using var sides = new SwitchSides(Http.ToOptions(Terminal), _target.ToOptions(Terminal));
         MigrationStatus status = Check(sides);
         Progress($"Rehearsing the copy of {sides.From}");
+        long started = Terminal.Clock.GetTimestamp();
         Inventory expected = sides.Convert(sides.Source.SaveComplete(sides.From), Findings).Expected;
+        SwitchRules.CheckDuration(Terminal.Clock.GetElapsedTime(started), _holdTimeout.Value, Findings);
         if (!Report(_accepted))
         {
             return StopForFindings();
@@ -63,7 +67,7 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
 
         if (sides.IsBack
             && !_overwrite.Value
-            && PrintItems(Comparison.DataOf(sides.Target.Save().ToInventory(), expected).Select(static id => $"On the target: {id}")))
+            && PrintItems(Comparison.DataOf(sides.Replaced.ToInventory(), expected).Select(static id => $"On the target: {id}")))
         {
             return Stop("The target has data. Nothing was changed. Use empty servers, or discard that data with -overwrite.");
         }
@@ -88,11 +92,6 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
         MigrationStatus status = sides.Ours.ReadMigration();
         List<string> peers = sides.Theirs.Send("listing the servers of", StatusApi.Peers());
         SwitchRules.Check(status, sides.IsBack, peers, _lateNodes.Values, Findings);
-        if (sides.IsBack && !sides.HaveOneSource())
-        {
-            Findings.Add(Severity.Blocker, "migration.source differs between the servers, so some would relay to another cluster");
-        }
-
         sides.Source.CheckTopology(sides.From, Findings);
         sides.From.CheckTarget(sides.To, Findings);
         return status;
@@ -100,20 +99,8 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
 
     private int Switch(SwitchSides sides, ulong stage)
     {
-        Progress("Holding writes");
-        sides.Ours.Send("holding the writes of", MigrationApi.Hold(stage, _holdTimeout.Value));
-        ulong hold = stage + 1;
-        int exitCode;
-        try
-        {
-            exitCode = CopyAndCommit(sides, hold);
-        }
-        catch (Exception failure) when (failure is CommandFailedException or MsgPackFormatException)
-        {
-            exitCode = Fail(failure.Message);
-        }
-
-        if (exitCode != ExitCode.Success && Release(sides, hold))
+        int exitCode = HoldAndCopy(sides, stage);
+        if (exitCode != ExitCode.Success && Release(sides, hold: stage + 1))
         {
             Terminal.Error("There was no switch. The source still has the data, and writes go on.");
             return exitCode;
@@ -123,6 +110,27 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
             ? "HashiCorp's servers have the data, and ours relay to them. Clients can now move back."
             : "K8sConsul's servers have the data. Run 'consul migrate finish', then stop the old servers.");
         return ExitCode.Success;
+    }
+
+    /// <summary>An interrupt abandons the copy, whose calls cannot be cancelled. The servers refuse its commit after the release.</summary>
+    private int HoldAndCopy(SwitchSides sides, ulong stage)
+    {
+        using var signals = new StopSignals();
+        Progress("Holding writes");
+        sides.Ours.Send("holding the writes of", MigrationApi.Hold(stage, _holdTimeout.Value));
+        try
+        {
+            Task<int> copy = LongWork.RunAsync(() => CopyAndCommit(sides, hold: stage + 1), signals.Token);
+            return copy.WaitAsync(signals.Token).GetAwaiter().GetResult();
+        }
+        catch (OperationCanceledException) when (signals.Token.IsCancellationRequested)
+        {
+            return Fail("Interrupted. Releasing the writes.");
+        }
+        catch (Exception failure) when (failure is CommandFailedException or MsgPackFormatException)
+        {
+            return Fail(failure.Message);
+        }
     }
 
     private int CopyAndCommit(SwitchSides sides, ulong hold)
@@ -146,12 +154,23 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
 
         Progress("Checking the source for writes since the snapshot");
         Inventory present = sides.Source.SaveComplete(sides.From).ToInventory();
+
+        // After the end of the hold, the writes of our own agents would look like direct ones.
+        sides.RequireHold(hold);
         if (PrintItems(Comparison.Writes(original.ToInventory(), present).Select(static id => $"Written: {id}")))
         {
             return Stop("A program writes to the source directly, or a session or a token has expired. Stop any writer, and run again.");
         }
 
+        long committed = Terminal.Clock.GetTimestamp();
         sides.Ours.Send("committing the switch at", MigrationApi.Commit(hold, original.LastIndex));
+
+        // On the way back, our leader lets no session expire during the hold.
+        if (!sides.IsBack)
+        {
+            sides.EndRevivedSessions(original, () => Terminal.Clock.GetElapsedTime(committed));
+        }
+
         return ExitCode.Success;
     }
 
@@ -161,7 +180,7 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
     private bool IsObstacle(Finding finding) =>
         finding.Severity == Severity.Blocker || (finding.Severity == Severity.Loss && !_accepted.Accepts(finding));
 
-    /// <returns>False if the switch has happened nevertheless, because only the response to its commit was lost.</returns>
+    /// <returns>False if the switch has happened nevertheless, because the failure came after its commit.</returns>
     private static bool Release(SwitchSides sides, ulong hold)
     {
         try

@@ -32,6 +32,10 @@ internal sealed record StateArchive(SnapshotHeader Header, IReadOnlyList<StateRe
     public StateArchive Import(Findings findings) =>
         SnapshotImport.IsNeededFor(Records) ? this with { Records = [.. SnapshotImport.Convert(Records, findings)] } : this;
 
+    /// <summary>This state with the records of one type from another.</summary>
+    public StateArchive Taking(CommandType type, StateArchive other) =>
+        this with { Records = [.. Records.Where(record => record.Type != type), .. other.Records.Where(record => record.Type == type)] };
+
     public Inventory ToInventory() => new(Records);
 
     public void Write(Stream output, DateTimeOffset now)

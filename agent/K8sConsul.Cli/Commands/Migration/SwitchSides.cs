@@ -1,6 +1,7 @@
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
@@ -8,12 +9,6 @@ namespace K8sConsul.Cli.Commands.Migration;
 /// <summary>The two clusters of a switch, and the steps that differ with its direction.</summary>
 internal sealed class SwitchSides(ConsulClientOptions source, ConsulClientOptions target) : IDisposable
 {
-    /// <summary>
-    /// The side that serves reads during a hold still records gossip and coordinates. The copy goes on above any index that this can reach,
-    /// so that its next change wakes every watcher.
-    /// </summary>
-    private const ulong IndexLead = 100_000;
-
     /// <summary>The target once it has the source's tokens.</summary>
     private readonly DatacenterClient _restored = new("target", WithTokenOf(source, target));
 
@@ -32,13 +27,8 @@ internal sealed class SwitchSides(ConsulClientOptions source, ConsulClientOption
 
     public DatacenterClient Theirs => IsBack ? Target : Source;
 
-    /// <summary>Whether all our servers have the same <c>migration.source</c>, of which their tag is a digest.</summary>
-    public bool HaveOneSource() => !LiveMembers()
-        .Select(static member => member.Tags.GetValueOrDefault(Gossip.ConsulTags.MigrationTag))
-        .OfType<string>()
-        .Distinct(StringComparer.Ordinal)
-        .Skip(1)
-        .Any();
+    /// <summary>The target's state before the switch. Its autopilot configuration is about its own servers, and so stays.</summary>
+    public StateArchive Replaced => field ??= IsBack ? Target.Save() : Ours.Save(MigrationApi.Save());
 
     /// <returns>The snapshot for the target, and the state that the target must have after its restore.</returns>
     public (StateArchive Copy, Inventory Expected) Convert(StateArchive original, Findings findings)
@@ -48,14 +38,14 @@ internal sealed class SwitchSides(ConsulClientOptions source, ConsulClientOption
             .Select(static member => member.Name)
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
         StateArchive copy = Handover.Prepare(IsBack ? original : original.Import(findings), findings, clients);
-        copy = copy with { Header = copy.Header with { LastIndex = copy.LastIndex + IndexLead } };
+        copy = ReadIndexes.Raise(copy).Taking(CommandType.Autopilot, Replaced);
         if (!IsBack)
         {
             return (copy, ImportRules.Check(copy, findings));
         }
 
         StateArchive export = new LegacyExport(copy, From, findings).Convert();
-        return (export, export.ToInventory());
+        return (Handover.WithServersOf(Replaced, export), export.ToInventory());
     }
 
     /// <returns>The target's state afterwards.</returns>
@@ -68,13 +58,28 @@ internal sealed class SwitchSides(ConsulClientOptions source, ConsulClientOption
         }
 
         // Their servers know nothing of holds, and another command may have put them in use while this one was stopped.
-        if (Ours.ReadMigration().Stage != hold)
-        {
-            throw new CommandFailedException("The hold has ended before the copy was made.");
-        }
-
+        RequireHold(hold);
         Target.Restore(copy, now);
         return _restored.SaveComplete(To).ToInventory();
+    }
+
+    public void RequireHold(ulong hold)
+    {
+        if (Ours.ReadMigration().Stage != hold)
+        {
+            throw new CommandFailedException("The hold has ended during the copy, by -hold-timeout or with a change of the leader.");
+        }
+    }
+
+    /// <summary>Ends the sessions that the source ended after the last comparison, and that the copy has brought back.</summary>
+    /// <param name="sinceCommit">The time since the commit was sent.</param>
+    public void EndRevivedSessions(StateArchive copied, Func<TimeSpan> sinceCommit)
+    {
+        List<SessionEntry> left = Source.Send("listing the sessions of", SessionApi.List());
+        foreach (string id in SwitchRules.EndedSessions(copied, left.Select(static session => session.ID), sinceCommit()))
+        {
+            Ours.Send($"destroying the session {id} on", SessionApi.Destroy(id));
+        }
     }
 
     public void Dispose()
