@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using static K8sConsul.EndToEnd.Tests.Migration.MigrationSite;
 
@@ -8,9 +11,19 @@ namespace K8sConsul.EndToEnd.Tests.Migration;
 public sealed class AdoptionGuideTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const string Token = "secret-of-the-source";
-    private const int Clients = 3;
+    private const int Clients = 10;
+    private const string Autopilot = "operator/autopilot/configuration";
+
+    private static readonly string[] _reads =
+    [
+        "catalog/nodes", "catalog/services", "catalog/service/web", "catalog/service/absent", "catalog/connect/web", "catalog/node/client0",
+        "health/service/web", "health/service/consul", "health/service/absent", "health/connect/web", "health/checks/web",
+        "health/node/client0", "health/state/any", "coordinate/nodes", "session/list", "kv/absent", "query", "config/service-defaults",
+        "connect/intentions", "acl/tokens", "acl/policies",
+    ];
 
     private readonly MigrationSite _site = new();
+    private readonly TcpListener _web = new(IPAddress.Loopback, 0);
     private readonly Queue<string> _guide = new(Readme.BlocksOf("docs/operate/adoption.md", "sh"));
     private readonly int[] _oldPorts = Ports.Take(3);
     private readonly int[] _newPorts = Ports.Take(3);
@@ -23,6 +36,7 @@ public sealed class AdoptionGuideTests(ITestOutputHelper output) : IAsyncDisposa
     [Fact]
     public async Task Clients_move_one_by_one_and_the_servers_switch_and_return_without_a_failed_request()
     {
+        _web.Start();
         await StartOldDatacenterAsync();
         await RunAsync(_guide.Dequeue());
         await RunAsync(_guide.Dequeue());
@@ -35,7 +49,11 @@ public sealed class AdoptionGuideTests(ITestOutputHelper output) : IAsyncDisposa
         Assert.Contains("still runs HashiCorp's Consul", await RunAsync(switchThere, exitCode: 2));
         await MoveClientsAsync(AgentProcess.Program);
         await CheckSidesAreApartAsync();
-        await RunAsync(switchThere);
+        await CheckQuerySortsFromCallerAsync();
+        Assert.All(_loads, load => Assert.DoesNotContain("Syncing without newer fields", load.Agent.Log));
+        await PutAsync(_ours[0], Autopilot, """{"MaxTrailingLogs":777,"LastContactThreshold":"1s"}""");
+        await SwitchAsync(switchThere);
+        Assert.Equal(777, (int?)(await GetAsync(_ours[0], Autopilot))["MaxTrailingLogs"]);
         await MoveClientsAsync(program: null);
 
         await PutAsync(_old[0], "kv/direct");
@@ -50,7 +68,9 @@ public sealed class AdoptionGuideTests(ITestOutputHelper output) : IAsyncDisposa
         }
 
         await Task.WhenAll(_old.Select(WaitUntilServingAsync));
-        await RunAsync(_guide.Dequeue());
+        await Task.WhenAll(_old.Select(server => server.WaitUntilRegisteredAsync()));
+        await SwitchAsync(_guide.Dequeue());
+        Assert.Equal(_old.Count, (await GetAsync(_ours[0], "health/service/consul?passing")).AsArray().Count);
         await MoveClientsAsync(HashiCorp);
         await Task.WhenAll(_loads.Select(load => load.StopAsync()));
         await CheckSidesAreApartAsync();
@@ -58,7 +78,11 @@ public sealed class AdoptionGuideTests(ITestOutputHelper output) : IAsyncDisposa
         output.WriteLine($"{_loads.Sum(load => load.Writes)} watched writes and {_loads.Sum(load => load.Lookups)} lookups succeeded.");
     }
 
-    public ValueTask DisposeAsync() => _site.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _web.Dispose();
+        return _site.DisposeAsync();
+    }
 
     private static Task WaitUntilServingAsync(AgentProcess agent) => Eventually.TrueAsync(
         $"{agent.Name} serves", async () => (await GetAsync(agent, "acl/tokens")).AsArray().Count > 1, () => agent.Log);
@@ -83,7 +107,9 @@ public sealed class AdoptionGuideTests(ITestOutputHelper output) : IAsyncDisposa
         await Task.WhenAll(_old.Select(WaitUntilServingAsync));
         for (int i = 0; i < Clients; i++)
         {
-            _loads.Add(new ClientLoad(Start(HashiCorp, $"client{i}", """-hcl=service { name = "web" port = 80 }"""), _site.Shell));
+            string check = $$"""check { tcp = "{{_web.LocalEndpoint}}" interval = "30s" status = "passing" }""";
+            string service = $$"""-hcl=service { name = "web" port = 80 {{check}} }""";
+            _loads.Add(new ClientLoad(Start(HashiCorp, $"client{i}", service)));
         }
 
         await Task.WhenAll(_loads.Select(load => WaitUntilServingAsync(load.Agent)));
@@ -128,6 +154,30 @@ public sealed class AdoptionGuideTests(ITestOutputHelper output) : IAsyncDisposa
             JsonNode created = JsonNode.Parse(await PutAsync(load.Agent, "session/create"))!;
             Assert.Equal(load.Agent.Name, (string?)(await GetAsync(load.Agent, $"session/info/{created["ID"]}"))[0]!["Node"]);
             await load.StartAsync();
+        }
+    }
+
+    /// <summary>Runs the command, and checks that no index has fallen.</summary>
+    private async Task SwitchAsync(string command)
+    {
+        long[] before = await Task.WhenAll(_reads.Select(ReadIndexAsync));
+        await RunAsync(command);
+        long[] after = await Task.WhenAll(_reads.Select(ReadIndexAsync));
+        Assert.Empty(Enumerable.Range(0, _reads.Length).Where(i => after[i] < before[i]).Select(i => _reads[i]));
+    }
+
+    private async Task<long> ReadIndexAsync(string path)
+    {
+        using HttpResponseMessage response = await _loads[0].Agent.Http.GetAsync("/v1/" + path);
+        return long.Parse(response.Headers.GetValues("X-Consul-Index").Single(), CultureInfo.InvariantCulture);
+    }
+
+    private async Task CheckQuerySortsFromCallerAsync()
+    {
+        await PutAsync(_old[0], "query", """{"Name":"nearest","Service":{"Service":"web","Near":"_agent"}}""", HttpMethod.Post);
+        foreach (AgentProcess client in _loads.Select(load => load.Agent))
+        {
+            Assert.Equal(client.Name, (string?)(await GetAsync(client, "query/nearest/execute"))["Nodes"]![0]!["Node"]!["Node"]);
         }
     }
 

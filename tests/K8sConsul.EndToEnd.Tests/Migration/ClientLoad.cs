@@ -1,13 +1,18 @@
 using System.Globalization;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using static K8sConsul.EndToEnd.Tests.Migration.MigrationSite;
 
 namespace K8sConsul.EndToEnd.Tests.Migration;
 
 /// <summary>An application at one client agent. It writes, watches, resolves a name and holds a lock, and tolerates no failure.</summary>
-internal sealed class ClientLoad(AgentProcess agent, Shell shell)
+internal sealed class ClientLoad(AgentProcess agent)
 {
     private static readonly TimeSpan _pace = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A DNS query for the A records of web.service.consul.</summary>
+    private static readonly byte[] _question =
+        [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 3, .. "web"u8, 7, .. "service"u8, 6, .. "consul"u8, 0, 0, 1, 0, 1];
 
     private string? _session;
     private long _index;
@@ -78,8 +83,11 @@ internal sealed class ClientLoad(AgentProcess agent, Shell shell)
     private async Task ResolveAsync()
     {
         await PutAsync(agent, "session/renew/" + _session);
-        ShellResult found = await shell.RunAsync($"dig +tries=1 +time=30 @127.0.0.1 -p {agent.DnsPort} web.service.consul");
-        Assert.True(found.Prints(@"IN\s+A\s+127\.0\.0\.1"), found.Output);
+        using var dns = new UdpClient(agent.Address, agent.DnsPort);
+        await dns.SendAsync(_question);
+        byte[] response = (await dns.ReceiveAsync().InTimeAsync()).Buffer;
+        (int code, int answers) = (response[3] & 0xf, response[7]);
+        Assert.True(code == 0 && answers > 0, $"{agent.Name} responds with the code {code} and {answers} answers");
         Lookups++;
     }
 }

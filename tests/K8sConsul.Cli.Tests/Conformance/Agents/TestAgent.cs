@@ -37,6 +37,9 @@ internal sealed class TestAgent : IAsyncDisposable
     /// <summary>The agent of the second datacenter, where the script wants one.</summary>
     public TestAgent? Elsewhere { get; private set; }
 
+    /// <summary>Where the requests of a script go, if not to this agent itself.</summary>
+    public int? FrontPort { get; set; }
+
     /// <summary>An index that transcripts rank as another one; see <see cref="OrderRegistrationsAsync"/>.</summary>
     public (ulong Index, ulong RanksAs) IndexAlias { get; private set; }
 

@@ -6,15 +6,15 @@ namespace K8sConsul.Conformance.Tests.Scripts;
 /// </summary>
 internal sealed record AcceptedDifference(string Script, string Case, string Reason, IReadOnlyList<string> Lines)
 {
-    public static IReadOnlyList<AcceptedDifference> All { get; } = Read();
+    public static IReadOnlyList<AcceptedDifference> All { get; } = Read("accepted*.txt");
 
     public static AcceptedDifference? Of(string script, string title) =>
         All.SingleOrDefault(d => d.Script == script && d.Case == title);
 
-    private static List<AcceptedDifference> Read()
+    public static List<AcceptedDifference> Read(string files)
     {
         var all = new List<AcceptedDifference>();
-        string text = string.Join('\n', Directory.EnumerateFiles(ScriptReader.Folder, "accepted*.txt").Select(File.ReadAllText));
+        string text = string.Join('\n', Directory.EnumerateFiles(ScriptReader.Folder, files).Select(File.ReadAllText));
         foreach (string part in ("\n" + text).Split("\n== ").Skip(1))
         {
             string[] lines = part.TrimEnd('\n').Split('\n');
@@ -22,7 +22,7 @@ internal sealed record AcceptedDifference(string Script, string Case, string Rea
             const string Prefix = "reason: ";
             if (head.Length != 2 || lines.Length < 3 || !lines[1].StartsWith(Prefix, StringComparison.Ordinal))
             {
-                throw new FormatException($"accepted.txt: not understood: {lines[0]}");
+                throw new FormatException($"{files}: not understood: {lines[0]}");
             }
 
             all.Add(new AcceptedDifference(head[0], head[1], lines[1][Prefix.Length..], lines[2..]));

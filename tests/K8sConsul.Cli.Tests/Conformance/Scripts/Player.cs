@@ -96,6 +96,13 @@ internal sealed partial class Player
             (WireAnswer answer, TimeSpan elapsed) = await SendAsync(step);
             string shown = Show(step, answer, elapsed);
 
+            // What a relay refuses has nothing to wait for or to capture.
+            if (answer.Body.AsSpan().IndexOf("is not available while the servers relay"u8) >= 0)
+            {
+                step.Captures.ForEach(capture => _captured[capture.Name] = string.Empty);
+                return shown;
+            }
+
             // Rewrite rules select by the request line, which is no part of the awaited text.
             string request = $"--- {step.Method} {step.Target}\n";
             if (step.Until is not { } text
@@ -119,7 +126,7 @@ internal sealed partial class Player
     {
         var started = Stopwatch.StartNew();
         WireAnswer answer = await WireClient.SendAsync(
-            (step.Elsewhere ? _agent.Elsewhere! : _agent).HttpPort,
+            step.Elsewhere ? _agent.Elsewhere!.HttpPort : _agent.FrontPort ?? _agent.HttpPort,
             step.Method,
             Fill(step.Target),
             step.Headers.Select(h => new KeyValuePair<string, string>(h.Key, Fill(h.Value))),
