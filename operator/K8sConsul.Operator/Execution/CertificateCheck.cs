@@ -55,6 +55,9 @@ internal static class CertificateCheck
         return string.Concat(blocks.Distinct(StringComparer.Ordinal));
     }
 
+    /// <summary>Whether a bundle has every certificate of another one.</summary>
+    public static bool Includes(string bundle, string other) => Bundle(bundle, other) == Bundle(bundle);
+
     /// <summary>When the first certificate of a PEM text expires.</summary>
     public static DateTime ExpiryOf(string pem)
     {

@@ -93,6 +93,12 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
             }
         }
 
+        // An agent that has missed the change of a CA could not be told to reload afterwards. It returns as a new pod.
+        if (mounted.Servers is { } former && !CertificateCheck.Includes(next.Bundle, former.TrustedCas))
+        {
+            await api.DeletePodsAsync(state.AgentPods.Where(state.IsAbsent), cancellation);
+        }
+
         await WriteAsync(state.Layout, next, mounted.TrustRevision, cancellation);
         return true;
     }

@@ -87,8 +87,6 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
                     CertificateStore.Issue(state, certificate, key, isServer: false));
                 return await store.InstallAsync(state, mounted, issued, cancellation);
             case RetireCa:
-                // An agent that missed the rotation trusts nobody, and could not be told to reload. It returns as a new pod.
-                await api.DeletePodsAsync(state.AgentPods.Where(state.IsAbsent), cancellation);
                 await api.UpdateSecretAsync(
                     ca!,
                     [

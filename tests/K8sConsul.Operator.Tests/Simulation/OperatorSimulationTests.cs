@@ -18,6 +18,7 @@ public sealed class OperatorSimulationTests
     [InlineData(7310158)]
     [InlineData(7310208)]
     [InlineData(9530020)]
+    [InlineData(9540423)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]
