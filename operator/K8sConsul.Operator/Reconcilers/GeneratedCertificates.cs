@@ -31,17 +31,7 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
         {
             MountedCertificates mounted = await store.ReadAsync(state.Layout, cancellation);
             V1Secret? ca = await api.GetSecretAsync(state.Layout, state.Layout.CaKeySecretName, cancellation);
-
-            // The CA can issue lost certificates again. With both certificates, the pods can be brought to a new CA.
-            if (ca is null && mounted.Servers is null)
-            {
-                LostSecrets.RequireUnused(context, state.Layout.CaKeySecretName, ClusterReader.HasCertificate);
-            }
-            else if (ca is null && mounted.Agents is null)
-            {
-                LostSecrets.RequireUnused(context, state.Layout.CaKeySecretName, IsAgentWithCertificate);
-            }
-
+            RequireReplaceable(context, ca, mounted);
             CertificateStep step = CertificatePlan.Next(new DateTimeOffset(state.Now), isRotationWanted, new Certificates
             {
                 CaCertificate = CaOf(ca?.RequiredEntry(CertificateEntry)),
@@ -82,7 +72,7 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
                 string certificate = ca!.RequiredEntry(issue.ByNext ? NextCertificateEntry : CertificateEntry);
                 string key = ca!.RequiredEntry(issue.ByNext ? NextKeyEntry : KeyEntry);
                 var issued = new CertificateSet(
-                    CertificateCheck.Bundle(ca.Entry(CertificateEntry), ca.Entry(NextCertificateEntry)),
+                    BundleOf(ca),
                     CertificateStore.Issue(state, certificate, key, isServer: true),
                     CertificateStore.Issue(state, certificate, key, isServer: false));
                 return await store.InstallAsync(state, mounted, issued, cancellation);
@@ -116,6 +106,27 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
         };
         return api.CreateAsync(KubeResources.Secrets, secret, cancellation);
     }
+
+    /// <summary>The CA can issue lost certificates again. With both certificates, the pods can be brought to a new CA.</summary>
+    private static void RequireReplaceable(ReconcileContext context, V1Secret? ca, MountedCertificates mounted)
+    {
+        ClusterLayout layout = context.State.Layout;
+        if (ca is null && mounted.Servers is null)
+        {
+            LostSecrets.RequireUnused(context, layout.CaKeySecretName, ClusterReader.HasCertificate);
+        }
+        else if (ca is null && mounted.Agents is null)
+        {
+            LostSecrets.RequireUnused(context, layout.CaKeySecretName, IsAgentWithCertificate);
+        }
+        else if (mounted is { Servers: null, Agents: { } agents } && !CertificateCheck.Includes(BundleOf(ca), agents.TrustedCas))
+        {
+            // The pods are still on their way from another CA to this one.
+            LostSecrets.RequireUnused(context, layout.ServerCertificateSecretName, ClusterReader.HasCertificate);
+        }
+    }
+
+    private static string BundleOf(V1Secret? ca) => CertificateCheck.Bundle(ca.Entry(CertificateEntry), ca.Entry(NextCertificateEntry));
 
     private static bool IsAgentWithCertificate(V1Pod pod) =>
         pod.Metadata.Label(ClusterLayout.ComponentLabel) == "client" && ClusterReader.HasCertificate(pod);
