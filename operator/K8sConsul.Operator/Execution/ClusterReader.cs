@@ -197,6 +197,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
                 || state.Servers?.Metadata.Annotation(ServerObjects.BootstrappedAnnotation) == "true",
             Replicas = state.Servers?.Spec.Replicas,
             IsTerminating = state.Servers?.Metadata.DeletionTimestamp is not null,
+            HasLostSecret = status?.Conditions?.Any(static condition => condition.Reason == Secrets.LostReason) == true,
             IsRecovering = Recovery.Of(state.Servers?.Spec.Template.Metadata) is not null,
             KnownReplicas = status?.Members?.Max(member => Ownership.OrdinalOf(member.Name, state.Layout.ServersName) + 1) ?? 0,
             VolumeTemplateSize = template is null ? 0 : SizeOf(template),

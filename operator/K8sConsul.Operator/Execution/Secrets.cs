@@ -9,6 +9,9 @@ namespace K8sConsul.Operator.Execution;
 /// <summary>Reads and writes the text entries of a cluster's Secrets.</summary>
 internal static class Secrets
 {
+    /// <summary>In the status, while a generated Secret is missing and cannot be replaced.</summary>
+    public const string LostReason = "SecretLost";
+
     public static string? Entry(this V1Secret? secret, string name) =>
         secret?.Data?.TryGetValue(name, out byte[]? value) == true ? Encoding.UTF8.GetString(value) : null;
 

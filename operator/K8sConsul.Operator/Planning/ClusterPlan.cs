@@ -105,7 +105,8 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
     /// <summary>All servers return with the present template, so a working cluster first proves it.</summary>
     private static string? HibernationRefusalOf(Wanted wanted, ServerSet servers)
     {
-        bool isWorking = servers.HasLeader && servers.Observed.Replicas > 0;
+        // Without a Secret no new pod starts, so there can be no proof, and hibernation is the remedy.
+        bool isWorking = servers is { HasLeader: true, Observed: { Replicas: > 0, HasLostSecret: false } };
         return StopRule.ObjectionToAll(servers) ?? (isWorking ? Canary.ObjectionToAny(wanted, servers)?.Reason : null);
     }
 

@@ -61,6 +61,9 @@ public sealed record Observed
     /// <summary>The servers have a leader, but reject the operator's ACL token.</summary>
     public bool IsDenied { get; init; }
 
+    /// <summary>The last reconcile has missed a Secret that running pods depend on.</summary>
+    public bool HasLostSecret { get; init; }
+
     /// <summary>Null: the cluster has no migration, or no server knows a leader.</summary>
     public ObservedMigration? Migration { get; init; }
 

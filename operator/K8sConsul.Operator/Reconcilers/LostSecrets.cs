@@ -1,4 +1,5 @@
 using k8s.Models;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Reconcilers;
@@ -7,7 +8,6 @@ namespace K8sConsul.Operator.Reconcilers;
 /// <remarks>They would not fit such a pod, and would keep a backup of the Secret from being restored.</remarks>
 internal static class LostSecrets
 {
-    public const string Reason = "SecretLost";
     public const string FromCopy = "Restore it from a copy";
 
     /// <param name="usesIt">Whether a server's or an agent's pod was made with the Secret.</param>
@@ -28,6 +28,7 @@ internal static class LostSecrets
     public static ReconcileException Refuse(ReconcileContext context, string secret, string remedy)
     {
         context.Block(Workloads.All);
-        return new ReconcileException(Reason, $"the Secret {secret} is missing or incomplete, and running pods depend on it. {remedy}");
+        return new ReconcileException(
+            Secrets.LostReason, $"the Secret {secret} is missing or incomplete, and running pods depend on it. {remedy}");
     }
 }

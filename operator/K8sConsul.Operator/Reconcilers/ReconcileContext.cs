@@ -67,7 +67,7 @@ internal sealed class ReconcileContext
     /// <summary>Sub-reconcilers that failed. The cluster is not Ready.</summary>
     public List<Problem> Failures { get; } = [];
 
-    public Problem? LostSecret => Failures.Find(static failure => failure.Reason == LostSecrets.Reason);
+    public Problem? LostSecret => Failures.Find(static failure => failure.Reason == Secrets.LostReason);
 
     /// <summary>Changes of the spec that are not carried out. The cluster goes on as before, and can be Ready.</summary>
     public List<Problem> Refusals { get; init; } = [];
