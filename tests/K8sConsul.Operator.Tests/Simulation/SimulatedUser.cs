@@ -10,12 +10,14 @@ namespace K8sConsul.Operator.Tests.Simulation;
 internal sealed class SimulatedUser(World world)
 {
     private const string GiveUpClaim = "and only then delete its pod";
+    private const string AddServers = "set servers.replicas to 3";
 
     /// <summary>A message that passes by itself is no advice.</summary>
     private static readonly TimeSpan _readingTime = TimeSpan.FromMinutes(3);
 
     private string _message = "";
-    private DateTime _messageSince;
+    private string _subject = "";
+    private DateTime _subjectSince;
 
     public void MakeMistake() => Pick<Action>(
         () => WithAny([.. world.Pods], pod => world.Delete(pod, "USER")),
@@ -59,26 +61,22 @@ internal sealed class SimulatedUser(World world)
     /// <summary>This user has no copy of any Secret, and knows only which nodes will return.</summary>
     public void FollowAdvice()
     {
-        string message = world.Cluster.Status?.Message ?? "";
+        _message = world.Cluster.Status?.Message ?? "";
 
-        // What follows this advice changes with each crash of a server.
-        if (message.IndexOf(GiveUpClaim, StringComparison.Ordinal) is >= 0 and var start)
+        // While a server crashes again and again, these two take turns, and the rest of the message changes too.
+        string subject = Says(GiveUpClaim) || Says(AddServers) ? "a deleted claim" : _message;
+        if (subject != _subject)
         {
-            message = message[..(start + GiveUpClaim.Length)];
+            _subject = subject;
+            _subjectSince = world.Now;
         }
 
-        if (message != _message)
-        {
-            _message = message;
-            _messageSince = world.Now;
-        }
-
-        if (world.Now - _messageSince < _readingTime)
+        if (world.Now - _subjectSince < _readingTime)
         {
             return;
         }
 
-        _messageSince = world.Now;
+        _subjectSince = world.Now;
         if (!ReplacesServer() && world.Nodes.TrueForAll(static node => node.IsHealthy || node.IsVirtual))
         {
             Repair();
@@ -105,7 +103,7 @@ internal sealed class SimulatedUser(World world)
         {
             world.Change("hibernated: null");
         }
-        else if (Says("set servers.replicas to 3") && world.Cluster.Spec.Servers.Replicas < 3)
+        else if (Says(AddServers) && world.Cluster.Spec.Servers.Replicas < 3)
         {
             world.Change("servers: {replicas: 3}");
         }
