@@ -39,7 +39,9 @@ public static class Canary
             return WaitForFirst(servers);
         }
 
-        return Array.Exists(updated, server => Proves(server, wanted.CanaryPeriod, servers.HasLeader))
+        // Fewer than three servers lose their leader with each crash, so beside a crash loop no canary stays ready for long.
+        bool interruptsQuorum = servers.Voters < 3 && pod.HasCrashed && pod.ReadyFor < wanted.CanaryPeriod;
+        return Array.Exists(updated, server => Proves(server, wanted.CanaryPeriod, servers.HasLeader && !interruptsQuorum))
             ? null
             : new Wait(
                 Operations.Restart, $"{canaries[0].Name} must work with the change for {wanted.CanaryPeriod.TotalSeconds:0} s first");
