@@ -12,17 +12,18 @@ internal sealed class SourceIdentity(SourceClient source, Func<IReadOnlyCollecti
 
     private static readonly TimeSpan _validity = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<Uri, (long Started, Task<string?> Fault)> _checks = new();
+    private readonly ConcurrentDictionary<Uri, Check> _checks = new();
 
     /// <summary>Requests share a check while it runs, and for some time if it has passed.</summary>
     /// <exception cref="NotConnectedException">The address must not be used.</exception>
     public async Task RequireAsync(Uri address, CancellationToken cancellationToken)
     {
-        if (!_checks.TryGetValue(address, out (long Started, Task<string?> Fault) check)
+        if (!_checks.TryGetValue(address, out Check? check)
             || check.Fault is { IsCompletedSuccessfully: true, Result: not null }
+            || (check.IsBeforeJoin && expected().Count > 0)
             || time.GetElapsedTime(check.Started) > _validity)
         {
-            check = (time.GetTimestamp(), FindFaultAsync(address));
+            check = new Check(time.GetTimestamp(), IsBeforeJoin: expected().Count == 0, FindFaultAsync(address));
             _checks[address] = check;
         }
 
@@ -65,4 +66,7 @@ internal sealed class SourceIdentity(SourceClient source, Func<IReadOnlyCollecti
             return NotConsul;
         }
     }
+
+    /// <param name="IsBeforeJoin">The pool had no server to compare with.</param>
+    private sealed record Check(long Started, bool IsBeforeJoin, Task<string?> Fault);
 }

@@ -112,6 +112,19 @@ public sealed class SourceClientTests : IDisposable
         Assert.Contains("/v1/kv/a", _source.Requests[^1]);
     }
 
+    [Fact]
+    public async Task An_address_is_checked_again_as_soon_as_the_pool_is_joined()
+    {
+        List<string> pool = [];
+        _client.RequireIdentityAsync = new SourceIdentity(_client, () => pool, _caller, TimeProvider.System).RequireAsync;
+        _source.Text = """["10.0.0.9:8300"]""";
+        (await SendAsync("PUT", "kv/a")).Dispose();
+
+        pool.Add("10.0.0.1:8300");
+
+        Assert.Contains("another cluster", (await Assert.ThrowsAsync<ApiRefusedException>(() => SendAsync("PUT", "kv/a"))).Message);
+    }
+
     public void Dispose() => _client.Dispose();
 
     private Task<ApiResponse> SendAsync(string method, string path, string query = "", string body = "", string token = "")
