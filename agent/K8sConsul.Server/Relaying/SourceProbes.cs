@@ -56,9 +56,9 @@ internal sealed class SourceProbes(SourceClient source, ApiSource self, TimeProv
                 return status with { Error = $"status {response.Status}: {Encoding.UTF8.GetString(response.Body.Span).Trim()}" };
             }
 
+            status = status with { Leader = GoJsonParser.Parse(response.Body.Span).Text };
             await source.RequireIdentityAsync(address, deadline.Token).ConfigureAwait(false);
-            string leader = GoJsonParser.Parse(response.Body.Span).Text;
-            return leader.Length > 0 ? status with { Leader = leader } : status with { Error = "it knows no leader" };
+            return status.Leader.Length > 0 ? status : status with { Error = "it knows no leader" };
         }
         catch (Exception failure) when (IsOfSource(failure, cancellationToken))
         {

@@ -21,6 +21,7 @@ public sealed class SwitchRulesTests
         Assert.StartsWith("Blocker: migration.source differs", Check(_ready with { SourcesDiffer = true }));
         Assert.Equal("Blocker: deleted", Check(_ready with { Mode = "own", TokenError = "deleted" }, isBack: true));
         Assert.Contains("another cluster", Check(_ready with { Sources = [_healthy with { Leader = "z:8300" }] }));
+        Assert.Contains("another cluster", Check(_ready with { Sources = [_healthy, _healthy with { Leader = "z:8300", Error = "x" }] }));
     }
 
     [Fact]

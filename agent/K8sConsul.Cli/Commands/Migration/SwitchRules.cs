@@ -92,13 +92,13 @@ internal static class SwitchRules
         bool needsAll = isBack || status.Sources.TrueForAll(static source => source.Error.Length > 0);
         foreach (SourceStatus source in status.Sources)
         {
-            if (source.Error.Length > 0)
-            {
-                findings.Add(needsAll ? Severity.Blocker : Severity.Note, $"migration.source {source.Address}: {source.Error}");
-            }
-            else if (!theirPeers.Contains(source.Leader))
+            if (source.Leader.Length > 0 && !theirPeers.Contains(source.Leader))
             {
                 Block($"migration.source {source.Address} belongs to another cluster than the one that this command was given");
+            }
+            else if (source.Error.Length > 0)
+            {
+                findings.Add(needsAll ? Severity.Blocker : Severity.Note, $"migration.source {source.Address}: {source.Error}");
             }
         }
 
