@@ -19,6 +19,9 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
     private readonly Flag<bool> _dryRun;
     private readonly Flag<TimeSpan> _holdTimeout;
 
+    /// <summary>Set before the commit is sent, because the switch may happen although its response is lost.</summary>
+    private volatile SentCommit? _commit;
+
     public MigrateSwitchCommand(Terminal terminal)
         : base(terminal)
     {
@@ -109,7 +112,9 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
         Progress(sides.IsBack
             ? "HashiCorp's servers have the data, and ours relay to them. Clients can now move back."
             : "K8sConsul's servers have the data. Run 'consul migrate finish', then stop the old servers.");
-        return ExitCode.Success;
+
+        // On the way back, our leader lets no session expire during the hold.
+        return !sides.IsBack && _commit is { } commit ? EndRevivedSessions(sides, commit) : ExitCode.Success;
     }
 
     /// <summary>An interrupt abandons the copy, whose calls cannot be cancelled. The servers refuse its commit after the release.</summary>
@@ -154,24 +159,31 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
 
         Progress("Checking the source for writes since the snapshot");
         Inventory present = sides.Source.SaveComplete(sides.From).ToInventory();
-
-        // After the end of the hold, the writes of our own agents would look like direct ones.
-        sides.RequireHold(hold);
-        if (PrintItems(Comparison.Writes(original.ToInventory(), present).Select(static id => $"Written: {id}")))
+        List<string> writes = [.. Comparison.Writes(original.ToInventory(), present).Select(static id => $"Written: {id}")];
+        if (writes.Count > 0)
         {
+            // After the end of the hold, the writes of our own agents would look like direct ones.
+            sides.RequireHold(hold);
+            PrintItems(writes);
             return Stop("A program writes to the source directly, or a session or a token has expired. Stop any writer, and run again.");
         }
 
-        long committed = Terminal.Clock.GetTimestamp();
+        _commit = new SentCommit(original, Terminal.Clock.GetTimestamp());
         sides.Ours.Send("committing the switch at", MigrationApi.Commit(hold, original.LastIndex));
-
-        // On the way back, our leader lets no session expire during the hold.
-        if (!sides.IsBack)
-        {
-            sides.EndRevivedSessions(original, () => Terminal.Clock.GetElapsedTime(committed));
-        }
-
         return ExitCode.Success;
+    }
+
+    private int EndRevivedSessions(SwitchSides sides, SentCommit commit)
+    {
+        try
+        {
+            sides.EndRevivedSessions(commit.Copied, () => Terminal.Clock.GetElapsedTime(commit.SentAt));
+            return ExitCode.Success;
+        }
+        catch (CommandFailedException failure)
+        {
+            return Fail($"{failure.Message}\nThe switch is done, but a session that ended just before it may hold its locks again.");
+        }
     }
 
     private static bool IsKeptByLeader(ItemId id, Inventory state) =>
@@ -194,4 +206,6 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
                 $"{failure.Message}\nThe hold ends by itself. Keep all servers running until 'consul status' shows the mode.", failure);
         }
     }
+
+    private sealed record SentCommit(StateArchive Copied, long SentAt);
 }
