@@ -31,7 +31,7 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
         {
             MountedCertificates mounted = await store.ReadAsync(state.Layout, cancellation);
             V1Secret? ca = await api.GetSecretAsync(state.Layout, state.Layout.CaKeySecretName, cancellation);
-            RequireReplaceable(context, ca, mounted);
+            await RequireReplaceableAsync(context, ca, mounted, cancellation);
             CertificateStep step = CertificatePlan.Next(new DateTimeOffset(state.Now), isRotationWanted, new Certificates
             {
                 CaCertificate = CaOf(ca?.RequiredEntry(CertificateEntry)),
@@ -108,21 +108,29 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
     }
 
     /// <summary>The CA can issue lost certificates again. With both certificates, the pods can be brought to a new CA.</summary>
-    private static void RequireReplaceable(ReconcileContext context, V1Secret? ca, MountedCertificates mounted)
+    private async Task RequireReplaceableAsync(
+        ReconcileContext context, V1Secret? ca, MountedCertificates mounted, CancellationToken cancellationToken)
     {
+        if (mounted is { Servers: not null, Agents: not null })
+        {
+            return;
+        }
+
         ClusterLayout layout = context.State.Layout;
-        if (ca is null && mounted.Servers is null)
+        Func<V1Pod, bool> needsIt = mounted.Servers is null ? ClusterReader.HasCertificate : IsAgentWithCertificate;
+        if (ca is null)
         {
-            LostSecrets.RequireUnused(context, layout.CaKeySecretName, ClusterReader.HasCertificate);
+            LostSecrets.RequireUnused(context, layout.CaKeySecretName, needsIt);
+            return;
         }
-        else if (ca is null && mounted.Agents is null)
-        {
-            LostSecrets.RequireUnused(context, layout.CaKeySecretName, IsAgentWithCertificate);
-        }
-        else if (mounted is { Servers: null, Agents: { } agents } && !CertificateCheck.Includes(BundleOf(ca), agents.TrustedCas))
+
+        string? trusted = (mounted.Servers ?? mounted.Agents)?.TrustedCas
+            ?? (await api.GetSecretAsync(layout, layout.CaSecretName, cancellationToken)).Entry(CertificateEntry);
+        if (trusted is not null && !CertificateCheck.Includes(BundleOf(ca), trusted))
         {
             // The pods are still on their way from another CA to this one.
-            LostSecrets.RequireUnused(context, layout.ServerCertificateSecretName, ClusterReader.HasCertificate);
+            string lost = mounted.Servers is null ? layout.ServerCertificateSecretName : layout.AgentCertificateSecretName;
+            LostSecrets.RequireUnused(context, lost, needsIt);
         }
     }
 
