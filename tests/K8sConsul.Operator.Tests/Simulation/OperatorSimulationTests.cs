@@ -20,6 +20,7 @@ public sealed class OperatorSimulationTests
     [InlineData(9530020)]
     [InlineData(9540423)]
     [InlineData(9540493)]
+    [InlineData(9540502)]
     [InlineData(9540505)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
