@@ -27,4 +27,14 @@ public sealed class MigrationReportTests
 
         Assert.Equal((reason, isFailure), (report.Reason, report.IsFailure));
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_cluster_that_never_had_the_data_is_advised_to_delete_its_claims(bool mayHaveData)
+    {
+        var observed = new Observed { Migration = new(MigrationPhase.Relaying) { MayHaveData = mayHaveData }, Consensus = new() };
+
+        Assert.Equal(!mayHaveData, MigrationReport.Of(observed, hasAcls: true).Message.Contains("delete", StringComparison.Ordinal));
+    }
 }

@@ -28,6 +28,7 @@ internal sealed partial record MigrationResponse(
         return new ObservedMigration(phase)
         {
             SourceError = phase == MigrationPhase.Relaying && failing is not null ? $"{failing.Address}: {failing.Error}" : null,
+            MayHaveData = response.Stage > 1,
             RemainingClients = response.RemainingClients?.Count ?? 0,
         };
     }

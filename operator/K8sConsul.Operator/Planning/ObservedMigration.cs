@@ -21,6 +21,9 @@ public sealed record ObservedMigration(MigrationPhase Phase)
     /// <summary>Why requests to the source fail, at one address or at all of them. Null: none fails.</summary>
     public string? SourceError { get; init; }
 
+    /// <summary>Whether a switch was ever begun, so that the servers' volumes may have the only copy of the data.</summary>
+    public bool MayHaveData { get; init; }
+
     /// <summary>The number of live client agents that still run HashiCorp's Consul.</summary>
     public int RemainingClients { get; init; }
 }

@@ -8,8 +8,6 @@ internal sealed record MigrationReport(bool? IsRelaying, string Reason, string M
 {
     public const string Condition = "Relaying";
 
-    private const string StartOver = "delete the ConsulCluster and its claims, which have no data yet, and apply it again";
-
     /// <summary>The cluster is not part of the datacenter, although all its pods may be ready.</summary>
     public bool IsFailure { get; private init; }
 
@@ -27,13 +25,17 @@ internal sealed record MigrationReport(bool? IsRelaying, string Reason, string M
         _ when observed.Consensus is { HasForeignServers: false } => Failure(
             "NotJoined",
             "the servers have not joined the gossip pool of HashiCorp's servers: see their logs, and check migration.join and the "
-            + $"network. If the datacenter's name or the gossip key is wrong, {StartOver}"),
+            + "network" + StartOver(observed, "To correct the datacenter's name or the gossip key")),
         _ when observed.Consensus is { HasForeignAcls: true } && !hasAcls => Failure(
-            "AclsMissing", $"the datacenter has ACLs, but these agents let anyone use its gossip pool: set acl, {StartOver}"),
+            "AclsMissing", "the datacenter has ACLs, but these agents let anyone use its gossip pool" + StartOver(observed, "To set acl")),
         { SourceError: { } error } => new(true, "SourceFailing", error),
         var migration => new(
             true, "Relaying", $"HashiCorp's servers have the data; clients that have yet to move: {migration.RemainingClients}"),
     };
+
+    private static string StartOver(Observed observed, string purpose) => observed.Migration is { MayHaveData: false }
+        ? $". {purpose}, delete the ConsulCluster and its claims, which have no data yet, and apply it again"
+        : "";
 
     private static MigrationReport Failure(string reason, string message) => new(false, reason, message) { IsFailure = true };
 }
