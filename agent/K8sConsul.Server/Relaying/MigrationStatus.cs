@@ -40,7 +40,7 @@ public sealed record MigrationStatus(
     public bool Is(MigrationMode mode) => Mode == NameOf(mode);
 }
 
-/// <summary>One address of <c>migration.source</c>. It has a leader's Raft address, an error, or both in another cluster.</summary>
+/// <summary>One address of <c>migration.source</c>. It has a leader's Raft address, an error, or both.</summary>
 public sealed record SourceStatus(string Address, string Leader, string Error);
 
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, IgnoreReadOnlyProperties = true)]

@@ -44,7 +44,7 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
           Only the way back needs a token of the target.
 
           The exit code is 0 after a switch, 2 if it was refused or the sides differ,
-          and 1 on errors.
+          and 1 on errors. An error that follows the switch says so.
 
               $ consul migrate switch -http-addr=old:8500 -target-http-addr=new:8500
 
@@ -109,12 +109,12 @@ internal sealed class MigrateSwitchCommand : MigrateCommand
             return exitCode;
         }
 
+        // On the way back, our leader lets no session expire during the hold.
+        exitCode = !sides.IsBack && _commit is { } commit ? EndRevivedSessions(sides, commit) : ExitCode.Success;
         Progress(sides.IsBack
             ? "HashiCorp's servers have the data, and ours relay to them. Clients can now move back."
             : "K8sConsul's servers have the data. Run 'consul migrate finish', then stop the old servers.");
-
-        // On the way back, our leader lets no session expire during the hold.
-        return !sides.IsBack && _commit is { } commit ? EndRevivedSessions(sides, commit) : ExitCode.Success;
+        return exitCode;
     }
 
     /// <summary>An interrupt abandons the copy, whose calls cannot be cancelled. The servers refuse its commit after the release.</summary>
