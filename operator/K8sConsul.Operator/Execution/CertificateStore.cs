@@ -96,7 +96,7 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
         // An agent that has missed the change of a CA could not be told to reload afterwards. It returns as a new pod.
         if (mounted.Servers is { } former && !CertificateCheck.Includes(next.Bundle, former.TrustedCas))
         {
-            await api.DeletePodsAsync(state.AgentPods.Where(state.IsAbsent), cancellation);
+            await api.DeletePodsAsync(state.AgentPods.Where(agent => IsSkipped(agent, state)), cancellation);
         }
 
         await WriteAsync(state.Layout, next, mounted.TrustRevision, cancellation);
@@ -152,9 +152,13 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
         return !server.IsLost && server.NotReadyFor >= ServerPlan.LostAfter && (server.IsPending || isOutside);
     }
 
+    /// <summary>Likewise, a new agent cannot become ready without a quorum, and works as soon as there is one.</summary>
+    private static bool IsSkipped(V1Pod agent, ClusterState state) =>
+        state.IsAbsent(agent) && (state.Consul is not null || PodTrouble.Of(agent, state.Now) != AgentTrouble.NeverReady);
+
     private static IEnumerable<V1Pod> PodsOf(ClusterState state) => state.PresentServerPods
         .Where(pod => !state.Observed.Pods.Any(it => it.Name == pod.Metadata.Name && IsSkipped(it, state.Observed.Consensus)))
-        .Concat(state.AgentPods.Where(pod => !state.IsAbsent(pod)))
+        .Concat(state.AgentPods.Where(pod => !IsSkipped(pod, state)))
         .Where(ClusterReader.HasCertificate);
 
     /// <returns>Whether the pod presents its mounted certificate. One that presents another is told to reload.</returns>

@@ -22,6 +22,7 @@ public sealed class OperatorSimulationTests
     [InlineData(9540493)]
     [InlineData(9540502)]
     [InlineData(9540505)]
+    [InlineData(9541136)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]
