@@ -75,7 +75,7 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
         if (mounted.Servers is { } servers && PodsOf(state).Any())
         {
             string both = CertificateCheck.Bundle(servers.TrustedCas, next.Bundle);
-            if (both != CertificateCheck.Bundle(servers.TrustedCas) && !next.IsTrustedBy(servers.TrustedCas, state.Now))
+            if (!CertificateCheck.Includes(servers.TrustedCas, next.Bundle) && !next.IsTrustedBy(servers.TrustedCas, state.Now))
             {
                 await ChangeTrustAsync(state, new CertificateSet(both, servers.Pair, mounted.Agents?.Pair ?? next.Agents), cancellation);
                 return false;

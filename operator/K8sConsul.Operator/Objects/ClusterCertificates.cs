@@ -30,9 +30,6 @@ public static class ClusterCertificates
     private const string Volume = "tls";
     private const string Folder = "/consul/tls";
 
-    /// <summary>Readable for the pod's user and group alone.</summary>
-    private const int Mode = 0b100_100_000;
-
     private static readonly Oid s_serverAuthentication = new("1.3.6.1.5.5.7.3.1");
     private static readonly Oid s_clientAuthentication = new("1.3.6.1.5.5.7.3.2");
 
@@ -80,7 +77,7 @@ public static class ClusterCertificates
 
     public static IEnumerable<V1Volume> Volumes(PodTls tls, string secret) => tls.Stage == TlsStage.Off
         ? []
-        : [new V1Volume { Name = Volume, Secret = new V1SecretVolumeSource { SecretName = secret, DefaultMode = Mode } }];
+        : [new V1Volume { Name = Volume, Secret = new() { SecretName = secret, DefaultMode = PodParts.SecretFileMode } }];
 
     public static IEnumerable<V1VolumeMount> Mounts(PodTls tls) => tls.Stage == TlsStage.Off ? [] : [PodParts.Mount(Volume, Folder)];
 

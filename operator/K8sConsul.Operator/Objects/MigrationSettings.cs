@@ -15,9 +15,6 @@ internal static class MigrationSettings
     private const string Folder = "/consul/migration";
     private const string TokenFile = "token";
 
-    /// <summary>Only the pod's user and group can read the token.</summary>
-    private const int Mode = 0b100_100_000;
-
     public static bool IsOrigin(string text) => Uri.TryCreate(text, UriKind.Absolute, out Uri? url)
         && url is { Scheme: "http" or "https", PathAndQuery: "/", UserInfo: "", Fragment: "" };
 
@@ -63,7 +60,7 @@ internal static class MigrationSettings
         {
             SecretName = token.Name,
             Items = [new V1KeyToPath { Key = token.Key, Path = TokenFile }],
-            DefaultMode = Mode,
+            DefaultMode = PodParts.SecretFileMode,
         };
         return [new V1Volume { Name = Volume, Secret = secret }];
     }

@@ -17,6 +17,9 @@ internal static class PodParts
 
     public const string LocalConfigVariable = "CONSUL_LOCAL_CONFIG";
 
+    /// <summary>Only the pod's user and group can read such a file.</summary>
+    public const int SecretFileMode = 0b100_100_000;
+
     /// <summary>A termination message policy: the status of a container that has failed holds the end of its log.</summary>
     public const string ReportsLastLogLines = "FallbackToLogsOnError";
 

@@ -128,8 +128,7 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
             return null;
         }
 
-        bool hasLeader = servers.HasLeader || servers.Observed is { IsDenied: true } or { Migration: not null }
-            || step.Operation == Operations.Connect;
+        bool hasLeader = servers.HasLeader || servers.Observed.HasSignOfLeader || step.Operation == Operations.Connect;
         bool isBootstrapping = !servers.Observed.IsBootstrapped && step is not Stuck;
         return hasLeader || isBootstrapping ? "the quorum is not lost" : QuorumPlan.ObjectionToRecovery(servers);
     }

@@ -67,6 +67,9 @@ public sealed record Observed
     /// <summary>Null: the cluster has no migration, or no server knows a leader.</summary>
     public ObservedMigration? Migration { get; init; }
 
+    /// <summary>A response has shown that the servers have a leader, even if <see cref="Consensus"/> could not be read.</summary>
+    public bool HasSignOfLeader => IsDenied || Migration is not null;
+
     /// <summary>What the next server needs and is not there yet, as words for people. Null: nothing.</summary>
     public string? NextServerLacks { get; init; }
 

@@ -235,8 +235,7 @@ internal static class StatusWriter
         {
             conditions.Set(Type, true, "HasLeader", ServerHealth.Tolerance(consensus));
         }
-        else if (context is { LostSecret: not null } or { State.Observed.IsDenied: true } or { Step.Operation: Operations.Connect }
-            or { State.Observed.Migration: not null })
+        else if (context is { LostSecret: not null } or { State.Observed.HasSignOfLeader: true } or { Step.Operation: Operations.Connect })
         {
             conditions.Set(Type, null, "CannotQuery", summary.Message);
         }
