@@ -153,8 +153,12 @@ internal sealed class CertificateStore(KubeApi api, IConsulGateway consul, TimeP
     }
 
     /// <summary>Likewise, a new agent cannot become ready without a quorum, and works as soon as there is one.</summary>
-    private static bool IsSkipped(V1Pod agent, ClusterState state) =>
-        state.IsAbsent(agent) && (state.Consul is not null || PodTrouble.Of(agent, state.Now) != AgentTrouble.NeverReady);
+    private static bool IsSkipped(V1Pod agent, ClusterState state)
+    {
+        bool waitsForQuorum = state.Consul is null && agent is { Status.Phase: "Running", Metadata.DeletionTimestamp: null }
+            && PodTrouble.Of(agent, state.Now) == AgentTrouble.NeverReady;
+        return state.IsAbsent(agent) && !waitsForQuorum;
+    }
 
     private static IEnumerable<V1Pod> PodsOf(ClusterState state) => state.PresentServerPods
         .Where(pod => !state.Observed.Pods.Any(it => it.Name == pod.Metadata.Name && IsSkipped(it, state.Observed.Consensus)))
