@@ -41,7 +41,7 @@ public static class Canary
 
         // Fewer than three servers lose their leader with each crash, so beside a crash loop no canary stays ready for long.
         // A server whose claim is being deleted cannot be restarted to end that loop.
-        bool interruptsQuorum = servers.Voters < 3 && pod.HasCrashed && next.LosesDataOnStop;
+        bool interruptsQuorum = servers.Voters < 3 && pod.HasCrashed && pod.ReadyFor < wanted.CanaryPeriod && next.LosesDataOnStop;
         return Array.Exists(updated, server => Proves(server, wanted.CanaryPeriod, servers.HasLeader && !interruptsQuorum))
             ? null
             : new Wait(
