@@ -29,11 +29,12 @@ public sealed class MigrationReportTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Only_a_cluster_that_never_had_the_data_is_advised_to_delete_its_claims(bool mayHaveData)
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void Only_a_cluster_that_never_had_the_data_is_advised_to_delete_its_claims(int stage, bool mayHaveData)
     {
-        var observed = new Observed { Migration = new(MigrationPhase.Relaying) { MayHaveData = mayHaveData }, Consensus = new() };
+        byte[] response = Encoding.UTF8.GetBytes($$"""{"Mode": "relaying", "Stage": {{stage}} }""");
+        var observed = new Observed { Migration = MigrationResponse.Parse(response), Consensus = new() };
 
         Assert.Equal(!mayHaveData, MigrationReport.Of(observed, hasAcls: true).Message.Contains("delete", StringComparison.Ordinal));
     }
