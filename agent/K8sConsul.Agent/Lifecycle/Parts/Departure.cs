@@ -79,8 +79,8 @@ internal sealed partial class Departure(AgentContext agent, GossipPools gossip, 
         }
 
         // The leader deregisters the node when it leaves, and a later sync would bring it back without its serfHealth check. An agent
-        // that has announced a restart stays in the catalog, and keeps it up to date.
-        if (RestartTags.GraceOf(gossip.Lan.LocalMember) == TimeSpan.Zero)
+        // that has announced a restart stays in the catalog, and keeps it up to date. HashiCorp's leader ignores that announcement.
+        if (RestartTags.GraceOf(gossip.Lan.LocalMember) == TimeSpan.Zero || gossip.HasLiveForeignServer())
         {
             await sync.SuspendAsync(cancellationToken).ConfigureAwait(false);
         }

@@ -115,7 +115,7 @@ internal sealed partial class GossipPools : IAgentPart
         NextWanMembersAsync = () => Wan?.NextMembersAsync() ?? new TaskCompletionSource().Task,
     };
 
-    private bool HasLiveForeignServer() =>
+    public bool HasLiveForeignServer() =>
         Foreign.LastFound is not null && Lan.Members.All.Any(member => member.Status == MemberStatus.Alive && Foreign.IsForeign(member));
 
     /// <summary>A failed server is told to have left, in every pool that knows it.</summary>
