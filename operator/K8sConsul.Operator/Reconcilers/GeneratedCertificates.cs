@@ -21,6 +21,7 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
     private const string KeyEntry = ClusterCertificates.KeyEntry;
     private const string NextCertificateEntry = "next.crt";
     private const string NextKeyEntry = "next.key";
+    private const string FormerTrustEntry = "former.crt";
 
     /// <returns>False while it waits for pods.</returns>
     public async Task<bool> ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
@@ -40,6 +41,7 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
                 Agents = mounted.Agents?.Certificate,
                 AreLoaded = store.IsLoaded(state, mounted),
             });
+            ca = await RecordFormerTrustAsync(ca, mounted, cancellation);
             if (step is KeepCertificates || !await ExecuteAsync(step, state, ca, mounted, cancellation))
             {
                 return step is KeepCertificates;
@@ -107,6 +109,24 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
         return api.CreateAsync(KubeResources.Secrets, secret, cancellation);
     }
 
+    /// <summary>While pods trust another CA, the CA's Secret says so, because all other Secrets that show it can be lost.</summary>
+    private async Task<V1Secret?> RecordFormerTrustAsync(V1Secret? ca, MountedCertificates mounted, CancellationToken cancellationToken)
+    {
+        if (ca is null || mounted.Servers?.TrustedCas is not { } trusted)
+        {
+            return ca;
+        }
+
+        bool isMoving = !CertificateCheck.Includes(BundleOf(ca), trusted);
+        bool isRecorded = ca.Entry(FormerTrustEntry) is not null;
+        if (isMoving == isRecorded)
+        {
+            return ca;
+        }
+
+        return await api.UpdateSecretAsync(ca, [(FormerTrustEntry, isMoving ? trusted : null)], cancellationToken);
+    }
+
     /// <summary>The CA can issue lost certificates again. With both certificates, the pods can be brought to a new CA.</summary>
     private async Task RequireReplaceableAsync(
         ReconcileContext context, V1Secret? ca, MountedCertificates mounted, CancellationToken cancellationToken)
@@ -125,7 +145,8 @@ internal sealed class GeneratedCertificates(KubeApi api, CertificateStore store)
         }
 
         string? trusted = (mounted.Servers ?? mounted.Agents)?.TrustedCas
-            ?? (await api.GetSecretAsync(layout, layout.CaSecretName, cancellationToken)).Entry(CertificateEntry);
+            ?? (await api.GetSecretAsync(layout, layout.CaSecretName, cancellationToken)).Entry(CertificateEntry)
+            ?? ca.Entry(FormerTrustEntry);
         if (trusted is not null && !CertificateCheck.Includes(BundleOf(ca), trusted))
         {
             // The pods are still on their way from another CA to this one.
