@@ -58,6 +58,31 @@ public sealed class SharedPoolTests : IAsyncDisposable
         await CheckAsync("rejoined");
     }
 
+    [Fact]
+    public async Task An_agent_with_a_restart_grace_does_not_return_to_their_catalog_after_its_leave()
+    {
+        AgentProcess old = _site.Start(HashiCorp, "old", "-server", "-bootstrap");
+        string source = $"-hcl=migration {{ source = [\"http://127.0.0.1:{old.HttpPort}\"] }}";
+        AgentProcess relay = _site.Start(AgentProcess.Program, "new", "-server", "-bootstrap", source, "-retry-join=" + old.LanAddress);
+        await WaitForLeaderAsync(relay);
+        await using var client = new AgentProcess("moved", _site.Shell.Directory, "-retry-join=" + relay.LanAddress)
+        {
+            Launcher = ["env", "K8SCONSUL_RESTART_GRACE=1m", "K8SCONSUL_SHUTDOWN_DELAY=1m"],
+        };
+        client.Start();
+        await WaitForLeaderAsync(client);
+        async Task<bool> IsListedAsync(string service) => (await GetAsync(old, "catalog/service/" + service)).AsArray().Count > 0;
+        await PutAsync(client, "agent/service/register", """{"Name":"early"}""");
+        await Eventually.TrueAsync("the agent syncs", () => IsListedAsync("early"), () => client.Log);
+
+        await client.SendSignalAsync("TERM");
+        await Eventually.TrueAsync("their leader removes the node", async () => !await IsListedAsync("early"), () => old.Log);
+
+        // The response waits for the sync, if there is one.
+        await PutAsync(client, "agent/service/register", """{"Name":"late"}""");
+        Assert.False(await IsListedAsync("late"));
+    }
+
     public ValueTask DisposeAsync() => _site.DisposeAsync();
 
     private static Task WaitForStatusAsync(AgentProcess observer, AgentProcess member, int status) => Eventually.TrueAsync(

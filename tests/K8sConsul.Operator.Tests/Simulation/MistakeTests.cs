@@ -209,6 +209,26 @@ public sealed class MistakeTests
         await SettleAsync(world);
     }
 
+    [Theory]
+    [InlineData("consul-client-cert")]
+    [InlineData("consul-server-cert")]
+    [InlineData("consul-server-cert consul-client-cert consul-ca-cert")]
+    public async Task Lost_certificates_are_not_issued_by_a_CA_that_the_pods_do_not_trust_yet(string names)
+    {
+        await using World world = await StartAsync(Secured);
+        string[] secrets = names.Split(' ');
+        world.Api.Remove(KubeResources.Secrets, "consul-ca-key");
+        await world.StepAsync();
+
+        Array.ForEach(secrets, name => world.Api.Remove(KubeResources.Secrets, name));
+        await RunAsync(world, minutes: 2);
+
+        AssertDegraded(world, "SecretLost", secrets[0]);
+        Assert.DoesNotContain(secrets[0], world.Api.NamesOf(KubeResources.Secrets));
+        await SettleAsync(world);
+        Assert.Null(world.SecretEntry("consul-ca-key", "former.crt"));
+    }
+
     [Fact]
     public async Task No_token_is_added_to_a_Secret_whose_management_token_does_not_work()
     {
