@@ -67,7 +67,7 @@ public sealed class SharedPoolTests : IAsyncDisposable
         await WaitForLeaderAsync(relay);
         await using var client = new AgentProcess("moved", _site.Shell.Directory, "-retry-join=" + relay.LanAddress)
         {
-            Launcher = ["env", "K8SCONSUL_RESTART_GRACE=1m", "K8SCONSUL_SHUTDOWN_DELAY=1m"],
+            Launcher = ["env", "K8SCONSUL_RESTART_GRACE=1m", "K8SCONSUL_SHUTDOWN_DELAY=10s"],
         };
         client.Start();
         await WaitForLeaderAsync(client);
