@@ -483,6 +483,8 @@ networkPolicy:
   membersFrom: []
   # Prometheus.
   metricsFrom: []
+  # The servers of peered clusters, which then reach only the port of peering.dedicatedPort.
+  peersFrom: []
 
 # A Service at port 53, for names below the domain.
 dns:

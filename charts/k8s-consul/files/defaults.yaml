@@ -294,6 +294,7 @@ networkPolicy:
   apiFrom: [{podSelector: {}}]
   membersFrom: []
   metricsFrom: []
+  peersFrom: []
 dns:
   enabled: "-"
   type: ClusterIP

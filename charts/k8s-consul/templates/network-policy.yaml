@@ -57,6 +57,12 @@ spec:
         {{- end }}
     # DNS, from anywhere: the cluster's DNS forwards everybody's queries anyway, often from the node's address.
     - ports: [{port: 8600, protocol: TCP}, {port: 8600, protocol: UDP}]
+    {{- with concat ($values.apiFrom | default list) ($values.peersFrom | default list) }}
+    # The dedicated port for peering serves a part of the HTTP API.
+    - ports: [{port: 8505, protocol: TCP}]
+      from:
+        {{- toYaml . | nindent 8 }}
+    {{- end }}
     {{- with $values.metricsFrom }}
     - ports: [{port: 8500, protocol: TCP}, {port: 8501, protocol: TCP}, {port: 8504, protocol: TCP}]
       from:

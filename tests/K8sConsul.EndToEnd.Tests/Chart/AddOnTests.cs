@@ -16,6 +16,19 @@ public sealed class AddOnTests
             Assert.DoesNotMatch("runAsUser|runAsGroup|fsGroup", line));
     }
 
+    [Theory]
+    [InlineData("peersFrom", "8505")]
+    [InlineData("apiFrom", "8500 8501 8505")]
+    public void The_network_policy_admits_peers_to_their_dedicated_port(string list, string ports)
+    {
+        Charts chart = Charts.Render($"networkPolicy.enabled=true,networkPolicy.{list}[0].ipBlock.cidr=192.0.2.0/24");
+
+        IEnumerable<Manifest> admitted = chart.Single("NetworkPolicy").List("spec.ingress")
+            .Where(rule => rule.Has("from[0]") && rule.List("from").Any(source => source.Has("ipBlock")))
+            .SelectMany(rule => rule.List("ports"));
+        Assert.Equal(ports, string.Join(' ', admitted.Select(port => port.Text("port"))));
+    }
+
     [Fact]
     public void A_cluster_that_the_user_applies_gets_the_add_ons_in_its_namespace()
     {
