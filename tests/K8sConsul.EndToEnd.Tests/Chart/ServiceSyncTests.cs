@@ -21,7 +21,7 @@ public sealed class ServiceSyncTests
 
         BackgroundProcess first = sync.Start();
         await sync.ExpectInstancesAsync("web", "10.1.0.1:8080 critical", "10.9.9.9:1");
-        await sync.ExpectObjectsAsync("events", "{.items[*].reason} {.items[*].involvedObject.kind}", "InvalidServiceSync Service");
+        await sync.ExpectEventsAsync("{.items[*].reason} {.items[*].involvedObject.kind}", "InvalidServiceSync Service");
         BackgroundProcess second = sync.Start("-resync-interval=1s");
         await server.ApplyAsync(space, Web(isReady: true));
         await sync.ExpectInstancesAsync("web", "10.1.0.1:8080 passing", "10.9.9.9:1");
@@ -114,7 +114,7 @@ public sealed class ServiceSyncTests
             spec: {mesh: {enabled: true, identities: [{namespace: bank, services: [payments]}]}}
             """);
         await sync.ExpectInstancesAsync("payments");
-        await sync.ExpectObjectsAsync("events", "{.items[*].reason} {.items[*].involvedObject.name}", "InvalidServiceSync edge");
+        await sync.ExpectEventsAsync("{.items[*].reason} {.items[*].involvedObject.name}", "InvalidServiceSync edge");
     }
 
     private static Task ExpectLogAsync(BackgroundProcess process, string text) =>

@@ -96,6 +96,11 @@ internal sealed class SyncInstallation : IAsyncDisposable
     public Task ExpectObjectsAsync(string kind, string jsonPath, string expected) =>
         ExpectAsync(expected, () => _server.KubectlAsync("-n", _namespace, "get", kind, "-o", "jsonpath=" + jsonPath));
 
+    /// <summary>Reads only the sync's own Events, because the API server sometimes warns about the address of a new Service.</summary>
+    public Task ExpectEventsAsync(string jsonPath, string expected) => ExpectAsync(
+        expected,
+        () => _server.KubectlAsync("-n", _namespace, "get", "events", "--field-selector=source=consul-sync", "-o", "jsonpath=" + jsonPath));
+
     public async ValueTask DisposeAsync()
     {
         foreach (BackgroundProcess process in _processes)

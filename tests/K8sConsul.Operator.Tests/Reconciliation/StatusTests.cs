@@ -86,7 +86,9 @@ public sealed class StatusTests
         await cluster.RunAsync(5);
 
         Assert.Equal(("Bootstrap", "consul-server-0"), (cluster.Status.Phase, cluster.Status.Leader));
-        Assert.DoesNotContain(await cluster.ListAsync(KubeResources.Events), found => found.Type == "Warning");
+        Assert.DoesNotContain(
+            await cluster.ListAsync(KubeResources.Events),
+            found => found is { Type: "Warning", Source.Component: OperatorIdentity.Name });
 
         cluster.Time.Advance(TimeSpan.FromMinutes(10));
         await cluster.ReconcileAsync();
