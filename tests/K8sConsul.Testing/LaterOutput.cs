@@ -43,6 +43,9 @@ public static class LaterOutput
         // Flags in the agent's usage and help. The last one has a new description.
         (Pattern(@"^  -(auto-reload-config|grpc-tls-port|read-replica|non-voting-server)\b.*\n( {4}.*\n)+\n?"), ""),
 
+        // The agent's last flag, which has its blank line before it.
+        (Pattern(@"^\n?  -validate\n( {4}.*\n)+"), ""),
+
         // The last columns of `operator raft list-peers`, and their field in the API.
         (Pattern(@"(?<=""Voter"": ?\w+),\s*""LastIndex"": ?\d+"), ""),
         (Pattern(@"(?<=RaftProtocol) +Commit Index +Trails Leader By$|(?<=(true|false) +3) +\d+ +(-|unknown|\d+ commits?)$"), ""),
