@@ -478,6 +478,24 @@ public sealed class AgentCommandTests : IDisposable
         Assert.Contains(message, _error.Content, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(0, "Configuration is valid!", "-node=n1")]
+    [InlineData(1, "invalid config key foo", "-hcl=foo=1")]
+    [InlineData(1, "not allowed in dev mode", "-bootstrap-expect=3")]
+    public async Task With_the_flag_validate_the_options_are_checked_and_no_agent_starts(int code, string message, string option)
+    {
+        Assert.Equal(code, await Start("-validate", "-dev", option));
+        Assert.Contains(message, _output.Content + _error.Content, StringComparison.Ordinal);
+        Assert.Empty(_agent.Calls);
+    }
+
+    /// <summary>The operator's trial Job looks for this line, and checks only files without it.</summary>
+    [Fact]
+    public void A_line_of_the_help_begins_with_the_flag_validate()
+    {
+        Assert.Matches("(?m)^ *-validate", Agent().Help);
+    }
+
     [Fact]
     public void A_template_in_bind_addr_fails_with_its_own_error()
     {
