@@ -88,15 +88,22 @@ public sealed class FootprintTests
 
     private static void AssertTakes(int mebibytesMax, int objects, Func<int, object> build, int measured = 500)
     {
-        // Other threads use the heap too. Measuring what the release of the result frees leaves out all that they keep during the build.
-        StrongBox<object?> kept = Build(build, measured);
-        long before = GC.GetTotalMemory(forceFullCollection: true);
-        kept.Value = null;
-        double each = (before - GC.GetTotalMemory(forceFullCollection: true)) / (double)measured;
+        // A collection can also free what other tests have left, such as pooled buffers. The median leaves out such a sample.
+        long[] samples = [.. Enumerable.Range(0, 5).Select(_ => MeasureBytes(build, measured)).Order()];
+        double each = samples[samples.Length / 2] / (double)measured;
 
         double mebibytes = each * objects / (1024 * 1024);
         TestContext.Current.TestOutputHelper!.WriteLine($"{each:0} bytes each, and {mebibytes:0.0} MiB for {objects}");
         Assert.InRange(mebibytes, mebibytesMax / 2.0, mebibytesMax);
+    }
+
+    private static long MeasureBytes(Func<int, object> build, int count)
+    {
+        // Other threads use the heap too. Measuring what the release of the result frees leaves out all that they keep during the build.
+        StrongBox<object?> kept = Build(build, count);
+        long before = GC.GetTotalMemory(forceFullCollection: true);
+        kept.Value = null;
+        return before - GC.GetTotalMemory(forceFullCollection: true);
     }
 
     /// <summary>Leaves no other reference to the result on the caller's stack.</summary>
