@@ -27,7 +27,7 @@ rbac:
   aggregateClusterRoles: false
 
 operator:
-  # Its image, such as registry.example.org/k8s-consul:2.4.0, which clusters have as well that name none. null: global.image, or else the
+  # Its image, such as registry.example.org/k8s-consul:2.5.0, which clusters have as well that name none. null: global.image, or else the
   # annotation k8sconsul.io/image of Chart.yaml: a released chart's own image, and in a checkout k8s-consul, as the README builds it.
   image: null
   # One works, and the others are ready to go on.

@@ -19,7 +19,7 @@ public sealed class CurrentCommandTests(CurrentCommandTests.Server server) : ICl
     [Fact]
     public async Task The_version_names_the_API_level_first()
     {
-        Assert.Matches(@"\AConsul v1\.22\.0\nK8sConsul 2\.4\.0\n", await OutputAsync("version"));
+        Assert.Matches(@"\AConsul v1\.22\.0\nK8sConsul 2\.5\.0\n", await OutputAsync("version"));
         Assert.Matches(@"build=1\.22\.0:", await OutputAsync("members", "-detailed"));
         Assert.Matches(@"consul-version=1\.22\.0", await OutputAsync("catalog", "nodes", "-detailed"));
     }

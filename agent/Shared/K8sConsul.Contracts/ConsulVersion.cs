@@ -7,7 +7,7 @@ public static class ConsulVersion
     public const string Number = "1.22.0";
 
     /// <summary>The release of K8sConsul itself.</summary>
-    public const string Product = "2.4.0";
+    public const string Product = "2.5.0";
 
     /// <summary>Builds are reproducible and record no date. This is Go's zero time.</summary>
     public const string BuildDate = "0001-01-01T00:00:00Z";
