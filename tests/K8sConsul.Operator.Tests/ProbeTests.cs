@@ -46,6 +46,13 @@ public sealed class ProbeTests
     [FullTier(Part.Controllers)]
     [InlineData(true)]
     [InlineData(false)]
+    public Task Liveness_of_the_release_before_rehearsals_needs_no_leader_and_no_token(bool isServer) =>
+        AssertLiveWithoutLeaderAsync(isServer, Release.BeforeRehearsals.Program);
+
+    [Theory]
+    [FullTier(Part.Controllers)]
+    [InlineData(true)]
+    [InlineData(false)]
     public Task Liveness_of_the_release_before_key_history_needs_no_leader_and_no_token(bool isServer) =>
         AssertLiveWithoutLeaderAsync(isServer, Release.BeforeKeyHistory.Program);
 

@@ -45,12 +45,22 @@ public sealed class TrialTests
     [InlineData(false, "extraArgs: [-log-levl=debug]", 78)]
     [InlineData(false, "extraArgs: [-enable-script-checks], config: {check: {name: a, args: [ls], interval: 9s}}", 0)]
     [InlineData(false, "config: {ports: {peering: 8505}}", 0)]
-    [InlineData(true, "config: {ports: {peering: 8505}}", 78)]
     [InlineData(true, "", 0)]
-    [InlineData(true, "extraArgs: [-enable-script-checks]", 69)]
-    public async Task The_program_of_the_image_judges_the_configuration(bool isPreviousRelease, string servers, int exitCode)
+    [InlineData(true, "extraArgs: [-log-levl=debug]", 78)]
+    public Task The_program_of_the_image_judges_the_configuration(bool isPreviousRelease, string servers, int exitCode) =>
+        AssertVerdictAsync(isPreviousRelease ? Release.Previous.Program : AgentProcess.Program, servers, exitCode);
+
+    [Theory]
+    [FullTier(Part.Controllers)]
+    [InlineData("config: {ports: {peering: 8505}}", 78)]
+    [InlineData("", 0)]
+    [InlineData("extraArgs: [-enable-script-checks]", 69)]
+    public Task The_release_before_rehearsals_judges_only_files(string servers, int exitCode) =>
+        AssertVerdictAsync(Release.BeforeRehearsals.Program, servers, exitCode);
+
+    private static async Task AssertVerdictAsync(string program, string servers, int exitCode)
     {
-        using var shell = new Shell(isPreviousRelease ? Release.Previous.Program : AgentProcess.Program);
+        using var shell = new Shell(program);
         await shell.RunStrictAsync("mkdir data config operator");
         ClusterLayout layout = LayoutOf(servers);
         foreach ((string name, string text) in ServerObjects.Configuration(layout, expected: null).Typed.Data)

@@ -7,6 +7,12 @@ public sealed record Release(string Commit)
     public static Release Previous { get; } = FromVariable("PREVIOUS_RELEASE");
 
     /// <summary>
+    /// Release 2.3.0. It accepts writes that stop it, and has no <c>agent -validate</c>, no relay and no format version 11. Only
+    /// <c>.ci/full</c> builds it.
+    /// </summary>
+    public static Release BeforeRehearsals { get; } = FromVariable("RELEASE_BEFORE_REHEARSALS");
+
+    /// <summary>
     /// Release 2.2.0. It has no history, expiry or changes of keys, no audit log, no quarantine and no format version 10, and it cuts host
     /// names at the first dot. Only <c>.ci/full</c> builds it.
     /// </summary>

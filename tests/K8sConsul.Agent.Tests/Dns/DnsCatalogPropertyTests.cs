@@ -50,6 +50,12 @@ public sealed class DnsCatalogPropertyTests
     [FullTier(Part.Upgrades)]
     [InlineData(4)]
     [InlineData(5)]
+    public Task A_server_of_the_release_before_rehearsals_gives_the_same_answers(int seed) => RunAsync(seed, Release.BeforeRehearsals);
+
+    [Theory]
+    [FullTier(Part.Upgrades)]
+    [InlineData(4)]
+    [InlineData(5)]
     public Task A_server_of_the_release_before_key_history_gives_the_same_answers(int seed) => RunAsync(seed, Release.BeforeKeyHistory);
 
     private static async Task RunAsync(int seed, Release release)

@@ -10,6 +10,7 @@ public sealed partial class KubernetesTests
     public static TheoryData<string> EarlierReleases =>
     [
         Release.Previous.Commit,
+        Release.BeforeRehearsals.Commit,
         Release.BeforeKeyHistory.Commit,
         Release.BeforeClusterIds.Commit,
         Release.BeforeGateways.Commit,

@@ -18,8 +18,16 @@ public sealed class DifferentialTests
     public Task No_request_fails_to_a_proxy_of_the_previous_release() => RunAsync("load", AgentProcess.Program, Release.Previous.Program);
 
     [Fact]
+    public Task No_request_fails_from_a_proxy_of_the_release_before_rehearsals() =>
+        RunAsync("load", Release.BeforeRehearsals.Program, AgentProcess.Program);
+
+    [Fact]
     public Task No_request_fails_from_a_proxy_of_the_release_before_key_history() =>
         RunAsync("load", Release.BeforeKeyHistory.Program, AgentProcess.Program);
+
+    [Fact]
+    public Task No_request_fails_to_a_proxy_of_the_release_before_rehearsals() =>
+        RunAsync("load", AgentProcess.Program, Release.BeforeRehearsals.Program);
 
     [Fact]
     public Task No_request_fails_to_a_proxy_of_the_release_before_key_history() =>

@@ -13,6 +13,12 @@ public sealed class MixedFeedTests
     [InlineData("new", "old", "old")]
     [InlineData("new", "old", "new")]
     [InlineData("new", "new", "old")]
+    [InlineData("2.3", "2.3", "new")]
+    [InlineData("2.3", "new", "2.3")]
+    [InlineData("2.3", "new", "new")]
+    [InlineData("new", "2.3", "2.3")]
+    [InlineData("new", "2.3", "new")]
+    [InlineData("new", "new", "2.3")]
     [InlineData("2.2", "2.2", "new")]
     [InlineData("2.2", "new", "2.2")]
     [InlineData("2.2", "new", "new")]
@@ -58,6 +64,7 @@ public sealed class MixedFeedTests
     private static string ProgramOf(string release) => release switch
     {
         "old" => Release.Previous.Program,
+        "2.3" => Release.BeforeRehearsals.Program,
         "2.2" => Release.BeforeKeyHistory.Program,
         "2.1" => Release.BeforeClusterIds.Program,
         _ => AgentProcess.Program,

@@ -36,6 +36,11 @@ public sealed class ClientViewTests
 
     [Fact]
     [FullTier(Part.Faults)]
+    public Task A_client_streams_from_a_server_of_the_release_before_rehearsals() =>
+        FollowEmptyServerAsync(Release.BeforeRehearsals.Program, isStreamed: true);
+
+    [Fact]
+    [FullTier(Part.Faults)]
     public Task A_client_streams_from_a_server_of_the_release_before_key_history() =>
         FollowEmptyServerAsync(Release.BeforeKeyHistory.Program, isStreamed: true);
 

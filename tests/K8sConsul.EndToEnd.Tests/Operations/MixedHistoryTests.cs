@@ -6,6 +6,7 @@ namespace K8sConsul.EndToEnd.Tests.Operations;
 /// The history of keys beside release 2.3. The writes are those that format version 11 applies differently, so servers of the two releases
 /// would differ if one applied them in the new way before the version is raised.
 /// </summary>
+[FullTier(Part.Upgrades)]
 public sealed class MixedHistoryTests : IDisposable
 {
     private readonly Shell _shell = new(AgentProcess.Program);
@@ -16,7 +17,7 @@ public sealed class MixedHistoryTests : IDisposable
     [Fact]
     public async Task Servers_stay_equal_and_can_go_back_until_the_format_is_raised()
     {
-        await using Cluster cluster = await Cluster.StartWithAsync(Release.Previous.Program, servers: 3, clients: 1);
+        await using Cluster cluster = await Cluster.StartWithAsync(Release.BeforeRehearsals.Program, servers: 3, clients: 1);
         await cluster.WaitForVotersAsync();
         AgentProcess client = cluster.Clients[0];
         AgentProcess first = cluster.Servers[0];
@@ -32,7 +33,7 @@ public sealed class MixedHistoryTests : IDisposable
         Assert.Equal(3, await UseHistoryAsync(cluster));
         Assert.Contains("wait for format version 11", (await RunAsync(first, "status")).Output, StringComparison.Ordinal);
 
-        await RestartAsync(cluster, Release.Previous.Program, first);
+        await RestartAsync(cluster, Release.BeforeRehearsals.Program, first);
         await LeadAsync(first);
         Assert.Equal(3, await UseHistoryAsync(cluster));
 

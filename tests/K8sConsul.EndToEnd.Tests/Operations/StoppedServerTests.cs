@@ -73,8 +73,8 @@ public sealed class StoppedServerTests
         Assert.Equal(0, await CountKeysAsync(server, "app/"));
     }
 
-    private static Task<Cluster> StartAsync() =>
-        Cluster.StartWithLauncherAsync(_launcher, Release.Previous.Program, servers: 1, clients: 0, "-hcl=connect { enabled = false }");
+    private static Task<Cluster> StartAsync() => Cluster.StartWithLauncherAsync(
+        _launcher, Release.BeforeRehearsals.Program, servers: 1, clients: 0, "-hcl=connect { enabled = false }");
 
     private static async Task StopAndUpgradeAsync(AgentProcess server, HttpMethod method, string path, string body)
     {
@@ -91,7 +91,7 @@ public sealed class StoppedServerTests
     private static async Task RollBackAsync(AgentProcess server)
     {
         await server.SignalAsync("TERM");
-        await RestartAsync(server, Release.Previous.Program);
+        await RestartAsync(server, Release.BeforeRehearsals.Program);
     }
 
     private static async Task RestartAsync(AgentProcess server, string program)

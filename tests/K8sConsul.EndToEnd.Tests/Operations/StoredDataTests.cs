@@ -21,10 +21,16 @@ public sealed class StoredDataTests
         Format8,
         Format9,
         Format10,
+        Format11,
     }
 
     [Fact]
-    public Task The_data_directory_and_snapshot_of_the_previous_release_open() => AssertDataOpensAsync(Release.Previous, Records.Format10);
+    public Task The_data_directory_and_snapshot_of_the_previous_release_open() => AssertDataOpensAsync(Release.Previous, Records.Format11);
+
+    [Fact]
+    [FullTier(Part.Upgrades)]
+    public Task The_data_directory_and_snapshot_of_the_release_before_rehearsals_open() =>
+        AssertDataOpensAsync(Release.BeforeRehearsals, Records.Format10);
 
     [Fact]
     [FullTier(Part.Upgrades)]
@@ -67,6 +73,7 @@ public sealed class StoredDataTests
         Assert.Equal(records >= Records.Format8, await IsMarkedWithFormatAsync(snapshot, 8));
         Assert.Equal(records >= Records.Format9, await IsMarkedWithFormatAsync(snapshot, 9));
         Assert.Equal(records >= Records.Format10, await IsMarkedWithFormatAsync(snapshot, 10));
+        Assert.Equal(records >= Records.Format11, await IsMarkedWithFormatAsync(snapshot, 11));
         string? clusterId = records >= Records.Format9 ? await StoredClusterIdAsync(server) : null;
 
         await server.KillAsync();
@@ -134,6 +141,15 @@ public sealed class StoredDataTests
                   "RequestsPerSecond": 500, "Routes": [{"PathPrefix": "/report", "RequestsPerSecond": 1}]} } }
                 """);
             paths.Add($"config/service-defaults/{name}-limited");
+        }
+
+        if (records >= Records.Format11)
+        {
+            await server.PutAsync("config", $$"""
+                {"Kind": "service-resolver", "Name": "{{name}}-budgeted", "LoadBalancer": {"Policy": "peak_ewma"},
+                 "RetryBudget": {"Percent": 20, "MinRetriesPerSecond": 10} }
+                """);
+            paths.Add($"config/service-resolver/{name}-budgeted");
         }
 
         if (records >= Records.Format10)
