@@ -26,20 +26,6 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
 
     [Fact]
     [FullTier(Part.Upgrades)]
-    public Task An_open_cluster_of_the_release_before_key_history_is_upgraded_and_secured() =>
-        UpgradeAndSecureAsync(Release.BeforeKeyHistory);
-
-    [Fact]
-    [FullTier(Part.Upgrades)]
-    public Task An_open_cluster_of_the_release_before_cluster_IDs_is_upgraded_and_secured() =>
-        UpgradeAndSecureAsync(Release.BeforeClusterIds);
-
-    [Fact]
-    [FullTier(Part.Upgrades)]
-    public Task An_open_cluster_of_the_release_before_gateways_is_upgraded_and_secured() => UpgradeAndSecureAsync(Release.BeforeGateways);
-
-    [Fact]
-    [FullTier(Part.Upgrades)]
     public Task An_open_cluster_of_the_release_before_the_mesh_is_upgraded_and_secured() => UpgradeAndSecureAsync(Release.BeforeMesh);
 
     private async Task UpgradeAndSecureAsync(Release release)

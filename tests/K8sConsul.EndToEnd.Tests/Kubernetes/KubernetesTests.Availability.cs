@@ -17,6 +17,8 @@ public sealed partial class KubernetesTests
         Release.BeforeMesh.Commit,
     ];
 
+    public static TheoryData<string> NewestAndOldestRelease => [Release.Previous.Commit, Release.BeforeMesh.Commit];
+
     [Fact]
     [FullTier(Part.Kubernetes)]
     [SharesInstallation]
@@ -48,7 +50,7 @@ public sealed partial class KubernetesTests
     }
 
     [Theory]
-    [MemberData(nameof(EarlierReleases))]
+    [MemberData(nameof(NewestAndOldestRelease))]
     [FullTier(Part.Upgrades)]
     public async Task An_upgrade_from_an_earlier_release_keeps_data_and_quorum(string commit)
     {

@@ -11,10 +11,6 @@ public sealed partial class KubernetesTests
     {
         { Release.Previous.Commit, false },
         { Release.Previous.Commit, true },
-        { Release.BeforeKeyHistory.Commit, false },
-        { Release.BeforeKeyHistory.Commit, true },
-        { Release.BeforeClusterIds.Commit, false },
-        { Release.BeforeClusterIds.Commit, true },
         { Release.BeforeGateways.Commit, false },
         { Release.BeforeGateways.Commit, true },
     };

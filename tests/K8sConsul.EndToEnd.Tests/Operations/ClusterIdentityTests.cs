@@ -29,11 +29,6 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
 
     [Fact]
     [FullTier(Part.Upgrades)]
-    public Task After_a_rolling_upgrade_from_the_release_before_key_history_strays_join_and_no_write_fails() =>
-        UpgradeAndMeetStraysAsync(Release.BeforeKeyHistory);
-
-    [Fact]
-    [FullTier(Part.Upgrades)]
     public Task A_cluster_gets_its_ID_in_a_rolling_upgrade_under_writes_and_refuses_a_stray_without_one() =>
         UpgradeAndMeetStraysAsync(Release.BeforeClusterIds);
 

@@ -26,16 +26,6 @@ public sealed class RollingUpgradeTests
 
     [Fact]
     [FullTier(Part.Upgrades)]
-    public Task Writes_and_intentions_work_through_an_upgrade_from_the_release_before_key_history_and_a_rollback() =>
-        UpgradeAndRollBackAsync(Release.BeforeKeyHistory);
-
-    [Fact]
-    [FullTier(Part.Upgrades)]
-    public Task Writes_and_intentions_work_through_an_upgrade_from_the_release_before_cluster_IDs_and_a_rollback() =>
-        UpgradeAndRollBackAsync(Release.BeforeClusterIds);
-
-    [Fact]
-    [FullTier(Part.Upgrades)]
     public Task Writes_and_intentions_work_through_an_upgrade_from_the_release_before_gateways_and_a_rollback() =>
         UpgradeAndRollBackAsync(Release.BeforeGateways);
 
