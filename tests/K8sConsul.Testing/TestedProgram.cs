@@ -2,7 +2,7 @@ namespace K8sConsul.Testing;
 
 /// <summary>
 /// Each program that tests start: the published one, which is what people run and starts several times as fast, being
-/// native code; the one built beside the tests where none was published since the sources last changed.
+/// native code; the one of the ordinary build where none was published since the sources last changed.
 /// </summary>
 public static class TestedProgram
 {
@@ -11,7 +11,7 @@ public static class TestedProgram
     private static readonly Lazy<string> _operator = new(() => ChooseController("K8sConsul.Operator", "consul-operator"));
     private static readonly Lazy<string> _registrator = new(() => ChooseController("K8sConsul.Registrator", "consul-registrator"));
 
-    public static string Built { get; } = Path.Combine(AppContext.BaseDirectory, "consul");
+    public static string Built { get; } = BuiltPath("K8sConsul.Cli", "consul");
 
     public static string Published { get; } = PublishedPath("K8sConsul.Cli", "consul");
 
@@ -22,6 +22,10 @@ public static class TestedProgram
     public static string Find() => _consul.Value;
 
     private static string PublishedPath(string project, string name) => Checkout.File($"artifacts/publish/{project}/release/{name}");
+
+    /// <summary>In the program's own folder, so that a test project need not reference a program that only its later tiers start.</summary>
+    private static string BuiltPath(string project, string name) =>
+        Checkout.File($"artifacts/bin/{project}/{new DirectoryInfo(AppContext.BaseDirectory).Name}/{name}");
 
     private static string ChooseController(string project, string name) => Choose(project, name, "agent", "operator", "registrator");
 
@@ -39,7 +43,7 @@ public static class TestedProgram
             Assert.False(Environment.GetEnvironmentVariable("CI") == "true", $"{published} is older than its sources");
         }
 
-        return Path.Combine(AppContext.BaseDirectory, name);
+        return BuiltPath(project, name);
     }
 
     /// <summary>Published as native code it is one file; for the shared runtime the newest counts, since a project whose sources stayed keeps its time.</summary>

@@ -12,6 +12,7 @@ using K8sConsul.Operator.Tests.Reconciliation;
 namespace K8sConsul.Operator.Tests.SelfService;
 
 /// <summary>The retention rules of resources on a real server. Nothing is sent to Kubernetes.</summary>
+[CiTier]
 public sealed class RetentionSyncTests : IDisposable
 {
     private readonly Shell _shell = new(AgentProcess.Program);

@@ -89,14 +89,9 @@ public sealed class SnapshotJobTests : SnapshotTest
 
     private AgentProcess NewServer(string name)
     {
-        // From the build of the solution: the operator and its tests do not reference the agent.
-        string built = Checkout.File($"artifacts/bin/K8sConsul.Cli/{new DirectoryInfo(AppContext.BaseDirectory).Name}/consul");
         string token = Guid.NewGuid().ToString();
         string acl = $$"""-hcl=acl { enabled = true, default_policy = "deny", tokens { initial_management = "{{token}}" } }""";
-        var server = new AgentProcess(name, _root.FullName, "-server", "-bootstrap", acl)
-        {
-            Executable = Array.Find([AgentProcess.Program, built], File.Exists) ?? Testbed.Absent("agent/K8sConsul.Cli is not built"),
-        };
+        var server = new AgentProcess(name, _root.FullName, "-server", "-bootstrap", acl);
         server.Http.DefaultRequestHeaders.Authorization = new("Bearer", token);
         return server;
     }
