@@ -4,11 +4,13 @@ namespace K8sConsul.Tidy.Tests;
 [CiTier]
 public sealed class AffectedProjectsTests
 {
-    private const string All = "Agent Cli EndToEnd Libraries Operator Proxy Tidy";
+    private const string All = "Agent Cli EndToEnd Libraries Operator Proxy Templates Tidy";
 
     [Theory]
     [InlineData("", "Tidy")]
     [InlineData("agent/K8sConsul.Proxy/Deleted.cs", "Cli EndToEnd Operator Proxy Tidy")]
+    [InlineData("agent/K8sConsul.Server/Any.cs", "Agent Cli EndToEnd Tidy")]
+    [InlineData("agent/Templates/K8sConsul.TemplateRunner/Any.cs", "Cli EndToEnd Templates Tidy")]
     [InlineData("agent/K8sConsul.Proxy/README.md", "Tidy")]
     [InlineData("agent/Formats/K8sConsul.Go/Any.cs", All)]
     [InlineData("registrator/K8sConsul.Registrator/Any.cs", "EndToEnd Operator Tidy")]

@@ -23,7 +23,7 @@ public sealed class RunTests : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>The table that K8sConsul.Libraries.Tests runs in its own process: types that only reflection would find are missing here.</summary>
+    /// <summary>The table that K8sConsul.Templates.Tests runs in its own process: types that only reflection would find are missing here.</summary>
     [Fact]
     public async Task Every_helper_gives_what_the_table_says()
     {

@@ -25,7 +25,7 @@ public sealed class WatchTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _consul = await FakeConsul.StartAsync();
-        _client = _consul.Client();
+        _client = ConsulClient.TryCreate(new ConsulClientOptions { Address = _consul.Address }, out _)!;
     }
 
     public async ValueTask DisposeAsync()

@@ -1,8 +1,5 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
-using K8sConsul.Contracts.Client;
-using K8sConsul.TemplateRunner.Configuration;
-using K8sConsul.TemplateRunner.Watching;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -11,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.TemplateRunner.Tests;
 
 /// <summary>An agent whose every answer is given by the test: requests wait until they are answered.</summary>
-internal sealed class FakeConsul : IAsyncDisposable
+internal sealed partial class FakeConsul : IAsyncDisposable
 {
     private static readonly TimeSpan _timeout = Eventually.Timeout;
 
@@ -56,11 +53,6 @@ internal sealed class FakeConsul : IAsyncDisposable
         {
             throw new TimeoutException($"nobody has asked for {path}", late);
         }
-    }
-
-    public ConsulClient Client()
-    {
-        return ConsulClients.TryCreate(new ConsulConfig { Address = Address }, out string error) ?? throw new InvalidOperationException(error);
     }
 
     public async ValueTask DisposeAsync()
