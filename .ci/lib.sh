@@ -22,12 +22,13 @@ export CI=${CI:-true} K8SCONSUL_TESTBED=$TESTBED K8SCONSUL_IMAGE=k8s-consul
 # shellcheck disable=SC2034 # The checks use it.
 programs=(K8sConsul.Cli/release/consul K8sConsul.Operator/release/consul-operator K8sConsul.Registrator/release/consul-registrator)
 
-# run_tests FILTER [COUNT]: one project at a time, because tests above the first tier depend on real time.
+mapfile -t test_projects < <(basename -a tests/*.Tests)
+
+# run_tests FILTER [COUNT]: the test projects one at a time, because tests above the first tier depend on real time.
 # COUNT is the number of end-to-end scenarios that run at once.
 run_tests() {
   local project
-  for project in tests/*.Tests; do
-    project=${project#*/}
+  for project in "${test_projects[@]}"; do
     if [ "$project" = K8sConsul.EndToEnd.Tests ]; then
       # Tests with a browser or with a kube-apiserver of their own need the processors. The project's other tests mostly wait.
       run_project "$project" "($1)&FullyQualifiedName~K8sConsul.Chart." -- "xUnit.MaxParallelThreads=$(nproc)"
