@@ -43,9 +43,10 @@ public sealed class AccessPlanTests
 
     /// <summary>Nobody who has no token is refused before all agents have one, and an agent that has one is never asked by servers that know none.</summary>
     [Fact]
+    [Searched]
     public void Requests_of_agents_are_answered_at_every_moment()
     {
-        for (int seed = 0; seed < 500; seed++)
+        foreach (int seed in FreshSeed.RangeOr(0, count: 500))
         {
             var random = new Random(seed);
             AccessStage present = AccessStage.Off;

@@ -78,9 +78,10 @@ public sealed class CertificatePlanTests
 
     /// <summary>Pods read their files at different times, and new connections are made at any time.</summary>
     [Fact]
+    [Searched]
     public void Every_pod_trusts_every_other_for_twenty_years()
     {
-        for (int seed = 0; seed < 100; seed++)
+        foreach (int seed in FreshSeed.RangeOr(0, count: 100))
         {
             Run(new Random(seed), seed);
         }

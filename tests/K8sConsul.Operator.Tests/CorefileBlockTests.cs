@@ -72,12 +72,13 @@ public sealed class CorefileBlockTests
 
     [Theory]
     [MemberData(nameof(Corefiles))]
+    [Searched]
     public void Every_mutation_that_parses_can_be_extended(string file)
     {
         string original = File.ReadAllText(file);
         Assert.Contains("cluster.local", Corefile.Parse(original)!.KubernetesZones);
         string[] pieces = ["{", " }", "\"", "#", "\n", ",", "\\", "import ", "://", "\r", " \"\" "];
-        var random = new Random(1);
+        var random = new Random(FreshSeed.Or(1));
         for (int round = 0; round < 300; round++)
         {
             string text = original;

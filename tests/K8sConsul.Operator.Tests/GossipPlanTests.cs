@@ -22,9 +22,10 @@ public sealed class GossipPlanTests
     }
 
     [Fact]
+    [Searched]
     public void Every_member_can_always_read_every_other()
     {
-        for (int seed = 0; seed < 500; seed++)
+        foreach (int seed in FreshSeed.RangeOr(0, count: 500))
         {
             Run(new Random(seed), seed);
         }

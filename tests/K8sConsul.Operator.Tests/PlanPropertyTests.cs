@@ -11,9 +11,10 @@ public sealed class PlanPropertyTests
 
     [Fact]
     [CiTier]
+    [Searched]
     public void Quorum_is_kept_and_the_wish_is_reached()
     {
-        for (int seed = 0; seed < Seeds; seed++)
+        foreach (int seed in FreshSeed.RangeOr(0, count: Seeds))
         {
             Run(seed);
         }

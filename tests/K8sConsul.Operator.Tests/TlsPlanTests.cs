@@ -26,9 +26,10 @@ public sealed class TlsPlanTests
 
     /// <summary>The user changes the mind in the middle, and any member may restart at any time.</summary>
     [Fact]
+    [Searched]
     public void Every_member_can_always_connect_to_every_server()
     {
-        for (int seed = 0; seed < 500; seed++)
+        foreach (int seed in FreshSeed.RangeOr(0, count: 500))
         {
             var random = new Random(seed);
             TlsStage present = TlsStage.Off;

@@ -23,6 +23,7 @@ public sealed class DesynchronizationTests : MeshTest
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [FreshSeedData]
     public async Task No_request_or_response_desynchronizes_a_pooled_connection(int seed)
     {
         using TcpListener application = RawPeer.Listen();

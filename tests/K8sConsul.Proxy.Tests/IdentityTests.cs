@@ -151,11 +151,12 @@ public sealed class IdentityTests : MeshTest
     }
 
     [Fact]
+    [Searched]
     public void A_damaged_ClientHello_never_offers_a_name_that_it_lacks()
     {
         byte[] hello = [22, .. new byte[42], 0, 0, 2, 19, 1, 1, 0, 0, 9, 0, 16, 0, 5, 0, 3, 2, .. "h2"u8];
         Assert.True(ClientHello.Offers(hello, "h2"u8));
-        var random = new Random(1);
+        var random = new Random(FreshSeed.Or(1));
         for (int i = 0; i < 20_000; i++)
         {
             byte[] damaged = hello[..random.Next(1, hello.Length + 1)];

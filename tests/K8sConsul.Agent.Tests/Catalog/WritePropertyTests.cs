@@ -19,6 +19,9 @@ public sealed class WritePropertyTests(CatalogAgent agent) : IClassFixture<Catal
     [InlineData("catalog", 1)]
     [InlineData("txn", 2)]
     [InlineData("agent", 3)]
+    [FreshSeedData("catalog")]
+    [FreshSeedData("txn")]
+    [FreshSeedData("agent")]
     public async Task No_write_changes_a_record_that_its_token_may_not_write(string api, int seed)
     {
         _random = new Random(seed);

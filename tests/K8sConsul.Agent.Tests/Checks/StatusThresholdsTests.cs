@@ -25,9 +25,10 @@ public sealed class StatusThresholdsTests
     }
 
     [Fact]
+    [Searched]
     public void Agrees_with_looking_back_over_the_whole_history()
     {
-        Random random = new(11);
+        Random random = new(FreshSeed.Or(11));
         for (int round = 0; round < 2000; round++)
         {
             int passing = random.Next(0, 4);

@@ -6,9 +6,10 @@ namespace K8sConsul.Agent.Tests.Checks;
 public sealed class TailBufferTests
 {
     [Fact]
+    [Searched]
     public void Keeps_the_last_bytes_however_they_come()
     {
-        Random random = new(5);
+        Random random = new(FreshSeed.Or(5));
         for (int round = 0; round < 3000; round++)
         {
             int limit = random.Next(1, 40);

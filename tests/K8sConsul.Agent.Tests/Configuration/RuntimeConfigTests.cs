@@ -255,9 +255,10 @@ public sealed class RuntimeConfigTests
     }
 
     [Fact]
+    [Searched]
     public void Base64_agrees_with_the_framework()
     {
-        var random = new Random(31);
+        var random = new Random(FreshSeed.Or(31));
         for (int round = 0; round < 2_000; round++)
         {
             byte[] bytes = new byte[random.Next(0, 40)];

@@ -34,6 +34,7 @@ public sealed class DnsCatalogPropertyTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [FreshSeedData]
     public async Task All_catalogs_give_the_answer_of_the_model(int seed)
     {
         await using OurAgent server = await OurAgent.StartAsync(string.Empty);

@@ -433,10 +433,11 @@ public sealed class DnsResponderTests
     }
 
     [Fact]
+    [Searched]
     public async Task Random_queries_never_throw()
     {
         DnsResponder responder = Responder();
-        var random = new Random(17);
+        var random = new Random(FreshSeed.Or(17));
         byte[][] seeds =
         [
             DnsClient.Query("db.service.consul", RRType.Srv, 1232),

@@ -33,10 +33,11 @@ public sealed class UserEventTests
 
     /// <summary>Any member of the pool can send anything under the name of an event.</summary>
     [Fact]
+    [Searched]
     public void Bytes_that_are_no_event_are_refused()
     {
         byte[] whole = _full.Encode();
-        var random = new Random(5);
+        var random = new Random(FreshSeed.Or(5));
         for (int round = 0; round < 20_000; round++)
         {
             byte[] spoilt = [.. whole.Take(random.Next(whole.Length))];

@@ -209,9 +209,10 @@ public sealed class LocalStateTests : IDisposable
     }
 
     [Fact]
+    [Searched]
     public void The_index_of_checks_by_service_agrees_with_the_checks_after_any_change()
     {
-        Random random = new(3);
+        Random random = new(FreshSeed.Or(3));
         for (int step = 0; step < 3000; step++)
         {
             string service = $"s{random.Next(4)}";

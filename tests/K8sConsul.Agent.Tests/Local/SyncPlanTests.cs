@@ -14,9 +14,10 @@ public sealed class SyncPlanTests
     /// needed, and the operations are those that a plain walk over both sides finds.
     /// </summary>
     [Fact]
+    [Searched]
     public void A_full_sync_makes_the_catalog_equal_and_does_nothing_else()
     {
-        Random random = new(42);
+        Random random = new(FreshSeed.Or(42));
         for (int round = 0; round < 4000; round++)
         {
             using LocalState state = new(new LocalStateOptions("n1", TimeSpan.FromMinutes(5)), new ManualTime(), static max => max);

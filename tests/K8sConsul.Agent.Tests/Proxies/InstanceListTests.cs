@@ -8,9 +8,10 @@ namespace K8sConsul.Agent.Tests.Proxies;
 public sealed class InstanceListTests
 {
     [Fact]
+    [Searched]
     public void The_changes_give_the_new_list_also_if_items_repeat_or_move()
     {
-        var random = new Random(1);
+        var random = new Random(FreshSeed.Or(1));
         for (int round = 0; round < 1000; round++)
         {
             string[] before = Items();

@@ -31,9 +31,10 @@ public sealed class GoNumberTests
     public void Shortest_form(double value, string expected) => Assert.Equal(expected, GoNumber.Shortest(value));
 
     [Fact]
+    [Searched]
     public void Shortest_form_reads_back_as_the_same_number()
     {
-        var random = new Random(11);
+        var random = new Random(FreshSeed.Or(11));
         for (int i = 0; i < 20_000; i++)
         {
             double value = BitConverter.Int64BitsToDouble(random.NextInt64());

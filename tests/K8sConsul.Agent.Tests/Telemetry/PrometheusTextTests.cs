@@ -65,9 +65,10 @@ public sealed class PrometheusTextTests
     }
 
     [Fact]
+    [Searched]
     public void Whatever_a_label_holds_the_text_stays_readable()
     {
-        var random = new Random(5);
+        var random = new Random(FreshSeed.Or(5));
         const string Characters = "a\"\\\n{},= #é\u0001";
         for (int i = 0; i < 300; i++)
         {

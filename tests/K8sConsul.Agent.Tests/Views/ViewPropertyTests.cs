@@ -36,6 +36,7 @@ public sealed class ViewPropertyTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [FreshSeedData]
     public void Each_view_equals_the_servers_response_at_its_index(int seed)
     {
         using var world = new World(new Random(seed));

@@ -261,10 +261,11 @@ public sealed class FlagSetTests
 
     /// <summary>The parser never throws, and takes or refuses every argument.</summary>
     [Fact]
+    [Searched]
     public void Random_command_lines_are_parsed_or_refused()
     {
         string[] pieces = ["-", "--", "v", "n", "session", "=", "1", "x", "meta", "tag", " ", "wait", "s", "\0", "é", "stale", "h"];
-        var random = new Random(3);
+        var random = new Random(FreshSeed.Or(3));
         for (int round = 0; round < 20_000; round++)
         {
             string[] arguments = new string[random.Next(0, 6)];

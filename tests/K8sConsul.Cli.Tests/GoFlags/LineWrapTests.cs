@@ -32,9 +32,10 @@ public sealed class LineWrapTests
 
     /// <summary>Compared with trying every way to break.</summary>
     [Fact]
+    [Searched]
     public void The_chosen_breaks_cost_least()
     {
-        var random = new Random(5);
+        var random = new Random(FreshSeed.Or(5));
         for (int round = 0; round < 500; round++)
         {
             string[] words = [.. Enumerable.Range(0, random.Next(1, 10)).Select(_ => new string('x', random.Next(1, 12)))];

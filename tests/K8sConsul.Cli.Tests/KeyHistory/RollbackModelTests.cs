@@ -22,7 +22,7 @@ namespace K8sConsul.Cli.Tests.KeyHistory;
 public sealed class RollbackModelTests
 {
     private const int Steps = 300;
-    private const int FreshSeeds = 500;
+    private const int MoreSeeds = 500;
 
     private static readonly string[] _settings = ["app/a", "app/b", "app/db/host", "app/db/port", "other/x"];
 
@@ -46,20 +46,22 @@ public sealed class RollbackModelTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [FreshSeedData(Count = 20)]
     public void Within_its_limits_the_history_rolls_back_to_every_state(ulong seed) => Run(seed, hasLimits: false);
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [FreshSeedData(Count = 20)]
     public void Beyond_its_limits_a_rollback_is_exact_or_has_a_true_reason(ulong seed) => Run(seed, hasLimits: true);
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     [FullTier(Part.Faults)]
-    public void Rollbacks_match_the_model_with_fresh_seeds(bool hasLimits)
+    public void Rollbacks_match_the_model_with_more_seeds(bool hasLimits)
     {
         var first = FreshSeed.Take(fallback: 1000);
-        Assert.All(Enumerable.Range(first.Value, FreshSeeds), seed => new RollbackModelTests().Run((ulong)seed, hasLimits));
+        Assert.All(Enumerable.Range(first.Value, MoreSeeds), seed => new RollbackModelTests().Run((ulong)seed, hasLimits));
     }
 
     [Fact]

@@ -25,9 +25,10 @@ public sealed class ValueDifferenceTests
         Assert.Equal(expected, string.Join('|', Between(before, after)));
 
     [Fact]
+    [Searched]
     public void Applying_the_hunks_gives_the_new_value()
     {
-        for (int seed = 0; seed < 2000; seed++)
+        foreach (int seed in FreshSeed.RangeOr(0, count: 2000))
         {
             var random = new Random(seed);
             List<string> before = [.. Enumerable.Range(0, random.Next(40)).Select(_ => $"{random.Next(5)}")];

@@ -69,9 +69,10 @@ public sealed class ImportTests
     }
 
     [Fact]
+    [Searched]
     public void Damaged_records_are_format_errors()
     {
-        var random = new Random(1);
+        var random = new Random(FreshSeed.Or(1));
         IReadOnlyList<StateRecord> records = Archives.Of(
             "22 {'Kind':'proxy-defaults','Name':'global','Config':{'a':[1,true]}}", "0 {'Node':'n','Checks':[{'CheckID':'c'}]}").Records;
         for (int round = 0; round < 1000; round++)

@@ -65,9 +65,10 @@ public sealed class AuthorizerTests
 
     /// <summary>The compiled rules against a look at every rule for every question.</summary>
     [Fact]
+    [Searched]
     public void Compiled_rules_answer_as_a_slow_look_at_each_of_them()
     {
-        var random = new Random(20261223);
+        var random = new Random(FreshSeed.Or(20261223));
         for (int round = 0; round < 2000; round++)
         {
             AclRule[] rules = [.. Enumerable.Range(0, random.Next(9)).Select(_ => new AclRule(

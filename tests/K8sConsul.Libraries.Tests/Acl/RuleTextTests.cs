@@ -75,9 +75,10 @@ public sealed class RuleTextTests
         PolicyProblemSeverity.Fatal, Assert.Single(RuleText.Read(string.Concat(Enumerable.Repeat("a ", 50_000)) + "{}").Problems).Severity);
 
     [Fact]
+    [Searched]
     public void No_accepted_text_loses_a_deny()
     {
-        var random = new Random(26);
+        var random = new Random(FreshSeed.Or(26));
         string[] keys = ["key", "Key_Prefix", "service", "policy", "Policy", "intentions", "operator", "a"];
         int denials = 0;
         for (int round = 0; round < 5000; round++)

@@ -203,6 +203,7 @@ public sealed class AddressTemplateTests
     }
 
     [Fact]
+    [Searched]
     public void Random_templates_expand_or_are_refused()
     {
         string[] pieces =
@@ -210,7 +211,7 @@ public sealed class AddressTemplateTests
             "{{", "}}", " ", "|", "(", ")", "\"", "`", "GetAllInterfaces", "attr", "\"name\"", "limit", "1", "-", "/*", "*/", "x", "sort",
             "GetPrivateIP", "\\", "join", "\n", "range", "end", ".", ".SockAddr", "$",
         ];
-        var random = new Random(21);
+        var random = new Random(FreshSeed.Or(21));
         var template = new AddressTemplate(_machine);
         for (int round = 0; round < 20_000; round++)
         {

@@ -116,6 +116,7 @@ public sealed class DnsQueryTests
     }
 
     [Fact]
+    [Searched]
     public void Every_cut_and_every_changed_octet_gives_a_verdict()
     {
         byte[] whole = Hex.Bytes("1234 0100 0001 0000 0000 0001 " + Question + "00 0029 04d0 00000000 000b 0008 0007 0001 18 00 010203");
@@ -126,7 +127,7 @@ public sealed class DnsQueryTests
             Assert.Equal(length < 12, verdict == QueryVerdict.Ignore);
         }
 
-        var random = new Random(5);
+        var random = new Random(FreshSeed.Or(5));
         for (int round = 0; round < 100_000; round++)
         {
             byte[] changed = [.. whole];

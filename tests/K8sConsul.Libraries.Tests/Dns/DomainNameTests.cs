@@ -78,9 +78,10 @@ public sealed class DomainNameTests
         => Assert.Equal(text, DomainName.LabelText(Encoding.UTF8.GetBytes(octets), lower));
 
     [Fact]
+    [Searched]
     public void Random_text_is_refused_or_survives_a_round_trip()
     {
-        var random = new Random(7);
+        var random = new Random(FreshSeed.Or(7));
         const string Alphabet = @"ab.\0259 ü";
         int accepted = 0;
         for (int round = 0; round < 20_000; round++)

@@ -74,9 +74,10 @@ public sealed class MessageTests
     }
 
     [Fact]
+    [Searched]
     public void Random_replies_survive_a_round_trip_with_and_without_compression()
     {
-        var random = new Random(9);
+        var random = new Random(FreshSeed.Or(9));
         DomainName[] names = [.. new[] { "a.b.c", "b.c", "C", "c", "x.a.b.c", "longer-label.service.dc1.consul", ".", "A.b.c" }.Select(DomainName.Parse)];
         for (int round = 0; round < 2_000; round++)
         {
@@ -137,10 +138,11 @@ public sealed class MessageTests
     }
 
     [Fact]
+    [Searched]
     public void Changed_messages_never_throw()
     {
         byte[] whole = Hex.Bytes(RealReply);
-        var random = new Random(13);
+        var random = new Random(FreshSeed.Or(13));
         int accepted = 0;
         for (int round = 0; round < 100_000; round++)
         {

@@ -72,9 +72,10 @@ public sealed class WireNameTests
     }
 
     [Fact]
+    [Searched]
     public void Random_octets_never_throw_nor_read_outside()
     {
-        var random = new Random(3);
+        var random = new Random(FreshSeed.Or(3));
         byte[] message = new byte[64];
         byte[] choices = [0, 1, 2, 3, 5, 63, 64, 0x80, 0xc0, 0xc0, 0xc0, 0xc1, 0x61];
         for (int round = 0; round < 100_000; round++)

@@ -66,6 +66,7 @@ public sealed class FilterPropertyTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [FreshSeedData]
     public void Random_expressions_keep_the_rows_that_a_direct_evaluation_keeps(int seed)
     {
         var random = new Random(seed);
@@ -100,6 +101,7 @@ public sealed class FilterPropertyTests
     [Theory]
     [InlineData(11)]
     [InlineData(12)]
+    [FreshSeedData]
     public void Random_text_gives_a_filter_or_an_error_and_never_throws(int seed)
     {
         var random = new Random(seed);

@@ -29,9 +29,10 @@ public sealed class GoBase64Tests
     }
 
     [Fact]
+    [Searched]
     public void What_dotnet_encodes_is_decoded_with_or_without_line_breaks()
     {
-        var random = new Random(3);
+        var random = new Random(FreshSeed.Or(3));
         for (int length = 0; length < 300; length++)
         {
             byte[] bytes = new byte[length];
@@ -45,10 +46,11 @@ public sealed class GoBase64Tests
     }
 
     [Fact]
+    [Searched]
     public void Noise_never_breaks_the_decoder_and_what_it_accepts_dotnet_accepts()
     {
         const string Letters = "ABCxyz019+/=\n\r!";
-        var random = new Random(4);
+        var random = new Random(FreshSeed.Or(4));
         for (int round = 0; round < 20_000; round++)
         {
             char[] text = new char[random.Next(12)];

@@ -71,9 +71,10 @@ public sealed class GoDurationTests
 
     /// <summary>Every whole number of nanoseconds survives printing and reading.</summary>
     [Fact]
+    [Searched]
     public void Printing_then_reading_gives_the_same_duration()
     {
-        var random = new Random(7);
+        var random = new Random(FreshSeed.Or(7));
         for (int round = 0; round < 20_000; round++)
         {
             // Above 2^53 Go's own floating point fraction is still exact, as it never holds more than nine digits.
@@ -85,10 +86,11 @@ public sealed class GoDurationTests
     }
 
     [Fact]
+    [Searched]
     public void Random_text_is_accepted_or_refused_but_never_crashes()
     {
         const string Alphabet = "0123456789.+-hmsnuµ x";
-        var random = new Random(8);
+        var random = new Random(FreshSeed.Or(8));
         for (int round = 0; round < 50_000; round++)
         {
             char[] text = new char[random.Next(0, 24)];

@@ -25,6 +25,7 @@ public sealed class GoRealTests
 
     [Theory]
     [InlineData(1)]
+    [FreshSeedData]
     public void No_digit_is_lost(int seed)
     {
         var random = new Random(seed);

@@ -25,9 +25,10 @@ public sealed class GoUrlEscapeTests
     }
 
     [Fact]
+    [Searched]
     public void Unescaping_gives_the_text_back()
     {
-        var random = new Random(7);
+        var random = new Random(FreshSeed.Or(7));
         for (int round = 0; round < 2_000; round++)
         {
             char[] letters = new char[random.Next(12)];

@@ -216,9 +216,10 @@ public sealed class HclParserTests
     }
 
     [Fact]
+    [Searched]
     public void Damaged_texts_are_accepted_or_refused()
     {
-        var random = new Random(11);
+        var random = new Random(FreshSeed.Or(11));
         for (int round = 0; round < 20_000; round++)
         {
             byte[] source = Samples.Damage(Encoding.UTF8.GetBytes(Samples.Hcl), random);

@@ -123,9 +123,10 @@ public sealed class JsonParserTests
 
     /// <summary>What is accepted is what System.Text.Json accepts; the slow obvious version.</summary>
     [Fact]
+    [Searched]
     public void Damaged_texts_are_accepted_where_another_parser_accepts_them()
     {
-        var random = new Random(14);
+        var random = new Random(FreshSeed.Or(14));
         int accepted = 0;
         for (int round = 0; round < 20_000; round++)
         {

@@ -6,10 +6,11 @@ public sealed class PropertyTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Searched]
     public void Agrees_with_the_slow_checker(bool isWrong)
     {
         int refused = 0;
-        for (int seed = 0; seed < 1_500; seed++)
+        foreach (int seed in FreshSeed.RangeOr(0, count: 1_500))
         {
             List<Operation> history = RandomHistory.Small(seed, operations: 3 + (seed % 5), isWrong);
             bool expected = SlowChecker.IsLinearizable(history);

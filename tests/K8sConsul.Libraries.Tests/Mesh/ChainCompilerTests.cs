@@ -73,9 +73,10 @@ public sealed class ChainCompilerTests
     }
 
     [Fact]
+    [Searched]
     public void Accepted_changes_never_break_a_chain()
     {
-        var random = new Random(3);
+        var random = new Random(FreshSeed.Or(3));
         string[] names = ["a", "b", "c", "d"];
         List<ConfigEntry> stored = [];
         for (int step = 0; step < 2000; step++)

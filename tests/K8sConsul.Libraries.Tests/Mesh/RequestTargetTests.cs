@@ -26,9 +26,10 @@ public sealed class RequestTargetTests
 
     /// <summary>An application that normalizes again, here with <see cref="Uri"/>, must arrive at the path that was authorized.</summary>
     [Fact]
+    [Searched]
     public void A_normalized_path_is_final()
     {
-        var random = new Random(4);
+        var random = new Random(FreshSeed.Or(4));
         string[] pieces = ["/", "/", "\\", ".", "..", "%2E", "%2F", "%5C", "%25", "%", "%32", "%45", "2E", "x", "%61", ";", "?"];
         for (int i = 0; i < 20_000; i++)
         {

@@ -296,9 +296,10 @@ public sealed class RuleWarningTests
     }
 
     [Fact]
+    [Searched]
     public void Any_text_gives_a_sample_of_bounded_length()
     {
-        var random = new Random(1);
+        var random = new Random(FreshSeed.Or(1));
         string[] pieces = ["(", ")", "(?", "[", "[^", "[:", "]", @"\", "{", "{999}", "{1,", "}", "|", "*", "?", "-", ".", "a"];
         for (int run = 0; run < 5000; run++)
         {

@@ -81,9 +81,10 @@ public sealed class SerializationTests
 
     [Theory]
     [MemberData(nameof(TypedKinds))]
+    [Searched]
     public void Damaged_input_is_refused_or_usable(string kind)
     {
-        var random = new Random(2);
+        var random = new Random(FreshSeed.Or(2));
         for (int i = 0; i < 150; i++)
         {
             ConfigEntry entry = RandomEntry(kind, random);

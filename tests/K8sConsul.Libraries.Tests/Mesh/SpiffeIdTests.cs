@@ -24,9 +24,10 @@ public sealed class SpiffeIdTests
         Assert.All(endings, ending => Assert.False(SpiffeId.TryParse(prefix + ending, out _)));
 
     [Fact]
+    [Searched]
     public void No_name_yields_the_identity_of_another()
     {
-        var random = new Random(5);
+        var random = new Random(FreshSeed.Or(5));
         string[] pieces = ["a", "/", "%", "2F", "..", "?", "#", "ä", " ", "/svc/", "\n", "*"];
         for (int i = 0; i < 5000; i++)
         {

@@ -114,9 +114,10 @@ public sealed class MsgPackTests
 
     /// <summary>Random input never reads past its end and never fails in another way than by <see cref="MsgPackFormatException"/>.</summary>
     [Fact]
+    [Searched]
     public void Skip_survives_random_input()
     {
-        var random = new Random(1);
+        var random = new Random(FreshSeed.Or(1));
         for (int round = 0; round < 20_000; round++)
         {
             byte[] input = new byte[random.Next(0, 40)];

@@ -21,9 +21,10 @@ public sealed class AggregateTests
     }
 
     [Fact]
+    [Searched]
     public void Random_values_agree_with_the_slow_formula()
     {
-        var random = new Random(20261120);
+        var random = new Random(FreshSeed.Or(20261120));
         for (int round = 0; round < 200; round++)
         {
             double[] values = [.. Enumerable.Range(0, random.Next(2, 60)).Select(_ => random.NextDouble() * 100)];

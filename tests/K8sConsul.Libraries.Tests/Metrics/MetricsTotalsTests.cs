@@ -78,9 +78,10 @@ public sealed class MetricsTotalsTests
     [InlineData(0.001, 0.1)]
     [InlineData(0.5, 50)]
     [InlineData(100, 1e9)]
+    [Searched]
     public void Quantiles_are_off_by_a_bin_at_most(double from, double to)
     {
-        var random = new Random(7);
+        var random = new Random(FreshSeed.Or(7));
         for (int round = 0; round < 20; round++)
         {
             var window = new QuantileWindow();

@@ -18,11 +18,12 @@ public sealed class ArbitraryMessageTests
     [InlineData("candidate")]
     [InlineData("new leader")]
     [InlineData("leader")]
+    [Searched]
     public void A_peer_survives_any_messages(string role)
     {
         HashSet<RejectionKind> rejections = [];
         int installed = 0;
-        for (ulong seed = 1; seed <= Seeds; seed++)
+        foreach (ulong seed in FreshSeed.RangeOr(1, count: Seeds))
         {
             SimulatedPeer peer = Make(role);
             Exception? failure = Record.Exception(() => Run(peer, new RaftRandom(seed), rejections));

@@ -71,9 +71,10 @@ public sealed class CodecTests
 
     /// <summary>Whatever is accepted has exactly the bytes that we would write: there is no second spelling.</summary>
     [Fact]
+    [Searched]
     public void Changed_and_random_bytes_are_refused_or_canonical()
     {
-        RaftRandom random = new(99);
+        RaftRandom random = new((ulong)FreshSeed.Or(99));
         int accepted = 0;
         int refused = 0;
         foreach (RaftMessage message in Samples())
@@ -164,6 +165,7 @@ public sealed class CodecTests
     }
 
     [Fact]
+    [Searched]
     public void Configurations_cut_or_changed_are_refused_or_valid()
     {
         RaftConfiguration configuration = new(Enumerable.Range(1, 5).Select(i => new RaftServer(new ServerId($"s{i}"), $"h{i}:1", (Suffrage)(i % 2))));
@@ -175,7 +177,7 @@ public sealed class CodecTests
             Assert.False(RaftConfiguration.TryDecode(bytes.AsMemory(0, length), out _, out _));
         }
 
-        RaftRandom random = new(3);
+        RaftRandom random = new((ulong)FreshSeed.Or(3));
         for (int round = 0; round < 5000; round++)
         {
             byte[] changed = [.. bytes];

@@ -39,14 +39,13 @@ public sealed class NetworkTests
 
     [Theory]
     [MemberData(nameof(Worlds))]
+    [Searched]
     public void Safety_holds_and_the_cluster_recovers(string world, int seeds)
     {
-        // K8SCONSUL_SEEDS_FACTOR=20 for a night's run.
-        seeds *= int.Parse(Environment.GetEnvironmentVariable("K8SCONSUL_SEEDS_FACTOR") ?? "1", System.Globalization.CultureInfo.InvariantCulture);
         int acknowledged = 0;
         int reads = 0;
         int installed = 0;
-        for (int seed = 1; seed <= seeds; seed++)
+        foreach (int seed in FreshSeed.RangeOr(1, count: seeds))
         {
             try
             {

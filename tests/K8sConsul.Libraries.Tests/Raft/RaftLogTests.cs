@@ -10,6 +10,7 @@ public sealed class RaftLogTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [FreshSeedData]
     public void It_equals_a_list_whatever_is_cached(int seed)
     {
         RaftRandom random = new((ulong)seed);

@@ -13,9 +13,10 @@ public sealed class RuleTableTests
     public void A_value_is_reached_when_a_majority_has_it(ulong[] values, ulong expected) => Assert.Equal(expected, Quorum.Reached(values));
 
     [Fact]
+    [Searched]
     public void Reached_equals_the_slow_version()
     {
-        RaftRandom random = new(5);
+        RaftRandom random = new((ulong)FreshSeed.Or(5));
         for (int round = 0; round < 5000; round++)
         {
             ulong[] values = [.. Enumerable.Range(0, 1 + random.Next(9)).Select(_ => (ulong)random.Next(10))];

@@ -42,7 +42,8 @@ public sealed class DatacenterTests
 
     [Fact]
     [FullTier(Part.Faults)]
-    public void No_promise_is_broken_with_fresh_seeds()
+    [Searched]
+    public void No_promise_is_broken_with_more_seeds()
     {
         SeedRunner runner = Run((ulong)FreshSeed.Take(fallback: FixedSeeds + 1).Value, count: 1000);
 

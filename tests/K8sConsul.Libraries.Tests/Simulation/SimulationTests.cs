@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using K8sConsul.Simulation.Bugs;
 using K8sConsul.Simulation.Faults;
@@ -7,11 +6,11 @@ using K8sConsul.Simulation.Running;
 namespace K8sConsul.Simulation.Tests;
 
 /// <summary>
-/// A fixed set of seeds in every build; K8SCONSUL_SIMULATION_SEEDS asks for more. A failure names its seed and the command that runs it again.
+/// A fixed set of seeds in every build. A failure names its seed and the command that runs it again.
 /// </summary>
 public sealed class SimulationTests
 {
-    private const int SeedsDefault = 400;
+    private const int FixedSeeds = 400;
 
     /// <summary>What a set of seeds must have met, or it has tested less than it seems.</summary>
     private static readonly string[] s_branches =
@@ -56,33 +55,26 @@ public sealed class SimulationTests
     [Fact]
     public void No_promise_is_broken_and_every_fault_was_met()
     {
-        int seeds = int.Parse(Environment.GetEnvironmentVariable("K8SCONSUL_SIMULATION_SEEDS") ?? SeedsDefault.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
         var runner = new SeedRunner(Environment.ProcessorCount);
-        IReadOnlyList<SeedResult> violations = runner.Run(first: 1, seeds, seed => new SimulationOptions(seed), stopAtFirst: true);
+        IReadOnlyList<SeedResult> violations = runner.Run(first: 1, FixedSeeds, seed => new SimulationOptions(seed), stopAtFirst: true);
         Assert.True(violations.Count == 0, Told(violations));
 
         IEnumerable<string> expected = s_branches.Concat(Enum.GetNames<Fault>().Select(fault => "fault: " + fault));
         string[] missed = [.. expected.Where(what => runner.Coverage.Hits.GetValueOrDefault(what) == 0)];
         Assert.True(missed.Length == 0, "not met: " + string.Join(", ", missed));
-        Assert.True(runner.Coverage.Hits["calls answered"] > seeds * 100L, "too few calls were answered for the reads and writes to mean anything");
+        Assert.True(runner.Coverage.Hits["calls answered"] > FixedSeeds * 100L, "too few calls were answered for the run to mean anything");
     }
 
-    /// <summary>Runs consecutive seeds for a minute, so a faster machine tries more of them.</summary>
     [Fact]
     [FullTier(Part.Faults)]
-    public void No_promise_is_broken_with_fresh_seeds()
+    [Searched]
+    public void No_promise_is_broken_with_more_seeds()
     {
-        const int BatchSize = 50;
-        FreshSeed first = FreshSeed.Take(fallback: SeedsDefault + 1);
+        FreshSeed first = FreshSeed.Take(fallback: FixedSeeds + 1);
         var runner = new SeedRunner(Environment.ProcessorCount);
-        long started = Stopwatch.GetTimestamp();
-        for (ulong next = (ulong)first.Value; Stopwatch.GetElapsedTime(started) < TimeSpan.FromMinutes(1); next += BatchSize)
-        {
-            IReadOnlyList<SeedResult> violations = runner.Run(next, BatchSize, seed => new SimulationOptions(seed), stopAtFirst: true);
-            Assert.True(violations.Count == 0, first.Replay + Told(violations));
-        }
+        IReadOnlyList<SeedResult> violations = runner.Run((ulong)first.Value, 1000, seed => new SimulationOptions(seed), stopAtFirst: true);
 
-        TestContext.Current.TestOutputHelper?.WriteLine($"{runner.Runs} seeds from {first.Value} on, none with a violation");
+        Assert.True(violations.Count == 0, first.Replay + Told(violations));
         Assert.True(runner.Coverage.Hits["calls answered"] > runner.Runs * 50L, $"Too few calls were answered. {first.Replay}");
     }
 
@@ -93,23 +85,25 @@ public sealed class SimulationTests
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
+    [Searched]
     public void A_cluster_that_one_server_has_founded_keeps_every_promise(int servers)
     {
         const int Seeds = 100;
         var runner = new SeedRunner(Environment.ProcessorCount);
         IReadOnlyList<SeedResult> violations = runner.Run(
-            first: 1, Seeds, seed => new SimulationOptions(seed, Servers: servers, IsFoundedByOne: true), stopAtFirst: true);
+            (ulong)FreshSeed.Or(1), Seeds, seed => new SimulationOptions(seed, Servers: servers, IsFoundedByOne: true), stopAtFirst: true);
         Assert.True(violations.Count == 0, Told(violations));
         Assert.True(runner.Coverage.Hits["calls answered"] > Seeds * 50L, "too few calls were answered for the run to mean anything");
     }
 
     [Fact]
+    [Searched]
     public void Two_clusters_that_meet_both_keep_every_promise()
     {
         const int Seeds = 60;
         var runner = new SeedRunner(Environment.ProcessorCount);
         IReadOnlyList<SeedResult> violations = runner.Run(
-            first: 1, Seeds, seed => new SimulationOptions(seed, MeetsAnother: true), stopAtFirst: true);
+            (ulong)FreshSeed.Or(1), Seeds, seed => new SimulationOptions(seed, MeetsAnother: true), stopAtFirst: true);
         Assert.True(violations.Count == 0, Told(violations));
         Assert.True(runner.Coverage.Hits["stranger refused: OtherCluster"] > Seeds);
         Assert.True(runner.Coverage.Hits["stranger refused: UnknownSender"] > Seeds);

@@ -14,6 +14,7 @@ public abstract class LogStoreSuite
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
+    [FreshSeedData]
     public async Task It_equals_the_model_after_every_call(int seed)
     {
         await using IRaftLogStore log = NewStore();

@@ -17,6 +17,7 @@ public sealed class WalCrashTests
     [Theory]
     [InlineData(11)]
     [InlineData(12)]
+    [FreshSeedData]
     [CiTier]
     public async Task Every_byte_of_every_write(int seed)
     {
@@ -39,9 +40,10 @@ public sealed class WalCrashTests
     }
 
     [Fact]
+    [Searched]
     public async Task Sectors_of_an_unflushed_write_arrive_in_any_order()
     {
-        for (int seed = 1; seed <= 150; seed++)
+        foreach (int seed in FreshSeed.RangeOr(1, count: 150))
         {
             RaftRandom random = new((ulong)seed);
             SimulatedFileSystem files = NewDisk();
@@ -57,9 +59,10 @@ public sealed class WalCrashTests
 
     /// <summary>Opening, crashing and opening again, with the recovery's own writes torn too.</summary>
     [Fact]
+    [Searched]
     public async Task A_crash_during_recovery_loses_nothing()
     {
-        for (int seed = 1; seed <= 60; seed++)
+        foreach (int seed in FreshSeed.RangeOr(1, count: 60))
         {
             RaftRandom random = new((ulong)seed);
             SimulatedFileSystem files = NewDisk();

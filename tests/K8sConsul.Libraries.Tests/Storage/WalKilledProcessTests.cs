@@ -16,6 +16,7 @@ public sealed class WalKilledProcessTests
     [InlineData(1UL)]
     [InlineData(2UL)]
     [InlineData(3UL)]
+    [FreshSeedData]
     public async Task What_the_next_process_believes_survives_a_power_loss(ulong seed)
     {
         SimulatedFileSystem disk = new();

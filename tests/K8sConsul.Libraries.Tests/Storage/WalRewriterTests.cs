@@ -17,6 +17,7 @@ public sealed class WalRewriterTests
     [InlineData(2UL)]
     [InlineData(3UL)]
     [InlineData(4UL)]
+    [FreshSeedData]
     public async Task Any_entry_of_a_log_with_truncations_and_compactions_is_emptied_alone(ulong seed)
     {
         (SimulatedFileSystem written, LogModel model) = await WriteAsync(seed);

@@ -46,9 +46,10 @@ public sealed class KubeJsonTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
+    [Searched]
     public void A_missing_or_odd_value_has_the_same_effect_as_in_the_package(string kind)
     {
-        var random = new Random(1);
+        var random = new Random(FreshSeed.Or(1));
         string whole = KubeJson.Serialize(new RandomModel(random, nullShare: 0).Of(_kinds[kind])!);
         for (int round = 0; round < 20; round++)
         {

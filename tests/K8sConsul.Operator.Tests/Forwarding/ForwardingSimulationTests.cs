@@ -14,10 +14,11 @@ public sealed class ForwardingSimulationTests
     private static readonly TimeSpan _settlingTime = TimeSpan.FromMinutes(30);
 
     [Fact]
+    [Searched]
     public void A_good_block_stays_once_it_is_served_and_every_wrong_rollback_ends()
     {
         int rollbacks = 0;
-        for (ulong seed = 0; seed < Seeds; seed++)
+        foreach (ulong seed in FreshSeed.RangeOr(0, count: Seeds))
         {
             var world = new World(seed, isBlockBad: false);
             world.Run(_faultTime, hasFaults: true, () => world.Check(world.HasBlock || !world.WasServed, "a served block was removed"));
@@ -30,10 +31,11 @@ public sealed class ForwardingSimulationTests
     }
 
     [Fact]
+    [Searched]
     public void A_bad_block_is_taken_back_and_its_retries_leave_the_cluster_DNS_up()
     {
         int calmRetries = 0;
-        for (ulong seed = 0; seed < Seeds / 3; seed++)
+        foreach (ulong seed in FreshSeed.RangeOr(0, count: Seeds / 3))
         {
             var world = new World(seed, isBlockBad: true);
             world.Run(_faultTime, hasFaults: true, world.CheckBadBlock);

@@ -104,6 +104,7 @@ public sealed class PodInjectorTests
     }
 
     [Fact]
+    [Searched]
     public void Any_annotation_is_injected_or_refused()
     {
         string[] names =
@@ -112,7 +113,7 @@ public sealed class PodInjectorTests
             "transparent-proxy-exclude-outbound-cidrs", "transparent-proxy-exclude-inbound-ports", "connect-inject-mount-volume",
         ];
         string[] parts = ["web", ":", ",", ".", "svc", "1", "0", "99999999999", "/", "{", "}", "\"", "-", " ", "m", "Ti", "é", "http"];
-        var random = new Random(1);
+        var random = new Random(FreshSeed.Or(1));
         InjectionContext context = Context();
         V1Pod pod = Pod("transparent-proxy=true");
         for (int round = 0; round < 2000; round++)

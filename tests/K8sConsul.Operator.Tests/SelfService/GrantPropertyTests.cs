@@ -31,10 +31,11 @@ public sealed class GrantPropertyTests
     private static readonly string[] Levels = ["read", "write", "write", "WRITE", "list", "deny"];
 
     [Fact]
+    [Searched]
     public void Whatever_accepted_resources_allow_is_within_the_grant()
     {
         HashSet<(AclResource, AclAccess)> seen = [];
-        for (int seed = 0; seed < 400; seed++)
+        foreach (int seed in FreshSeed.RangeOr(0, count: 400))
         {
             var random = new Random(seed);
             ConsulCluster cluster = RandomCluster(random);

@@ -211,9 +211,10 @@ public sealed class RetentionPlanTests
     }
 
     [Fact]
+    [Searched]
     public void After_any_changes_a_namespace_stays_within_its_grant()
     {
-        var random = new Random(1);
+        var random = new Random(FreshSeed.Or(1));
         for (int step = 0; step < 3000; step++)
         {
             ConsulKeysSpec spec = Declare($"shop/r{random.Next(6)}", random.Next(60), $"shop/{random.Next(5)}/");

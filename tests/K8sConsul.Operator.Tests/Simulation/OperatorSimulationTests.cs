@@ -3,7 +3,7 @@ namespace K8sConsul.Operator.Tests.Simulation;
 /// <summary>The operator against random changes and failures. A failure shows its seed and its history.</summary>
 public sealed class OperatorSimulationTests
 {
-    private const int FreshSeeds = 100;
+    private const int MoreSeeds = 100;
 
     /// <summary>Seeds that have found a fault, and those that find the planted ones below.</summary>
     [Theory]
@@ -23,14 +23,15 @@ public sealed class OperatorSimulationTests
     [InlineData(9540502)]
     [InlineData(9540505)]
     [InlineData(9541136)]
+    [FreshSeedData(Count = 20)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]
     [FullTier(Part.Faults)]
-    public async Task The_operator_keeps_its_invariants_with_fresh_seeds()
+    public async Task The_operator_keeps_its_invariants_with_more_seeds()
     {
         int first = FreshSeed.Take(fallback: 1).Value;
-        for (int seed = first; seed < first + FreshSeeds; seed++)
+        for (int seed = first; seed < first + MoreSeeds; seed++)
         {
             await RunAsync(seed);
         }
@@ -97,7 +98,7 @@ public sealed class OperatorSimulationTests
         catch (Exception failure)
         {
             string replay = $"K8SCONSUL_SEED={seed} dotnet test K8sConsul.sln "
-                + $"--filter {nameof(The_operator_keeps_its_invariants_with_fresh_seeds)}";
+                + $"--filter {nameof(The_operator_keeps_its_invariants_with_more_seeds)}";
             Assert.Fail($"Seed {seed}: {failure}\nTo repeat it: {replay}\n{scenario.World.History}");
         }
     }

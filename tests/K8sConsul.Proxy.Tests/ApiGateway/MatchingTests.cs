@@ -68,9 +68,10 @@ public sealed class MatchingTests
     }
 
     [Fact]
+    [Searched]
     public void The_index_finds_the_same_rule_as_trying_all_in_order()
     {
-        var random = new Random(41);
+        var random = new Random(FreshSeed.Or(41));
         string Path() => string.Concat(Enumerable.Range(0, random.Next(1, 4)).Select(_ => random.GetItems(["/a", "/ab", "/A", "/"], 1)[0]));
         for (int round = 0; round < 200; round++)
         {

@@ -23,6 +23,7 @@ public sealed class IncrementalCompilationTests : MeshTest
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [FreshSeedData]
     public void A_transparent_proxy_routes_and_watches_as_after_a_whole_compilation(int seed)
     {
         var random = new Random(seed);
@@ -58,6 +59,7 @@ public sealed class IncrementalCompilationTests : MeshTest
     /// <summary>Some configurations are skipped, as those are that arrive before the certificates.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
+    [FreshSeedData]
     public void All_clusters_of_a_watched_query_are_live_and_those_that_stay_are_kept(int seed)
     {
         var random = new Random(seed);
@@ -99,6 +101,7 @@ public sealed class IncrementalCompilationTests : MeshTest
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [FreshSeedData]
     public void A_mesh_gateway_routes_as_after_a_whole_compilation(int seed)
     {
         string[] names = ["a", "A", "b", "c", "d", "v1.a", "v1.b", "v2.c"];

@@ -42,9 +42,10 @@ public sealed class PrintfTests
 
     /// <summary>Digits of floats against a slow exact computation by whole numbers.</summary>
     [Fact]
+    [Searched]
     public void Fixed_digits_are_exactly_rounded()
     {
-        var random = new Random(3);
+        var random = new Random(FreshSeed.Or(3));
         for (int round = 0; round < 2_000; round++)
         {
             double value = random.Next(2) == 0 ? random.Next(1 << 20) / (double)(1 << random.Next(15)) : random.NextDouble() * Math.Pow(10, random.Next(-3, 9));
@@ -73,9 +74,10 @@ public sealed class PrintfTests
     }
 
     [Fact]
+    [Searched]
     public void Shortest_digits_lead_back_to_the_same_float()
     {
-        var random = new Random(4);
+        var random = new Random(FreshSeed.Or(4));
         for (int round = 0; round < 5_000; round++)
         {
             double value = Math.Abs(BitConverter.Int64BitsToDouble(random.NextInt64()));

@@ -32,6 +32,7 @@ public sealed class TemplatePropertyTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [FreshSeedData]
     public void Random_templates_give_the_same_twice(int seed)
     {
         var random = new Random(seed);
@@ -50,9 +51,10 @@ public sealed class TemplatePropertyTests
 
     /// <summary>What a parsed pipeline prints as in an error text means the same as the source.</summary>
     [Fact]
+    [Searched]
     public void A_node_printed_back_parses_to_the_same()
     {
-        var random = new Random(5);
+        var random = new Random(FreshSeed.Or(5));
         for (int round = 0; round < 3_000; round++)
         {
             string pipeline = Pipeline(random, 0);
@@ -70,6 +72,7 @@ public sealed class TemplatePropertyTests
     [Theory]
     [InlineData(11)]
     [InlineData(12)]
+    [FreshSeedData]
     public void Random_pieces_are_accepted_or_refused(int seed)
     {
         var random = new Random(seed);
@@ -86,9 +89,10 @@ public sealed class TemplatePropertyTests
     }
 
     [Fact]
+    [Searched]
     public void Random_characters_are_accepted_or_refused()
     {
-        var random = new Random(13);
+        var random = new Random(FreshSeed.Or(13));
         for (int round = 0; round < 20_000; round++)
         {
             var text = new StringBuilder("{{");
@@ -102,9 +106,10 @@ public sealed class TemplatePropertyTests
     }
 
     [Fact]
+    [Searched]
     public void Damaged_templates_are_accepted_or_refused()
     {
-        var random = new Random(14);
+        var random = new Random(FreshSeed.Or(14));
         for (int round = 0; round < 20_000; round++)
         {
             var text = new StringBuilder(Body(random, depth: 0));
@@ -130,9 +135,10 @@ public sealed class TemplatePropertyTests
     }
 
     [Fact]
+    [Searched]
     public void Random_formats_never_fail()
     {
-        var random = new Random(15);
+        var random = new Random(FreshSeed.Or(15));
         string[] pieces = ["%", "%", "[", "]", "*", ".", "1", "9", "0", "-", "+", "#", " ", "d", "v", "s", "q", "x", "g", "e", "T", "U", "c", "b", "é", "99999", "\ud800"];
         for (int round = 0; round < 20_000; round++)
         {

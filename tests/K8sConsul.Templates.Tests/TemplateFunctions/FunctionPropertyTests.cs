@@ -16,6 +16,7 @@ public sealed class FunctionPropertyTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [FreshSeedData]
     public void Random_calls_print_or_fail_as_templates_do(int seed)
     {
         var random = new Random(seed);

@@ -89,9 +89,10 @@ public sealed class YamlTests
 
     /// <summary>What is written reads back as it was.</summary>
     [Fact]
+    [Searched]
     public void Texts_survive_the_round_trip()
     {
-        var random = new Random(7);
+        var random = new Random(FreshSeed.Or(7));
         string[] pieces = ["a", " ", "\n", ":", "#", "-", "'", "\"", "\\", "\t", "é", "1", "{", "[", "&", "*", "!", "|", ">", "%", "@", "`", "~", "yes", "😀", ",", "?", "\u0001"];
         TemplateSet set = new TemplateSet(Sample.Functions).Parse("", "{{$y := toYAML (sprig_list .)}}{{index (parseYAML $y) 0}}\u0002{{$y}}");
         for (int round = 0; round < 3_000; round++)

@@ -42,11 +42,12 @@ public sealed class GeneratedReadTests
     }
 
     [Fact]
-    public Task Odd_reads_of_a_fixed_seed_fail_in_no_unexpected_way() => RunAsync(target => Seeded(target, seed: 1, count: 12));
+    [Searched]
+    public Task A_few_odd_reads_fail_in_no_unexpected_way() => RunAsync(target => Seeded(target, FreshSeed.Or(1), count: 12));
 
     [Fact]
     [FullTier(Part.Faults)]
-    public Task Odd_reads_of_a_fresh_seed_fail_in_no_unexpected_way()
+    public Task Many_odd_reads_fail_in_no_unexpected_way()
     {
         FreshSeed seed = FreshSeed.Take(fallback: 1_000_000);
         TestContext.Current.TestOutputHelper?.WriteLine(seed.Replay);

@@ -16,6 +16,7 @@ public sealed class ReplicationTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [FreshSeedData]
     public void After_the_changes_of_any_difference_the_copy_is_the_original(int seed)
     {
         var random = new Random(seed);
@@ -103,10 +104,11 @@ public sealed class ReplicationTests
     [InlineData("policies")]
     [InlineData("roles")]
     [InlineData("tokens")]
+    [Searched]
     public async Task Names_and_secrets_can_change_hands_in_any_order(string kindName)
     {
         ReplicatedKind kind = ReplicatedKind.Find(kindName)!;
-        var random = new Random(26);
+        var random = new Random(FreshSeed.Or(26));
         var copy = new StoreLog();
         string[] names = ["a", "b", "c", "d", "e", "f"];
         for (int round = 0; round < 20; round++)

@@ -49,9 +49,10 @@ public sealed class ApiQueryTests
         Assert.Equal(decoded, PercentCoding.Decode(text, plusIsSpace: true));
 
     [Fact]
+    [Searched]
     public void What_was_encoded_is_decoded_to_the_same()
     {
-        var random = new Random(5);
+        var random = new Random(FreshSeed.Or(5));
         for (int i = 0; i < 5_000; i++)
         {
             string text = RandomText(random);
@@ -63,9 +64,10 @@ public sealed class ApiQueryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Searched]
     public void Any_text_is_decoded_as_the_slow_way_does(bool plusIsSpace)
     {
-        var random = new Random(7);
+        var random = new Random(FreshSeed.Or(7));
         const string Alphabet = "%%%%0123456789abcdefABCDEFg+ /=é你";
         for (int i = 0; i < 50_000; i++)
         {

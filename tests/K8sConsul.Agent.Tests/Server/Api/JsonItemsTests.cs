@@ -11,6 +11,7 @@ public sealed class JsonItemsTests
     /// <summary>The document has several lists of random lengths, also lists within lists, and text between and after them.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
+    [FreshSeedData]
     public async Task A_body_that_is_encoded_in_pieces_equals_one_that_is_encoded_at_once(int seed)
     {
         var random = new Random(seed);

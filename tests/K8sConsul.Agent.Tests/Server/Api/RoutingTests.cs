@@ -64,9 +64,10 @@ public sealed class RoutingTests
     }
 
     [Fact]
+    [Searched]
     public void Any_path_is_found_as_a_look_at_all_routes_finds_it()
     {
-        var random = new Random(11);
+        var random = new Random(FreshSeed.Or(11));
         string[] parts = ["v1", "kv", "special", "deep", "txn", "health", "service", "", "x"];
         for (int i = 0; i < 20_000; i++)
         {

@@ -13,6 +13,7 @@ public sealed class TokenExpiriesTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [FreshSeedData]
     public void It_finds_what_a_scan_of_all_tokens_finds(int seed)
     {
         var random = new Random(seed);

@@ -56,6 +56,7 @@ public sealed class ResponseCacheTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [FreshSeedData]
     public async Task Nothing_that_changes_is_missed(int seed)
     {
         var random = new Random(seed);

@@ -22,6 +22,8 @@ public sealed class ServiceFeedTests
     [InlineData(2, false)]
     [InlineData(3, true)]
     [InlineData(4, true)]
+    [FreshSeedData(false)]
+    [FreshSeedData(true)]
     public async Task Applying_the_changes_gives_the_full_list(int seed, bool isRestricted)
     {
         string[] readable = isRestricted ? ["web", "db", "a-b"] : RandomMesh.Names;

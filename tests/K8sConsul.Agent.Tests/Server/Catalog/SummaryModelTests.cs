@@ -17,6 +17,7 @@ public sealed class SummaryModelTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [FreshSeedData]
     public void Totals_give_what_a_scan_gives(int seed)
     {
         var writes = new RandomMesh(seed);

@@ -30,6 +30,8 @@ public sealed class FreshnessTests
     [InlineData(4, false)]
     [InlineData(5, true)]
     [InlineData(6, true)]
+    [FreshSeedData(false)]
+    [FreshSeedData(true)]
     public async Task A_response_has_all_that_was_visible_at_the_time_that_it_claims(ulong seed, bool isLeaderOfRelease20)
     {
         var random = new RaftRandom(seed);

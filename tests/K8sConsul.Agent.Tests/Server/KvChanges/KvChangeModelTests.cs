@@ -43,10 +43,11 @@ public sealed class KvChangeModelTests
     }
 
     [Fact]
+    [Searched]
     public async Task Each_complete_copy_equals_the_list_at_its_index()
     {
         int updated = 0;
-        for (ulong seed = 1; seed <= Seeds; seed++)
+        foreach (ulong seed in FreshSeed.RangeOr(1, count: Seeds))
         {
             var world = new World(seed, Bug.None);
             string? violation = await world.RunAsync();

@@ -265,9 +265,10 @@ public sealed class KvChangeTests
     }
 
     [Fact]
+    [Searched]
     public async Task The_pages_of_a_list_add_up_to_the_list_of_keys()
     {
-        var random = new SeededRandom(1);
+        var random = new SeededRandom((ulong)FreshSeed.Or(1));
         string[] parts = ["a", "b", "/", "/", "m-secret", "\uE000", "\U0001F600"];
         Put([.. Enumerable.Range(0, 400).Select(_ => "app/" + string.Concat(Enumerable.Range(0, random.Next(5)).Select(_ => Part())))]);
         for (int round = 0; round < 200; round++)

@@ -34,6 +34,7 @@ public sealed class KvSweeperTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [FreshSeedData]
     public Task No_key_expires_early_or_late_through_elections_restores_and_wrong_clocks(int seed) =>
         Task.Run(() => SimulateAsync(seed, Bug.None));
 

@@ -78,6 +78,7 @@ public sealed class InterpolationTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [FreshSeedData]
     public void Random_texts_are_rendered_or_refused(int seed)
     {
         string[] pieces = Pieces.Split(' ');

@@ -7,10 +7,11 @@ public sealed class SwitchModelTests
     private static IEnumerable<ulong> Seeds => Enumerable.Range(1, 1000).Select(seed => (ulong)seed);
 
     [Fact]
+    [Searched]
     public void No_acknowledged_write_is_lost_and_every_hold_ends_whatever_crashes()
     {
         int switches = 0;
-        foreach (ulong seed in Seeds)
+        foreach (ulong seed in FreshSeed.RangeOr(1, count: 1000))
         {
             SwitchModel model = new SwitchModel(seed) { HasFaults = true }.Run(Steps);
             Assert.False(model.HasLostWrite, $"seed {seed} loses a write");

@@ -45,6 +45,7 @@ public sealed class ApiWireTests
 
     /// <summary>Whatever arrives is a call or is refused as no message; nothing else is thrown.</summary>
     [Fact]
+    [Searched]
     public void A_call_cut_at_any_position_or_bent_anywhere_is_read_or_refused()
     {
         byte[] whole = ApiWire.ToCall(Request(), toLeader: true).ToByteArray();
@@ -55,7 +56,7 @@ public sealed class ApiWireTests
         }
 
         Assert.InRange(refused, whole.Length / 2, whole.Length);
-        var random = new Random(9);
+        var random = new Random(FreshSeed.Or(9));
         for (int i = 0; i < 20_000; i++)
         {
             byte[] bent = [.. whole];

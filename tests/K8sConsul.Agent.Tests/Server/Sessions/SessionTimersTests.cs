@@ -250,6 +250,7 @@ public sealed class SessionTimersTests : IAsyncLifetime
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [FreshSeedData]
     public async Task No_session_ends_early_and_none_late(int seed)
     {
         var random = new Random(seed);

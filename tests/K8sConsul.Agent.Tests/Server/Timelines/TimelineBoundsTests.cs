@@ -73,9 +73,10 @@ public sealed class TimelineBoundsTests
     }
 
     [Fact]
+    [Searched]
     public void No_event_after_the_stated_time_is_missing()
     {
-        var random = new Random(72);
+        var random = new Random(FreshSeed.Or(72));
         List<(string Service, DateTimeOffset Time)> added = [];
         for (int i = 0; i < 3000; i++)
         {

@@ -47,8 +47,9 @@ public sealed class GeneratedWriteTests
         await RunAsync(await _large.Value, Unseeded(_usingData.SelectMany(declared => RequestGenerator.WithListsOf(declared, 128))));
 
     [Fact]
-    public async Task Writes_of_fixed_seeds_are_refused_or_harmless() =>
-        await RunAsync(await _small.Value, Seeded(_all, first: 1, count: 1000));
+    [Searched]
+    public async Task Seeded_writes_are_refused_or_harmless() =>
+        await RunAsync(await _small.Value, Seeded(_all, FreshSeed.Or(1), count: 1000));
 
     [Fact]
     [FullTier(Part.Faults)]
@@ -57,7 +58,7 @@ public sealed class GeneratedWriteTests
 
     [Fact]
     [FullTier(Part.Faults)]
-    public async Task Writes_of_fresh_seeds_are_refused_or_harmless()
+    public async Task Writes_of_many_seeds_are_refused_or_harmless()
     {
         FreshSeed seed = FreshSeed.Take(fallback: 1_000_000);
         await RunAsync(await _small.Value, Seeded(_all, seed.Value, count: 10_000), replay: seed.Replay);
@@ -65,7 +66,8 @@ public sealed class GeneratedWriteTests
 
     [Fact]
     [FullTier(Part.Faults)]
-    public async Task Writes_of_fresh_seeds_on_a_large_state_are_refused_or_harmless()
+    [Searched]
+    public async Task Seeded_writes_on_a_large_state_are_refused_or_harmless()
     {
         FreshSeed seed = FreshSeed.Take(fallback: 1_000_000);
         await RunAsync(await _large.Value, Seeded(_usingData, seed.Value, count: 150), replay: seed.Replay);

@@ -54,9 +54,10 @@ public sealed class FoundingRuleTests
     /// order, so that decisions rest on reports that are out of date. Some servers only wait to be added.
     /// </summary>
     [Fact]
+    [Searched]
     public void Of_servers_that_meet_exactly_one_founds_a_cluster()
     {
-        for (ulong seed = 1; seed <= 5000; seed++)
+        foreach (ulong seed in FreshSeed.RangeOr(1, count: 5000))
         {
             var random = new SeededRandom(seed);
             List<Server> servers = Meet(random);

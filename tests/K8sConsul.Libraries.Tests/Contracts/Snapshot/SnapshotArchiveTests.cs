@@ -57,11 +57,12 @@ public sealed class SnapshotArchiveTests
     }
 
     [Fact]
+    [Searched]
     public void A_flipped_bit_is_refused_unless_it_changes_nothing()
     {
         byte[] archive = Recorded();
         byte[] tar = Unpack(archive);
-        var random = new Random(11);
+        var random = new Random(FreshSeed.Or(11));
         for (int at = 10; at < archive.Length; at++)
         {
             byte[] damaged = [.. archive];
@@ -74,9 +75,10 @@ public sealed class SnapshotArchiveTests
     }
 
     [Fact]
+    [Searched]
     public void Random_bytes_are_refused()
     {
-        var random = new Random(12);
+        var random = new Random(FreshSeed.Or(12));
         for (int round = 0; round < 5_000; round++)
         {
             byte[] noise = new byte[random.Next(600)];
@@ -92,9 +94,10 @@ public sealed class SnapshotArchiveTests
     }
 
     [Fact]
+    [Searched]
     public void Random_tar_within_gzip_is_refused()
     {
-        var random = new Random(13);
+        var random = new Random(FreshSeed.Or(13));
         byte[] tar = Unpack(Recorded());
         for (int round = 0; round < 2_000; round++)
         {

@@ -94,11 +94,12 @@ public sealed class RestartTests
 
     /// <summary>A server's pod is replaced. It counts as ready once the leader reaches it, and may then be the next leader.</summary>
     [Fact]
+    [Searched]
     public void When_one_member_accepts_a_new_address_the_others_follow_at_once()
     {
         var elsewhere = new MemberAddress(IPAddress.Parse("10.9.9.9"), 8301);
         int late = 0;
-        for (ulong seed = 1; seed <= 300; seed++)
+        foreach (ulong seed in FreshSeed.RangeOr(1, count: 300))
         {
             var pool = new SimulatedPool(seed);
             pool.AddMany(6, SimulatedPool.Identified);

@@ -63,6 +63,7 @@ public sealed class TransmitQueueTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [FreshSeedData]
     public void Queue_behaves_as_the_slow_and_obvious_one(ulong seed)
     {
         var random = new SeededRandom(seed);

@@ -9,6 +9,8 @@ public sealed class CloneSimulationTests
 
     [Theory]
     [MemberData(nameof(Clones))]
+    [FreshSeedData("n4")]
+    [FreshSeedData("copy")]
     public void A_clone_is_refused_until_the_original_stops_responding(string name, int seed)
     {
         SimulatedPool pool = Gather(seed);
@@ -29,6 +31,8 @@ public sealed class CloneSimulationTests
 
     [Theory]
     [MemberData(nameof(Clones))]
+    [FreshSeedData("n4")]
+    [FreshSeedData("copy")]
     public void A_clone_that_leaves_does_not_take_the_original_along(string name, int seed)
     {
         SimulatedPool pool = Gather(seed);
@@ -46,6 +50,8 @@ public sealed class CloneSimulationTests
 
     [Theory]
     [MemberData(nameof(Clones))]
+    [FreshSeedData("n4")]
+    [FreshSeedData("copy")]
     public void A_clone_does_not_turn_the_leave_of_the_original_into_a_failure(string name, int seed)
     {
         SimulatedPool pool = Gather(seed);
@@ -96,6 +102,8 @@ public sealed class CloneSimulationTests
     /// <summary>The clone's half is the larger one, and the original's has two of the three servers.</summary>
     [Theory]
     [MemberData(nameof(Clones))]
+    [FreshSeedData("n4")]
+    [FreshSeedData("copy")]
     public void When_two_halves_meet_the_node_that_most_servers_know_stays(string name, int seed)
     {
         SimulatedPool pool = Gather(seed);
@@ -117,6 +125,8 @@ public sealed class CloneSimulationTests
 
     [Theory]
     [MemberData(nameof(Clones))]
+    [FreshSeedData("n4")]
+    [FreshSeedData("copy")]
     public void Of_three_clones_that_boot_together_one_stays(string name, int seed)
     {
         SimulatedPool pool = Gather(seed, count: 3);

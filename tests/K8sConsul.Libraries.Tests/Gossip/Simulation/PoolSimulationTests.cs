@@ -9,6 +9,7 @@ public sealed class PoolSimulationTests
     [InlineData(10, 3)]
     [InlineData(25, 4)]
     [InlineData(50, 5)]
+    [FreshSeedData(10)]
     public void Every_member_is_seen_alive_on_a_quiet_network(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed);
@@ -43,9 +44,10 @@ public sealed class PoolSimulationTests
     }
 
     [Fact]
+    [Searched]
     public void A_member_that_has_lost_its_data_finds_those_who_still_probe_it()
     {
-        for (ulong seed = 1; seed <= 10; seed++)
+        foreach (ulong seed in FreshSeed.RangeOr(1, count: 10))
         {
             var pool = new SimulatedPool(seed);
             pool.AddSettled(4, WithoutRoutineExchanges);
@@ -57,9 +59,10 @@ public sealed class PoolSimulationTests
     }
 
     [Fact]
+    [Searched]
     public void Another_member_with_the_name_of_a_dead_one_is_admitted_when_the_name_is_free()
     {
-        for (ulong seed = 1; seed <= 10; seed++)
+        foreach (ulong seed in FreshSeed.RangeOr(1, count: 10))
         {
             var pool = new SimulatedPool(seed);
             pool.AddSettled(4, WithoutRoutineExchanges);
@@ -75,9 +78,10 @@ public sealed class PoolSimulationTests
     }
 
     [Fact]
+    [Searched]
     public void A_push_pull_that_overtakes_a_leave_intent_does_not_turn_the_leave_into_a_failure()
     {
-        for (ulong seed = 1; seed <= 10; seed++)
+        foreach (ulong seed in FreshSeed.RangeOr(1, count: 10))
         {
             var pool = new SimulatedPool(seed);
             pool.AddMany(2);
@@ -98,10 +102,11 @@ public sealed class PoolSimulationTests
     /// whom they miss. News spreads meanwhile to those who are known already; nobody may have to wait for the routine exchange after a minute.
     /// </summary>
     [Fact]
+    [Searched]
     public void Servers_that_join_at_the_same_time_soon_know_each_other()
     {
         const int Servers = 3;
-        for (ulong seed = 1; seed <= 200; seed++)
+        foreach (ulong seed in FreshSeed.RangeOr(1, count: 200))
         {
             var pool = new SimulatedPool(seed, new NetworkFaults { DelayMax = TimeSpan.FromMilliseconds(40) });
             for (int i = 0; i < 2 * Servers; i++)
@@ -162,9 +167,9 @@ public sealed class PoolSimulationTests
     [InlineData(1000, 60)]
     [InlineData(700, 10)]
     [FullTier(Part.Faults)]
-    public void An_agent_that_dies_with_a_server_is_seldom_seen_failed_late_with_fresh_seeds(int probeMilliseconds, int lateMax)
+    public void An_agent_that_dies_with_a_server_is_seldom_seen_failed_late_with_other_seeds(int probeMilliseconds, int lateMax)
     {
-        FreshSeed first = FreshSeed.Take(fallback: 1);
+        FreshSeed first = FreshSeed.Take(fallback: 1001);
         int late = CountLateDetections(probeMilliseconds, (ulong)first.Value, first.Replay);
         Assert.True(late <= lateMax, $"{late} detections took more than 10 s, and at most {lateMax} may. {first.Replay}");
     }
@@ -199,6 +204,7 @@ public sealed class PoolSimulationTests
     [InlineData(8, 12)]
     [InlineData(20, 13)]
     [InlineData(50, 14)]
+    [FreshSeedData(10)]
     public void Killed_members_are_seen_failed_and_the_others_alive_despite_loss(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed, new NetworkFaults
@@ -226,6 +232,7 @@ public sealed class PoolSimulationTests
     [Theory]
     [InlineData(3, 17)]
     [InlineData(10, 18)]
+    [FreshSeedData(10)]
     public void A_member_that_comes_back_at_another_address_is_soon_seen_there(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed);
@@ -289,6 +296,7 @@ public sealed class PoolSimulationTests
     [Theory]
     [InlineData(10, 15)]
     [InlineData(25, 16)]
+    [FreshSeedData(10)]
     public void Nobody_fails_who_only_suffers_loss(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed, new NetworkFaults { Loss = 0.1, DelayMax = TimeSpan.FromMilliseconds(50) });
@@ -322,6 +330,7 @@ public sealed class PoolSimulationTests
     [InlineData(4, 21)]
     [InlineData(12, 22)]
     [InlineData(30, 23)]
+    [FreshSeedData(10)]
     public void Partition_splits_the_view_and_heals(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed);
@@ -361,6 +370,7 @@ public sealed class PoolSimulationTests
     [InlineData(2, 41)]
     [InlineData(5, 42)]
     [InlineData(20, 43)]
+    [FreshSeedData(10)]
     public void Member_that_leaves_is_seen_left_by_all(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed, new NetworkFaults { Loss = 0.05 });

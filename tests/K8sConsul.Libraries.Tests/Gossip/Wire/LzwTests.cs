@@ -32,9 +32,10 @@ public sealed class LzwTests
 
     /// <summary>Sizes around every change of the code width and of the full table, on data that compresses well and badly.</summary>
     [Fact]
+    [Searched]
     public void Decompressor_undoes_the_compressor_for_all_kinds_of_data()
     {
-        var random = new SeededRandom(7);
+        var random = new SeededRandom((ulong)FreshSeed.Or(7));
         for (int round = 0; round < 300; round++)
         {
             int alphabet = 1 << random.Next(9);
@@ -77,9 +78,10 @@ public sealed class LzwTests
     }
 
     [Fact]
+    [Searched]
     public void Random_codes_never_do_more_than_be_refused()
     {
-        var random = new SeededRandom(11);
+        var random = new SeededRandom((ulong)FreshSeed.Or(11));
         for (int round = 0; round < 3_000; round++)
         {
             var packed = new byte[random.Next(200)];

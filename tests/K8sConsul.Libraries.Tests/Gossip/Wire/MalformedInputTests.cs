@@ -45,6 +45,7 @@ public sealed class MalformedInputTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [FreshSeedData]
     public void Messages_with_changed_bytes_are_refused_or_understood_and_nothing_else(ulong seed)
     {
         var random = new SeededRandom(seed);
@@ -59,6 +60,7 @@ public sealed class MalformedInputTests
     [Theory]
     [InlineData(11)]
     [InlineData(12)]
+    [FreshSeedData]
     public void Node_survives_damaged_packets_and_streams(ulong seed)
     {
         var random = new SeededRandom(seed);
@@ -156,9 +158,10 @@ public sealed class MalformedInputTests
     }
 
     [Fact]
+    [Searched]
     public void Stream_codec_refuses_damaged_frames_in_its_own_words()
     {
-        var random = new SeededRandom(31);
+        var random = new SeededRandom((ulong)FreshSeed.Or(31));
         var codec = new StreamCodec(GossipOptions.Lan, keyring: null, _ => { });
         List<byte[]> messages = Messages();
         int refused = 0;
@@ -178,9 +181,10 @@ public sealed class MalformedInputTests
     }
 
     [Fact]
+    [Searched]
     public void Stream_framer_never_asks_for_less_than_it_has_nor_for_more_than_allowed()
     {
-        var random = new SeededRandom(21);
+        var random = new SeededRandom((ulong)FreshSeed.Or(21));
         List<byte[]> messages = Messages();
         for (int round = 0; round < 5_000; round++)
         {

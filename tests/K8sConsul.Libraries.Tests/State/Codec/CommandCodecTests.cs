@@ -93,9 +93,10 @@ public sealed class CommandCodecTests
     [InlineData(65_535)]
     [InlineData(65_536)]
     [InlineData(524_288)]
+    [Searched]
     public void Values_of_any_allowed_size_survive(int size)
     {
-        byte[] value = new SeededRandom(1).Bytes(size);
+        byte[] value = new SeededRandom((ulong)FreshSeed.Or(1)).Bytes(size);
         var command = (KvCommand)StateCommand.Decode(new KvCommand(KvVerb.Set, new KvRecord { Key = "k", Value = value }).Encode());
         Assert.True(value.AsSpan().SequenceEqual(command.Entry.Value));
     }
@@ -137,6 +138,7 @@ public sealed class CommandCodecTests
     [Theory]
     [InlineData(61)]
     [InlineData(62)]
+    [FreshSeedData]
     public void Random_bytes_are_refused_as_format_errors_only(ulong seed)
     {
         var random = new SeededRandom(seed);

@@ -101,9 +101,10 @@ public sealed class ConfigEntrySnapshotTests
     }
 
     [Fact]
+    [Searched]
     public void A_damaged_snapshot_is_read_or_refused_as_malformed()
     {
-        var random = new Random(28);
+        var random = new Random(FreshSeed.Or(28));
         for (int i = 0; i < 150; i++)
         {
             byte[] damaged = [.. _real];

@@ -54,6 +54,7 @@ public sealed class SnapshotTests
     [InlineData(92)]
     [InlineData(93)]
     [InlineData(94)]
+    [FreshSeedData]
     public void A_restored_state_equals_the_one_saved_however_the_stream_is_cut(ulong seed)
     {
         StateSnapshot saved = RandomState(seed);
@@ -70,6 +71,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    [Searched]
     public void Values_and_records_of_any_size_survive()
     {
         var store = new TestStore();
@@ -81,7 +83,7 @@ public sealed class SnapshotTests
         }
 
         byte[] bytes = Write(store.Now);
-        StateSnapshot restored = Read(bytes, new SeededRandom(1), pieceMax: 70_000);
+        StateSnapshot restored = Read(bytes, new SeededRandom((ulong)FreshSeed.Or(1)), pieceMax: 70_000);
         Assert.Equal(302, restored.KvCount);
         Assert.Equal(6 * 1024 * 1024, restored.KvGet("huge").Entry!.Value.Length);
         Assert.True(bytes.AsSpan().SequenceEqual(Write(restored)));
@@ -164,6 +166,7 @@ public sealed class SnapshotTests
     [Theory]
     [InlineData(99)]
     [InlineData(100)]
+    [FreshSeedData]
     public void Damage_is_refused_as_a_format_error_only(ulong seed)
     {
         var random = new SeededRandom(seed);

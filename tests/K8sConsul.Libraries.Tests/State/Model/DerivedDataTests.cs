@@ -18,6 +18,7 @@ public sealed class DerivedDataTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [FreshSeedData]
     public void Derived_data_equals_a_recomputation(ulong seed)
     {
         var random = new SeededRandom(seed);

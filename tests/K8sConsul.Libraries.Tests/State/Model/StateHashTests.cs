@@ -23,6 +23,7 @@ public sealed class StateHashTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [FreshSeedData]
     [CiTier]
     public void A_replica_that_loaded_snapshots_has_the_hashes_of_one_that_applied_the_log(ulong seed)
     {

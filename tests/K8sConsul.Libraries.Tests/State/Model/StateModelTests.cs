@@ -37,6 +37,7 @@ public sealed class StateModelTests
     [InlineData(82)]
     [InlineData(83)]
     [InlineData(84)]
+    [FreshSeedData]
     public void Store_equals_the_model_and_keeps_the_contract_of_blocking_queries(ulong seed)
     {
         var random = new SeededRandom(seed);
@@ -85,6 +86,7 @@ public sealed class StateModelTests
     [InlineData(91)]
     [InlineData(92)]
     [InlineData(93)]
+    [FreshSeedData]
     public void Commands_that_are_published_together_give_what_they_give_one_by_one(ulong seed)
     {
         var random = new SeededRandom(seed);

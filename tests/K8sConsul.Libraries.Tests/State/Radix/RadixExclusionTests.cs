@@ -11,6 +11,8 @@ public sealed class RadixExclusionTests
     [InlineData(2, 2, 5000)]
     [InlineData(3, 4, 5000)]
     [InlineData(4, 40, 5000)]
+    [FreshSeedData(2, 5000)]
+    [FreshSeedData(40, 5000)]
     public void Exactly_the_nodes_that_the_new_tree_lacks_are_fired(ulong seed, int alphabet, int changes)
     {
         var random = new SeededRandom(seed);

@@ -19,6 +19,8 @@ public sealed class RadixModelTests
     [InlineData(3, 4)]
     [InlineData(4, 40)]
     [InlineData(5, 256)]
+    [FreshSeedData(2)]
+    [FreshSeedData(256)]
     public void Tree_equals_a_sorted_dictionary(ulong seed, int alphabet)
     {
         var random = new SeededRandom(seed);

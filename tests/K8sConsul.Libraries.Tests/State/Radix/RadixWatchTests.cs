@@ -176,6 +176,7 @@ public sealed class RadixWatchTests
     [InlineData(11, 2)]
     [InlineData(12, 3)]
     [InlineData(13, 5)]
+    [FreshSeedData(3)]
     public void No_change_goes_unnoticed(ulong seed, int alphabet)
     {
         var random = new SeededRandom(seed);

@@ -9,9 +9,10 @@ namespace K8sConsul.Controllers.Tests.Caching;
 public sealed class InformerPropertyTests
 {
     [Fact]
+    [Searched]
     public async Task Whatever_was_lost_or_repeated_the_copy_ends_as_the_server_and_the_told_changes_lead_there()
     {
-        for (int seed = 0; seed < 500; seed++)
+        foreach (int seed in FreshSeed.RangeOr(0, count: 500))
         {
             using var stop = new CancellationTokenSource();
             var server = new RandomHistory(seed, stop);

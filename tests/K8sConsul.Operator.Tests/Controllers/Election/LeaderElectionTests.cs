@@ -150,6 +150,7 @@ public sealed class LeaderElectionTests : IAsyncLifetime
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [FreshSeedData]
     public async Task Whatever_happens_there_are_never_two_leaders_and_in_the_end_there_is_one(int seed)
     {
         var random = new Random(seed);

@@ -13,6 +13,7 @@ public sealed class KnownCatalogTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [FreshSeedData]
     public void Plans_for_single_Services_write_what_a_comparison_of_all_would(int seed)
     {
         var random = new Random(seed);

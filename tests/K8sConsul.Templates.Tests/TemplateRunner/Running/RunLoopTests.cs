@@ -247,6 +247,7 @@ public sealed class RunLoopTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [FreshSeedData]
     public void Random_runs_keep_the_rules(int seed)
     {
         var random = new Random(seed);
