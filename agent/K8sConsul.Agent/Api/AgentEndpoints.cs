@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Agent.Api;
 
 /// <summary>The agent as a whole: <c>/v1/agent/self</c>, version, members, join, leave, reload, monitor.</summary>
-internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs, ApiHandler forceLeave)
+internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs, ApiHandler forceLeave, TimeProvider time)
 {
     public IEnumerable<ApiRoute> Routes()
     {
@@ -31,8 +31,11 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs, ApiHandle
         yield return LocalServiceEndpoints.Route("/v1/agent/monitor", "GET", reads, Monitor);
         yield return new ApiRoute(
             "/v1/agent/host",
-            new ApiOperation("GET", ApiScope.Agent, Permission.To(AclAccess.Read, AclResource.Operator), HostInformation.AnswerAsync));
+            new ApiOperation("GET", ApiScope.Agent, Permission.To(AclAccess.Read, AclResource.Operator), HostAsync));
     }
+
+    private ValueTask<ApiResponse> HostAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        HostInformation.AnswerAsync(request, time, cancellationToken);
 
     private async ValueTask<ApiResponse> SelfAsync(ApiRequest request, CancellationToken cancellationToken)
     {

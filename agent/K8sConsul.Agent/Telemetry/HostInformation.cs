@@ -24,17 +24,17 @@ internal static class HostInformation
 
     private static readonly LongWork _disk = new();
 
-    public static ValueTask<ApiResponse> AnswerAsync(ApiRequest request, CancellationToken cancellationToken) =>
-        new(_disk.QueueAsync(() => Answer(request), cancellationToken));
+    public static ValueTask<ApiResponse> AnswerAsync(ApiRequest request, TimeProvider time, CancellationToken cancellationToken) =>
+        new(_disk.QueueAsync(() => Answer(request, time), cancellationToken));
 
-    private static ApiResponse Answer(ApiRequest request)
+    private static ApiResponse Answer(ApiRequest request, TimeProvider time)
     {
         Dictionary<string, ulong> memory = MemoryKilobytes();
         ulong total = Kilobytes(memory, "MemTotal");
         ulong available = Kilobytes(memory, "MemAvailable");
         ulong free = Kilobytes(memory, "MemFree");
         double uptime = Uptime();
-        DateTimeOffset now = TimeProvider.System.GetUtcNow();
+        DateTimeOffset now = time.GetUtcNow();
         return ApiResponse.Json(request, json =>
         {
             json.BeginObject();

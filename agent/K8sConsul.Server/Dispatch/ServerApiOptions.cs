@@ -18,5 +18,5 @@ public sealed record ServerApiOptions(string Datacenter, TimeSpan RpcHoldTimeout
     public RequestThrottle? Throttle { get; init; }
 
     /// <summary>For the deadlines of blocking queries.</summary>
-    public TimeProvider Time { get; init; } = TimeProvider.System;
+    public required TimeProvider Time { get; init; }
 }

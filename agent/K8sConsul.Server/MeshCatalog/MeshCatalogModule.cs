@@ -13,7 +13,8 @@ namespace K8sConsul.Server.MeshCatalog;
 /// <summary>The routes that the service mesh adds to the catalog.</summary>
 internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<MeshCatalogModule>
 {
-    public ProxyInputTopic ProxyInputs { get; } = new(server.Options.Mesh, server.Loggers.CreateLogger<ProxyInputTopic>());
+    public ProxyInputTopic ProxyInputs { get; } =
+        new(server.Options.Mesh, server.Time, server.Loggers.CreateLogger<ProxyInputTopic>());
 
     public Topic[] Topics => [ProxyInputs, ProxyInputs.Directory];
 

@@ -8,9 +8,9 @@ using K8sConsul.State.Watching;
 namespace K8sConsul.Server.MeshCatalog;
 
 /// <summary>Finds the peers that may call a proxy or that it calls. A proxy gets the roots of no others.</summary>
-internal sealed class PeerInputs
+internal sealed class PeerInputs(TimeProvider time)
 {
-    private readonly PeerGrants _grants = new(TimeProvider.System);
+    private readonly PeerGrants _grants = new(time);
 
     /// <param name="upstreams">The proxy's <see cref="ProxyInput.Upstream"/> inputs, whose resolvers may name peers.</param>
     /// <param name="links">Its <see cref="ProxyInput.Link"/> inputs, whose services may be exported.</param>

@@ -12,10 +12,10 @@ using Microsoft.Extensions.Logging;
 namespace K8sConsul.Server.MeshCatalog;
 
 /// <summary>The inputs of one proxy's configuration, from one version of the state. The subject is a <see cref="ProxyQuery"/>.</summary>
-internal sealed class ProxyInputTopic(MeshOptions options, ILogger logger) : MeshTopic("proxy-inputs")
+internal sealed class ProxyInputTopic(MeshOptions options, TimeProvider time, ILogger logger) : MeshTopic("proxy-inputs")
 {
     private readonly UpstreamInputs _upstreams = new();
-    private readonly PeerInputs _peers = new();
+    private readonly PeerInputs _peers = new(time);
     private readonly EntryDowngrader _downgrader = new("proxies or agents", logger);
 
     /// <summary>The topic that these inputs refer to.</summary>

@@ -10,7 +10,6 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Rpc;
 using K8sConsul.State.Records;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Settings;
 
@@ -35,13 +34,13 @@ public sealed record ConsulServerOptions
     public required RaftHostOptions Raft { get; init; }
 
     /// <summary>The budget that the server shares with the rest of its agent.</summary>
-    public MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess(TimeProvider.System);
+    public required MemoryBudget Memory { get; init; }
 
     /// <summary>The board on which the whole agent counts the outcomes of its jobs.</summary>
     public JobBoard Jobs { get; init; } = JobBoard.Unread();
 
     /// <summary>The owner of all background loops of the agent.</summary>
-    public LoopOwner Loops { get; init; } = LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System);
+    public required LoopOwner Loops { get; init; }
 
     /// <summary>Become a cluster of one when there is no log yet.</summary>
     public bool Bootstrap { get; init; }

@@ -18,7 +18,7 @@ public static class FirstTask
         if (cancellationToken.CanBeCanceled)
         {
             // Without a timeout, the result is never null.
-            return WaitAsync(tasks, Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken)!;
+            return WaitAsync(tasks, Timeout.InfiniteTimeSpan, StoppedClock.Instance, cancellationToken)!;
         }
 
         ArgumentOutOfRangeException.ThrowIfZero(tasks.Length, nameof(tasks));

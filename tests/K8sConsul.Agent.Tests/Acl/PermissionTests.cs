@@ -92,7 +92,7 @@ public sealed class PermissionTests
     internal static IEnumerable<(ApiRoute Route, ApiOperation Operation)> Operations() =>
         ServerModules.RoutesForClients(new RouteSettings())
             .Where(route => !route.IsInternal)
-            .Concat(new AgentEndpoints(null!, null!, new ForceLeave(null!, null!, null!).HandleAsync).Routes())
+            .Concat(new AgentEndpoints(null!, null!, new ForceLeave(null!, null!, null!).HandleAsync, null!).Routes())
             .Concat(((MeshCertificates)RuntimeHelpers.GetUninitializedObject(typeof(MeshCertificates))).Routes())
             .Concat(new KeyringEndpoints(null!, null!).Routes())
             .Concat(new EventEndpoints(null!, null!, null!, null!).Routes())

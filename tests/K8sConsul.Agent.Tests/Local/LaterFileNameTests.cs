@@ -14,7 +14,7 @@ public sealed class LaterFileNameTests : IDisposable
     {
         Write("services", """{"Service":{"ID":"web","Service":"web"}}""");
         string state = Write("checks/state", """{"CheckID":"web","Status":"warning","Expires":100}""");
-        var store = new RegistrationStore(_data, NullLogger.Instance);
+        var store = new RegistrationStore(_data, TimeProvider.System, NullLogger.Instance);
 
         Assert.Single(store.LoadServices());
         store.RemoveService("web");

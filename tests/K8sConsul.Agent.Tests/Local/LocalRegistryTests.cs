@@ -659,7 +659,7 @@ public sealed class LocalRegistryTests : IDisposable
         _state?.Dispose();
         _runner.Running.Clear();
         LocalState state = new(new LocalStateOptions("n1", TimeSpan.FromMinutes(5)), _time, static max => max) { RestartGrace = grace };
-        return (state, new LocalRegistry(state, _runner, _gate, new RegistrationStore(_data, _logger), new RegistryOptions(), _time, _logger));
+        return (state, new LocalRegistry(state, _runner, _gate, new RegistrationStore(_data, TimeProvider.System, _logger), new RegistryOptions(), _time, _logger));
     }
 
     private sealed class FakeRunner : ICheckRunner

@@ -74,7 +74,7 @@ public sealed class RealPeerStoreTests : IDisposable
     public void Dispose() => Directory.Delete(_data, recursive: true);
 
     private LocalRegistry Registry(LocalState state) => new(
-        state, new TtlOnly(), new NoGate(), new RegistrationStore(_data, NullLogger.Instance), new RegistryOptions(), TimeProvider.System, NullLogger.Instance);
+        state, new TtlOnly(), new NoGate(), new RegistrationStore(_data, TimeProvider.System, NullLogger.Instance), new RegistryOptions(), TimeProvider.System, NullLogger.Instance);
 
     private sealed class TtlOnly : ICheckRunner
     {

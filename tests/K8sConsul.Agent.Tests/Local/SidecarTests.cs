@@ -158,7 +158,7 @@ public sealed class SidecarTests : IDisposable
         var time = new ManualTime();
         var state = new LocalState(new LocalStateOptions("n1", TimeSpan.Zero), time, static max => max);
         var options = new RegistryOptions { SidecarPorts = new PortRange(21000, 21001) };
-        return new(state, _runner, _runner, new RegistrationStore(_data, NullLogger.Instance), options, time, NullLogger.Instance);
+        return new(state, _runner, _runner, new RegistrationStore(_data, TimeProvider.System, NullLogger.Instance), options, time, NullLogger.Instance);
     }
 
     private sealed class Runner : ICheckRunner, ISyncGate

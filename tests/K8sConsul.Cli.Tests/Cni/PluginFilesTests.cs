@@ -17,7 +17,7 @@ public sealed class PluginFilesTests : IDisposable
     public async Task The_plugin_runs_on_a_node_without_a_shell_or_a_C_library()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "chroot needs root");
-        var files = new PluginFiles(_shell.Directory);
+        var files = new PluginFiles(_shell.Directory, TimeProvider.System);
         await files.InstallAsync(Testbed.Program("cat"), Testbed.Program("busybox"));
 
         ShellResult result = await _shell.RunAsync(
@@ -31,7 +31,7 @@ public sealed class PluginFilesTests : IDisposable
     [InlineData("false", "exit status 1")]
     public async Task A_program_that_fails_its_trial_does_not_replace_the_plugin(string broken, string reason)
     {
-        var files = new PluginFiles(_shell.Directory);
+        var files = new PluginFiles(_shell.Directory, TimeProvider.System);
         string busybox = Testbed.Program("busybox");
         for (int round = 0; round < 3; round++)
         {
@@ -51,7 +51,7 @@ public sealed class PluginFilesTests : IDisposable
     [InlineData("/a b", "not an absolute path")]
     public async Task A_wrong_folder_is_refused(string name, string reason)
     {
-        var files = new PluginFiles(_shell.Directory + name);
+        var files = new PluginFiles(_shell.Directory + name, TimeProvider.System);
 
         Assert.Contains(reason, (await Assert.ThrowsAsync<IOException>(() => files.InstallAsync("program", "busybox"))).Message);
         Assert.Empty(Directory.GetFileSystemEntries(_shell.Directory));

@@ -21,7 +21,7 @@ public sealed class PluginUpkeepTests : IAsyncLifetime
             mkdir bin net.d netns && touch bin/bridge netns/old && touch -d 2020-01-01 netns &&
             echo '{"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "bridge"}]}' >net.d/pods.conflist
             """);
-        var files = new PluginFiles(PathOf("bin"));
+        var files = new PluginFiles(PathOf("bin"), TimeProvider.System);
         Task InstallAsync() => files.InstallAsync(Testbed.Program("cat"), Testbed.Program("busybox"));
         await InstallAsync();
         var probation = new Probation(PathOf("netns"), files.CallMarker, _time);

@@ -42,7 +42,7 @@ internal sealed partial class HttpPort : IAgentPart
         string node = agent.Source.Node;
         ApiRouter router = new(
         [
-            .. new AgentEndpoints(control, agent.Logs, new ForceLeave(control, cluster, agent.Time).HandleAsync).Routes(),
+            .. new AgentEndpoints(control, agent.Logs, new ForceLeave(control, cluster, agent.Time).HandleAsync, agent.Time).Routes(),
             .. poolRoutes,
             .. new MetricsEndpoint(agent.Telemetry.Registry, new ProcessFigures(), node).Routes(),
             .. new AgentTokenEndpoints(agent.Tokens, node, TokensChanged).Routes(),

@@ -55,7 +55,7 @@ internal sealed partial class LocalServices : IAgentPart
         };
         RegistrationStore? store = config.Identity.DataDirectory.Length == 0
             ? null
-            : new RegistrationStore(config.Identity.DataDirectory, _logger) { Job = agent.Jobs.Job(JobKinds.Disk) };
+            : new RegistrationStore(config.Identity.DataDirectory, agent.Time, _logger) { Job = agent.Jobs.Job(JobKinds.Disk) };
         Registry = new LocalRegistry(_state, _scheduler, Sync, store, LocalSettings.Registry(config), agent.Time, _logger);
         _reaper = agent.Loop("reaper", Registry.ReapAsync);
     }

@@ -33,7 +33,7 @@ public sealed partial class RegistrationStore
     /// <summary>On a broken disk every report of a TTL check fails, and those come often.</summary>
     private const double WarningsPerSecond = 0.1;
 
-    private readonly RateLimiter _warnings = new(TimeProvider.System);
+    private readonly RateLimiter _warnings;
     private readonly string _services;
     private readonly string _checks;
     private readonly string _states;
@@ -42,8 +42,9 @@ public sealed partial class RegistrationStore
     // One writer at a time, so that two of the same file do not share a temporary one.
     private readonly Lock _lock = new();
 
-    public RegistrationStore(string dataDirectory, ILogger logger)
+    public RegistrationStore(string dataDirectory, TimeProvider time, ILogger logger)
     {
+        _warnings = new RateLimiter(time);
         _services = Path.Combine(dataDirectory, "services");
         _checks = Path.Combine(dataDirectory, "checks");
         _states = Path.Combine(_checks, "state");

@@ -83,7 +83,7 @@ internal sealed class ValidateCommand : Command
         }
 
         IEnumerable<string> ofServices = outcome.Config.ServiceDefinitions.Select(ServiceBodies.Of).SelectMany(RegistrationRules.WarningsOf);
-        IEnumerable<string> ofStart = StartRules.FindWarnings(outcome.Config, TimeProvider.System.GetUtcNow());
+        IEnumerable<string> ofStart = StartRules.FindWarnings(outcome.Config, Terminal.Clock.GetUtcNow());
         foreach (string warning in outcome.Warnings.Concat(ofStart).Concat(ofServices))
         {
             Terminal.Error(warning);

@@ -32,7 +32,7 @@ internal sealed class InstallCommand : Command
             return Fail("Should have no non-flag arguments.");
         }
 
-        var files = new PluginFiles(_binFolder.Value);
+        var files = new PluginFiles(_binFolder.Value, Terminal.Clock);
         try
         {
             files.InstallAsync().GetAwaiter().GetResult();

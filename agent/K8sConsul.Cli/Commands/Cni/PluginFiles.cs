@@ -13,7 +13,7 @@ namespace K8sConsul.Cli.Commands.Cni;
 /// </summary>
 /// <param name="binFolder">The runtime's folder of plugins. It has the same path on the node as here.</param>
 [SupportedOSPlatform("linux")]
-internal sealed class PluginFiles(string binFolder)
+internal sealed class PluginFiles(string binFolder, TimeProvider time)
 {
     private const UnixFileMode Executable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
@@ -97,10 +97,10 @@ internal sealed class PluginFiles(string binFolder)
     }
 
     /// <summary>Makes the call that a pod outside of the mesh causes. Without CNI_PATH, it does not count as the runtime's.</summary>
-    private static async Task TryAsync(string script)
+    private async Task TryAsync(string script)
     {
         var call = new SpawnRequest([script]) { Environment = ["CNI_COMMAND=ADD"] };
-        using var timeout = new CancellationTokenSource(_trialTimeout);
+        using var timeout = new CancellationTokenSource(_trialTimeout, time);
         string printed = await ProgramOutput.ReadAsync(
             call, $$"""{"cniVersion":"1.0.0","prevResult":{{TrialResult}} }""", cancellationToken: timeout.Token);
         if (!printed.Contains(TrialResult, StringComparison.Ordinal))

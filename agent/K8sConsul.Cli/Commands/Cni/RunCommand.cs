@@ -63,7 +63,7 @@ internal sealed class RunCommand : Command
     private async Task RunAsync(CancellationToken cancellationToken)
     {
         var configuration = new NodeConfiguration(_configurationFolder.Value, _binFolder.Value);
-        var files = new PluginFiles(_binFolder.Value);
+        var files = new PluginFiles(_binFolder.Value, Terminal.Clock);
         var probation = new Probation(_netnsFolder.Value, files.CallMarker, Terminal.Clock);
         var upkeep = new PluginUpkeep(configuration, files, probation, files.InstallAsync, Terminal.Clock);
         var pods = new WaitingPods(_netnsFolder.Value, (uint)_proxyUid.Value, Terminal);

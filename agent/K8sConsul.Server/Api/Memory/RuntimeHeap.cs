@@ -45,7 +45,7 @@ public sealed class RuntimeHeap : IHeap
         {
             // The runtime ignores the call while a background collection runs.
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
-            await Task.Delay(PollInterval).ConfigureAwait(false);
+            await Task.Delay(PollInterval, TimeProvider.System).ConfigureAwait(false);
         }
     }
 }

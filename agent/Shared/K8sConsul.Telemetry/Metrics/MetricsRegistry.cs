@@ -1,4 +1,5 @@
 using System.Globalization;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Metrics;
 
@@ -36,7 +37,7 @@ public sealed partial class MetricsRegistry : IDisposable
     }
 
     /// <summary>Creates a registry that nobody reads, for components that run without an agent.</summary>
-    public static MetricsRegistry Unread() => new(new MetricsOptions(), TimeProvider.System);
+    public static MetricsRegistry Unread() => new(new MetricsOptions(), StoppedClock.Instance);
 
     /// <summary>When the registry was created, on its monotonic clock.</summary>
     public long Started { get; }

@@ -1,3 +1,5 @@
+using K8sConsul.Timing;
+
 namespace K8sConsul.Outcomes;
 
 /// <summary>
@@ -36,7 +38,7 @@ public sealed class JobBoard
     public int Sweeps => Volatile.Read(ref _sweeps);
 
     /// <summary>Creates a board that nobody reads, for components that run without an agent.</summary>
-    public static JobBoard Unread() => new(TimeProvider.System);
+    public static JobBoard Unread() => new(StoppedClock.Instance);
 
     /// <summary>Gets or adds a job. On a full board, all further subjects of a kind share one.</summary>
     /// <param name="service">The service that the subject reveals, if any.</param>

@@ -4,7 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Mesh;
 using K8sConsul.Metrics;
 using K8sConsul.Raft;
@@ -44,6 +46,8 @@ internal sealed class CaDatacenter : IDisposable
             Datacenter = primary is null ? "dc1" : "dc2",
             RpcBind = address,
             RpcAdvertise = address,
+            Memory = MemoryBudget.OfProcess(TimeProvider.System),
+            Loops = LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System),
             Raft = new RaftHostOptions { Self = new ServerId("n1"), Raft = new RaftOptions() },
             SignsForClients = true,
             Mesh = mesh ?? new MeshOptions { IsEnabled = true },

@@ -118,7 +118,7 @@ public sealed class NextFormatTests
     {
         var log = new StoreLog();
         log.Apply(new ConfigEntryCommand([Intentions($"{sources},{Plain}", rest)]));
-        var topic = new ProxyInputTopic(new MeshOptions(), NullLogger.Instance);
+        var topic = new ProxyInputTopic(new MeshOptions(), TimeProvider.System, NullLogger.Instance);
 
         ConfigEntry older = Assert.Single(Inputs(topic, log, "service=db", ProxyInput.Intentions).Entries);
 
@@ -136,7 +136,7 @@ public sealed class NextFormatTests
     {
         var log = new StoreLog();
         var logger = new CollectingLogger<ProxyInputTopic>();
-        var topic = new ProxyInputTopic(new MeshOptions(), logger);
+        var topic = new ProxyInputTopic(new MeshOptions(), TimeProvider.System, logger);
         foreach (int seconds in (int[])[1, 2])
         {
             string json = $$"""{"Kind":"service-defaults","Name":"db","Protocol":"http","WarmupSeconds":{{seconds}}}""";

@@ -15,7 +15,7 @@ namespace K8sConsul.Server.Tests.ConfigEntries;
 public sealed class ProxyInputTests
 {
     private readonly StoreLog _log = new();
-    private readonly ProxyInputTopic _topic = new(new MeshOptions(), NullLogger.Instance);
+    private readonly ProxyInputTopic _topic = new(new MeshOptions(), TimeProvider.System, NullLogger.Instance);
 
     private StateSnapshot State => _log.Store.Current;
 

@@ -45,7 +45,7 @@ public sealed class SlowWriteTests
             static _ => null, tls: null, seed: 1, server.Memory, TimeProvider.System, TestMetrics.New().Rpc,
             NullLogger<DatacenterCalls>.Instance);
         var authorizers = new TokenAuthorizers(new AclOptions(), server.Store, "dc1", TimeProvider.System);
-        var options = new ServerApiOptions("dc1", Eventually.Timeout, static (_, _) => null);
+        var options = new ServerApiOptions("dc1", Eventually.Timeout, static (_, _) => null) { Time = TimeProvider.System };
         var dispatcher = new RouteDispatcher(server.Raft, server.Runner, datacenters, authorizers, options, TestMetrics.New().Rpc)
         {
             Commits = _board.Job(JobKinds.Commit),

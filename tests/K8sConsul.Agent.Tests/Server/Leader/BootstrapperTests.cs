@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Identity;
@@ -198,6 +199,8 @@ public sealed class BootstrapperTests : IAsyncLifetime
                 Datacenter = "dc1",
                 RpcBind = IPEndPoint.Parse(server.Address),
                 RpcAdvertise = IPEndPoint.Parse(server.Address),
+                Memory = server.Memory,
+                Loops = LoopOwner.Standalone(NullLogger.Instance, _time),
                 Raft = new RaftHostOptions { Self = server.Id, Raft = new RaftOptions() },
                 BootstrapExpect = 3,
             },

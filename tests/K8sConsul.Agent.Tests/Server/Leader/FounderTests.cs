@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Identity;
@@ -133,6 +134,8 @@ public sealed class FounderTests : IAsyncLifetime
             Datacenter = "dc1",
             RpcBind = IPEndPoint.Parse(server.Address),
             RpcAdvertise = IPEndPoint.Parse(server.Address),
+            Memory = server.Memory,
+            Loops = LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System),
             Raft = new RaftHostOptions { Self = server.Id, Raft = new RaftOptions() },
             Bootstrap = true,
             HasJoinAddresses = hasJoinAddresses,

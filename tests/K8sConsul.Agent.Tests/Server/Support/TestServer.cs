@@ -59,7 +59,7 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
         _datacenters = new DatacenterCalls(
             name => OtherDatacenters.GetValueOrDefault(name), tls: null, seed: 1, Memory, TimeProvider.System, TestMetrics.New().Rpc, NullLogger<DatacenterCalls>.Instance);
         var authorizers = new TokenAuthorizers(acl, Store, datacenter, TimeProvider.System);
-        var apiOptions = new ServerApiOptions(datacenter, hold, (peer, _) => AddressOf(peer));
+        var apiOptions = new ServerApiOptions(datacenter, hold, (peer, _) => AddressOf(peer)) { Time = TimeProvider.System };
         Watched = new WatchedForwarder(Forwarder, new ApiSource(id, datacenter, string.Empty));
         Gate = new ConsistencyGate(Raft, authorizers, apiOptions, TimeProvider.System, static () => 0.5, TestMetrics.New().Rpc);
         Runner = new OperationRunner(Raft, Gate, Watched, authorizers, apiOptions, TestMetrics.New().Rpc);

@@ -4,6 +4,7 @@ using K8sConsul.Agent.Tests.Requests;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Gossip;
+using K8sConsul.Loops;
 using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Authorization;
@@ -125,6 +126,7 @@ internal sealed class LoneServer : IAsyncDisposable
         Datacenter = "dc1",
         RpcBind = new IPEndPoint(IPAddress.Loopback, 1),
         RpcAdvertise = new IPEndPoint(IPAddress.Loopback, 1),
+        Loops = LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System),
         Raft = new RaftHostOptions
         {
             Self = new ServerId("22222222-2222-2222-2222-222222222222"),
