@@ -122,7 +122,6 @@ internal sealed class CaModule : IServerModule<CaModule>, IDisposable
 
     public void Dispose()
     {
-        AgentSigner?.Dispose();
         Manager.Dispose();
         _vaultClients.Dispose();
     }

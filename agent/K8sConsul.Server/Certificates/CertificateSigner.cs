@@ -1,10 +1,10 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using System.Threading.RateLimiting;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Timing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -31,22 +31,16 @@ internal sealed partial class CertificateSigner(
     string datacenter,
     IReadOnlyList<string> domains,
     TimeProvider time,
-    ILogger<CertificateSigner> logger) : IRpcTls, IDisposable
+    ILogger<CertificateSigner> logger) : IRpcTls
 {
     /// <summary>The default of Consul's <c>csr_max_per_second</c>. Clients that exceed the limit try again later.</summary>
-    private const int RequestsPerSecond = 50;
+    internal const int RequestsPerSecond = 50;
 
     /// <summary>The timeout of the whole exchange. It includes a token lookup, which may have to wait for the state to catch up.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Limits the signing requests of all clients together.</summary>
-    public RateLimiter Limiter { get; init; } = new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
-    {
-        TokenLimit = RequestsPerSecond,
-        TokensPerPeriod = RequestsPerSecond,
-        ReplenishmentPeriod = TimeSpan.FromSeconds(1),
-        QueueLimit = 0,
-    });
+    private readonly RateLimiter _limiter = new(time);
 
     public bool VerifiesRpcClients => tls.VerifiesRpcClients;
 
@@ -90,16 +84,14 @@ internal sealed partial class CertificateSigner(
         }
     };
 
-    public void Dispose() => Limiter.Dispose();
-
     private async Task ServeAsync(ConnectionContext connection)
     {
-        using RateLimitLease lease = Limiter.AttemptAcquire();
+        bool isAdmitted = _limiter.TryTake(RequestsPerSecond, burst: RequestsPerSecond);
         using var limit = new CancellationTokenSource(RequestTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, connection.ConnectionClosed);
         try
         {
-            SignReply reply = lease.IsAcquired
+            SignReply reply = isAdmitted
                 ? await SignAsync(
                     await SigningProtocol.ReadAsync(connection.Transport.Input.AsStream(leaveOpen: true), SignRequest.Parser, either.Token).ConfigureAwait(false),
                     either.Token).ConfigureAwait(false)

@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using System.Threading.RateLimiting;
 using K8sConsul.Acl;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Rpc.Wire;
@@ -15,20 +14,18 @@ public sealed class CertificateSignerTests
     [Fact]
     public async Task Requests_beyond_the_pace_are_told_to_come_back()
     {
-        using var desk = new CertificateSigner(
+        var time = new ManualTime();
+        var desk = new CertificateSigner(
             null!, new CaStateCache(new StateStore()), signers: null!, (_, _) => new(Authorizer.Unlimited), "dc1", ["consul."],
-            TimeProvider.System, NullLogger<CertificateSigner>.Instance)
+            time, NullLogger<CertificateSigner>.Instance);
+        for (int i = 0; i < CertificateSigner.RequestsPerSecond; i++)
         {
-            Limiter = new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
-            {
-                TokenLimit = 1,
-                TokensPerPeriod = 1,
-                ReplenishmentPeriod = TimeSpan.FromDays(1),
-                AutoReplenishment = false,
-            }),
-        };
-        Assert.Equal("the request names no node", await AskAsync(desk));
+            Assert.Equal("the request names no node", await AskAsync(desk));
+        }
+
         Assert.Equal("too many requests for certificates; try again later", await AskAsync(desk));
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal("the request names no node", await AskAsync(desk));
     }
 
     /// <summary>On a connection whose handshake is done.</summary>
