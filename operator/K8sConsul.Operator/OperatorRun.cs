@@ -50,7 +50,7 @@ public static class OperatorRun
         builder.Logging.ClearProviders().AddProvider(log);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
         builder.WebHost.UseUrls(options.Listen);
-        builder.Services.AddKestrelTransport();
+        builder.Services.AddKestrelTransport(time);
         await using WebApplication web = builder.Build();
         ILoggerFactory loggers = web.Services.GetRequiredService<ILoggerFactory>();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop, web.Lifetime.ApplicationStopping);

@@ -265,8 +265,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         {
             // Cancel blocking queries, which would delay the shutdown for minutes.
             await _stopping.CancelAsync().ConfigureAwait(false);
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-            await _kestrel.StopAsync(limit.Token).ConfigureAwait(false);
+            await _kestrel.StopWithinAsync(TimeSpan.FromSeconds(1)).ConfigureAwait(false);
             _kestrel.Dispose();
         }
 

@@ -41,7 +41,7 @@ internal sealed partial class DirectCalls(
         try
         {
             TimeSpan timeout = options.HandshakeTimeout > TimeSpan.Zero ? options.HandshakeTimeout : Timeout.InfiniteTimeSpan;
-            using var handshake = new Deadline(timeout, TimeProvider.System, stopping);
+            using var handshake = new Deadline(timeout, options.Time, stopping);
             byte? first = await FirstByte.PeekAsync(connection, handshake.Token).ConfigureAwait(false);
             if (first != DirectStream.Preface.Span[0])
             {
@@ -87,7 +87,7 @@ internal sealed partial class DirectCalls(
             call.Headers.GrpcStatus = StatusCode.Unimplemented.ToString("D");
         }
 
-        using var end = new CancellationTokenSource(_endTimeout);
+        using var end = new CancellationTokenSource(_endTimeout, options.Time);
         await context.Response.BodyWriter.FlushAsync(end.Token).ConfigureAwait(false);
         await call.Stream.WriteTrailersAsync(FieldsOf(call.Trailers), end.Token).ConfigureAwait(false);
     }

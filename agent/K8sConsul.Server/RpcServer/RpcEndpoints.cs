@@ -33,8 +33,8 @@ public sealed partial class RpcEndpoints(
 {
     private readonly RpcResponses _responses = new(budget);
 
-    /// <summary>The clock that this server reports to its leader.</summary>
-    public TimeProvider Time { get; init; } = TimeProvider.System;
+    /// <summary>This server also reports its clock to its leader.</summary>
+    public required TimeProvider Time { get; init; }
 
     /// <summary>Without one, the port lacks <see cref="HashState"/>, as those of releases before 2.2 do.</summary>
     internal ReplicaHasher? Hasher { get; init; }
@@ -154,7 +154,7 @@ public sealed partial class RpcEndpoints(
             return AuditBatchAsync(audit, request, context);
         }
 
-        return ReadBatches.AnswerAsync(request, InvokeBatchedAsync, TimeProvider.System, context.CancellationToken);
+        return ReadBatches.AnswerAsync(request, InvokeBatchedAsync, Time, context.CancellationToken);
     }
 
     /// <summary>A read that the batch leaves out is sent again on its own, and is logged only then.</summary>
@@ -162,7 +162,7 @@ public sealed partial class RpcEndpoints(
     {
         IPEndPoint sender = SenderOf(context);
         ApiReplies replies =
-            await ReadBatches.AnswerAsync(batch, InvokeBatchedAsync, TimeProvider.System, context.CancellationToken).ConfigureAwait(false);
+            await ReadBatches.AnswerAsync(batch, InvokeBatchedAsync, Time, context.CancellationToken).ConfigureAwait(false);
         foreach ((ApiCall call, ApiReply reply) in batch.Calls.Zip(replies.Replies))
         {
             if (reply.Status != ReadBatches.NotAnswered)

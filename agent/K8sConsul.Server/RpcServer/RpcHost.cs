@@ -41,7 +41,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
     private RpcHost(RpcHostOptions options, Internal.InternalBase service, ILoggerFactory loggers)
     {
         _services = Services(service, options.Subscriptions, loggers, _stopping.Token);
-        var admission = new ConnectionAdmission(options, TimeProvider.System, loggers.CreateLogger<ConnectionAdmission>());
+        var admission = new ConnectionAdmission(options, options.Time, loggers.CreateLogger<ConnectionAdmission>());
         var application = new ApplicationBuilder(_services);
         application.UseRouting();
         application.Use(new RpcAuthorization(options, loggers.CreateLogger<RpcAuthorization>()).InvokeAsync);
@@ -68,20 +68,20 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
                 return next(connection);
             });
             listen.Use(new ConnectionsPerClient(
-                options.ConnectionsPerClientMax, "rpc_max_conns_per_client", TimeProvider.System, loggers.CreateLogger<RpcHost>()).Guard);
-            listen.Use(new SilentConnections(options.HandshakeTimeout, TimeProvider.System).Guard);
+                options.ConnectionsPerClientMax, "rpc_max_conns_per_client", options.Time, loggers.CreateLogger<RpcHost>()).Guard);
+            listen.Use(new SilentConnections(options.HandshakeTimeout, options.Time).Guard);
             listen.Use(admission.Guard);
-            listen.Use(new HashiCorpConnections(options.Tls, TimeProvider.System, loggers.CreateLogger<HashiCorpConnections>()).Guard);
+            listen.Use(new HashiCorpConnections(options.Tls, options.Time, loggers.CreateLogger<HashiCorpConnections>()).Guard);
             if (options.Tls is { } tls)
             {
-                listen.Use(new TlsOrPlain(tls, options.HandshakeTimeout, loggers.CreateLogger<TlsOrPlain>()).Guard);
+                listen.Use(new TlsOrPlain(tls, options.HandshakeTimeout, options.Time, loggers.CreateLogger<TlsOrPlain>()).Guard);
             }
 
             listen.Use(options.Guard);
             listen.Use(new DirectCalls(this, options, loggers.CreateLogger<DirectCalls>(), _stopping.Token).Guard);
             Listening = listen;
         });
-        _kestrel = new KestrelServer(Options.Create(kestrel), new KestrelTransport(loggers.CreateLogger<RpcHost>()), loggers);
+        _kestrel = new KestrelServer(Options.Create(kestrel), new KestrelTransport(options.Time, loggers.CreateLogger<RpcHost>()), loggers);
     }
 
     /// <summary>The bound address; its port is the real one when 0 was asked for.</summary>
@@ -134,8 +134,7 @@ internal sealed class RpcHost : IHttpApplication<HttpContext>, IAsyncDisposable
         }
 
         await _stopping.CancelAsync().ConfigureAwait(false);
-        using CancellationTokenSource limit = new(StopTimeout);
-        await _kestrel.StopAsync(limit.Token).ConfigureAwait(false);
+        await _kestrel.StopWithinAsync(StopTimeout).ConfigureAwait(false);
         _kestrel.Dispose();
         await _services.DisposeAsync().ConfigureAwait(false);
         _stopping.Dispose();

@@ -12,6 +12,8 @@ internal sealed record RpcHostOptions
 {
     public required IPEndPoint EndPoint { get; init; }
 
+    public required TimeProvider Time { get; init; }
+
     /// <summary>
     /// A new connection that sends nothing for this long is closed. The default is 5 s, like Consul's <c>rpc_handshake_timeout</c>.
     /// </summary>
@@ -27,7 +29,7 @@ internal sealed record RpcHostOptions
     public int DirectCallsMax { get; init; } = 512;
 
     /// <summary>Admits connections, and the bodies of forwarded requests.</summary>
-    public MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess(TimeProvider.System);
+    public required MemoryBudget Memory { get; init; }
 
     /// <summary>Whether a server of any datacenter has the address. Its connections are not refused for lack of memory.</summary>
     public Predicate<IPAddress> IsServer { get; init; } = static _ => false;

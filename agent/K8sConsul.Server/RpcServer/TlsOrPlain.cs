@@ -10,7 +10,7 @@ namespace K8sConsul.Server.RpcServer;
 /// tells them apart.
 /// </summary>
 /// <param name="timeout">The timeout of a TLS handshake; zero or less means no limit.</param>
-internal sealed partial class TlsOrPlain(IRpcTls tls, TimeSpan timeout, ILogger<TlsOrPlain> logger)
+internal sealed partial class TlsOrPlain(IRpcTls tls, TimeSpan timeout, TimeProvider time, ILogger<TlsOrPlain> logger)
 {
     /// <summary>The record type of a TLS handshake. Plain HTTP/2 begins with the P of PRI.</summary>
     private const byte HandshakeRecord = 0x16;
@@ -18,7 +18,7 @@ internal sealed partial class TlsOrPlain(IRpcTls tls, TimeSpan timeout, ILogger<
     public ConnectionDelegate Guard(ConnectionDelegate next)
     {
         ConnectionDelegate secured =
-            new TlsConnections(tls.RpcServer, timeout, TimeProvider.System, logger) { ReleasesIdleBuffers = true }.Guard(next);
+            new TlsConnections(tls.RpcServer, timeout, time, logger) { ReleasesIdleBuffers = true }.Guard(next);
         return async connection =>
         {
             byte? first = await FirstByte.PeekAsync(connection, connection.ConnectionClosed).ConfigureAwait(false);

@@ -50,7 +50,7 @@ internal sealed class WebhookServer(KubeApi api, PodAdmission admission, TimePro
                 kestrel.ListenAnyIP(WebhookEndpoint.Port, UseTls);
             }
         });
-        builder.Services.AddKestrelTransport();
+        builder.Services.AddKestrelTransport(time);
         var routes = new FixedRoutes();
         routes.AddPost(InjectPath, Review((request, token) => admission.InjectAsync(request, byDefault: false, token)));
         routes.AddPost(DefaultPath, Review((request, token) => admission.InjectAsync(request, byDefault: true, token)));

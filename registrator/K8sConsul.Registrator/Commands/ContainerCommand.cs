@@ -80,7 +80,8 @@ internal sealed partial class ContainerCommand(Surroundings surroundings)
             var source = new DockerSource(engine, _options, host, limit => ResolveAsync(host, limit), surroundings.Time, logger);
             var reporter = new OutcomeReporter(new PartReport(ControllerKinds.Registrator), Report, loops, surroundings.Time, logger);
             var keeper = new ServiceReconciler(source, agent, surroundings.Time, logger) { Jobs = reporter.Jobs };
-            await StatusServer.RunBesideAsync(_listen, Work, static () => null, () => keeper.Trouble, loops, logger, stop)
+            await StatusServer
+                .RunBesideAsync(_listen, Work, static () => null, () => keeper.Trouble, loops, surroundings.Time, logger, stop)
                 .ConfigureAwait(false);
             return 0;
 

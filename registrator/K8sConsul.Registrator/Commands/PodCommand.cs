@@ -103,7 +103,8 @@ internal sealed partial class PodCommand(Surroundings surroundings)
 
         // The alert on this gauge must also fire for a registrator that never completes a pass.
         ReconcilerMetrics.LastPass.Publish();
-        await StatusServer.RunBesideAsync(_listen, Work, Silence, Trouble, surroundings.Loops, logger, stop).ConfigureAwait(false);
+        await StatusServer.RunBesideAsync(_listen, Work, Silence, Trouble, surroundings.Loops, surroundings.Time, logger, stop)
+            .ConfigureAwait(false);
         return 0;
 
         Task Work(CancellationToken token) =>

@@ -27,6 +27,7 @@ internal static class StatusServer
         Func<string?> live,
         Func<string?> ready,
         LoopOwner loops,
+        TimeProvider time,
         ILogger logger,
         CancellationToken stop)
     {
@@ -50,7 +51,7 @@ internal static class StatusServer
                 kestrel.Listen(endpoint);
             }
         });
-        builder.Services.AddKestrelTransport(logger);
+        builder.Services.AddKestrelTransport(time, logger);
         await using WebApplication server = builder.Build();
         var routes = new FixedRoutes();
         routes.AddMetrics();

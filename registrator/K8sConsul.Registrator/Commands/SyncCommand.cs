@@ -106,8 +106,8 @@ internal sealed class SyncCommand(Surroundings surroundings)
         var context = new SyncContext(
             settings, kube, consul, surroundings.Time, surroundings.Log.CreateLogger("sync"), reporter.Jobs, surroundings.Loops);
         string? problem = null;
-        await StatusServer
-            .RunBesideAsync(_flags.Listen, WorkAsync, live: () => null, ready: () => null, context.Loops, context.Logger, stop)
+        await StatusServer.RunBesideAsync(
+            _flags.Listen, WorkAsync, live: () => null, ready: () => null, context.Loops, context.Time, context.Logger, stop)
             .ConfigureAwait(false);
         return problem;
 

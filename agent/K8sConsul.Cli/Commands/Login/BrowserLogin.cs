@@ -25,7 +25,7 @@ internal sealed class BrowserLogin(Terminal terminal, string listenAddress)
         }
 
         string state = ApiQuery.Parse(url.Query.TrimStart('?'))?["state"] ?? string.Empty;
-        OidcCallbackListener listener = await OidcCallbackListener.StartAsync(listenAddress, state).ConfigureAwait(false);
+        OidcCallbackListener listener = await OidcCallbackListener.StartAsync(listenAddress, state, terminal.Clock).ConfigureAwait(false);
         await using (listener.ConfigureAwait(false))
         {
             terminal.ErrorLines($"Complete the login in your browser:\n{url.AbsoluteUri}");

@@ -37,11 +37,11 @@ internal sealed class OidcCallbackListener : IHttpApplication<IFeatureCollection
     /// <param name="address"><c>localhost</c> or an IP address, with a port.</param>
     /// <param name="state">Identifies the login. Any web page can send the browser here, so other requests are ignored.</param>
     /// <exception cref="CommandFailedException">The address is invalid or in use.</exception>
-    public static async Task<OidcCallbackListener> StartAsync(string address, string state)
+    public static async Task<OidcCallbackListener> StartAsync(string address, string state, TimeProvider time)
     {
         var server = new KestrelServer(
             Options.Create(OptionsFor(address)),
-            new KestrelTransport(NullLogger.Instance),
+            new KestrelTransport(time, NullLogger.Instance),
             NullLoggerFactory.Instance);
         var listener = new OidcCallbackListener(server, state);
         try
@@ -59,8 +59,7 @@ internal sealed class OidcCallbackListener : IHttpApplication<IFeatureCollection
     /// <summary>Gives the response a second to reach the browser.</summary>
     public async ValueTask DisposeAsync()
     {
-        using var grace = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        await _server.StopAsync(grace.Token).ConfigureAwait(false);
+        await _server.StopWithinAsync(TimeSpan.FromSeconds(1)).ConfigureAwait(false);
         _server.Dispose();
     }
 

@@ -13,8 +13,8 @@ namespace K8sConsul.Listening;
 /// <param name="logger">For failed accepts.</param>
 public sealed class KestrelTransport(SocketTransportOptions options, TimeProvider time, ILogger logger) : IConnectionListenerFactory
 {
-    public KestrelTransport(ILogger logger)
-        : this(new SocketTransportOptions(), TimeProvider.System, logger)
+    public KestrelTransport(TimeProvider time, ILogger logger)
+        : this(new SocketTransportOptions(), time, logger)
     {
     }
 

@@ -9,7 +9,7 @@ public static class KestrelTransportSetup
 {
     /// <summary>Call after Kestrel was added, which prefers the transport that was registered last.</summary>
     /// <param name="logger">Null for the host's own log.</param>
-    public static IServiceCollection AddKestrelTransport(this IServiceCollection services, ILogger? logger = null) =>
+    public static IServiceCollection AddKestrelTransport(this IServiceCollection services, TimeProvider time, ILogger? logger = null) =>
         services.AddSingleton<IConnectionListenerFactory>(
-            provider => new KestrelTransport(logger ?? provider.GetRequiredService<ILogger<KestrelTransport>>()));
+            provider => new KestrelTransport(time, logger ?? provider.GetRequiredService<ILogger<KestrelTransport>>()));
 }

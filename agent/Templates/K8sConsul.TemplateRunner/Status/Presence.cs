@@ -28,7 +28,7 @@ internal sealed partial class Presence(TimeProvider time, ILogger logger) : IAsy
         StatusServer? server = null;
         if (config.HttpAddress.Length > 0 && !string.Equals(config.HttpAddress, _address, StringComparison.Ordinal))
         {
-            (server, string refused) = await StatusServer.StartAsync(config.HttpAddress, () => _status, logger).ConfigureAwait(false);
+            (server, string refused) = await StatusServer.StartAsync(config.HttpAddress, () => _status, time, logger).ConfigureAwait(false);
             if (server is null)
             {
                 return refused;

@@ -33,7 +33,8 @@ internal sealed class StatusServer : IHttpApplication<IFeatureCollection>, IAsyn
     /// <param name="status">What is told: that of the run that is on.</param>
     /// <param name="logger">For failed accepts.</param>
     /// <returns>Null with the reason when it cannot.</returns>
-    public static async Task<(StatusServer? Server, string Error)> StartAsync(string address, Func<RunStatus> status, ILogger logger)
+    public static async Task<(StatusServer? Server, string Error)> StartAsync(
+        string address, Func<RunStatus> status, TimeProvider time, ILogger logger)
     {
         string full = address.StartsWith(':') ? "0.0.0.0" + address : address;
         if (!IPEndPoint.TryParse(full, out IPEndPoint? endPoint) || endPoint.Port == 0)
@@ -47,7 +48,7 @@ internal sealed class StatusServer : IHttpApplication<IFeatureCollection>, IAsyn
         options.Listen(endPoint, static listen => listen.Protocols = HttpProtocols.Http1);
         var server = new KestrelServer(
             Options.Create(options),
-            new KestrelTransport(logger),
+            new KestrelTransport(time, logger),
             NullLoggerFactory.Instance);
         var started = new StatusServer(server, status);
         try

@@ -81,7 +81,10 @@ public sealed class RaftAdmissionTests
         var memory = new MemoryBudget(new FakeHeap(192 * 1024 * 1024), TimeProvider.System);
         var endpoints = new RpcEndpoints(
             peer.Host, AdmissionOf(peer, []), reporter: null!, api: null!,
-            memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc);
+            memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc)
+        {
+            Time = peer.Network.Time,
+        };
 
         Task<PeersReply> reply = endpoints.Peers(new PeersRequest(), context: null!);
         peer.Host.Start();

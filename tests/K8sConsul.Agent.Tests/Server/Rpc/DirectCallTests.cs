@@ -65,7 +65,7 @@ public sealed class DirectCallTests : IDisposable
     public async Task A_caller_that_goes_away_cancels_the_handler_and_causes_no_error_in_the_log()
     {
         using var loggers = new Loggers();
-        await using RpcHost host = await RpcHost.StartAsync(new RpcHostOptions { EndPoint = FakePeers.AnyPort }, _echo, loggers, Token);
+        await using RpcHost host = await RpcHost.StartAsync(FakePeers.Options, _echo, loggers, Token);
 
         // The end of the data and Kestrel's notice of the closed connection arrive in either order.
         for (int i = 0; i < 20; i++)
@@ -117,12 +117,17 @@ public sealed class DirectCallTests : IDisposable
     [InlineData("\u0001\u007f\u007fshort")]
     public async Task A_malformed_or_unfinished_call_is_closed_and_frees_its_place(string afterPreface)
     {
-        await using RpcHost host = await FakePeers.StartAsync(
-            _echo, new RpcHostOptions { EndPoint = FakePeers.AnyPort, DirectCallsMax = 1, HandshakeTimeout = TimeSpan.FromSeconds(1) });
+        var time = new ManualTime();
+        RpcHostOptions options = FakePeers.Options with { DirectCallsMax = 1, Time = time };
+        await using RpcHost host = await FakePeers.StartAsync(_echo, options);
         using var client = new TcpClient();
         await client.ConnectAsync(host.EndPoint, Token);
         byte[] bytes = [.. DirectStream.Preface.Span, .. afterPreface.Select(static character => (byte)character)];
         await client.GetStream().WriteAsync(bytes, Token);
+
+        // The server arms its timeout before it responds to the preface.
+        await client.GetStream().ReadExactlyAsync(new byte[DirectStream.Preface.Length], Token).InTimeAsync();
+        time.Advance(options.HandshakeTimeout);
         await client.GetStream().CopyToAsync(Stream.Null, Token).InTimeAsync();
 
         using AsyncDuplexStreamingCall<ApiCalls, ApiReplies> call = Open(host);
@@ -162,7 +167,7 @@ public sealed class DirectCallTests : IDisposable
     }
 
     private Task<RpcHost> StartAsync(int directCallsMax = 1) =>
-        FakePeers.StartAsync(_echo, new RpcHostOptions { EndPoint = FakePeers.AnyPort, DirectCallsMax = directCallsMax });
+        FakePeers.StartAsync(_echo, FakePeers.Options with { DirectCallsMax = directCallsMax });
 
     private AsyncDuplexStreamingCall<ApiCalls, ApiReplies> Open(RpcHost host, Metadata? headers = null) =>
         _pool.Client(host.EndPoint.ToString()).StreamedReads(headers, cancellationToken: Token);

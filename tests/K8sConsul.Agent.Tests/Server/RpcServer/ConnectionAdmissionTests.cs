@@ -53,7 +53,7 @@ public sealed class ConnectionAdmissionTests
     {
         _heap.Set(70 * MiB);
         await using RpcHost host = await FakePeers.StartAsync(
-            new FakePeers.Healthy(), new RpcHostOptions { EndPoint = FakePeers.AnyPort, Memory = _budget });
+            new FakePeers.Healthy(), FakePeers.Options with { Memory = _budget });
         using var caller = new RpcPool();
         await caller.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
 
@@ -83,7 +83,7 @@ public sealed class ConnectionAdmissionTests
         _heap.Set(70 * MiB);
         bool wasRefused = false;
         _budget.Subscriptions.OnRefused = () => wasRefused = true;
-        var options = new RpcHostOptions { EndPoint = FakePeers.AnyPort, Memory = _budget };
+        RpcHostOptions options = FakePeers.Options with { Memory = _budget };
         var admission = new ConnectionAdmission(options, new ManualTime(), NullLogger<ConnectionAdmission>.Instance);
         var address = IPAddress.Parse("192.0.2.1");
         var call = new DefaultHttpContext();
@@ -103,7 +103,7 @@ public sealed class ConnectionAdmissionTests
         _heap.Set(70 * MiB);
         Assert.NotNull(await _budget.Data.AdmitConnectionAsync().InTimeAsync());
         var time = new ManualTime();
-        var options = new RpcHostOptions { EndPoint = FakePeers.AnyPort, Memory = _budget, IsServer = IPAddress.IsLoopback };
+        RpcHostOptions options = FakePeers.Options with { Memory = _budget, IsServer = IPAddress.IsLoopback };
         ConnectionDelegate accept = new ConnectionAdmission(options, time, NullLogger<ConnectionAdmission>.Instance).Guard(
             static async connection =>
                 await Task.Delay(Timeout.Infinite, connection.ConnectionClosed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));

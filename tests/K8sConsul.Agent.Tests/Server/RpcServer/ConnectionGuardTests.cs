@@ -17,7 +17,8 @@ public sealed class ConnectionGuardTests
     public async Task A_connection_that_says_nothing_is_closed()
     {
         await using RpcHost host = await FakePeers.StartAsync(
-            new FakePeers.Healthy(), new RpcHostOptions { EndPoint = FakePeers.AnyPort, HandshakeTimeout = TimeSpan.FromMilliseconds(50) });
+            new FakePeers.Healthy(),
+            FakePeers.Options with { HandshakeTimeout = TimeSpan.FromMilliseconds(50), Time = TimeProvider.System });
         Assert.True(await IsClosedAsync(host));
     }
 
@@ -26,7 +27,7 @@ public sealed class ConnectionGuardTests
     {
         int most = 1;
         await using RpcHost host = await FakePeers.StartAsync(
-            new FakePeers.Healthy(), new RpcHostOptions { EndPoint = FakePeers.AnyPort, ConnectionsPerClientMax = () => most });
+            new FakePeers.Healthy(), FakePeers.Options with { ConnectionsPerClientMax = () => most });
         using var pool = new RpcPool();
         await pool.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
         Assert.True(await IsClosedAsync(host));
@@ -127,7 +128,9 @@ public sealed class ConnectionGuardTests
         Task ConnectAsync() => accept(new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) });
     }
 
-    /// <summary>Whether the server closes a connection that says nothing: orderly, by a reset, or by a reset that comes before the connect returns.</summary>
+    /// <summary>
+    /// Whether the server closes a connection that says nothing: orderly, by a reset, or by a reset that comes before the connect returns.
+    /// </summary>
     private static async Task<bool> IsClosedAsync(RpcHost host)
     {
         using var client = new TcpClient();
@@ -136,7 +139,8 @@ public sealed class ConnectionGuardTests
             await client.ConnectAsync(host.EndPoint);
             return await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(_timeout) == 0;
         }
-        catch (Exception e) when ((e as SocketException ?? e.InnerException) is SocketException { SocketErrorCode: SocketError.ConnectionReset })
+        catch (Exception e)
+            when ((e as SocketException ?? e.InnerException) is SocketException { SocketErrorCode: SocketError.ConnectionReset })
         {
             return true;
         }

@@ -14,7 +14,7 @@ public sealed class RpcAuthorizationTests
     [Fact]
     public void Every_method_states_its_callers_and_others_are_refused()
     {
-        var check = new RpcAuthorization(new RpcHostOptions { EndPoint = FakePeers.AnyPort }, NullLogger<RpcAuthorization>.Instance);
+        var check = new RpcAuthorization(FakePeers.Options, NullLogger<RpcAuthorization>.Instance);
         string[] methods =
         [
             .. from property in typeof(RpcHost).Assembly.GetTypes().SelectMany(type => type.GetProperties())
@@ -34,9 +34,8 @@ public sealed class RpcAuthorizationTests
     [InlineData("127.0.0.2", "CN=server", false)]
     public void A_client_agent_at_the_address_of_a_server_is_no_server(string address, string subject, bool isServer)
     {
-        var options = new RpcHostOptions
+        RpcHostOptions options = FakePeers.Options with
         {
-            EndPoint = FakePeers.AnyPort,
             IsServer = static caller => caller.Equals(IPAddress.Loopback),
             IsAutoEncryptCertificate = static shown => shown.Subject == "CN=client",
         };

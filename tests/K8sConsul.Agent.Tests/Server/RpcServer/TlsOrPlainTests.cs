@@ -32,7 +32,7 @@ public sealed class TlsOrPlainTests : IDisposable
     {
         var server = new Rules { Certificate = _certificate, VerifiesRpcClients = serverVerifies };
         var client = new Rules { Certificate = clientHasCertificate ? _certificate : null, VerifiesRpcServers = clientSpeaksTls };
-        await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), new RpcHostOptions { EndPoint = FakePeers.AnyPort, Tls = server });
+        await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), FakePeers.Options with { Tls = server });
         using var pool = new RpcPool(client, "dc1");
         Internal.InternalClient peer = pool.Client(host.EndPoint.ToString());
         Task call = peer.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
@@ -45,9 +45,8 @@ public sealed class TlsOrPlainTests : IDisposable
     [InlineData(true)]
     public async Task A_direct_call_above_the_limit_of_connections_uses_the_open_connection(bool clientSpeaksTls)
     {
-        var options = new RpcHostOptions
+        RpcHostOptions options = FakePeers.Options with
         {
-            EndPoint = FakePeers.AnyPort,
             Tls = new Rules { Certificate = _certificate },
             ConnectionsPerClientMax = static () => 1,
         };
@@ -62,7 +61,7 @@ public sealed class TlsOrPlainTests : IDisposable
     public async Task A_reload_changes_new_connections_and_drops_none()
     {
         var server = new Rules { Certificate = _certificate };
-        await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), new RpcHostOptions { EndPoint = FakePeers.AnyPort, Tls = server });
+        await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), FakePeers.Options with { Tls = server });
         using var before = new RpcPool();
         await AskAsync(before);
         server.VerifiesRpcClients = true;
@@ -76,7 +75,7 @@ public sealed class TlsOrPlainTests : IDisposable
     [Fact]
     public async Task A_verifying_channel_opens_no_connection_while_a_reload_has_turned_verification_off()
     {
-        var options = new RpcHostOptions { EndPoint = FakePeers.AnyPort, Tls = new Rules { Certificate = _certificate } };
+        RpcHostOptions options = FakePeers.Options with { Tls = new Rules { Certificate = _certificate } };
         await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), options);
         var rules = new Rules { VerifiesRpcServers = true };
         using var pool = new RpcPool(rules, "dc1");

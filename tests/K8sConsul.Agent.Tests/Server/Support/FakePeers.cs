@@ -2,9 +2,11 @@ using System.Net;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
+using K8sConsul.Api.Memory;
 using K8sConsul.Raft;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Support;
@@ -14,8 +16,16 @@ internal static class FakePeers
 {
     public static IPEndPoint AnyPort => new(IPAddress.Loopback, 0);
 
+    /// <summary>For any port. The clock stands still, so that a slow machine causes no timeout.</summary>
+    public static RpcHostOptions Options => new()
+    {
+        EndPoint = AnyPort,
+        Time = StoppedClock.Instance,
+        Memory = MemoryBudget.OfProcess(StoppedClock.Instance),
+    };
+
     public static Task<RpcHost> StartAsync(Internal.InternalBase service, IPEndPoint? at = null) =>
-        StartAsync(service, new RpcHostOptions { EndPoint = at ?? AnyPort });
+        StartAsync(service, Options with { EndPoint = at ?? AnyPort });
 
     public static Task<RpcHost> StartAsync(Internal.InternalBase service, RpcHostOptions options) =>
         RpcHost.StartAsync(options, service, NullLoggerFactory.Instance, TestContext.Current.CancellationToken);

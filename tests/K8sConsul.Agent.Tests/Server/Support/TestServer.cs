@@ -128,11 +128,12 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
         RaftStorage storage = disks is null ? RaftStorage.InMemory() : await disks.OpenAsync(id);
         var server = new TestServer(id, addresses ?? new(), hold ?? TimeSpan.FromSeconds(30), datacenter, acl ?? new AclOptions(), storage);
         server._host = await RpcHost.StartAsync(
-            new RpcHostOptions { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), Memory = server.Memory },
+            new RpcHostOptions { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), Time = TimeProvider.System, Memory = server.Memory },
             new RpcEndpoints(
                 server.Raft, server.Admission(), new ServerReporter(server.Raft, server.Roles, static () => null), server,
                 server.Memory, NullLogger<RpcEndpoints>.Instance, TestMetrics.New().Rpc)
             {
+                Time = TimeProvider.System,
                 Hasher = hasherOf?.Invoke(server),
                 AddFoundingReport = reply => server.AddFoundingReport?.Invoke(reply),
             },
