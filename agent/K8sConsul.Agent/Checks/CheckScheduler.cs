@@ -94,7 +94,7 @@ public sealed partial class CheckScheduler : ICheckRunner, IAsyncDisposable
         [CheckKind.Http] = new HttpProbe(tls, time),
         [CheckKind.Tcp] = new TcpProbe(tls, time),
         [CheckKind.Udp] = new UdpProbe(time),
-        [CheckKind.Grpc] = new GrpcProbe(tls),
+        [CheckKind.Grpc] = new GrpcProbe(tls, time),
         [CheckKind.H2Ping] = new H2PingProbe(tls, time),
     };
 

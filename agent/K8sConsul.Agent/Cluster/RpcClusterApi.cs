@@ -80,7 +80,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _lan = lan;
         _cluster = cluster;
         _time = time;
-        _pool = new RpcPool(tls, source.Datacenter, time: time);
+        _pool = new RpcPool(time, tls, source.Datacenter);
         _sender = new ApiForwarder(_pool, memory, _time);
         _forwarder = new WatchedForwarder(_sender, source);
         Router = new ApiRouter(ServerModules.RoutesForClients(routes));

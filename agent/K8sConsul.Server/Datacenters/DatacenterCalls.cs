@@ -118,7 +118,7 @@ public sealed partial class DatacenterCalls(
 
     private Connections Connect(string datacenter)
     {
-        var pool = new RpcPool(tls, datacenter, isFar: true, time);
+        var pool = new RpcPool(time, tls, datacenter, isFar: true);
         Job job = Jobs.Job(JobKinds.Datacenter, datacenter);
         return new Connections(pool, new ServerOrder(seed), new ApiForwarder(pool, budget, time), job, Jobs);
     }

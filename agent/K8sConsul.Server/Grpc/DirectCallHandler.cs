@@ -10,7 +10,7 @@ namespace K8sConsul.Grpc;
 /// Makes the calls of <see cref="GrpcConnection.DirectMethods"/> as direct calls (<see cref="DirectStream"/>). All other calls go to
 /// <paramref name="http2"/>, and so does a call whose peer accepts no direct one.
 /// </summary>
-internal sealed class DirectCallHandler(GrpcConnection settings, HttpMessageHandler http2) : DelegatingHandler(http2)
+internal sealed class DirectCallHandler(GrpcConnection settings, TimeProvider time, HttpMessageHandler http2) : DelegatingHandler(http2)
 {
     private const int ReadBufferBytes = 16 * 1024;
 
@@ -74,14 +74,9 @@ internal sealed class DirectCallHandler(GrpcConnection settings, HttpMessageHand
 
     private async Task<Stream?> TryConnectAsync(Uri peer, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(settings.ConnectTimeout, TimeProvider.System, cancellationToken);
         try
         {
-            return await settings.ConnectAsync(peer.IdnHost, peer.Port, isDirect: true, deadline.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw TimedOut();
+            return await settings.ConnectAsync(peer.IdnHost, peer.Port, isDirect: true, time, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is DialException or TlsHandshakeException)
         {
@@ -90,9 +85,9 @@ internal sealed class DirectCallHandler(GrpcConnection settings, HttpMessageHand
         }
     }
 
-    private static async Task<bool> IsAcceptedAsync(DirectStream call, CancellationToken cancellationToken)
+    private async Task<bool> IsAcceptedAsync(DirectStream call, CancellationToken cancellationToken)
     {
-        using var deadline = new Deadline(_prefaceTimeout, TimeProvider.System, cancellationToken);
+        using var deadline = new Deadline(_prefaceTimeout, time, cancellationToken);
         try
         {
             await call.WritePrefaceAsync(deadline.Token).ConfigureAwait(false);
@@ -101,7 +96,7 @@ internal sealed class DirectCallHandler(GrpcConnection settings, HttpMessageHand
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw TimedOut();
+            throw GrpcConnection.TimedOut();
         }
         catch (IOException)
         {
@@ -123,8 +118,6 @@ internal sealed class DirectCallHandler(GrpcConnection settings, HttpMessageHand
             // The call has ended, or the connection is broken. The reader of the response gets the peer's status or the failure.
         }
     }
-
-    private static HttpRequestException TimedOut() => new("the peer did not accept the connection in time", new TimeoutException());
 
     private static IEnumerable<(string Name, string Value)> HeadersOf(HttpRequestMessage request)
     {

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Grpc.Net.Client;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Posix;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Grpc;
 
@@ -46,6 +47,11 @@ public sealed record GrpcConnection
     /// </summary>
     public bool PingsWhenIdle { get; init; }
 
+    /// <summary>
+    /// Sent as the <c>grpc-timeout</c> of each call; default none. It only informs the peer. <see cref="GrpcDeadline"/> ends the call.
+    /// </summary>
+    public TimeSpan? AnnouncedTimeout { get; init; }
+
     /// <summary>Chooses the addresses of the host. Default null: all that the system's resolver returns.</summary>
     public HostResolver? Resolver { get; init; }
 
@@ -58,7 +64,8 @@ public sealed record GrpcConnection
     /// <summary>A channel that connects in this way. <see cref="GrpcFailure"/> tells why a call of it failed.</summary>
     /// <param name="host">A name or an IP literal, IPv6 without brackets.</param>
     /// <param name="port">1 to 65535.</param>
-    public GrpcChannel Open(string host, int port)
+    /// <param name="time">For the timeouts of connecting. The PINGs use the system's clock, because .NET takes no other.</param>
+    public GrpcChannel Open(string host, int port, TimeProvider time)
     {
         SocketsHttpHandler sockets = new()
         {
@@ -66,7 +73,6 @@ public sealed record GrpcConnection
             UseProxy = false,
             UseCookies = false,
             ActivityHeadersPropagator = null,
-            ConnectTimeout = ConnectTimeout,
             EnableMultipleHttp2Connections = true,
             InitialHttp2StreamWindowSize = StreamWindowBytes,
             KeepAlivePingDelay = KeepAlivePingDelay,
@@ -74,18 +80,40 @@ public sealed record GrpcConnection
             KeepAlivePingPolicy = PingsWhenIdle ? HttpKeepAlivePingPolicy.Always : HttpKeepAlivePingPolicy.WithActiveRequests,
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
             ConnectCallback = (context, stop) =>
-                ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, isDirect: false, stop),
+                ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, isDirect: false, time, stop),
         };
+        HttpMessageHandler handler = DirectMethods.Count > 0 ? new DirectCallHandler(this, time, sockets) : sockets;
+        if (AnnouncedTimeout is { } timeout)
+        {
+            handler = new TimeoutHeader(timeout, handler);
+        }
+
         return GrpcChannel.ForAddress(new UriBuilder(Tls is null ? "http" : "https", host, port).Uri, new GrpcChannelOptions
         {
-            HttpHandler = new NonGrpcAnswers(DirectMethods.Count > 0 ? new DirectCallHandler(this, sockets) : sockets),
+            HttpHandler = new NonGrpcAnswers(handler),
             DisposeHttpClient = true,
             MaxReceiveMessageSize = MessageBytesMax,
             MaxSendMessageSize = MessageBytesMax,
         });
     }
 
-    internal async ValueTask<Stream> ConnectAsync(string host, int port, bool isDirect, CancellationToken stop)
+    /// <exception cref="HttpRequestException">The <see cref="ConnectTimeout"/> has passed.</exception>
+    internal async ValueTask<Stream> ConnectAsync(string host, int port, bool isDirect, TimeProvider time, CancellationToken stop)
+    {
+        using var deadline = new Deadline(ConnectTimeout, time, stop);
+        try
+        {
+            return await DialAsync(host, port, isDirect, deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw TimedOut();
+        }
+    }
+
+    internal static HttpRequestException TimedOut() => new("the peer did not accept the connection in time", new TimeoutException());
+
+    private async ValueTask<Stream> DialAsync(string host, int port, bool isDirect, CancellationToken stop)
     {
         host = host.Trim('[', ']');
         SslClientAuthenticationOptions? tls = Tls is null ? null : TlsDialer.Copy(Tls());

@@ -11,22 +11,6 @@ namespace K8sConsul.Grpc;
 /// </summary>
 public static class GrpcFailure
 {
-    /// <summary>Waits for a unary call.</summary>
-    /// <param name="stop">The call's own token.</param>
-    /// <exception cref="RpcException">The call failed; see <see cref="StatusOf"/>.</exception>
-    /// <exception cref="OperationCanceledException"><paramref name="stop"/> was cancelled.</exception>
-    public static async Task<T> AnswerAsync<T>(this AsyncUnaryCall<T> call, CancellationToken stop)
-    {
-        try
-        {
-            return await call.ResponseAsync.ConfigureAwait(false);
-        }
-        catch (RpcException failure)
-        {
-            throw Of(failure, stop);
-        }
-    }
-
     /// <summary>What to throw for a failed call: its caller's own cancellation, or a status in grpc-go's words.</summary>
     public static Exception Of(RpcException failure, CancellationToken stop) => stop.IsCancellationRequested
         ? new OperationCanceledException("the call was cancelled by its caller", failure, stop)

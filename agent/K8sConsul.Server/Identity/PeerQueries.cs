@@ -1,6 +1,5 @@
 using Grpc.Core;
 using K8sConsul.Gossip;
-using K8sConsul.Grpc;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 
@@ -15,10 +14,11 @@ internal sealed class PeerQueries(RpcPool pool)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(3);
 
-    public async Task<PeersReply> AskAsync(ServerParts server, CancellationToken cancellationToken) =>
-        await pool.Client(server.RpcAddress.ToString())
-            .PeersAsync(new PeersRequest(), deadline: DateTime.UtcNow + _timeout, cancellationToken: cancellationToken)
-            .AnswerAsync(cancellationToken).ConfigureAwait(false);
+    public Task<PeersReply> AskAsync(ServerParts server, CancellationToken cancellationToken) => pool.CallAsync(
+        server.RpcAddress.ToString(),
+        static (client, token) => client.PeersAsync(new PeersRequest(), cancellationToken: token),
+        _timeout,
+        cancellationToken);
 
     public async Task<bool> RespondsAsync(ServerParts server, CancellationToken cancellationToken)
     {

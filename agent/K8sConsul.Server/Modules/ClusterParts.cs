@@ -51,7 +51,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         Directory = new GossipServerDirectory(gossip.Lan, options.Datacenter);
         WideArea = new WideArea(gossip.Wan, options.NodeName, options.Datacenter) { OwnCluster = () => Raft!.History.Id };
         options.Jobs.Probe(JobKinds.DatacenterDown, WideArea.FindFailedDatacenters);
-        Pool = new RpcPool(options.RpcTls, options.Datacenter, time: time);
+        Pool = new RpcPool(time, options.RpcTls, options.Datacenter);
         Authorizers = new TokenAuthorizers(options.Acl, store, options.Datacenter, time) { Location = Location };
 
         var addresses = new PeerAddresses(Directory, gossip);
@@ -112,7 +112,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         Locks = new LockGuardedLog(rehearsed, store, Gate.BecomeFreshAsync, time);
         Raft.OnLockDelay = Locks.AddDelay;
         var clocks = new ClockFetcher(Raft, options.Raft.Self, Pool, RpcAddressOf);
-        var readers = new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf, time)
+        var readers = new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf)
         {
             Known = Formats,
             VersionMax = options.FormatVersionMax,

@@ -1,7 +1,6 @@
 using Grpc.Core;
 using K8sConsul.Go;
 using K8sConsul.Gossip;
-using K8sConsul.Grpc;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc;
@@ -46,9 +45,11 @@ public sealed class ReportFetcher(ServerReporter own, ServerId self, RpcPool poo
         {
             ServerReport report = server.Id == self.Value
                 ? await own.ReportAsync().WaitAsync(timeout, time, cancellationToken).ConfigureAwait(false)
-                : ServerReport.FromWire(await pool.Client(server.RpcAddress.ToString())
-                    .ReportAsync(new ReportRequest(), deadline: DateTime.UtcNow + timeout, cancellationToken: cancellationToken)
-                    .AnswerAsync(cancellationToken).ConfigureAwait(false));
+                : ServerReport.FromWire(await pool.CallAsync(
+                    server.RpcAddress.ToString(),
+                    static (client, token) => client.ReportAsync(new ReportRequest(), cancellationToken: token),
+                    timeout,
+                    cancellationToken).ConfigureAwait(false));
             return (report, string.Empty);
         }
         catch (Exception failure) when (failure is TimeoutException or RpcException { StatusCode: StatusCode.DeadlineExceeded })

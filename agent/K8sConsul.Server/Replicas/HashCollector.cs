@@ -96,13 +96,20 @@ internal sealed partial class HashCollector(
         ServerId server, HashRequest request, TaskCompletionSource waiting, CancellationToken cancellationToken)
     {
         string address = addressOf(server) ?? throw new RpcException(new Status(StatusCode.Unavailable, "its address is not known"));
-        using AsyncServerStreamingCall<HashReply> call =
-            pool.Client(address).HashState(request, deadline: DateTime.UtcNow + _callTimeout, cancellationToken: cancellationToken);
-        await NextAsync().ConfigureAwait(false);
-        waiting.SetResult();
-        return ReplicaHash.FromWire(server, await NextAsync().ConfigureAwait(false));
+        using var deadline = new GrpcDeadline(_callTimeout, time, cancellationToken);
+        using AsyncServerStreamingCall<HashReply> call = pool.Client(address).HashState(request, cancellationToken: deadline.Token);
+        try
+        {
+            await NextAsync().ConfigureAwait(false);
+            waiting.SetResult();
+            return ReplicaHash.FromWire(server, await NextAsync().ConfigureAwait(false));
+        }
+        catch (RpcException failure)
+        {
+            throw deadline.FailureOf(failure);
+        }
 
-        async Task<HashReply> NextAsync() => await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false)
+        async Task<HashReply> NextAsync() => await call.ResponseStream.MoveNext(deadline.Token).ConfigureAwait(false)
             ? call.ResponseStream.Current
             : throw new RpcException(new Status(StatusCode.Internal, "it sent no hash"));
     }

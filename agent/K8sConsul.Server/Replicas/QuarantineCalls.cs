@@ -39,9 +39,11 @@ internal sealed partial class QuarantineCalls(
 
             string address = addressOf(judgement.Server)
                 ?? throw new RpcException(new Status(StatusCode.Unavailable, "its address is not known"));
-            await pool.Client(address)
-                .DeliverVerdictAsync(judgement.ToWire(), deadline: DateTime.UtcNow + _tellTimeout)
-                .AnswerAsync(CancellationToken.None).ConfigureAwait(false);
+            await pool.CallAsync(
+                address,
+                (client, token) => client.DeliverVerdictAsync(judgement.ToWire(), cancellationToken: token),
+                _tellTimeout,
+                CancellationToken.None).ConfigureAwait(false);
             return true;
         }
         catch (RpcException failure)

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using K8sConsul.Grpc;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc.Wire;
@@ -49,9 +48,7 @@ public sealed class ClockFetcher(RaftHost raft, ServerId self, RpcPool pool, Fun
 
         try
         {
-            return await pool.Client(address)
-                .StatsAsync(new StatsRequest(), deadline: DateTime.UtcNow + _timeout, cancellationToken: cancellationToken)
-                .AnswerAsync(cancellationToken).ConfigureAwait(false);
+            return await pool.StatsAsync(address, new StatsRequest(), _timeout, cancellationToken).ConfigureAwait(false);
         }
         catch (RpcException)
         {

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using K8sConsul.Clustering.Releases;
-using K8sConsul.Grpc;
 using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -14,7 +13,7 @@ namespace K8sConsul.Server.Rpc;
 /// counts as reading the version of the oldest.
 /// </summary>
 /// <param name="addressOf">The RPC address of a server; null if it is not known.</param>
-public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Func<ServerId, ConsensusView, string?> addressOf, TimeProvider time)
+public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Func<ServerId, ConsensusView, string?> addressOf)
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
 
@@ -68,9 +67,7 @@ public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Fun
 
         try
         {
-            StatsReply reply = await pool.Client(address)
-                .StatsAsync(new StatsRequest(), deadline: time.GetUtcNow().UtcDateTime + AnswerTimeout, cancellationToken: cancellationToken)
-                .AnswerAsync(cancellationToken).ConfigureAwait(false);
+            StatsReply reply = await pool.StatsAsync(address, new StatsRequest(), AnswerTimeout, cancellationToken).ConfigureAwait(false);
             if (!StatsQueries.MayBeFrom(id, reply))
             {
                 return new Obstacle(id, IsSilent: true, $"server {id} is no longer at {address}, and may be of an older release");

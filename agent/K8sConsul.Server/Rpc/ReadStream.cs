@@ -51,9 +51,11 @@ internal sealed class ReadStream(Func<Internal.InternalClient> client, TimeProvi
             }
         }
 
-        return await client().BatchedReadsAsync(batch, headers: null, DateTime.UtcNow + timeout, CancellationToken.None)
-            .AnswerAsync(CancellationToken.None).ConfigureAwait(false);
+        return await CallAsync(batch, timeout).ConfigureAwait(false);
     }
+
+    private Task<ApiReplies> CallAsync(ApiCalls batch, TimeSpan? timeout) =>
+        GrpcDeadline.CallAsync(token => client().BatchedReadsAsync(batch, cancellationToken: token), timeout, time, CancellationToken.None);
 
     /// <returns>Null if the batch needs a call of its own. Reads have no effect, so it may have been sent already.</returns>
     private async ValueTask<ApiReplies?> TryExchangeAsync(ApiCalls batch, TimeSpan timeout)

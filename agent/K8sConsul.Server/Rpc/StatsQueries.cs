@@ -1,5 +1,4 @@
 using Grpc.Core;
-using K8sConsul.Grpc;
 using K8sConsul.Raft;
 using K8sConsul.Server.Rpc.Wire;
 
@@ -22,9 +21,7 @@ public sealed class StatsQueries(RpcPool pool)
     {
         try
         {
-            StatsReply reply = await pool.Client(address)
-                .StatsAsync(request, deadline: DateTime.UtcNow + _timeout, cancellationToken: cancellationToken)
-                .AnswerAsync(cancellationToken).ConfigureAwait(false);
+            StatsReply reply = await pool.StatsAsync(address, request, _timeout, cancellationToken).ConfigureAwait(false);
             return MayBeFrom(server, reply) ? reply : null;
         }
         catch (RpcException)

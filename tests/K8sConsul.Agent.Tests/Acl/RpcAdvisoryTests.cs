@@ -4,6 +4,7 @@ using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Tests.Acl;
 
@@ -16,7 +17,7 @@ public sealed class RpcAdvisoryTests(RpcAdvisoryTests.TlsServer server) : IClass
     [Fact]
     public async Task CVE_2019_8336_tokens_are_replicated_with_their_secrets_or_not_at_all()
     {
-        using var pool = new RpcPool(server.TlsOf("server.dc2.consul"), "dc1");
+        using var pool = new RpcPool(StoppedClock.Instance, server.TlsOf("server.dc2.consul"), "dc1");
         string reader = await server.Agent.TokenAsync("acl = \"read\"");
         foreach ((string token, int status) in new[] { (reader, 403), (AclHttp.Root, 200) })
         {
@@ -46,7 +47,7 @@ public sealed class RpcAdvisoryTests(RpcAdvisoryTests.TlsServer server) : IClass
     [InlineData("server.dc1.consul.example", StatusCode.PermissionDenied)]
     public async Task CVE_2021_37219_only_servers_of_the_datacenter_call_server_methods(string certificate, StatusCode expected)
     {
-        using var pool = new RpcPool(server.TlsOf(certificate), "dc1");
+        using var pool = new RpcPool(StoppedClock.Instance, server.TlsOf(certificate), "dc1");
         Internal.InternalClient client = pool.Client(server.Address);
         var peer = new Metadata { { InternalService.PeerIdKey, "n2" } };
         Task[] calls =

@@ -8,6 +8,7 @@ using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Tests.Certificates;
 
@@ -59,7 +60,7 @@ public sealed class MeshCertificatesTests(RpcAdvisoryTests.TlsServer server) : I
 
         async Task CallAsync(IRpcTls tls)
         {
-            using var pool = new RpcPool(tls, "dc1");
+            using var pool = new RpcPool(StoppedClock.Instance, tls, "dc1");
             await pool.Client(server.Address).CallAsync(new ApiCall { Method = "GET", Path = "/v1/status/leader" });
         }
     }

@@ -160,7 +160,7 @@ public sealed class ProbeTests
     public async Task A_gRPC_check_asks_the_health_service(string service, string status, string output)
     {
         await using CheckTargets targets = await CheckTargets.StartAsync();
-        CheckResult result = await new GrpcProbe(ProbeTls.System).RunAsync(new CheckDefinitionRecord { Grpc = targets.Grpc + service }, 1, default);
+        CheckResult result = await new GrpcProbe(ProbeTls.System, TimeProvider.System).RunAsync(new CheckDefinitionRecord { Grpc = targets.Grpc + service }, 1, default);
         Assert.Equal(new CheckResult(status, output.Replace("{target}", targets.Grpc + service, StringComparison.Ordinal)), result);
     }
 
@@ -183,7 +183,7 @@ public sealed class ProbeTests
         {
             TimeSpan timeout = target == targets.Silent ? CheckCases.AfterFirstOutput : Eventually.Timeout;
             var check = new CheckDefinitionRecord { Grpc = target, GrpcUseTls = tls, Timeout = timeout };
-            CheckResult result = await new GrpcProbe(ProbeTls.System).RunAsync(check, 1, default);
+            CheckResult result = await new GrpcProbe(ProbeTls.System, TimeProvider.System).RunAsync(check, 1, default);
             Assert.Equal(CheckStatus.Critical, result.Status);
             return result.Output;
         }

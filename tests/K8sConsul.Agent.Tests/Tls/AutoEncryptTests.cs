@@ -50,7 +50,7 @@ public sealed class AutoEncryptTests : IDisposable
         var time = new ManualTime(DateTimeOffset.UtcNow);
         AgentContext client = Client("dns_san = [\"web.example\"] ip_san = [\"10.1.2.3\"]", time);
         Assert.True(client.Tls.AwaitsCertificate);
-        using var pool = new RpcPool(client.Tls, "dc1");
+        using var pool = new RpcPool(StoppedClock.Instance, client.Tls, "dc1");
         await Assert.ThrowsAsync<RpcException>(() => CallAsync(pool));
 
         var isFirst = new TaskCompletionSource();
@@ -84,7 +84,7 @@ public sealed class AutoEncryptTests : IDisposable
         time.Advance(time.NextDue!.Value);
         await server.UntilAsync("the client has its next certificate", () => Task.FromResult(CertificateOf(client).Thumbprint != first.Thumbprint));
         await CallAsync(pool);
-        using var after = new RpcPool(client.Tls, "dc1");
+        using var after = new RpcPool(StoppedClock.Instance, client.Tls, "dc1");
         await CallAsync(after);
         await part.StopAsync();
     }
@@ -113,7 +113,7 @@ public sealed class AutoEncryptTests : IDisposable
         found.Set();
         await Eventually.TrueAsync(() => CertificateOf(client).Thumbprint != first, "the next candidate has signed");
 
-        using var pool = new RpcPool(client.Tls, "dc1");
+        using var pool = new RpcPool(StoppedClock.Instance, client.Tls, "dc1");
         await CallAsync(pool);
         await part.StopAsync();
     }
@@ -123,7 +123,7 @@ public sealed class AutoEncryptTests : IDisposable
     {
         await using OurAgent server = await StartServerAsync("auto_encrypt { allow_tls = true }");
         var tls = new AgentTls(Config("auto_encrypt { tls = true }").Tls);
-        using var pool = new RpcPool(tls, "dc1");
+        using var pool = new RpcPool(StoppedClock.Instance, tls, "dc1");
         await Assert.ThrowsAsync<RpcException>(() => CallAsync(pool));
 
         // A message that says it is larger than any may be ends the connection.

@@ -49,7 +49,7 @@ internal sealed class RolloutScenario(BenchmarkOptions options, int subscribers)
             Fleet.Register(cluster.Servers[0], Fleet.Name(service), Instances);
         }
 
-        RpcPool[] connections = [.. Enumerable.Range(0, subscribers).Select(_ => new RpcPool())];
+        RpcPool[] connections = [.. Enumerable.Range(0, subscribers).Select(_ => new RpcPool(TimeProvider.System))];
         try
         {
             MeasureAsync(cluster.Servers[0], connections, sink).GetAwaiter().GetResult();

@@ -41,7 +41,8 @@ internal sealed class SimulatedAgent : IAsyncDisposable
     public SimulatedAgent(string node, int serverPort)
     {
         Source = new ApiSource(node, "dc1", "127.0.0.1");
-        _channel = new GrpcConnection { KeepAlivePingDelay = Timeout.InfiniteTimeSpan }.Open("127.0.0.1", serverPort);
+        _channel = new GrpcConnection { KeepAlivePingDelay = Timeout.InfiniteTimeSpan }
+            .Open("127.0.0.1", serverPort, TimeProvider.System);
         _running = RunAsync();
     }
 

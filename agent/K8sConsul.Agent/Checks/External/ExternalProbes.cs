@@ -20,7 +20,7 @@ internal sealed class ExternalProbes(TargetGuard guard, TimeProvider time) : IEx
     private readonly HttpProbe _http = new(Tls, time, guard.ResolveAsync);
     private readonly TcpProbe _tcp = new(Tls, time, guard.ResolveAsync);
     private readonly UdpProbe _udp = new(time, guard.ResolveAsync);
-    private readonly GrpcProbe _grpc = new(Tls, guard.ResolveAsync);
+    private readonly GrpcProbe _grpc = new(Tls, time, guard.ResolveAsync);
     private readonly H2PingProbe _h2Ping = new(Tls, time, guard.ResolveAsync);
     private readonly NodePing _ping = new(guard.ResolveAsync, time);
 

@@ -95,7 +95,7 @@ public sealed class NextFormatTests
         await using TestServer follower = cluster.Single(server => server != leader);
         await using RpcHost released = await FakePeers.StartAsync(new ReleasedServer());
         string address = released.EndPoint.ToString();
-        var readers = new EntryReaders(leader.Raft, leader.Id, leader.Pool, (_, _) => address, TimeProvider.System);
+        var readers = new EntryReaders(leader.Raft, leader.Id, leader.Pool, (_, _) => address);
         var writer = new ConfigEntryWriter(leader.Store, new ReadableLog(leader.Raft, leader.Store, readers.FindObstacleAsync));
 
         Assert.True(await writer.WriteAsync(Intentions(Plain), cas: null, default));

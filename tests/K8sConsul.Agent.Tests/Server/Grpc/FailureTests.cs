@@ -98,8 +98,11 @@ public sealed class FailureTests
             entered.TrySetResult();
             return Task.Delay(Timeout.Infinite, features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted);
         });
-        Assert.Equal(
-            "rpc error: code = DeadlineExceeded desc = context deadline exceeded", await SomeCall.FailureAsync(server.Port, timeout: TimeSpan.FromMilliseconds(50)));
+        var time = new ManualTime();
+        Task<string> late = SomeCall.FailureAsync(server.Port, timeout: TimeSpan.FromHours(1), time: time);
+        await entered.Task.InTimeAsync();
+        time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal("rpc error: code = DeadlineExceeded desc = context deadline exceeded", await late.InTimeAsync());
 
         entered = new TaskCompletionSource();
         using CancellationTokenSource stop = new();
@@ -107,6 +110,40 @@ public sealed class FailureTests
         await entered.Task.WaitAsync(Eventually.Timeout);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call.WaitAsync(Eventually.Timeout));
+    }
+
+    [Fact]
+    public async Task A_handshake_that_hangs_fails_after_the_connect_timeout()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        var time = new ManualTime();
+        var connection = new GrpcConnection { Tls = static () => new(), ConnectTimeout = TimeSpan.FromHours(1) };
+        Task<string> failure = SomeCall.FailureAsync(((IPEndPoint)silent.LocalEndpoint).Port, connection, time: time);
+        using Socket accepted = await silent.AcceptSocketAsync().InTimeAsync();
+
+        time.Advance(connection.ConnectTimeout);
+
+        Assert.Equal(
+            "rpc error: code = Unavailable desc = connection error: desc = \"transport: Error while dialing: i/o timeout\"",
+            await failure.InTimeAsync());
+    }
+
+    [Theory]
+    [InlineData(1.5, "1500m")]
+    [InlineData(200_000, "200000S")]
+    public async Task An_announced_timeout_reaches_the_peer(double seconds, string expected)
+    {
+        string? received = null;
+        using RawServer server = await RawServer.StartAsync(features =>
+        {
+            received = features.GetRequiredFeature<IHttpRequestFeature>().Headers.GrpcTimeout;
+            return Task.CompletedTask;
+        });
+
+        await SomeCall.FailureAsync(server.Port, new GrpcConnection { AnnouncedTimeout = TimeSpan.FromSeconds(seconds) }).InTimeAsync();
+
+        Assert.Equal(expected, received);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using Grpc.Core;
 using K8sConsul.Grpc.Net;
+using K8sConsul.Timing;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -70,18 +71,23 @@ internal static class SomeCall
     private static readonly Marshaller<byte[]> Bytes = Marshallers.Create(static bytes => bytes, static bytes => bytes);
     private static readonly Method<byte[], byte[]> Method = new(MethodType.Unary, "test.Some", "Call", Bytes, Bytes);
 
-    public static async Task<byte[]> AnswerAsync(int port, GrpcConnection? connection = null, TimeSpan? timeout = null, CancellationToken stop = default)
+    public static async Task<byte[]> AnswerAsync(
+        int port, GrpcConnection? connection = null, TimeSpan? timeout = null, TimeProvider? time = null, CancellationToken stop = default)
     {
-        using global::Grpc.Net.Client.GrpcChannel channel = (connection ?? new GrpcConnection()).Open("127.0.0.1", port);
-        return await channel.CreateCallInvoker()
-            .AsyncUnaryCall(Method, host: null, new CallOptions(deadline: DateTime.UtcNow + timeout, cancellationToken: stop), [])
-            .AnswerAsync(stop);
+        time ??= StoppedClock.Instance;
+        using global::Grpc.Net.Client.GrpcChannel channel = (connection ?? new GrpcConnection()).Open("127.0.0.1", port, time);
+        return await GrpcDeadline.CallAsync(
+            token => channel.CreateCallInvoker().AsyncUnaryCall(Method, host: null, new CallOptions(cancellationToken: token), []),
+            timeout,
+            time,
+            stop);
     }
 
     /// <summary>What a health check would show.</summary>
-    public static async Task<string> FailureAsync(int port, GrpcConnection? connection = null, TimeSpan? timeout = null)
+    public static async Task<string> FailureAsync(
+        int port, GrpcConnection? connection = null, TimeSpan? timeout = null, TimeProvider? time = null)
     {
-        RpcException failure = await Assert.ThrowsAsync<RpcException>(() => AnswerAsync(port, connection, timeout));
+        RpcException failure = await Assert.ThrowsAsync<RpcException>(() => AnswerAsync(port, connection, timeout, time));
         return GrpcFailure.Text(failure.Status);
     }
 }

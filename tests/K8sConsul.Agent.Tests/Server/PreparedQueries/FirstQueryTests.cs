@@ -62,7 +62,7 @@ public sealed class FirstQueryTests
         Assert.StartsWith($"server {old.EndPoint} does not answer, and may be of an older release: ", await FindObstacleAsync(old.EndPoint.ToString()), StringComparison.Ordinal);
 
         async Task<string?> FindObstacleAsync(string? address) =>
-            await new EntryReaders(leader.Raft, leader.Id, leader.Pool, (_, _) => address, TimeProvider.System)
+            await new EntryReaders(leader.Raft, leader.Id, leader.Pool, (_, _) => address)
                 .FindObstacleAsync(FormatVersion.PreparedQueries, TestContext.Current.CancellationToken);
     }
 }

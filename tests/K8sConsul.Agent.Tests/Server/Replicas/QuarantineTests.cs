@@ -12,6 +12,7 @@ using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.Storage;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Tests.Replicas;
 
@@ -43,7 +44,7 @@ public sealed class QuarantineTests : IAsyncDisposable
         ulong index = odd.Server.Store.Current.KvGet("key").Index;
         Task<(int, string)> blocking = odd.CallAsync("GET", $"/v1/kv/key?raw&stale&index={index}&wait=10m");
         await Eventually.TrueAsync("the query blocks", async () => await GaugeAsync(odd, "rpc.queries_blocking") > 0);
-        using var pool = new RpcPool();
+        using var pool = new RpcPool(StoppedClock.Instance);
         using AsyncDuplexStreamingCall<SubscribeRequest, SubscribeResponse> stream =
             new Subscriber.SubscriberClient(pool.Channel($"127.0.0.1:{odd.RpcPort}")).Subscribe(cancellationToken: Token);
         await stream.RequestStream.WriteAsync(new SubscribeRequest(), Token);

@@ -10,6 +10,7 @@ using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Timing;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +19,7 @@ namespace K8sConsul.Server.Tests.Rpc;
 /// <summary>A direct call behaves like one over HTTP/2, which replaces it when the server accepts no direct call.</summary>
 public sealed class DirectCallTests : IDisposable
 {
-    private readonly RpcPool _pool = new();
+    private readonly RpcPool _pool = new(StoppedClock.Instance);
     private readonly Echo _echo = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -3,6 +3,7 @@ using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Tests.Rpc;
 
@@ -10,7 +11,7 @@ namespace K8sConsul.Server.Tests.Rpc;
 public sealed class ReadStreamTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();
-    private readonly RpcPool _pool = new();
+    private readonly RpcPool _pool = new(StoppedClock.Instance);
     private readonly Peer _peer = new();
     private readonly ReadStream _reads;
     private RpcHost _host = null!;

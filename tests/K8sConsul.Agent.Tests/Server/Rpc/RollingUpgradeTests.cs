@@ -8,6 +8,7 @@ using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Tests.Rpc;
 
@@ -87,7 +88,7 @@ public sealed class RollingUpgradeTests
         var heard = Channel.CreateUnbounded<RaftMessage>();
         RpcHost peer = await FakePeers.StartAsync(new FakePeers.OldListener(heard.Writer));
         IPEndPoint at = peer.EndPoint;
-        using var pool = new RpcPool();
+        using var pool = new RpcPool(StoppedClock.Instance);
         var log = new CollectingLogger<RaftTransport>();
         await using var transport = new RaftTransport(new ServerId("s1"), pool, (_, _) => at.ToString(), TimeProvider.System, log);
         await HearAsync(1, 2, 3);
@@ -117,7 +118,7 @@ public sealed class RollingUpgradeTests
         var heard = Channel.CreateUnbounded<RaftMessage>();
         await using RpcHost peer = await FakePeers.StartAsync(
             release == "1.0" ? new FakePeers.OldListener(heard.Writer) : new FakePeers.Listener(heard.Writer, release == "2.1"));
-        using var pool = new RpcPool();
+        using var pool = new RpcPool(StoppedClock.Instance);
         await using var transport = new RaftTransport(
             new ServerId("s1"), pool, (_, _) => peer.EndPoint.ToString(), TimeProvider.System, new CollectingLogger<RaftTransport>());
         var capped = new Heartbeat(new ServerId("s1"), new ServerId("s2"), new Term(1), new LogIndex(3), Round: 1, SentTick: 1);

@@ -12,6 +12,7 @@ using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Server.Tests.Rpc;
@@ -299,7 +300,8 @@ public sealed class ServerRpcTests : IAsyncLifetime
     {
         TestServer server = await StartAsync("s1");
         await server.Raft.BootstrapAsync(new RaftConfiguration([new RaftServer(server.Id, server.Address)]));
-        using var channel = new GrpcConnection { MessageBytesMax = 2 * InternalService.MessageBytesMax }.Open("127.0.0.1", IPEndPoint.Parse(server.Address).Port);
+        using var channel = new GrpcConnection { MessageBytesMax = 2 * InternalService.MessageBytesMax }
+            .Open("127.0.0.1", IPEndPoint.Parse(server.Address).Port, StoppedClock.Instance);
         var call = new ApiCall { Method = "PUT", Path = "/v1/kv/a", Body = ByteString.CopyFrom(new byte[InternalService.MessageBytesMax + 1]) };
         RpcException refused = await Assert.ThrowsAsync<RpcException>(() => new Internal.InternalClient(channel).CallAsync(call).ResponseAsync.InTimeAsync());
         Assert.Equal(StatusCode.ResourceExhausted, refused.StatusCode);
@@ -334,7 +336,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
             bytes.Write("garbage"u8);
         }
 
-        using var pool = new RpcPool();
+        using var pool = new RpcPool(StoppedClock.Instance);
         using AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> call = pool.Client(server.Address).RaftBatches(headers);
         RpcException cut = await Assert.ThrowsAsync<RpcException>(async () =>
         {
@@ -356,7 +358,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
     [Fact]
     public async Task Messages_to_strangers_and_to_peers_without_an_address_are_dropped()
     {
-        using var pool = new RpcPool();
+        using var pool = new RpcPool(StoppedClock.Instance);
         await using var transport = new RaftTransport(
             new ServerId("s1"), pool, (id, _) => id.Value == "odd" ? "no address" : null, TimeProvider.System, NullLogger<RaftTransport>.Instance);
         for (int i = 0; i < 1000; i++)
@@ -378,7 +380,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
         var heardElsewhere = System.Threading.Channels.Channel.CreateUnbounded<RaftMessage>();
         await using RpcHost here = await FakePeers.StartAsync(new FakePeers.Listener(heard.Writer));
         await using RpcHost elsewhere = await FakePeers.StartAsync(new FakePeers.Listener(heardElsewhere.Writer));
-        using var pool = new RpcPool();
+        using var pool = new RpcPool(StoppedClock.Instance);
         IPEndPoint at = here.EndPoint;
         await using var transport = new RaftTransport(
             new ServerId("s1"), pool, (_, _) => at.ToString(), TimeProvider.System, NullLogger<RaftTransport>.Instance);
@@ -400,7 +402,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
         var heard = System.Threading.Channels.Channel.CreateUnbounded<RaftMessage>();
         RpcHost peer = await FakePeers.StartAsync(new FakePeers.Listener(heard.Writer));
         IPEndPoint at = peer.EndPoint;
-        using var pool = new RpcPool();
+        using var pool = new RpcPool(StoppedClock.Instance);
         var log = new CollectingLogger<RaftTransport>();
         await using var transport = new RaftTransport(new ServerId("s1"), pool, (_, _) => at.ToString(), TimeProvider.System, log);
         for (int restart = 0; restart < 3; restart++)
@@ -423,7 +425,7 @@ public sealed class ServerRpcTests : IAsyncLifetime
         var heard = System.Threading.Channels.Channel.CreateUnbounded<RaftMessage>();
         await using RpcHost peer = await FakePeers.StartAsync(new FakePeers.Listener(heard.Writer));
         await using var link = new CuttableLink(peer.EndPoint);
-        using var pool = new RpcPool();
+        using var pool = new RpcPool(StoppedClock.Instance);
         await using var transport = new RaftTransport(new ServerId("s1"), pool, (_, _) => link.EndPoint.ToString(), TimeProvider.System, NullLogger<RaftTransport>.Instance);
         for (ulong death = 1; death <= 15; death++)
         {

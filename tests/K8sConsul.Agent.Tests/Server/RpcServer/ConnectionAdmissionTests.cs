@@ -8,6 +8,7 @@ using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Timing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -54,10 +55,10 @@ public sealed class ConnectionAdmissionTests
         _heap.Set(70 * MiB);
         await using RpcHost host = await FakePeers.StartAsync(
             new FakePeers.Healthy(), FakePeers.Options with { Memory = _budget });
-        using var caller = new RpcPool();
+        using var caller = new RpcPool(StoppedClock.Instance);
         await caller.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
 
-        using var reader = new RpcPool();
+        using var reader = new RpcPool(StoppedClock.Instance);
         var subscriber = new Subscriber.SubscriberClient(reader.Channel(host.EndPoint.ToString()));
         Status? problem = await ServerProbe.FindProblemAsync(subscriber, TimeProvider.System, TestContext.Current.CancellationToken);
         Assert.Equal(StatusCode.Unavailable, problem?.StatusCode);

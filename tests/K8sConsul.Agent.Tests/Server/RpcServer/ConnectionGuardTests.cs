@@ -5,6 +5,7 @@ using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Timing;
 using Microsoft.AspNetCore.Connections;
 
 namespace K8sConsul.Server.Tests.RpcServer;
@@ -28,13 +29,13 @@ public sealed class ConnectionGuardTests
         int most = 1;
         await using RpcHost host = await FakePeers.StartAsync(
             new FakePeers.Healthy(), FakePeers.Options with { ConnectionsPerClientMax = () => most });
-        using var pool = new RpcPool();
+        using var pool = new RpcPool(StoppedClock.Instance);
         await pool.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
         Assert.True(await IsClosedAsync(host));
 
         // A reload may change the limit.
         most = 0;
-        using var another = new RpcPool();
+        using var another = new RpcPool(StoppedClock.Instance);
         await another.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
     }
 

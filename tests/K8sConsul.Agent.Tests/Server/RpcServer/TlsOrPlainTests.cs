@@ -5,6 +5,7 @@ using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Tests.RpcServer;
 
@@ -33,7 +34,7 @@ public sealed class TlsOrPlainTests : IDisposable
         var server = new Rules { Certificate = _certificate, VerifiesRpcClients = serverVerifies };
         var client = new Rules { Certificate = clientHasCertificate ? _certificate : null, VerifiesRpcServers = clientSpeaksTls };
         await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), FakePeers.Options with { Tls = server });
-        using var pool = new RpcPool(client, "dc1");
+        using var pool = new RpcPool(StoppedClock.Instance, client, "dc1");
         Internal.InternalClient peer = pool.Client(host.EndPoint.ToString());
         Task call = peer.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
         await (accepted ? call : Assert.ThrowsAsync<RpcException>(() => call));
@@ -51,7 +52,7 @@ public sealed class TlsOrPlainTests : IDisposable
             ConnectionsPerClientMax = static () => 1,
         };
         await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), options);
-        using var pool = new RpcPool(new Rules { VerifiesRpcServers = clientSpeaksTls }, "dc1");
+        using var pool = new RpcPool(StoppedClock.Instance, new Rules { VerifiesRpcServers = clientSpeaksTls }, "dc1");
         Internal.InternalClient peer = pool.Client(host.EndPoint.ToString());
         await peer.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
         await OpenDirectCallAsync(peer);
@@ -62,11 +63,11 @@ public sealed class TlsOrPlainTests : IDisposable
     {
         var server = new Rules { Certificate = _certificate };
         await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), FakePeers.Options with { Tls = server });
-        using var before = new RpcPool();
+        using var before = new RpcPool(StoppedClock.Instance);
         await AskAsync(before);
         server.VerifiesRpcClients = true;
         await AskAsync(before);
-        using var after = new RpcPool();
+        using var after = new RpcPool(StoppedClock.Instance);
         await Assert.ThrowsAsync<RpcException>(() => AskAsync(after));
 
         Task AskAsync(RpcPool pool) => pool.Client(host.EndPoint.ToString()).StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
@@ -78,7 +79,7 @@ public sealed class TlsOrPlainTests : IDisposable
         RpcHostOptions options = FakePeers.Options with { Tls = new Rules { Certificate = _certificate } };
         await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), options);
         var rules = new Rules { VerifiesRpcServers = true };
-        using var pool = new RpcPool(rules, "dc1");
+        using var pool = new RpcPool(StoppedClock.Instance, rules, "dc1");
         Internal.InternalClient verifying = pool.Client(host.EndPoint.ToString());
 
         rules.VerifiesRpcServers = false;

@@ -98,7 +98,7 @@ internal sealed class TestServer : IClusterApi, IAsyncDisposable
 
     public OperationRunner Runner { get; }
 
-    public RpcPool Pool { get; } = new();
+    public RpcPool Pool { get; } = new(TimeProvider.System);
 
     /// <summary>The budget of a server with a heap of 192 MiB and no data.</summary>
     public MemoryBudget Memory { get; } = new(new FakeHeap(192 * 1024 * 1024), TimeProvider.System);

@@ -11,7 +11,7 @@ internal sealed class ViewHolder : IDisposable
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(2);
 
-    private readonly RpcPool _connection = new();
+    private readonly RpcPool _connection = new(TimeProvider.System);
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _reading;

@@ -19,7 +19,7 @@ internal sealed class PeerProbe(IRpcTls? tls, ApiSource source, TimeProvider tim
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly RpcPool _pool = new(tls, source.Datacenter);
+    private readonly RpcPool _pool = new(time, tls, source.Datacenter);
 
     /// <param name="expected">The server that should be at the address.</param>
     /// <returns>The detail is the leader's address, or the error.</returns>
@@ -41,8 +41,8 @@ internal sealed class PeerProbe(IRpcTls? tls, ApiSource source, TimeProvider tim
                 return (PeerCondition.Undetermined, text);
             }
 
-            StatsReply stats = await _pool.Client(address)
-                .StatsAsync(new StatsRequest(), deadline: DateTime.UtcNow + CallTimeout).ConfigureAwait(false);
+            StatsReply stats = await _pool.StatsAsync(address, new StatsRequest(), CallTimeout, CancellationToken.None)
+                .ConfigureAwait(false);
             return (ConditionOf(expected, stats, hasLeader: text.Length > 0), text);
         }
         catch (RpcException failure)
