@@ -14,7 +14,10 @@ public sealed class Deadline : IDisposable
 
     public CancellationToken Token => _source.Token;
 
-    public void StopTimer() => _source.CancelAfter(Timeout.InfiniteTimeSpan);
+    /// <summary>Replaces the timeout by one that begins now.</summary>
+    public void Restart(TimeSpan timeout) => _source.CancelAfter(timeout);
+
+    public void StopTimer() => Restart(Timeout.InfiniteTimeSpan);
 
     public void Dispose()
     {

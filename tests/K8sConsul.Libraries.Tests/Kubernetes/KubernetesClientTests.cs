@@ -23,7 +23,7 @@ public sealed class KubernetesClientTests : IDisposable
                 "spec": {"containers": [{"name": "c", "ports": [{"name": "p", "containerPort": 8301, "hostPort": 9301, "protocol": "TCP"}]}, {"name": "d"}]},
                 "status": {"phase": "Running", "podIP": "10.0.0.1", "hostIP": "10.1.0.1"}}]}
               """));
-        using var client = new KubernetesClient(Access(server) with { Token = "secret" });
+        using var client = new KubernetesClient(Access(server) with { Token = "secret" }, TimeProvider.System);
         IReadOnlyList<Pod> pods = await client.ListPodsAsync("n", "app in (a,b),c=d", "spec.nodeName=e", CancellationToken.None);
         Assert.Equal(["a", "b"], pods.Select(pod => pod.Metadata.Name));
         Assert.Equal(("Running", "10.0.0.1", "10.1.0.1"), (pods[0].Status.Phase, pods[0].Status.PodIP, pods[0].Status.HostIP));
@@ -37,7 +37,7 @@ public sealed class KubernetesClientTests : IDisposable
     public async Task A_server_below_a_path_is_asked_there()
     {
         await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(_ => (200, """{"items": []}"""));
-        using var client = new KubernetesClient(Access(server) with { Server = new Uri(server.Address, "k8s/clusters/c-1") });
+        using var client = new KubernetesClient(Access(server) with { Server = new Uri(server.Address, "k8s/clusters/c-1") }, TimeProvider.System);
         Assert.Empty(await client.ListPodsAsync("n", "", "", CancellationToken.None));
         Assert.StartsWith("/k8s/clusters/c-1/api/v1/namespaces/n/pods?", Assert.Single(server.Requests));
     }
@@ -48,7 +48,7 @@ public sealed class KubernetesClientTests : IDisposable
     {
         string file = Path.Combine(_folder, "token");
         await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(_ => (200, """{"items": []}"""));
-        using var client = new KubernetesClient(Access(server) with { TokenFile = file });
+        using var client = new KubernetesClient(Access(server) with { TokenFile = file }, TimeProvider.System);
         foreach (string token in (string[])["first", "second"])
         {
             await File.WriteAllTextAsync(file, token + "\n");
@@ -65,7 +65,7 @@ public sealed class KubernetesClientTests : IDisposable
     public async Task A_refusal_says_which_call_and_why(int status, string body, string expected)
     {
         await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(_ => (status, body));
-        using var client = new KubernetesClient(Access(server));
+        using var client = new KubernetesClient(Access(server), TimeProvider.System);
         KubernetesException refusal = await Assert.ThrowsAsync<KubernetesException>(() => client.ListPodsAsync("n", "", "", CancellationToken.None));
         Assert.StartsWith($"GET {server.Address}api/v1/namespaces/n/pods: {expected}", refusal.Message);
     }
@@ -79,9 +79,9 @@ public sealed class KubernetesClientTests : IDisposable
         await AssertRefusedAsync(Access(server) with { Authorities = null });
         await AssertRefusedAsync(Access(server) with { ServerName = "elsewhere" });
         Assert.Empty(server.Requests);
-        using var unsure = new KubernetesClient(Access(server) with { Authorities = null, SkipVerify = true });
+        using var unsure = new KubernetesClient(Access(server) with { Authorities = null, SkipVerify = true }, TimeProvider.System);
         Assert.Empty(await unsure.ListPodsAsync("n", "", "", CancellationToken.None));
-        using var named = new KubernetesClient(Access(server) with { ServerName = "kubernetes.default.svc" });
+        using var named = new KubernetesClient(Access(server) with { ServerName = "kubernetes.default.svc" }, TimeProvider.System);
         Assert.Empty(await named.ListPodsAsync("n", "", "", CancellationToken.None));
     }
 
@@ -95,7 +95,7 @@ public sealed class KubernetesClientTests : IDisposable
             {"type": "DELETED", "object": {"metadata": {"name": "m"}, "binaryData": {"k": "Ag=="}}}
 
             """));
-        using var client = new KubernetesClient(Access(server));
+        using var client = new KubernetesClient(Access(server), TimeProvider.System);
         List<int?> seen = [];
         await client.WatchConfigMapAsync("n", "m", map => seen.Add(map?.BinaryData!["k"][0]), () => seen.Add(0), CancellationToken.None);
         Assert.Equal([null, 0, 1, 2, null], seen);
@@ -112,7 +112,7 @@ public sealed class KubernetesClientTests : IDisposable
     {
         await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(
             request => IsList(request) ? (200, EmptyList) : (status, line + new string(' ', padding) + "\n"));
-        using var client = new KubernetesClient(Access(server));
+        using var client = new KubernetesClient(Access(server), TimeProvider.System);
         bool wasAccepted = false;
         KubernetesException failure = await Assert.ThrowsAsync<KubernetesException>(
             () => client.WatchConfigMapAsync("n", "m", Assert.Null, () => wasAccepted = true, CancellationToken.None));
@@ -124,14 +124,14 @@ public sealed class KubernetesClientTests : IDisposable
     public async Task A_Secret_is_decoded()
     {
         await using ScriptedKubeApi server = await ScriptedKubeApi.StartAsync(_ => (200, """{"data": {"a.key": "AQI="}, "type": "Opaque"}"""));
-        using var client = new KubernetesClient(Access(server));
+        using var client = new KubernetesClient(Access(server), TimeProvider.System);
         Assert.Equal([1, 2], (await client.GetSecretAsync("n", "s", CancellationToken.None)).Data!["a.key"]);
         Assert.Equal(["/api/v1/namespaces/n/secrets/s"], server.Requests);
     }
 
     private static async Task AssertRefusedAsync(ClusterAccess access)
     {
-        using var client = new KubernetesClient(access);
+        using var client = new KubernetesClient(access, TimeProvider.System);
         KubernetesException refusal = await Assert.ThrowsAsync<KubernetesException>(() => client.ListPodsAsync("n", "", "", CancellationToken.None));
         Assert.Contains("SSL connection", refusal.Message);
     }

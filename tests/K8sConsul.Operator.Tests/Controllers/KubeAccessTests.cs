@@ -95,7 +95,8 @@ public sealed class KubeAccessTests : IAsyncDisposable
     {
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
         using KubeApi unused = await ConnectAsync(CaFile, "token: t");
-        using var client = new KubernetesClient(ClusterAccess.Find(name => name == "KUBECONFIG" ? _old.PathOf("kubeconfig") : null));
+        using var client = new KubernetesClient(
+            ClusterAccess.Find(name => name == "KUBECONFIG" ? _old.PathOf("kubeconfig") : null), TimeProvider.System);
 
         _certificate = CertificateOf(_new);
         await Assert.ThrowsAsync<KubernetesException>(() => client.GetSecretAsync("shop", "tls", cancellationToken));

@@ -106,8 +106,10 @@ public sealed class PodTests : GatewayTest
 
         foreach ((int round, double seconds) in new[] { 0.4, 0.8, 1.6, 3.2, 6.4, 10, 10 }.Index())
         {
-            // After the list's model is published, the only timer that can be armed is the pause before the next list.
-            await Eventually.TrueAsync(() => Volatile.Read(ref published) > round && time.Armed == 1, "the reader pauses");
+            // After the list's model is published, the only timer below a minute is the pause before the next list.
+            await Eventually.TrueAsync(
+                () => Volatile.Read(ref published) > round && time.NextDue < TimeSpan.FromMinutes(1) && time.Armed == 1,
+                "the reader pauses");
             Assert.InRange(time.NextDue!.Value.TotalSeconds, seconds / 2, seconds);
             Assert.Contains("may not watch", Assert.Single(log.Lines));
             Assert.Equal(0, runtime.Metrics.KubernetesUp.Value);

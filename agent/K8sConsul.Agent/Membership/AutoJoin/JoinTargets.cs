@@ -78,7 +78,7 @@ internal sealed partial class JoinTargets(TimeProvider time, ILogger logger)
             case "k8s" when KubernetesQuery.FindError(arguments) is { } mistake:
                 throw new DiscoveryException(mistake);
             case "k8s":
-                return await KubernetesQuery.Of(arguments).FindAsync(cancellationToken).ConfigureAwait(false);
+                return await KubernetesQuery.Of(arguments).FindAsync(time, cancellationToken).ConfigureAwait(false);
             default:
                 throw new DiscoveryException("no provider");
         }

@@ -46,10 +46,10 @@ internal sealed record KubernetesQuery
     };
 
     /// <exception cref="KubernetesException">The API server is not known, does not answer, or refuses.</exception>
-    public async Task<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> FindAsync(TimeProvider time, CancellationToken cancellationToken)
     {
         ClusterAccess access = await LongWork.RunAsync(ReadAccess, cancellationToken).ConfigureAwait(false);
-        using var client = new KubernetesClient(access);
+        using var client = new KubernetesClient(access, time);
         return AddressesOf(await client.ListPodsAsync(Namespace, LabelSelector, FieldSelector, cancellationToken).ConfigureAwait(false), HostNetwork);
     }
 

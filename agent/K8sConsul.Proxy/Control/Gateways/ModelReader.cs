@@ -69,7 +69,7 @@ internal sealed class ModelReader(ConfigMapGateway gateway, ProxyRuntime runtime
     /// <exception cref="OperationCanceledException">It was stopped.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
-        using var client = new KubernetesClient(gateway.Access);
+        using var client = new KubernetesClient(gateway.Access, runtime.Time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
 
         // If one loop fails, the other one must end too. Otherwise the gateway would keep its routes forever, and report nothing.

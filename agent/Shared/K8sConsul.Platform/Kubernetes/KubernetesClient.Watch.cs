@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json;
 using K8sConsul.Kubernetes.Resources;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Kubernetes;
 
@@ -41,10 +42,10 @@ public sealed partial class KubernetesClient
         {
             // The pings of HTTP/2 find a server that has vanished long before this deadline does.
             request.Version = HttpVersion.Version20;
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            deadline.CancelAfter(TimeSpan.FromSeconds(WatchSeconds) + s_timeout);
+            using var deadline = new Deadline(s_timeout, _time, cancellationToken);
             using HttpResponseMessage answer =
                 await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline.Token).ConfigureAwait(false);
+            deadline.Restart(TimeSpan.FromSeconds(WatchSeconds) + s_timeout);
             await RequireSuccessAsync(answer, deadline.Token).ConfigureAwait(false);
             watching();
             Stream events = await answer.Content.ReadAsStreamAsync(deadline.Token).ConfigureAwait(false);

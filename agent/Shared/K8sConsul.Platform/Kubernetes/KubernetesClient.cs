@@ -25,15 +25,22 @@ public sealed partial class KubernetesClient : IDisposable
 
     private readonly Uri _root;
     private readonly ClusterAccess _access;
+    private readonly TimeProvider _time;
     private readonly HttpClient _http;
     private readonly LongWork _disk = new();
 
-    public KubernetesClient(ClusterAccess access)
+    public KubernetesClient(ClusterAccess access, TimeProvider time)
     {
         // Some servers live below a path, which a relative address would replace where no slash ends it.
         _root = new Uri(access.Server.AbsoluteUri.TrimEnd('/') + "/");
         _access = access;
-        _http = new HttpClient(Handler(access)) { BaseAddress = _root, Timeout = s_timeout, MaxResponseContentBufferSize = AnswerBytesMax };
+        _time = time;
+        _http = new HttpClient(Handler(access))
+        {
+            BaseAddress = _root,
+            Timeout = Timeout.InfiniteTimeSpan,
+            MaxResponseContentBufferSize = AnswerBytesMax,
+        };
         _http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("k8sconsul", null));
         _http.DefaultRequestHeaders.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
     }
@@ -112,7 +119,8 @@ public sealed partial class KubernetesClient : IDisposable
 
         async Task<T> ReadAsync(HttpRequestMessage request)
         {
-            using HttpResponseMessage answer = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            using var deadline = new Deadline(s_timeout, _time, cancellationToken);
+            using HttpResponseMessage answer = await _http.SendAsync(request, deadline.Token).ConfigureAwait(false);
             await RequireSuccessAsync(answer, cancellationToken).ConfigureAwait(false);
             byte[] body = await answer.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
             return JsonSerializer.Deserialize(body, type) ?? throw new JsonException("null");
