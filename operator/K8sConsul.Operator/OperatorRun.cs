@@ -39,13 +39,12 @@ public sealed record OperatorOptions(
 /// <summary>The operator's process: one of its copies works, all answer probes.</summary>
 public static class OperatorRun
 {
-    public static async Task<int> RunAsync(OperatorOptions options, CancellationToken stop)
+    public static async Task<int> RunAsync(OperatorOptions options, TimeProvider time, CancellationToken stop)
     {
-        TimeProvider time = TimeProvider.System;
         using var log = new OperatorLog(Console.OpenStandardOutput(), time);
         FatalExit.Register(log.Hub);
         using IDisposable? traces = TraceExport.Start(OperatorIdentity.Name, Environment.MachineName, ReconcileTrace.SourceName);
-        using KubeApi api = KubeApi.Connect(OperatorIdentity.Name, options.Kubeconfig, time);
+        using KubeApi api = KubeApi.Connect(OperatorIdentity.Name, options.Kubeconfig, time, caches: true);
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders().AddProvider(log);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
@@ -91,7 +90,7 @@ public static class OperatorRun
         {
             Labels = platform.Labels,
         };
-        Task LeadAsync(CancellationToken leading) => RunControllersAsync(api, options, scopes, platform, loops, loggers, leading);
+        Task LeadAsync(CancellationToken leading) => RunControllersAsync(api, options, scopes, platform, loops, time, loggers, leading);
         bool isOrderly = await election.RunAsync(LeadAsync, ending.Token).ConfigureAwait(false);
         await ending.CancelAsync().ConfigureAwait(false);
         await caching.ConfigureAwait(false);
@@ -107,10 +106,10 @@ public static class OperatorRun
         ScopeControllers[] scopes,
         Platform platform,
         LoopOwner loops,
+        TimeProvider time,
         ILoggerFactory loggers,
         CancellationToken cancellationToken)
     {
-        TimeProvider time = TimeProvider.System;
         IReadOnlyList<string?> namespaces = options.WatchNamespaces ?? (IReadOnlyList<string?>)[options.Namespace];
         var claims = new MeshClaimStore(api, time, loggers.CreateLogger<MeshClaimStore>())
         {

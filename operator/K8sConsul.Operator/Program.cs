@@ -14,6 +14,7 @@ if (Path.GetFileName(Environment.GetCommandLineArgs()[0]).Contains("registrator"
     return await K8sConsul.Registrator.EntryPoint.Main(args);
 }
 
+TimeProvider time = TimeProvider.System;
 var listen = new Option<string>("--listen")
 {
     Description = "Where /metrics, /livez and /readyz are served. The host * means all IPv4 and IPv6 addresses.",
@@ -67,7 +68,7 @@ var gatewayApi = new Option<GatewayApiSettings?>("--gateway-api")
 };
 var command = new RootCommand("Turns each ConsulCluster into a running cluster, and keeps it running.")
 {
-    listen, image, inNamespace, watchNamespaces, kubeconfig, webhookService, webhookAddress, gatewayApi, SnapshotCommand.Create(),
+    listen, image, inNamespace, watchNamespaces, kubeconfig, webhookService, webhookAddress, gatewayApi, SnapshotCommand.Create(time),
 };
 command.SetAction((arguments, stop) => OperatorRun.RunAsync(
     new OperatorOptions(
@@ -83,6 +84,7 @@ command.SetAction((arguments, stop) => OperatorRun.RunAsync(
             : null,
         GatewayApi = arguments.GetValue(gatewayApi),
     },
+    time,
     stop));
 return await command.Parse(args).InvokeAsync();
 

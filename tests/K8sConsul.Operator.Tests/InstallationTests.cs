@@ -53,7 +53,7 @@ public sealed class InstallationTests : NamespaceTest
     {
         var configuration = KubernetesClientConfiguration.BuildConfigFromConfigFile(Server.Kubeconfig);
         configuration.Namespace = Namespace;
-        using var firstApi = new KubeApi(configuration, OperatorIdentity.Name);
+        using var firstApi = new KubeApi(configuration, OperatorIdentity.Name, TimeProvider.System);
         var time = new FakeTimeProvider();
         var first = new EntityClaims(firstApi, OperatorIdentity.Name, time);
         var second = new EntityClaims(Api, OperatorIdentity.Name, time);

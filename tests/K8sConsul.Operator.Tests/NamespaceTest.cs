@@ -18,7 +18,7 @@ public abstract class NamespaceTest : IAsyncLifetime
     public virtual async ValueTask InitializeAsync()
     {
         Server = await KubeApiServer.SharedAsync();
-        Api = KubeApi.Connect(OperatorIdentity.Name, Server.Kubeconfig);
+        Api = KubeApi.Connect(OperatorIdentity.Name, Server.Kubeconfig, TimeProvider.System);
         await Api.CreateAsync(KubeResources.Namespaces, new V1Namespace { Metadata = new() { Name = Namespace } }, default);
     }
 

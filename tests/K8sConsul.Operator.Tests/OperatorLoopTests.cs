@@ -31,7 +31,8 @@ public sealed class OperatorLoopTests
         using var stop = new CancellationTokenSource();
         Task running = Task.WhenAll(
             loops.RunAsync(scope.Watches(), stop.Token),
-            OperatorRun.RunControllersAsync(server.Api, options, [scope], Platform.Default, loops, loggers, stop.Token));
+            OperatorRun.RunControllersAsync(
+                server.Api, options, [scope], Platform.Default, loops, TimeProvider.System, loggers, stop.Token));
 
         await TestLoops.FailEachAsync(loops, time, _expected);
         Assert.False(ended.Task.IsCompleted);

@@ -8,6 +8,7 @@ using k8s;
 using k8s.Authentication;
 using k8s.Models;
 using K8sConsul.Controllers.Caching;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Controllers.Api;
 
@@ -29,19 +30,21 @@ public sealed class KubeApi : IDisposable
     /// <summary>The API server itself gives up after a minute.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(60);
 
+    private readonly TimeProvider _time;
     private readonly HttpClient _http;
     private readonly ServiceClientCredentials? _credentials;
 
-    /// <param name="cacheTime">The clock of <see cref="Cache"/>. Null: it caches nothing.</param>
-    public KubeApi(KubernetesClientConfiguration configuration, string fieldManager, TimeProvider? cacheTime = null)
-        : this(new KubeAccess(configuration, AuthorityFile: null), fieldManager, cacheTime)
+    /// <param name="caches">Whether <see cref="Cache"/> keeps anything.</param>
+    public KubeApi(KubernetesClientConfiguration configuration, string fieldManager, TimeProvider time, bool caches = false)
+        : this(new KubeAccess(configuration, AuthorityFile: null), fieldManager, time, caches)
     {
     }
 
-    internal KubeApi(KubeAccess access, string fieldManager, TimeProvider? cacheTime)
+    internal KubeApi(KubeAccess access, string fieldManager, TimeProvider time, bool caches)
     {
         KubernetesClientConfiguration configuration = access.Configuration;
-        Cache = new ReadCache(this, cacheTime);
+        _time = time;
+        Cache = new ReadCache(this, caches ? time : null);
         _http = KubeConnection.Open(configuration, access.AuthorityFile);
         _credentials = configuration.TokenProvider is { } tokens
             ? new TokenCredentials(new SharedTokenProvider(tokens))
@@ -50,9 +53,10 @@ public sealed class KubeApi : IDisposable
         Namespace = string.IsNullOrEmpty(configuration.Namespace) ? "default" : configuration.Namespace;
     }
 
-    /// <summary>For a simulated API server, which needs no connection and no credentials.</summary>
+    /// <summary>For a simulated API server, which needs no connection, no credentials and no timeouts.</summary>
     internal KubeApi(HttpClient http, string fieldManager)
     {
+        _time = StoppedClock.Instance;
         Cache = new ReadCache(this, time: null);
         _http = http;
         FieldManager = fieldManager;
@@ -75,8 +79,8 @@ public sealed class KubeApi : IDisposable
 
     /// <summary>Inside of a cluster its service account, elsewhere the kubeconfig that kubectl would use.</summary>
     /// <param name="kubeconfig">A file that comes before all others; null or "": none.</param>
-    public static KubeApi Connect(string fieldManager, string? kubeconfig = null, TimeProvider? cacheTime = null) =>
-        new(KubeAccess.Find(kubeconfig), fieldManager, cacheTime);
+    public static KubeApi Connect(string fieldManager, string? kubeconfig, TimeProvider time, bool caches = false) =>
+        new(KubeAccess.Find(kubeconfig), fieldManager, time, caches);
 
     /// <returns>Null when there is none.</returns>
     public async Task<T?> GetAsync<T>(KubeResource<T> resource, string? inNamespace, string name, CancellationToken cancellation)
@@ -182,10 +186,9 @@ public sealed class KubeApi : IDisposable
             $"&resourceVersion={Uri.EscapeDataString(resourceVersion)}{selection.Query}";
 
         // The server ends the watch itself; one that does not is given up.
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(RequestTimeout);
+        using var limit = new Deadline(RequestTimeout, _time, cancellation);
         using HttpResponseMessage answer = await RequestAsync(HttpMethod.Get, path, null, null, limit.Token).ConfigureAwait(false);
-        limit.CancelAfter(duration + TimeSpan.FromSeconds(30));
+        limit.Restart(duration + TimeSpan.FromSeconds(30));
         yield return new WatchEvent<T>(WatchEventType.Opened, KubeJson.Deserialize<T>("""{"metadata": {}}"""));
         using var lines = new StreamReader(await answer.Content.ReadAsStreamAsync(limit.Token).ConfigureAwait(false), Encoding.UTF8);
         while (await lines.ReadLineAsync(limit.Token).ConfigureAwait(false) is { } line)
@@ -427,8 +430,7 @@ public sealed class KubeApi : IDisposable
         Func<HttpContent, CancellationToken, Task<TResult>> read,
         CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(RequestTimeout);
+        using var limit = new Deadline(RequestTimeout, _time, cancellation);
         try
         {
             using HttpResponseMessage answer = await RequestAsync(method, path, body, mediaType, limit.Token).ConfigureAwait(false);

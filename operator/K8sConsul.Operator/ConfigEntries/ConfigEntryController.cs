@@ -31,11 +31,14 @@ public sealed partial class ConfigEntryController(
 
     public Func<MeshClaims> Claims { get; init; } = () => MeshClaims.None;
 
+    /// <summary>Another clock for the timeouts of requests to Consul, for tests in which the controller runs fast.</summary>
+    public TimeProvider? RequestTime { get; init; }
+
     /// <summary>Runs while this replica holds the Lease.</summary>
     public async Task RunAsync(LoopOwner loops, CancellationToken stop)
     {
         using var queue = new WorkQueue<ObjectKey>(time);
-        using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>(), time);
+        using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>(), RequestTime ?? time);
         var cache = new ResourceCache(api, namespaces, changed => QueueClusterOf(queue, changed), time, loggers);
         var events = new EventRecorder(api, OperatorIdentity.Name, time, _logger);
         var reconciler = new ResourceReconciler(api, consul, cache, events, time, _logger);

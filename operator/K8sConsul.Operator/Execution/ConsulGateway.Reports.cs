@@ -2,6 +2,7 @@ using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Operator.Planning;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Operator.Execution;
 
@@ -63,8 +64,7 @@ public sealed partial class ConsulGateway
     /// <exception cref="ConsulException">The request failed, or the response is not such a report.</exception>
     private async Task<T> ReadReportAsync<T>(string address, string path, Func<byte[], T> parse, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(RequestTimeout);
+        using var limit = new Deadline(RequestTimeout, time, cancellationToken);
         try
         {
             using ConsulStream response = await ClientOf(address).OpenAsync(RawApi.Get(path), limit.Token).ConfigureAwait(false);

@@ -90,7 +90,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
         }
     }
 
-    private static async Task<bool> KnowsAsync(ConsulClient client, string secret, QueryOptions there, CancellationToken cancellation)
+    private async Task<bool> KnowsAsync(ConsulClient client, string secret, QueryOptions there, CancellationToken cancellation)
     {
         try
         {
@@ -271,8 +271,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
     /// <returns>Null when it shows none.</returns>
     public async Task<string?> ShownCertificateAsync(string address, int port, CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(RequestTimeout);
+        using var limit = new Deadline(RequestTimeout, time, cancellation);
         try
         {
             using Socket socket = await Dialer.ConnectAsync(address, port, limit.Token).ConfigureAwait(false);
@@ -296,11 +295,11 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
         }
     }
 
-    private static Task<List<AgentMember>?> MembersAsync(ConsulClient client, string filter, CancellationToken cancellationToken) =>
+    private Task<List<AgentMember>?> MembersAsync(ConsulClient client, string filter, CancellationToken cancellationToken) =>
         AskAsync(client, AgentApi.Members(string.Empty, wan: false, filter), cancellationToken);
 
     /// <returns>Those of the nodes that are not members.</returns>
-    private static async Task<IEnumerable<string>> NonMembersAsync(ConsulClient client, string[] nodes, CancellationToken cancellationToken)
+    private async Task<IEnumerable<string>> NonMembersAsync(ConsulClient client, string[] nodes, CancellationToken cancellationToken)
     {
         if (nodes.Length == 0)
         {
@@ -328,7 +327,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
         ];
     }
 
-    private static Consensus View(RaftConfiguration raft, AutopilotHealth health, AutopilotConfiguration autopilot, PoolServers pool) => new()
+    private Consensus View(RaftConfiguration raft, AutopilotHealth health, AutopilotConfiguration autopilot, PoolServers pool) => new()
     {
         FailureTolerance = health.FailureTolerance,
         MinQuorum = (int)autopilot.MinQuorum,
@@ -350,7 +349,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
                     IsLeader = server.Leader,
                     IsVoter = server.Voter,
                     IsHealthy = state?.Healthy == true,
-                    StableFor = state is null ? TimeSpan.Zero : DateTimeOffset.UtcNow - state.StableSince,
+                    StableFor = state is null ? TimeSpan.Zero : time.GetUtcNow() - state.StableSince,
                 };
             }),
         ],
@@ -359,14 +358,13 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
     private static long Number(Dictionary<string, string> stats, string name) =>
         long.TryParse(stats.GetValueOrDefault(name), NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : 0;
 
-    private static Task<T> AskAsync<T>(ConsulClient client, ConsulRequest<T> request, CancellationToken cancellation) =>
+    private Task<T> AskAsync<T>(ConsulClient client, ConsulRequest<T> request, CancellationToken cancellation) =>
         AskAsync(client, request, RequestTimeout, cancellation);
 
-    private static async Task<T> AskAsync<T>(
+    private async Task<T> AskAsync<T>(
         ConsulClient client, ConsulRequest<T> request, TimeSpan timeout, CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(timeout);
+        using var limit = new Deadline(timeout, time, cancellation);
         try
         {
             return (await client.SendAsync(request, limit.Token).ConfigureAwait(false)).Value;

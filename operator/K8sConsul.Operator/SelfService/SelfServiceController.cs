@@ -37,11 +37,14 @@ public sealed partial class SelfServiceController(
     /// <summary>The namespaces whose clusters are completely listed. Null stands for all.</summary>
     public Func<IEnumerable<string?>> ListedScopes { get; init; } = () => [null];
 
+    /// <summary>Another clock for the timeouts of requests to Consul, for tests in which the controller runs fast.</summary>
+    public TimeProvider? RequestTime { get; init; }
+
     /// <summary>Runs while this replica holds the Lease.</summary>
     public async Task RunAsync(LoopOwner loops, CancellationToken cancellationToken)
     {
         using var queue = new WorkQueue<ObjectKey>(time);
-        using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>(), time);
+        using var consul = new ConsulGateway(loggers.CreateLogger<ConsulGateway>(), RequestTime ?? time);
         IWatchedKind[] kinds = [.. namespaces.SelectMany(scope => KindsIn(scope, changed => EnqueueClusterOf(queue, changed)))];
         var reconciler = new SelfServiceReconciler(api, consul, kinds, time, _logger);
         Task caching = loops.RunAsync(kinds.Select(kind => new Loop($"watch of {kind.Kind}", kind.RunAsync)), cancellationToken);

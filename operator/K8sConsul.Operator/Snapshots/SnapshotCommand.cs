@@ -23,18 +23,19 @@ public static class SnapshotCommand
     private static readonly Option<string?> Encryption = new("--s3-encryption") { Description = "Server-side: AES256 or aws:kms." };
     private static readonly Option<string?> KmsKeyId = new("--s3-kms-key-id") { Description = "The key for aws:kms." };
 
-    public static Command Create()
+    public static Command Create(TimeProvider time)
     {
         var keep = new Option<int>("--keep") { Description = "How many snapshots are kept.", DefaultValueFactory = _ => 7 };
         var save = new Command("save", "Takes a snapshot.") { keep };
         save.SetAction((arguments, stop) =>
-            RunAsync(arguments, transfer => transfer.BackUpAsync(arguments.GetValue(Backup)!, arguments.GetValue(keep), stop), stop));
+            RunAsync(arguments, time, transfer => transfer.BackUpAsync(arguments.GetValue(Backup)!, arguments.GetValue(keep), stop), stop));
 
         var file = new Option<string?>("--file") { Description = "The snapshot. Default: the newest of the backup." };
         var safety = new Option<string?>("--safety") { Description = "First save the present data in a file whose name begins with this." };
         var restore = new Command("restore", "Replaces all data by that of a snapshot.") { file, safety };
         restore.SetAction((arguments, stop) => RunAsync(
             arguments,
+            time,
             transfer => transfer.RestoreAsync(arguments.GetValue(Backup)!, arguments.GetValue(file), arguments.GetValue(safety), stop),
             stop));
 
@@ -52,7 +53,10 @@ public static class SnapshotCommand
         new(name) { Description = description, DefaultValueFactory = _ => defaultValue };
 
     private static async Task<int> RunAsync(
-        ParseResult arguments, Func<SnapshotTransfer, Task<IReadOnlyList<SnapshotStatus>>> work, CancellationToken cancellationToken)
+        ParseResult arguments,
+        TimeProvider time,
+        Func<SnapshotTransfer, Task<IReadOnlyList<SnapshotStatus>>> work,
+        CancellationToken cancellationToken)
     {
         var options = new ConsulClientOptions
         {
@@ -66,7 +70,7 @@ public static class SnapshotCommand
             using ConsulClient consul = ConsulClient.TryCreate(options, out string error) ?? throw new InvalidDataException(error);
             using S3Store? bucket = await OpenBucketAsync(arguments, cancellationToken).ConfigureAwait(false);
             ISnapshotStore store = bucket is null ? new FolderStore(arguments.GetValue(Folder)!) : bucket;
-            var transfer = new SnapshotTransfer(consul, store, TimeProvider.System);
+            var transfer = new SnapshotTransfer(consul, store, time);
             string report = SnapshotReport.Write(await work(transfer).ConfigureAwait(false));
             await Console.Out.WriteLineAsync(report).ConfigureAwait(false);
             if (File.Exists(TerminationLog))

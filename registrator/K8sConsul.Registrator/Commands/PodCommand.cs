@@ -78,7 +78,7 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         {
             try
             {
-                using KubeApi kube = KubeApi.Connect(Component, _kubeconfig);
+                using KubeApi kube = KubeApi.Connect(Component, _kubeconfig, surroundings.Time);
                 return await RunAsync(client, kube, stop).ConfigureAwait(false);
             }
             catch (KubeConfigException failure)

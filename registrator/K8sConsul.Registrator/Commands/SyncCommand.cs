@@ -80,7 +80,7 @@ internal sealed class SyncCommand(Surroundings surroundings)
     /// <returns>Why it failed; null after an orderly end.</returns>
     private async Task<string?> ConnectAndRunAsync(ConsulClientOptions consul, OutcomeReporter reporter, CancellationToken stop)
     {
-        using KubeApi kube = KubeApi.Connect("consul-sync", _flags.Kubeconfig);
+        using KubeApi kube = KubeApi.Connect("consul-sync", _flags.Kubeconfig, surroundings.Time);
         if (!await kube.ServesAsync(KubeResources.EndpointSlices, stop).ConfigureAwait(false))
         {
             return "service sync needs the EndpointSlices of Kubernetes 1.21 or later";

@@ -49,7 +49,7 @@ public abstract class ControllerInstallation : IAsyncLifetime
     {
         Server = await KubeApiServer.SharedAsync();
         Namespace = await Server.CreateNamespaceAsync();
-        Api = KubeApi.Connect("test", Server.Kubeconfig);
+        Api = KubeApi.Connect("test", Server.Kubeconfig, TimeProvider.System);
         await _agent.StartWithLeaderAsync();
         await InstallAsync();
     }
@@ -121,7 +121,7 @@ public abstract class ControllerInstallation : IAsyncLifetime
     protected async Task ConnectClusterAsync(string name)
     {
         Cluster = (await Api.GetAsync(ConsulCluster.Resource, Namespace, name, default))!;
-        _operator = KubeApi.Connect(OperatorIdentity.Name, await Server.KubeconfigOfAsync(Namespace, "consul-operator"));
+        _operator = KubeApi.Connect(OperatorIdentity.Name, await Server.KubeconfigOfAsync(Namespace, "consul-operator"), TimeProvider.System);
         await CreateServerPodAsync(new ClusterLayout(Cluster, name));
     }
 

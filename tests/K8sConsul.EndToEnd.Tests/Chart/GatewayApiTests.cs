@@ -156,11 +156,11 @@ public sealed class GatewayApiTests
     {
         _server = await KubeApiServer.SharedAsync();
         _namespace = await _server.CreateNamespaceAsync();
-        using KubeApi admin = _api = KubeApi.Connect("test", _server.Kubeconfig);
+        using KubeApi admin = _api = KubeApi.Connect("test", _server.Kubeconfig, TimeProvider.System);
         var chart = Charts.Deploy(
             _server, _namespace, "--set", "crds.install=false,gatewayApi.enabled=true,gatewayApi.serviceType=ClusterIP");
         var settings = GatewayApiSettings.Parse(chart.Single("Deployment").Text(Setting));
-        using KubeApi limited = KubeApi.Connect(OperatorIdentity.Name, await _server.KubeconfigOfAsync(_namespace, "consul-operator"));
+        using KubeApi limited = KubeApi.Connect(OperatorIdentity.Name, await _server.KubeconfigOfAsync(_namespace, "consul-operator"), TimeProvider.System);
         using var loggers = new LoggerFactory([new LogProvider(_log)]);
         using var stop = new CancellationTokenSource();
         var started = new TaskCompletionSource();
@@ -234,7 +234,7 @@ public sealed class GatewayApiTests
         Assert.Equal(service.Spec.Selector, (await GetAsync(KubeResources.PodDisruptionBudgets, Parts))!.Spec.Selector.MatchLabels);
 
         // The pods can read their own objects, and not the Secret from which the certificate comes.
-        using KubeApi pod = KubeApi.Connect("pod", await _server.KubeconfigOfAsync(_namespace, Parts));
+        using KubeApi pod = KubeApi.Connect("pod", await _server.KubeconfigOfAsync(_namespace, Parts), TimeProvider.System);
         Assert.NotNull(await pod.GetAsync(KubeResources.Secrets, _namespace, Parts, default));
         Task<V1Secret?> source = pod.GetAsync(KubeResources.Secrets, _namespace, "tls", default);
         Assert.True((await Assert.ThrowsAsync<KubeApiException>(() => source)).IsForbidden);

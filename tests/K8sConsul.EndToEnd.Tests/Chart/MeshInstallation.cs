@@ -56,7 +56,7 @@ public sealed class MeshInstallation : ControllerInstallation
     }
 
     protected override Task RunControllerAsync(KubeApi api, ILoggerFactory loggers, CancellationToken cancellationToken) =>
-        new ConfigEntryController(api, [null], () => [Cluster], Time, loggers)
+        new ConfigEntryController(api, [null], () => [Cluster], Time, loggers) { RequestTime = TimeProvider.System }
             .RunAsync(LoopOwner.Standalone(loggers.CreateLogger("loops"), Time), cancellationToken);
 
     private static KubeResource<MeshResource> ApiOf(string kind) => ResourceKind.All.Single(known => known.Name == kind).Api;

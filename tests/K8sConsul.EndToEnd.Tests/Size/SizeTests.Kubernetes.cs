@@ -82,7 +82,7 @@ public abstract partial class SizeTests
     public async Task Service_sync_and_a_registrator_follow_5000_Services()
     {
         KubeApiServer kubernetes = _site.Own(await KubeApiServer.StartAsync());
-        using KubeApi api = KubeApi.Connect("test", kubernetes.Kubeconfig);
+        using KubeApi api = KubeApi.Connect("test", kubernetes.Kubeconfig, TimeProvider.System);
         await _site.StartServerAsync(LargeServerMebibytes);
         await SizeSite.ForEachAsync(
             Services,

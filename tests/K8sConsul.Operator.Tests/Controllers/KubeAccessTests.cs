@@ -143,7 +143,7 @@ public sealed class KubeAccessTests : IAsyncDisposable
             SkipTlsVerify = true,
             TokenProvider = plugin,
         };
-        using var api = new KubeApi(configuration, "test");
+        using var api = new KubeApi(configuration, "test", TimeProvider.System);
         using var impatient = new CancellationTokenSource();
         Task<string> first = api.VersionAsync(impatient.Token);
         await impatient.CancelAsync();
@@ -184,7 +184,8 @@ public sealed class KubeAccessTests : IAsyncDisposable
         using KubeApi unused = await ConnectAsync(CaFile, "token: second");
         Write("first", "users: [{name: u, user: {token: first}}]");
 
-        using var api = new KubeApi(KubeAccess.Read([_old.PathOf("first"), _old.PathOf("kubeconfig")]), "test", cacheTime: null);
+        using var api = new KubeApi(
+            KubeAccess.Read([_old.PathOf("first"), _old.PathOf("kubeconfig")]), "test", TimeProvider.System, caches: false);
 
         Assert.Equal("Bearer first", await AskAsync(api));
     }
@@ -234,7 +235,7 @@ public sealed class KubeAccessTests : IAsyncDisposable
             clusters: [{name: c, cluster: {server: "{{_server.Urls.Single()}}", {{cluster}} } }]
             users: [{name: u, user: { {{user}} } }]
             """);
-        return KubeApi.Connect("test", _old.PathOf("kubeconfig"));
+        return KubeApi.Connect("test", _old.PathOf("kubeconfig"), TimeProvider.System);
     }
 
     private sealed class HangingPlugin : ITokenProvider

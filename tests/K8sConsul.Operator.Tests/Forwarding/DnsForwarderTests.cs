@@ -94,7 +94,7 @@ public sealed class DnsForwarderTests : NamespaceTest
     [Fact]
     public async Task Only_managing_needs_access_to_kube_system()
     {
-        using KubeApi limited = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync());
+        using KubeApi limited = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync(), TimeProvider.System);
         Assert.Null(await EnsureAsync(limited, "off"));
         Assert.Equal("LeftToYou", await EnsureAsync(limited, "instructions"));
         Assert.Equal("Forbidden", await EnsureAsync(limited, "manage"));
@@ -105,7 +105,7 @@ public sealed class DnsForwarderTests : NamespaceTest
     [InlineData(true)]
     public async Task Forwarding_that_the_operator_may_not_manage_is_broken_only_if_names_do_not_resolve(bool resolves)
     {
-        using KubeApi limited = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync());
+        using KubeApi limited = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync(), TimeProvider.System);
         ForwardingState state = (await StateAsync(limited, "manage", resolves))!;
         Assert.Equal(("Forbidden", true, !resolves), (state.Reason, state.IsWarning, state.IsBrokenFor(_layout.Cluster)));
     }

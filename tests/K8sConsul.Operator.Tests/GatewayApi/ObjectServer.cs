@@ -40,7 +40,8 @@ internal sealed class ObjectServer : IAsyncDisposable
     {
         var started = new ObjectServer();
         await started._server.StartAsync();
-        started.Api = new KubeApi(new KubernetesClientConfiguration { Host = started.Address }, "test", cacheTime);
+        started.Api = new KubeApi(
+            new KubernetesClientConfiguration { Host = started.Address }, "test", cacheTime ?? TimeProvider.System, cacheTime is not null);
         return started;
     }
 

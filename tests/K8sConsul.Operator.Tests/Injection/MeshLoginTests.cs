@@ -30,7 +30,7 @@ public sealed class MeshLoginTests : NamespaceTest
         await using var agent = new AgentProcess("server", _folder, "-server", "-bootstrap", Acl);
         await agent.StartWithLeaderAsync();
         using ConsulClient client = ConsulClient.TryCreate(new() { Address = $"127.0.0.1:{agent.HttpPort}", Token = "root" }, out _)!;
-        using KubeApi unprivileged = KubeApi.Connect("test", await NamespacedKubeconfigAsync());
+        using KubeApi unprivileged = KubeApi.Connect("test", await NamespacedKubeconfigAsync(), TimeProvider.System);
         var writer = new MeshLoginWriter(unprivileged, new ScriptedConsul { Server = client });
         string other = Namespace + "-b";
         string[] namespaces = [Namespace, other, other + "-sidecar-proxy", Namespace + "-outside"];

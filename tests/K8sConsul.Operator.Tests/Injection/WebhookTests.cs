@@ -137,7 +137,7 @@ public sealed class WebhookTests : NamespaceTest
         ConsulCluster first = await CreateOwnClusterAsync("first", "matchLabels: {team: a}");
         ConsulCluster second = await CreateOwnClusterAsync("second", "matchLabels: {team: b}");
         await GrantConfigurationAsync();
-        using KubeApi operatorApi = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync());
+        using KubeApi operatorApi = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync(), TimeProvider.System);
         var registration = new WebhookRegistration(operatorApi, TimeProvider.System);
         await Eventually.TrueAsync(
             "the permissions apply", async () => await registration.TrySyncAsync(Platform, default) && await TeamOfAsync(second) == "b");
@@ -174,7 +174,7 @@ public sealed class WebhookTests : NamespaceTest
         await PatchAsync(ConsulCluster.Resource, "running", "metadata", $$"""{"finalizers": ["{{OperatorIdentity.Finalizer}}"]}""");
         await PatchAsync(ConsulCluster.Resource, "running", "spec", """{"registrator": {"readinessGate": true}}""");
         await GrantConfigurationAsync();
-        using KubeApi operatorApi = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync());
+        using KubeApi operatorApi = KubeApi.Connect(OperatorIdentity.Name, await NamespacedKubeconfigAsync(), TimeProvider.System);
         var registration = new WebhookRegistration(operatorApi, TimeProvider.System);
         await Eventually.TrueAsync(
             "the permissions apply", async () => await registration.TrySyncAsync(Platform, default) && await TeamOfAsync(running) == "a");

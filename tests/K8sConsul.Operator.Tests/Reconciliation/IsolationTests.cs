@@ -117,7 +117,7 @@ public sealed class IsolationTests
         Assert.Equal(isNamespaced, await cluster.FindAsync(KubeResources.Roles, role) is not null);
 
         using TestCluster elsewhere = await TestCluster.CreateAsync();
-        using var api = KubeApi.Connect("consul-operator", kubeconfig);
+        using var api = KubeApi.Connect("consul-operator", kubeconfig, TimeProvider.System);
         var watcher = new NamespaceDeletionWatcher(
             api, () => isNamespaced ? [cluster.Entity] : [elsewhere.Entity, cluster.Entity], cluster.Time, NullLogger.Instance);
         await watcher.CheckAsync(default);

@@ -22,8 +22,8 @@ internal sealed class TestCluster : IDisposable
     private TestCluster(KubeApiServer server, string inNamespace, string name)
     {
         (Server, Namespace, Name) = (server, inNamespace, name);
-        Api = KubeApi.Connect("test", server.Kubeconfig);
-        _operatorApi = KubeApi.Connect("consul-operator", server.Kubeconfig);
+        Api = KubeApi.Connect("test", server.Kubeconfig, TimeProvider.System);
+        _operatorApi = KubeApi.Connect("consul-operator", server.Kubeconfig, TimeProvider.System);
         Nodes = new SimulatedNodes(this);
         Consul.OnReload = Nodes.ReloadAsync;
         RestartOperator();
@@ -79,7 +79,7 @@ internal sealed class TestCluster : IDisposable
         if (kubeconfig is not null)
         {
             _operatorApi.Dispose();
-            _operatorApi = KubeApi.Connect("consul-operator", kubeconfig);
+            _operatorApi = KubeApi.Connect("consul-operator", kubeconfig, TimeProvider.System);
         }
 
         var events = new EventRecorder(_operatorApi, "consul-operator", Time, NullLogger.Instance);

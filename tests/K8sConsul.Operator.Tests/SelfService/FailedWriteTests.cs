@@ -47,7 +47,7 @@ public sealed class FailedWriteTests : IAsyncLifetime
         _server.Run(RespondAsync);
         await _server.StartAsync();
         string address = _server.Urls.Single();
-        _api = new KubeApi(new KubernetesClientConfiguration { Host = address }, "test");
+        _api = new KubeApi(new KubernetesClientConfiguration { Host = address }, "test", TimeProvider.System);
         _consul.Server = ConsulClient.TryCreate(new ConsulClientOptions { Address = address }, out _);
     }
 

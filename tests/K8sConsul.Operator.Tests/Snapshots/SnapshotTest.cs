@@ -29,7 +29,7 @@ public abstract class SnapshotTest : NamespaceTest
 
     protected async Task CreateUsersClaimAsync(string name)
     {
-        using KubeApi user = KubeApi.Connect("user", Server.Kubeconfig);
+        using KubeApi user = KubeApi.Connect("user", Server.Kubeconfig, TimeProvider.System);
         var size = new Dictionary<string, ResourceQuantity> { ["storage"] = new("1Gi") };
         var spec = new V1PersistentVolumeClaimSpec { AccessModes = ["ReadWriteOnce"], Resources = new() { Requests = size } };
         await user.CreateAsync(KubeResources.PersistentVolumeClaims, new() { Metadata = Named(name), Spec = spec }, default);

@@ -243,7 +243,7 @@ public sealed class AclResourceTests(SelfServiceInstallation consul)
         Team team = await consul.TeamAsync("team-unwatched");
         string token = await SyncApplicationAsync(team);
         await consul.Server.KubectlAsync("-n", consul.Namespace, "create", "serviceaccount", "nobody");
-        using KubeApi nobody = KubeApi.Connect("test", await consul.Server.KubeconfigOfAsync(consul.Namespace, "nobody"));
+        using KubeApi nobody = KubeApi.Connect("test", await consul.Server.KubeconfigOfAsync(consul.Namespace, "nobody"), TimeProvider.System);
         await RestartAsync(nobody);
         try
         {

@@ -41,7 +41,7 @@ internal sealed partial class ScaleInstallation : IAsyncDisposable
     public async Task StartAsync()
     {
         _server = Started(await KubeApiServer.StartAsync());
-        Api = KubeApi.Connect("test", _server.Kubeconfig);
+        Api = KubeApi.Connect("test", _server.Kubeconfig, TimeProvider.System);
         await StartConsulAsync();
         await InstallAsync();
         Operator = Started(await MeasuredProgram.StartAsync(_server, Namespace, "consul-operator", kubeconfig => new ProcessStartInfo(

@@ -67,7 +67,7 @@ public sealed class SelfServiceInstallation : ControllerInstallation
     protected override async Task RunControllerAsync(KubeApi api, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         Requests.Attach();
-        await new SelfServiceController(OtherAccount ?? api, [null], () => [Cluster], Time, loggers)
+        await new SelfServiceController(OtherAccount ?? api, [null], () => [Cluster], Time, loggers) { RequestTime = TimeProvider.System }
             .RunAsync(LoopOwner.Standalone(loggers.CreateLogger("loops"), Time), cancellationToken);
     }
 }

@@ -30,7 +30,7 @@ public sealed class KubeSourceTests
     {
         KubeApiServer server = await KubeApiServer.SharedAsync();
         string space = await server.CreateNamespaceAsync();
-        using var api = KubeApi.Connect("test", server.Kubeconfig);
+        using var api = KubeApi.Connect("test", server.Kubeconfig, TimeProvider.System);
         var created = new V1ConfigMap { Metadata = new() { Name = "web", NamespaceProperty = space } };
         created = await api.CreateAsync(KubeResources.ConfigMaps, created, default);
         KubeSource<V1ConfigMap> source = SourceOf(api, space);

@@ -48,8 +48,10 @@ internal sealed class FakeApiServer : IAsyncDisposable
     }
 
     /// <param name="tokens">Asked before each request. Null: no credentials.</param>
-    public KubeApi Connect(string name, ITokenProvider? tokens = null) =>
-        new(new KubernetesClientConfiguration { Host = _server.Urls.Single(), Namespace = TestServices.Namespace, TokenProvider = tokens }, name);
+    public KubeApi Connect(string name, ITokenProvider? tokens = null) => new(
+        new KubernetesClientConfiguration { Host = _server.Urls.Single(), Namespace = TestServices.Namespace, TokenProvider = tokens },
+        name,
+        TimeProvider.System);
 
     /// <summary>Does what the next request of a method wants, and keeps the answer back.</summary>
     public HeldAnswer HoldNext(string method) => _held = new HeldAnswer(method);
