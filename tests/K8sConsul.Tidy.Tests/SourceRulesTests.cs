@@ -5,7 +5,7 @@ namespace K8sConsul.Tidy.Tests;
 /// <summary>House rules that no compiler checks.</summary>
 public sealed partial class SourceRulesTests
 {
-    private static readonly string[] Product = ["agent", "operator", "registrator"];
+    internal static readonly string[] Product = ["agent", "operator", "registrator"];
 
     /// <summary>A file is listed once for each line that blocks.</summary>
     private static readonly string[] MayBlock =
@@ -139,7 +139,7 @@ public sealed partial class SourceRulesTests
     }
 
     /// <param name="allowed">Each file, once for each of its lines that may match. An entry without such a line fails too.</param>
-    private static void AssertOnlyIn(string[] allowed, Regex pattern, string advice)
+    internal static void AssertOnlyIn(string[] allowed, Regex pattern, string advice)
     {
         List<string> unused = [.. allowed];
         List<string> found = [];
