@@ -14,6 +14,7 @@ using K8sConsul.Outcomes;
 using K8sConsul.Raft;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Agent.Tests.Cluster;
@@ -34,7 +35,7 @@ public sealed class ForwardedWaitTests
         var clusterId = new ClusterId(1);
         Member member = Members.Server("s1", "127.0.0.1", port: IPEndPoint.Parse(server.Address).Port);
         MemberList members = Members.List([member with { Tags = member.Tags.SetItem(ConsulTags.ClusterTag, clusterId.ToString()) }]);
-        var time = new StoppedClock();
+        var time = new SettableClock();
 
         // The delay passes while the client looks for a server.
         MemberList FindMembers()
@@ -67,13 +68,16 @@ public sealed class ForwardedWaitTests
         }
     }
 
-    /// <summary>Only its timestamps stand still, so the timeouts of connections work as usual.</summary>
-    private sealed class StoppedClock : TimeProvider
+    /// <summary>Its timers never fire.</summary>
+    private sealed class SettableClock : TimeProvider
     {
         public TimeSpan Elapsed { get; set; }
 
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
         public override long GetTimestamp() => Elapsed.Ticks;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            StoppedClock.Instance.CreateTimer(callback, state, dueTime, period);
     }
 }

@@ -160,13 +160,11 @@ public sealed class ClockGuardTests
         {
             TestServer leader = await TestServer.LeaderAsync(servers);
             var fetcher = new ClockFetcher(leader.Raft, leader.Id, leader.Pool, static (id, view) => view.Configuration.Find(id)?.Address);
-            DateTimeOffset before = TimeProvider.System.GetUtcNow().AddMilliseconds(-1);
+            List<TestServer> followers = servers.FindAll(server => server != leader);
+            followers[0].Time.Advance(TimeSpan.FromMilliseconds(1));
+            followers[1].Time.Advance(TimeSpan.FromHours(1));
 
-            // On a busy machine, the first call may take longer than the fetcher waits.
-            IReadOnlyList<DateTimeOffset> clocks = await Eventually.GetAsync(
-                "both followers respond", async () => await fetcher.FetchAsync(Token) is { Count: 2 } both ? both : null);
-
-            Assert.All(clocks, clock => Assert.InRange(clock, before, TimeProvider.System.GetUtcNow()));
+            Assert.Equal(followers.Select(static server => server.Time.GetUtcNow()), await fetcher.FetchAsync(Token).InTimeAsync());
         }
         finally
         {

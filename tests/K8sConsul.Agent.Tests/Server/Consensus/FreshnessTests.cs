@@ -278,8 +278,10 @@ public sealed class FreshnessTests
 
             disks[full.Id].IsFull = true;
             await leader.CallAsync("PUT", "/v1/kv/large", body: LargeValue);
+            await full.FallBehindAsync();
             Assert.Equal(200, (await waiting).Status);
             await leader.CallAsync("PUT", "/v1/kv/key", body: "new");
+            await full.TickAsync();
 
             Assert.Equal((200, "old"), await full.CallAsync("GET", "/v1/kv/key", "raw&stale"));
             foreach (string mode in new[] { "", "&consistent", "&max_stale=1us", "&stale&index=1" })

@@ -26,7 +26,7 @@ public sealed class LaggingTokenTests
 
             disks[full.Id].IsFull = true;
             await leader.Raft.ApplyAsync(TestPeer.Put("large", new string('x', TestDisks.SegmentBytes))).InTimeAsync();
-            await Eventually.TrueAsync(() => full.Raft.Fault == StateFault.Behind, "the follower is behind");
+            await full.FallBehindAsync();
 
             Assert.Equal((200, leader.Address), await full.CallAsync("POST", Authorize));
             Assert.Equal((200, full.Address), await full.CallAsync("GET", Replication));

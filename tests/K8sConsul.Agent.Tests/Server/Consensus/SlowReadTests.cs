@@ -18,9 +18,9 @@ public sealed class SlowReadTests
         await using TestServer server = await TestServer.AloneAsync("dc1");
         Assert.True(await server.Gate.TryBecomeFreshAsync(CancellationToken.None));
         var board = new JobBoard(new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromSeconds(seconds) });
-        var authorizers = new TokenAuthorizers(new AclOptions(), server.Store, "dc1", TimeProvider.System);
-        var options = new ServerApiOptions("dc1", Eventually.Timeout, static (_, _) => null) { Time = TimeProvider.System };
-        var gate = new ConsistencyGate(server.Raft, authorizers, options, TimeProvider.System, static () => 0.5, TestMetrics.New().Rpc)
+        var authorizers = new TokenAuthorizers(new AclOptions(), server.Store, "dc1", server.Time);
+        var options = new ServerApiOptions("dc1", Eventually.Timeout, static (_, _) => null) { Time = server.Time };
+        var gate = new ConsistencyGate(server.Raft, authorizers, options, server.Time, static () => 0.5, TestMetrics.New().Rpc)
         {
             Reads = board.Job(JobKinds.Read),
         };

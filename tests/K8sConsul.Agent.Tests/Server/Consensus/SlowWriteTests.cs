@@ -42,10 +42,10 @@ public sealed class SlowWriteTests
     private async Task WriteAsync(TestServer server)
     {
         using var datacenters = new DatacenterCalls(
-            static _ => null, tls: null, seed: 1, server.Memory, TimeProvider.System, TestMetrics.New().Rpc,
+            static _ => null, tls: null, seed: 1, server.Memory, server.Time, TestMetrics.New().Rpc,
             NullLogger<DatacenterCalls>.Instance);
-        var authorizers = new TokenAuthorizers(new AclOptions(), server.Store, "dc1", TimeProvider.System);
-        var options = new ServerApiOptions("dc1", Eventually.Timeout, static (_, _) => null) { Time = TimeProvider.System };
+        var authorizers = new TokenAuthorizers(new AclOptions(), server.Store, "dc1", server.Time);
+        var options = new ServerApiOptions("dc1", Eventually.Timeout, static (_, _) => null) { Time = server.Time };
         var dispatcher = new RouteDispatcher(server.Raft, server.Runner, datacenters, authorizers, options, TestMetrics.New().Rpc)
         {
             Commits = _board.Job(JobKinds.Commit),

@@ -22,7 +22,11 @@ public sealed class SurvivorTests
             new(ApiResponse.Text(200, $"{request.Authorizer.AccessorId} {survivor.Store.Current.KvGet("key").Entry?.Key}")));
         survivor.Serve(new ApiRouter([new ApiRoute("/v1/read", read)]));
 
-        Assert.Equal((200, "reader key"), await ReadAsync("secret"));
+        // A restarted server waits five seconds for a leader.
+        Task<(int, string)> reading = ReadAsync("secret");
+        await survivor.TickAsync((long)(TimeSpan.FromSeconds(5) / TestServer.Tick) + 1);
+
+        Assert.Equal((200, "reader key"), await reading);
         Assert.Equal(403, (await ReadAsync("unknown")).Status);
 
         // DNS and the agent's own endpoints use these two.

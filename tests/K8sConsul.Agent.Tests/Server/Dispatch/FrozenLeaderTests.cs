@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Api;
+using K8sConsul.Raft;
 using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.Tests.Support;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -41,6 +42,7 @@ public sealed class FrozenLeaderTests : IAsyncLifetime
         Task<(int Status, string Text)> reading = follower.CallAsync("GET", "/v1/leader");
 
         Assert.Null(await leader.Raft.TransferLeadershipAsync(next.Id, Token));
+        await follower.ElapseAsync(TimeSpan.FromSeconds(1.5));
 
         Assert.Equal((500, "rpc error making call: the server stopped responding; the outcome of a write is unknown"), await writing);
         Assert.Equal((200, "read"), await reading);
@@ -56,8 +58,15 @@ public sealed class FrozenLeaderTests : IAsyncLifetime
         _servers.ForEach(static server => server.OnEcho = _ => ApiResponse.Text(200, server.Address));
         TestServer frozen = await TestServer.LeaderAsync(_servers);
         using var thaw = new ManualResetEventSlim();
-        Task<bool> freeze = frozen.Raft.CallAsync(_ => thaw.Wait(Eventually.Timeout));
-        await TestServer.LeaderAsync([.. _servers.Where(server => server != frozen)]);
+        var isFrozen = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<bool> freeze = frozen.Raft.CallAsync(_ => isFrozen.TrySetResult() && thaw.Wait(Eventually.Timeout));
+        await isFrozen.Task.InTimeAsync();
+        frozen.ExpireLease();
+
+        // This stands for the election timeout of one follower. The other one votes for it without a timeout of its own.
+        List<TestServer> others = [.. _servers.Where(server => server != frozen)];
+        others[0].Raft.Deliver(new TimeoutNow(frozen.Id, others[0].Id, new Term(frozen.Raft.View.Term)));
+        await Eventually.TrueAsync(() => others.TrueForAll(server => server.Raft.View.Leader == others[0].Id), "both follow the successor");
         bool believedToLead = frozen.Raft.View.IsLeader;
 
         Task<(int Status, string Text)> call = frozen.CallAsync("GET", "/v1/leader");

@@ -5,7 +5,7 @@ namespace K8sConsul.Server.Tests.Dispatch;
 
 public sealed class MaxStaleTests
 {
-    /// <summary>Method: between two heartbeats a follower's data is milliseconds old, which a stale read tells.</summary>
+    /// <summary>Method: after a tick without a heartbeat, a follower's data is milliseconds old, which a stale read tells.</summary>
     [Fact]
     public async Task An_answer_that_is_too_old_is_the_leader_s_instead()
     {
@@ -15,10 +15,12 @@ public sealed class MaxStaleTests
             TestServer leader = await TestServer.LeaderAsync(cluster);
             TestServer follower = cluster.Single(server => server != leader);
             Assert.Equal(200, (await leader.CallAsync("PUT", "/v1/kv/a", body: "1")).Status);
-            await Eventually.TrueAsync(() => AgeOf(follower, "stale").GetAwaiter().GetResult() != "0", "a stale answer is old");
-            await Eventually.TrueAsync(() => AgeOf(follower, "max_stale=1h").GetAwaiter().GetResult() != "0", "an answer may be an hour old");
-            for (int i = 0; i < 200; i++)
+            await Eventually.TrueAsync(() => follower.Raft.AppliedIndex == leader.Raft.AppliedIndex, "the follower has the key");
+            for (int i = 0; i < 10; i++)
             {
+                await follower.TickAsync();
+                Assert.NotEqual("0", await AgeOf(follower, "stale"));
+                Assert.NotEqual("0", await AgeOf(follower, "max_stale=1h"));
                 Assert.Equal("0", await AgeOf(follower, "max_stale=1us"));
             }
         }

@@ -52,7 +52,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
         See(_servers[0], _servers[1]);
         Assert.True(_servers.TrueForAll(s => s.Raft.Configuration.IsEmpty));
         See([.. _servers]);
-        await TestServer.LeaderAsync(_servers);
+        await TestServer.ElectAsync(_servers);
         Assert.All(_servers, s => Assert.Equal(["s1", "s2", "s3"], s.Raft.Configuration.Servers.Select(p => p.Id.Value)));
         Assert.All(_servers, s => Assert.Equal(s.Raft.Configuration.Servers.Select(p => p.Address), _servers.Select(t => t.Address)));
     }
@@ -103,7 +103,7 @@ public sealed class BootstrapperTests : IAsyncLifetime
         Start(_servers[0]);
         Start(_servers[1]);
         See([.. _servers]);
-        await TestServer.LeaderAsync(_servers);
+        await TestServer.ElectAsync(_servers);
         Assert.All(_servers, s => Assert.Equal(list.Servers, s.Raft.Configuration.Servers));
     }
 

@@ -52,7 +52,12 @@ public sealed class FounderTests : IAsyncLifetime
     {
         List<Founder> founders = _servers.ConvertAll(server => Create(server));
 
-        bool[] joins = await Task.WhenAll(founders.Select(founder => LookAsync(founder, Task.CompletedTask)));
+        // The others find the first still looking, and ask again after it has decided.
+        Task<bool>[] others = [.. founders.Skip(1).Select(founder => LookAsync(founder, Task.CompletedTask))];
+        await Eventually.TrueAsync(() => _servers.Skip(1).All(server => server.Time.Armed == 1), "the others wait to ask again");
+        bool firstJoins = await LookAsync(founders[0], Task.CompletedTask);
+        await Task.WhenAll(_servers.Skip(1).Select(server => server.ElapseAsync(TimeSpan.FromMilliseconds(50))));
+        bool[] joins = [firstJoins, .. await Task.WhenAll(others)];
 
         Assert.Equal([false, true, true], joins);
         Assert.Same(_servers[0], await TestServer.LeaderAsync([_servers[0]]));
@@ -135,7 +140,7 @@ public sealed class FounderTests : IAsyncLifetime
             RpcBind = IPEndPoint.Parse(server.Address),
             RpcAdvertise = IPEndPoint.Parse(server.Address),
             Memory = server.Memory,
-            Loops = LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System),
+            Loops = LoopOwner.Standalone(NullLogger.Instance, server.Time),
             Raft = new RaftHostOptions { Self = server.Id, Raft = new RaftOptions() },
             Bootstrap = true,
             HasJoinAddresses = hasJoinAddresses,
@@ -145,7 +150,7 @@ public sealed class FounderTests : IAsyncLifetime
             server.Raft,
             Members.Gossip(_members) with { Lan = () => _members },
             new PeerQueries(server.Pool).AskAsync,
-            time ?? TimeProvider.System,
+            time ?? server.Time,
             NullLogger<Founder>.Instance);
         server.AddFoundingReport = founder.AddReport;
         return founder;

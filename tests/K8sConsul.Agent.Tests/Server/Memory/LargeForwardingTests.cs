@@ -173,7 +173,9 @@ public sealed class LargeForwardingTests
         Assert.Equal(200, small.Status);
 
         server.Memory.Writes.OnRefused = others.Dispose;
-        using ApiResponse repeated = await server.Forwarder.SendAsync(server.Address, large, toLeader: false, streamed: false, Stop);
+        Task<ApiResponse> sending = server.Forwarder.SendAsync(server.Address, large, toLeader: false, streamed: false, Stop).InTimeAsync();
+        await server.ElapseAsync(TimeSpan.FromMilliseconds(50));
+        using ApiResponse repeated = await sending;
         Assert.Equal((200, "true"), (repeated.Status, Encoding.UTF8.GetString(repeated.Body.Span)));
     }
 

@@ -168,7 +168,7 @@ public sealed class ReplicaComparisonTests : IAsyncDisposable
     }
 
     private static ReplicaHasher HasherOf(TestServer server) =>
-        new(server.Raft, server.Id, server.Memory.Data, TimeProvider.System, MetricsRegistry.Unread());
+        new(server.Raft, server.Id, server.Memory.Data, server.Time, MetricsRegistry.Unread());
 
     private static byte[] Write(StateSnapshot state) => [.. SnapshotWriter.Write(state).SelectMany(static piece => piece.ToArray())];
 

@@ -90,10 +90,13 @@ public sealed class RollingUpgradeTests
         IPEndPoint at = peer.EndPoint;
         using var pool = new RpcPool(StoppedClock.Instance);
         var log = new CollectingLogger<RaftTransport>();
-        await using var transport = new RaftTransport(new ServerId("s1"), pool, (_, _) => at.ToString(), TimeProvider.System, log);
+        var time = new ManualTime();
+        await using var transport = new RaftTransport(new ServerId("s1"), pool, (_, _) => at.ToString(), time, log);
         await HearAsync(1, 2, 3);
         await peer.DisposeAsync();
         await Eventually.TrueAsync(() => log.Lines.Count > 0, "the transport has noticed that the stream broke");
+        await Eventually.TrueAsync(() => time.Armed == 1, "the transport has dropped what waited, and pauses");
+        time.Advance(time.NextDue!.Value);
         peer = await FakePeers.StartAsync(new FakePeers.Listener(heard.Writer), at);
         await HearAsync(4, 5, 6);
         await peer.DisposeAsync();

@@ -20,6 +20,9 @@ namespace K8sConsul.Server.Tests.Rpc;
 /// <summary>Servers that speak with each other over loopback connections.</summary>
 public sealed class ServerRpcTests : IAsyncLifetime
 {
+    /// <summary>A sixteenth of the time for which a <see cref="TestServer"/> holds a call.</summary>
+    private static readonly TimeSpan _firstRetryPause = TimeSpan.FromSeconds(30) / 16;
+
     private readonly List<TestServer> _servers = [];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
@@ -103,10 +106,17 @@ public sealed class ServerRpcTests : IAsyncLifetime
     [InlineData("GET", "stale")]
     public async Task Without_a_leader_calls_are_held_and_then_fail_in_Consuls_words(string method, string query)
     {
-        TestServer server = await StartAsync("s1", TimeSpan.FromMilliseconds(300));
-        long started = TimeProvider.System.GetTimestamp();
-        Assert.Equal((500, "No cluster leader"), await server.CallAsync(method, "/v1/kv/a", query));
-        Assert.True(TimeProvider.System.GetElapsedTime(started) >= TimeSpan.FromMilliseconds(295), "it did not hold the call");
+        TestServer server = await StartAsync("s1", TimeSpan.FromMilliseconds(320));
+        Task<(int, string)> held = server.CallAsync(method, "/v1/kv/a", query);
+
+        // The pauses double from a sixteenth of the hold, and the last is what is left of it.
+        foreach (int milliseconds in (int[])[20, 40, 80, 160, 20])
+        {
+            Assert.False(held.IsCompleted, "it did not hold the call");
+            Assert.Equal(milliseconds, (await server.ElapseAsync(TimeSpan.FromMilliseconds(milliseconds))).TotalMilliseconds);
+        }
+
+        Assert.Equal((500, "No cluster leader"), await held);
     }
 
     [Fact]
@@ -147,8 +157,11 @@ public sealed class ServerRpcTests : IAsyncLifetime
             2 => $"127.0.0.1:{free}",
             _ => leader.Address,
         };
-        Assert.Equal((200, "true"), await followers[0].CallAsync("PUT", "/v1/kv/a", body: "x"));
-        Assert.True(asked >= 3);
+        Task<(int, string)> writing = followers[0].CallAsync("PUT", "/v1/kv/a", body: "x");
+        await followers[0].ElapseAsync(_firstRetryPause);
+        await followers[0].ElapseAsync(2 * _firstRetryPause);
+        Assert.Equal((200, "true"), await writing);
+        Assert.Equal(3, asked);
         Assert.NotNull(leader.Store.Current.KvGet("a").Entry);
     }
 
@@ -180,7 +193,9 @@ public sealed class ServerRpcTests : IAsyncLifetime
             follower.Believes = null;
         }));
         follower.Believes = _ => broken.EndPoint.ToString();
-        Assert.Equal((200, "read"), await follower.CallAsync("GET", "/v1/leader"));
+        Task<(int, string)> reading = follower.CallAsync("GET", "/v1/leader");
+        await follower.ElapseAsync(_firstRetryPause);
+        Assert.Equal((200, "read"), await reading);
         Assert.Equal(1, calls);
     }
 
@@ -231,8 +246,6 @@ public sealed class ServerRpcTests : IAsyncLifetime
         using ApiResponse answer = await _servers.First(s => s != leader).Api.InvokeAsync(
             TestServer.Request("PUT", "/v1/echo", stream: new MemoryStream([1])), default).InTimeAsync();
         using var received = new MemoryStream();
-
-        // An election in between: who was asked may have answered itself, and then nothing streams.
         await (answer.Stream?.Invoke(received, default) ?? received.WriteAsync(answer.Body).AsTask()).InTimeAsync();
         Assert.Equal((500, "no such archive"), (answer.Status, System.Text.Encoding.UTF8.GetString(received.ToArray())));
     }
@@ -262,20 +275,14 @@ public sealed class ServerRpcTests : IAsyncLifetime
             server.OnEcho = _ => new ApiResponse { Stream = WriteAsync };
         }
 
-        TestServer leader;
-        do
-        {
-            leader = await TestServer.LeaderAsync(_servers);
-            ApiResponse answer = await _servers.First(s => s != leader).Api.InvokeAsync(
-                TestServer.Request("PUT", "/v1/echo", stream: new MemoryStream([1])), default).InTimeAsync();
+        TestServer leader = await TestServer.LeaderAsync(_servers);
+        ApiResponse answer = await _servers.First(s => s != leader).Api.InvokeAsync(
+            TestServer.Request("PUT", "/v1/echo", stream: new MemoryStream([1])), default).InTimeAsync();
 
-            // It goes when it has seen something: who goes before the writer has begun leaves none that could end.
-            using var full = new MemoryStream(new byte[1]);
-            await Assert.ThrowsAsync<NotSupportedException>(() => answer.Stream!(full, default).InTimeAsync());
-            answer.Dispose();
-        }
-        while (!leader.Raft.HoldsLease(out _)); // An election in between: who was asked may have answered itself, and then nobody writes.
-
+        // It goes when it has seen something: who goes before the writer has begun leaves none that could end.
+        using var full = new MemoryStream(new byte[1]);
+        await Assert.ThrowsAsync<NotSupportedException>(() => answer.Stream!(full, default).InTimeAsync());
+        answer.Dispose();
         await ended.Task.InTimeAsync();
 
         async Task WriteAsync(Stream output, CancellationToken stop)
@@ -346,6 +353,11 @@ public sealed class ServerRpcTests : IAsyncLifetime
                 await call.RequestStream.WriteAsync(new RaftBatch { Messages = { ByteString.CopyFrom(bytes.WrittenSpan) } }).InTimeAsync();
             }
 
+            if (message == "misaddressed")
+            {
+                await server.ElapseAsync(TimeSpan.FromSeconds(1));
+            }
+
             while (await call.ResponseStream.MoveNext().InTimeAsync())
             {
                 // It takes batches, before it has seen one.
@@ -404,7 +416,8 @@ public sealed class ServerRpcTests : IAsyncLifetime
         IPEndPoint at = peer.EndPoint;
         using var pool = new RpcPool(StoppedClock.Instance);
         var log = new CollectingLogger<RaftTransport>();
-        await using var transport = new RaftTransport(new ServerId("s1"), pool, (_, _) => at.ToString(), TimeProvider.System, log);
+        var time = new ManualTime();
+        await using var transport = new RaftTransport(new ServerId("s1"), pool, (_, _) => at.ToString(), time, log);
         for (int restart = 0; restart < 3; restart++)
         {
             var message = new TimeoutNow(new ServerId("s1"), new ServerId("s2"), new Term((ulong)restart + 1));
@@ -412,6 +425,8 @@ public sealed class ServerRpcTests : IAsyncLifetime
             Assert.Equal(message, await heard.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().InTimeAsync());
             await peer.DisposeAsync();
             await Eventually.TrueAsync(() => log.Lines.Count == restart + 1, "the transport has noticed that the stream broke, with nothing to send");
+            await Eventually.TrueAsync(() => time.Armed == 1, "the transport has dropped what waited, and pauses");
+            time.Advance(time.NextDue!.Value);
             peer = await FakePeers.StartAsync(new FakePeers.Listener(heard.Writer), at);
         }
 

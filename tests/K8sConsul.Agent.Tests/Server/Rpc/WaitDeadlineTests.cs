@@ -64,7 +64,14 @@ public sealed class WaitDeadlineTests
         here.OtherDatacenters["dc2"] = [there.Address];
         ApiRequest request = Waited(TestServer.Request("GET", "/v1/kv/a", "index=1000&wait=10m" + datacenter), seconds: 600);
 
-        using ApiResponse response = await here.Api.InvokeAsync(request, TestContext.Current.CancellationToken).InTimeAsync();
+        Task<ApiResponse> reading = here.Api.InvokeAsync(request, TestContext.Current.CancellationToken).InTimeAsync();
+        if (datacenter.Length > 0)
+        {
+            // A forwarded query waits for at least a millisecond, plus its jitter.
+            await there.ElapseAsync(TimeSpan.FromMilliseconds(2));
+        }
+
+        using ApiResponse response = await reading;
 
         Assert.Equal(404, response.Status);
     }
@@ -73,7 +80,11 @@ public sealed class WaitDeadlineTests
     public async Task A_server_fixes_the_deadline_when_a_query_arrives()
     {
         await using TestServer server = await TestServer.AloneAsync("dc1");
-        server.OnEcho = static request => ApiResponse.Text(200, request.Waited > TimeSpan.Zero ? "counted" : "not counted");
+        server.OnEcho = request =>
+        {
+            server.Time.Advance(TimeSpan.FromSeconds(1));
+            return ApiResponse.Text(200, request.Waited == TimeSpan.FromSeconds(1) ? "counted" : "not counted");
+        };
 
         Assert.Equal((200, "counted"), await server.CallAsync("GET", "/v1/leader", "index=5"));
     }
