@@ -6,19 +6,22 @@ namespace K8sConsul.Testing;
 /// <summary>Polls for what other tasks or processes bring about. A timeout says what had not happened.</summary>
 public static class Eventually
 {
-    /// <summary>A bound for broken code, not for slow machines.</summary>
+    /// <summary>A bound for broken code, not for slow machines. Time in which the process does not run counts only in part.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
+    /// <summary>A pause that takes longer was stretched by a stopped or starved process, and counts as this long.</summary>
+    private static readonly TimeSpan CountedPauseMax = TimeSpan.FromSeconds(1.25);
+
     public static async Task<T> GetAsync<T>(string what, Func<Task<T?>> ask, Func<string>? explain = null, TimeSpan? timeout = null)
         where T : class
     {
         TimeSpan longest = timeout ?? Timeout;
-        long started = Stopwatch.GetTimestamp();
-        string last = "no answer";
-        while (Stopwatch.GetElapsedTime(started) < longest)
+        TimeSpan waited = TimeSpan.Zero;
+        string last;
+        while (true)
         {
             long asked = Stopwatch.GetTimestamp();
             try
@@ -35,10 +38,15 @@ public static class Eventually
                 last = failure.Message;
             }
 
-            await Task.Delay(Pause(waited: Stopwatch.GetElapsedTime(started), lastPoll: Stopwatch.GetElapsedTime(asked)));
-        }
+            // The last poll begins after the bound, so a stop during a poll cannot end the wait.
+            if (waited >= longest)
+            {
+                throw new TimeoutException($"{what}: not within {longest.TotalSeconds:0} s ({last}) {explain?.Invoke()}");
+            }
 
-        throw new TimeoutException($"{what}: not within {longest.TotalSeconds:0} s ({last}) {explain?.Invoke()}");
+            TimeSpan lastPoll = Stopwatch.GetElapsedTime(asked);
+            waited += lastPoll + await CountAsync(Task.Delay(Pause(waited, lastPoll)));
+        }
     }
 
     public static Task TrueAsync(string what, Func<Task<bool>> ask, Func<string>? explain = null, TimeSpan? timeout = null) =>
@@ -46,17 +54,40 @@ public static class Eventually
 
     public static async Task TrueAsync(Func<bool> condition, string what)
     {
-        var watch = Stopwatch.StartNew();
-        while (!condition())
+        TimeSpan waited = TimeSpan.Zero;
+        for (long asked = Stopwatch.GetTimestamp(); !condition(); asked = Stopwatch.GetTimestamp())
         {
-            Assert.True(watch.Elapsed < Timeout, $"has not happened: {what}");
-            await Task.Delay(TimeSpan.FromMilliseconds(2), TestContext.Current.CancellationToken);
+            Assert.True(waited < Timeout, $"has not happened: {what}");
+            waited += Stopwatch.GetElapsedTime(asked);
+            waited += await CountAsync(Task.Delay(TimeSpan.FromMilliseconds(2), TestContext.Current.CancellationToken));
         }
     }
 
-    public static Task<T> InTimeAsync<T>(this Task<T> task) => task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+    public static async Task<T> InTimeAsync<T>(this Task<T> task)
+    {
+        await ((Task)task).InTimeAsync();
+        return await task;
+    }
 
-    public static Task InTimeAsync(this Task task) => task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+    public static async Task InTimeAsync(this Task task)
+    {
+        CancellationToken cancellationToken = TestContext.Current.CancellationToken;
+
+        // It counts pauses instead of reading the clock, so a stop of any length uses up only one.
+        for (TimeSpan waited = TimeSpan.Zero; !task.IsCompleted; waited += PauseMax)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (waited >= Timeout)
+            {
+                throw new TimeoutException($"the task has not ended within {Timeout.TotalSeconds:0} s");
+            }
+
+            await task.WaitAsync(PauseMax, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
+        await task;
+    }
 
     public static Task<T> InTimeAsync<T>(this ValueTask<T> task) => task.AsTask().InTimeAsync();
 
@@ -76,8 +107,15 @@ public static class Eventually
         }
     }
 
+    /// <returns>How much of the bound the pause has used.</returns>
+    private static async Task<TimeSpan> CountAsync(Task pause)
+    {
+        long started = Stopwatch.GetTimestamp();
+        await pause;
+        return TimeSpan.FromTicks(Math.Min(Stopwatch.GetElapsedTime(started).Ticks, CountedPauseMax.Ticks));
+    }
+
     /// <summary>Backs off with the cost of a poll, which may start a process, and with the length of the wait.</summary>
-    /// <remarks>The second term grows slowly, because some tests advance a fake clock by one step in each of a hundred polls.</remarks>
     private static TimeSpan Pause(TimeSpan waited, TimeSpan lastPoll) =>
         TimeSpan.FromTicks(Math.Clamp((lastPoll + (waited / 50)).Ticks, PauseMin.Ticks, PauseMax.Ticks));
 }
