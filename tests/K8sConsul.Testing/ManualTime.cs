@@ -4,7 +4,7 @@ namespace K8sConsul.Testing;
 
 /// <summary>
 /// A <see cref="FakeTimeProvider"/> for code that arms timers from other threads or from timers. A test can see which are armed. They run
-/// only inside <see cref="Advance"/>, with the clock at their due time, so that what they arm in turn is due relative to it.
+/// only when the test says so. In <see cref="Advance"/>, the clock is at their due time, so what they arm in turn is due relative to it.
 /// </summary>
 public sealed class ManualTime(DateTimeOffset? start = null)
     : FakeTimeProvider(start ?? new DateTimeOffset(2026, 11, 20, 9, 0, 0, TimeSpan.Zero))
@@ -93,7 +93,7 @@ public sealed class ManualTime(DateTimeOffset? start = null)
                 }
 
                 AdvanceTo(next.Due);
-                if (next.Period > TimeSpan.Zero)
+                if (next.IsPeriodic)
                 {
                     next.Due += next.Period;
                 }
@@ -105,6 +105,76 @@ public sealed class ManualTime(DateTimeOffset? start = null)
 
             next.Fire();
         }
+    }
+
+    /// <summary>Waits until a timer is due in exactly that time, and advances the clock to it. Periodic timers do not count.</summary>
+    /// <param name="timers">How many such timers to wait for.</param>
+    public async Task AdvanceWhenArmedAsync(TimeSpan delay, int timers = 1)
+    {
+        await Eventually.TrueAsync(() => Delays().Count(left => left == delay) >= timers, $"{timers} timer(s) due in {delay} are armed");
+        Advance(delay);
+    }
+
+    /// <summary>
+    /// For a task that ends after a finite chain of timeouts, such as a notice and then a linger. Whenever a timer is due within
+    /// <paramref name="longest"/>, the clock advances to it. Periodic timers do not count.
+    /// </summary>
+    /// <remarks>A loop that arms timers for ever would see more time pass on a slow machine, and needs <c>SkipPausesAsync</c>.</remarks>
+    public async Task AdvanceThroughTimersAsync(TimeSpan longest, Task task)
+    {
+        const int TimersMax = 1000;
+        for (int fired = 0; !task.IsCompleted; fired++)
+        {
+            Assert.True(fired < TimersMax, "the chain of timers does not end");
+            await Eventually.TrueAsync(
+                () => task.IsCompleted || Array.Exists(Delays(), left => left <= longest), $"a timer is due within {longest}");
+            if (!task.IsCompleted && Delays() is [var next, ..] && next <= longest)
+            {
+                Advance(next);
+            }
+        }
+
+        await task;
+    }
+
+    /// <summary>
+    /// For loops that poll or retry. Until the condition holds, it fires the timers that are due within <paramref name="longest"/> early,
+    /// except those of cancellation sources. The clock stands still, so no deadline expires, however slow the machine is.
+    /// </summary>
+    public Task SkipPausesAsync(TimeSpan longest, Func<bool> condition, string what) =>
+        Eventually.TrueAsync(() => SkipPausesUnless(condition(), longest), what);
+
+    /// <inheritdoc cref="SkipPausesAsync(TimeSpan, Func{bool}, string)"/>
+    public Task SkipPausesAsync(TimeSpan longest, string what, Func<Task<bool>> ask) =>
+        Eventually.TrueAsync(what, async () => SkipPausesUnless(await ask(), longest));
+
+    /// <summary>The time until each timer that fires only once is due, in ascending order.</summary>
+    private TimeSpan[] Delays()
+    {
+        lock (_lock)
+        {
+            DateTimeOffset now = GetUtcNow();
+            return [.. _timers.Where(static timer => !timer.IsPeriodic).Select(timer => timer.Due - now).Order()];
+        }
+    }
+
+    private bool SkipPausesUnless(bool isDone, TimeSpan longest)
+    {
+        if (isDone)
+        {
+            return true;
+        }
+
+        List<ManualTimer> pauses;
+        lock (_lock)
+        {
+            DateTimeOffset end = GetUtcNow() + longest;
+            pauses = [.. _timers.Where(timer => timer.Due <= end && !timer.IsDeadline).OrderBy(static timer => (timer.Due, timer.Order))];
+            _timers.RemoveAll(timer => !timer.IsPeriodic && pauses.Contains(timer));
+        }
+
+        pauses.ForEach(static pause => pause.Fire());
+        return false;
     }
 
     private void AdvanceTo(DateTimeOffset time)
@@ -124,6 +194,10 @@ public sealed class ManualTime(DateTimeOffset? start = null)
         public TimeSpan Period { get; private set; }
 
         public long Order { get; private set; }
+
+        public bool IsPeriodic => Period > TimeSpan.Zero;
+
+        public bool IsDeadline => state is CancellationTokenSource;
 
         public void Fire() => callback(state);
 
