@@ -26,13 +26,15 @@ public sealed class GatewayHostTests : MeshGatewayTest
         Task running = watcher.RunAsync(stop.Token);
 
         watcher.Update(SnapshotOf(Web, Mode("remote"), ToDc2));
-        await UntilAsync(() => Addresses() is ["127.0.0.1", "127.0.0.2"]);
+        await Eventually.TrueAsync(() => Addresses() is ["127.0.0.1", "127.0.0.2"], "the name is resolved");
 
         _records = ["127.0.0.2", "127.0.0.3"];
-        await UntilAsync(() => Addresses() is ["127.0.0.2", "127.0.0.3"]);
+        await Time.AdvanceWhenArmedAsync(HostResolver.Interval);
+        await Eventually.TrueAsync(() => Addresses() is ["127.0.0.2", "127.0.0.3"], "the name is resolved again");
 
         _records = [];
-        await UntilAsync(() => Log.Lines.Any(line => line.Contains("Cannot resolve a mesh gateway")));
+        await Time.AdvanceWhenArmedAsync(HostResolver.Interval);
+        await Eventually.TrueAsync(() => Log.Lines.Any(line => line.Contains("Cannot resolve a mesh gateway")), "the lookup fails");
         Assert.Equal(["200 far GET /", "200 far GET /"], [await CallAsync(), await CallAsync()]);
         await stop.EndAsync(running);
     }
@@ -46,12 +48,4 @@ public sealed class GatewayHostTests : MeshGatewayTest
         .. from gateway in _published?.Instances.GetValueOrDefault(InstanceQuery.MeshGateways("dc2", wan: true)) ?? []
            select ((IPEndPoint)gateway.Address.EndPoint).Address.ToString(),
     ];
-
-    private Task UntilAsync(Func<bool> condition) => Eventually.TrueAsync(
-        () =>
-        {
-            Time.Advance(HostResolver.Interval);
-            return condition();
-        },
-        "the name is resolved again");
 }

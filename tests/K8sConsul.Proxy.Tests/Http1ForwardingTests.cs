@@ -198,7 +198,10 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         (RawPeer client, RawPeer server) = await StartAsync("PUT / HTTP/1.1\r\nHost: db\r\nContent-Length: 500\r\n\r\nname=");
         await server.ReadThroughAsync("name=");
 
-        Assert.StartsWith("HTTP/1.1 408", await AdvanceUntilAsync(client.ReadHeadAsync(), TimeSpan.FromMilliseconds(100)));
+        Task<string> response = client.ReadHeadAsync();
+        await Time.AdvanceThroughTimersAsync(TimeSpan.FromSeconds(1), response);
+
+        Assert.StartsWith("HTTP/1.1 408", await response);
     }
 
     [Fact]
@@ -207,7 +210,9 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         using RawPeer client = await RawPeer.ConnectAsync(Web.UpstreamPort);
         await client.SendAsync("GET / HTTP/1.1\r\nHost:");
 
-        Assert.StartsWith("HTTP/1.1 408", await AdvanceUntilAsync(client.ReadHeadAsync(), ServerTimeouts.Head / 10));
+        await Time.AdvanceWhenArmedAsync(ServerTimeouts.Head);
+
+        Assert.StartsWith("HTTP/1.1 408", await client.ReadHeadAsync());
     }
 
     [Fact]
@@ -241,13 +246,8 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
 
         client.Socket.Close(timeout: 0);
 
-        await Eventually.TrueAsync(
-            () =>
-            {
-                Time.Advance(LinkMonitor.Interval);
-                return TcpInfo.Of(server.Socket) is not { IsClosed: false };
-            },
-            "the application's connection is reset");
+        await Time.SkipPausesAsync(
+            LinkMonitor.Interval, () => TcpInfo.Of(server.Socket) is not { IsClosed: false }, "the application's connection is reset");
     }
 
     [Fact]
@@ -445,17 +445,5 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
     {
         _peers.Add(await RawPeer.AcceptAsync(_application));
         return _peers[^1];
-    }
-
-    private async Task<string> AdvanceUntilAsync(Task<string> task, TimeSpan step)
-    {
-        await Eventually.TrueAsync(
-            () =>
-            {
-                Time.Advance(step);
-                return task.IsCompleted;
-            },
-            "the timeout passes");
-        return await task;
     }
 }

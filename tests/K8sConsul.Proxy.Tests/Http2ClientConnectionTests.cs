@@ -61,13 +61,10 @@ public sealed class Http2ClientConnectionTests : IAsyncLifetime
         Http2Stream stream = _connection.TryOpen(new Signal())!;
         stream.SendHead(_largeRequest);
 
-        await Eventually.TrueAsync(
-            () =>
-            {
-                _time.Advance(TimeSpan.FromSeconds(10));
-                return stream.Fault is not null;
-            },
-            "the peer is given up");
+        // The first timer sends a ping, and the second waits for its answer.
+        await _time.AdvanceWhenArmedAsync(TimeSpan.FromSeconds(10));
+        await _time.AdvanceWhenArmedAsync(TimeSpan.FromSeconds(10));
+        await Eventually.TrueAsync(() => stream.Fault is not null, "the peer is given up");
 
         Assert.Equal(new StreamFault(FaultKind.Closed, "the peer does not answer"), stream.Fault);
         stream.Close(Http2Error.Cancel);

@@ -66,7 +66,7 @@ public sealed class Http2ConformanceTests : MeshTest
         using Http2Peer client = await OpenAsync(DenyWeb);
         await client.SendAsync(Http2Type.Headers, Http2Peer.EndOfHeaders, 1, _get);
         Task<Http2Frame> reset = client.ReceiveAsync(Http2Type.ResetStream);
-        await AdvanceUntilAsync(reset);
+        await Time.AdvanceThroughTimersAsync(ServerTimeouts.RefusedUpload, reset);
         Assert.Equal((byte)Http2Error.NoError, (await reset).Payload[3]);
 
         await client.SendAsync(Http2Type.Headers, Http2Peer.EndOfStreamAndHeaders, 1, _trailers);
@@ -109,7 +109,7 @@ public sealed class Http2ConformanceTests : MeshTest
         await client.ReceiveAsync(Http2Type.Data);
         long refusedAt = Time.GetTimestamp();
         Task<Http2Frame> reset = client.ReceiveAsync(Http2Type.ResetStream);
-        await AdvanceUntilAsync(reset);
+        await Time.AdvanceThroughTimersAsync(ServerTimeouts.RefusedUpload, reset);
 
         Assert.Equal((byte)Http2Error.NoError, (await reset).Payload[3]);
         Assert.True(Time.GetElapsedTime(refusedAt) >= ServerTimeouts.RefusedUpload);
@@ -206,14 +206,6 @@ public sealed class Http2ConformanceTests : MeshTest
     }
 
     /// <summary>The application responds without a body, so a response's head ends its stream.</summary>
-    private Task AdvanceUntilAsync(Task reset) => Eventually.TrueAsync(
-        () =>
-        {
-            Time.Advance(reset.IsCompleted ? TimeSpan.Zero : ServerTimeouts.RefusedUpload / 8);
-            return reset.IsCompleted;
-        },
-        "the proxy resets the stream");
-
     private async Task<Http2Peer> OpenAsync(params string[] entries)
     {
         await AddServiceAsync(static _ => Task.CompletedTask);

@@ -114,13 +114,7 @@ public sealed class MeshGatewayTests : MeshGatewayTest
 
         callee.Close(timeout: 0);
 
-        await Eventually.TrueAsync(
-            () =>
-            {
-                Time.Advance(LinkMonitor.Interval);
-                return _gateway.Plane.SocketCount == 0;
-            },
-            "the gateway closes the connection");
+        await Time.SkipPausesAsync(LinkMonitor.Interval, () => _gateway.Plane.SocketCount == 0, "the gateway closes the connection");
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class OutsiderTests : MeshTest, IDisposable
         using RawPeer silent = await RawPeer.ConnectAsync(_port);
         await silent.SendAsync(start);
 
-        await AdvanceUntilAsync(silent.ReadThroughAsync(end: null), ServerTimeouts.FirstRequest);
+        await Time.AdvanceThroughTimersAsync(ServerTimeouts.FirstRequest, silent.ReadThroughAsync(end: null));
 
         Assert.Equal("404 no route", await SendRawAsync(used, host: "no"));
     }
@@ -91,6 +91,9 @@ public sealed class OutsiderTests : MeshTest, IDisposable
         await first.SendAsync(Response);
         await client.SendAsync(Http2Type.WindowUpdate, 0, 1, [0, 0, 0, 1]);
         Assert.Equal("a"u8.ToArray(), (await client.ReceiveAsync(Http2Type.Data)).Payload);
+
+        // This tells the timer of the second response from that of the first.
+        Time.Advance(TimeSpan.FromSeconds(1));
         await second.SendAsync(Response);
         await Eventually.TrueAsync("both responses have left the called proxy", async () =>
             (await MetricsAsync()).Split('\n').Any(line => line.Contains("code='201'") && line.EndsWith(" 2", StringComparison.Ordinal)));
@@ -98,7 +101,7 @@ public sealed class OutsiderTests : MeshTest, IDisposable
 
         // The gateway's pings would time out on a clock that jumps, but a response that it has received whole stays valid.
         Task<Support.Http2Frame> reset = client.ReceiveAsync(Http2Type.ResetStream);
-        await AdvanceUntilAsync(reset, ServerTimeouts.Unread);
+        await Time.AdvanceWhenArmedAsync(ServerTimeouts.Unread);
 
         Assert.Equal(3, (await reset).StreamId);
         await client.SendAsync(Http2Type.WindowUpdate, 0, 1, [0, 0, 0, 1]);
@@ -152,19 +155,5 @@ public sealed class OutsiderTests : MeshTest, IDisposable
         Http2Peer client = await Http2Peer.ClientAsync(await ConnectAsync(_port));
         await client.SendAsync(Http2Type.Settings, 0, 0, [0, 4, 0, 0, 0, 0]);
         return client;
-    }
-
-    /// <summary>The clock stays below the timeout of an idle connection, so that one cannot be what completes the task.</summary>
-    private async Task AdvanceUntilAsync(Task task, TimeSpan timeout)
-    {
-        DateTimeOffset end = Time.GetUtcNow() + (ServerTimeouts.Idle * 0.9);
-        await Eventually.TrueAsync(
-            () =>
-            {
-                Time.Advance(Time.GetUtcNow() < end ? timeout / 100 : TimeSpan.Zero);
-                return task.IsCompleted;
-            },
-            "the timeout passes");
-        await task;
     }
 }

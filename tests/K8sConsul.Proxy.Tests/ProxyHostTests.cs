@@ -6,6 +6,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Loops;
 using K8sConsul.Mesh;
 using K8sConsul.Outcomes;
+using K8sConsul.Outside;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Control;
@@ -25,6 +26,7 @@ public sealed class ProxyHostTests : MeshTest
     private readonly ConcurrentQueue<PartReport> _reports = [];
     private readonly Dictionary<string, Sidecar> _registered = [];
     private volatile string[] _entries = [];
+    private volatile Task _agentStart = Task.CompletedTask;
     private volatile int _failWith;
     private volatile string _deletedToken = "none";
     private volatile string _lastToken = "";
@@ -34,6 +36,7 @@ public sealed class ProxyHostTests : MeshTest
     private volatile bool _isLeafRefused;
     private volatile bool _takesNoReports;
     private int _leaderRequests;
+    private int _dbLeafRequests;
 
     [Fact]
     public async Task Connections_that_outlast_the_drain_are_logged()
@@ -58,15 +61,15 @@ public sealed class ProxyHostTests : MeshTest
         Assert.Equal("200 db GET /", await CallAsync());
         LoopOwner loops = host.Loops;
         string[] names = ["certificates", "instance health", "instances", "listener", "mesh gateway host names", "reports"];
-        await UntilAsync(() => Running().SequenceEqual(names));
+        await SkipPausesAsync(() => Running().SequenceEqual(names));
 
         foreach (string name in names)
         {
-            await UntilAsync(() => loops.Fail(name, new InvalidDataException()));
-            await UntilAsync(() => loops.Failures.Any(failure => failure.Name == name) && Running().SequenceEqual(names));
+            await SkipPausesAsync(() => loops.Fail(name, new InvalidDataException()));
+            await SkipPausesAsync(() => loops.Failures.Any(failure => failure.Name == name) && Running().SequenceEqual(names));
         }
 
-        await UntilAsync(() => _reports.Any(report => report.Jobs.Any(job => job is { Name: "agent-task", Subject: "certificates" })));
+        await SkipPausesAsync(() => _reports.Any(report => report.Jobs.Any(job => job is { Name: "agent-task", Subject: "certificates" })));
         Assert.Equal("200 db GET /", await CallAsync());
 
         IEnumerable<string> Running() => loops.Running.Select(loop => loop.Name).Distinct().Order(StringComparer.Ordinal);
@@ -79,7 +82,7 @@ public sealed class ProxyHostTests : MeshTest
         await using var host = new ProxyHost(options, Log, Time);
 
         Task running = host.RunAsync(CancellationToken.None);
-        await UntilAsync(() => running.IsCompleted);
+        await SkipPausesAsync(() => running.IsCompleted);
 
         await Assert.ThrowsAsync<IOException>(() => running);
         Assert.Contains(Log.Lines, line => line.Contains("task=announcement cause=InvalidDataException"));
@@ -97,7 +100,7 @@ public sealed class ProxyHostTests : MeshTest
             foreach (int status in new[] { 403, 500 })
             {
                 _failWith = status;
-                await UntilAsync(() => Log.Lines.Any(line => line.Contains("configuration") && line.Contains($"code: {status}")));
+                await SkipPausesAsync(() => Log.Lines.Any(line => line.Contains("configuration") && line.Contains($"code: {status}")));
                 Assert.Equal("200 db GET /", await CallAsync());
                 Assert.StartsWith("200", await CallAsync(_admin, "GET /ready"));
             }
@@ -105,7 +108,7 @@ public sealed class ProxyHostTests : MeshTest
             await using Stream open = await ConnectAsync(Web.UpstreamPort);
             Assert.Equal("200 db GET /", await SendRawAsync(open));
             (_entries, _failWith) = ([DenyWeb], 0);
-            await UntilAsync(() => Log.Lines.Any(line => line.Contains("Denied")));
+            await SkipPausesAsync(() => Log.Lines.Any(line => line.Contains("Denied")));
             Assert.Equal("closed", await CallAsync());
         });
     }
@@ -118,18 +121,18 @@ public sealed class ProxyHostTests : MeshTest
             await ReadyAsync();
             await using Stream open = await ConnectAsync(Web.UpstreamPort);
             _isDeregistered = true;
-            await UntilAsync(() => Log.Lines.Count(line => line.Contains("following intentions by name")) == 2);
+            await SkipPausesAsync(() => Log.Lines.Count(line => line.Contains("following intentions by name")) == 2);
             Assert.Equal("200 db GET /", await SendRawAsync(open));
             Assert.Equal("200 ok\n", await CallAsync(_admin, "GET /ready"));
 
             _entries = [DenyWeb];
-            await UntilAsync(() => Log.Lines.Any(line => line.Contains("Denied")));
+            await SkipPausesAsync(() => Log.Lines.Any(line => line.Contains("Denied")));
             Assert.Equal("closed", await SendRawAsync(open));
 
             _entries = [];
             _isDeregistered = false;
-            await UntilAsync("the call is allowed again", async () => await CallAsync() == "200 db GET /");
-            await UntilAsync(() => Log.Lines.Count(line => line.Contains("registration is back")) == 2);
+            await SkipPausesAsync("the call is allowed again", async () => await CallAsync() == "200 db GET /");
+            await SkipPausesAsync(() => Log.Lines.Count(line => line.Contains("registration is back")) == 2);
         });
     }
 
@@ -148,7 +151,7 @@ public sealed class ProxyHostTests : MeshTest
             Time.Advance(TimeSpan.FromSeconds(5));
             _refusesLogins = true;
             _deletedToken = "token-1";
-            await UntilAsync(() => Volatile.Read(ref _leaderRequests) > 8);
+            await SkipPausesAsync(() => Volatile.Read(ref _leaderRequests) > 8);
             Assert.Equal("200 ok\n", await CallAsync(_admin, "GET /ready"));
 
             await using Stream open = await ConnectAsync(Web.UpstreamPort);
@@ -156,19 +159,19 @@ public sealed class ProxyHostTests : MeshTest
 
             // The agent learns of it only because its check cannot connect.
             _leader = "127.0.0.1:8300";
-            await UntilAsync("it is not ready", async () => (await CallAsync(_admin, "GET /ready")).StartsWith("503 no valid token"));
-            await UntilAsync("the public listener is closed", async () => !await IsListeningAsync(_registered["db"].Port));
+            await SkipPausesAsync("it is not ready", async () => (await CallAsync(_admin, "GET /ready")).StartsWith("503 no valid token"));
+            await SkipPausesAsync("the public listener is closed", async () => !await IsListeningAsync(_registered["db"].Port));
             Assert.True(await IsListeningAsync(Web.UpstreamPort));
             Assert.Equal("200 db GET /", await SendRawAsync(open));
 
             await File.WriteAllTextAsync(file, "token-2");
             _refusesLogins = false;
-            await UntilAsync("it is ready again", async () => await CallAsync(_admin, "GET /ready") == "200 ok\n");
-            await UntilAsync("calls work again", async () => await CallAsync() == "200 db GET /");
+            await SkipPausesAsync("it is ready again", async () => await CallAsync(_admin, "GET /ready") == "200 ok\n");
+            await SkipPausesAsync("calls work again", async () => await CallAsync() == "200 db GET /");
 
             // A connection of the closed listener is still subject to intentions.
             _entries = [DenyWeb];
-            await UntilAsync("the open connection is closed", async () => await SendRawAsync(open) == "closed");
+            await SkipPausesAsync("the open connection is closed", async () => await SendRawAsync(open) == "closed");
         });
 
         File.Delete(file);
@@ -177,14 +180,20 @@ public sealed class ProxyHostTests : MeshTest
     [Fact]
     public async Task Each_service_reports_from_its_first_feed_until_it_leaves()
     {
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _agentStart = started.Task;
         _isLeafRefused = true;
         await RunAsync(await OptionsAsync(), async () =>
         {
-            await UntilAsync("db reports", () => Task.FromResult(_reports.Any(FailsForItsLeaf)));
+            // Without a feed, the reporter has begun its first pause. By the second request for a leaf, the first failure is noted.
+            started.SetResult();
+            await SkipPausesAsync(() => Volatile.Read(ref _dbLeafRequests) >= 2);
+            Time.Advance(ReportLimits.ProxyInterval);
+            await SkipPausesAsync("db reports", () => Task.FromResult(_reports.Any(FailsForItsLeaf)));
             _isLeafRefused = false;
             await ReadyAsync();
             Assert.Equal("200 db GET /", await CallAsync());
-            await UntilAsync("the call is reported", () => Task.FromResult(_reports.Any(HasTheCall)));
+            await SkipPausesAsync("the call is reported", () => Task.FromResult(_reports.Any(HasTheCall)));
         });
 
         IEnumerable<string> left = _reports.Where(report => report.Leaving).Select(report => report.Service);
@@ -203,7 +212,7 @@ public sealed class ProxyHostTests : MeshTest
         await RunAsync(await OptionsAsync(), async () =>
         {
             await ReadyAsync();
-            await UntilAsync("a report is refused", () => Task.FromResult(Log.Lines.Any(line => line.Contains("did not take the report"))));
+            await SkipPausesAsync(() => Log.Lines.Any(line => line.Contains("did not take the report")));
             Assert.Equal("200 db GET /", await CallAsync());
         });
 
@@ -230,13 +239,13 @@ public sealed class ProxyHostTests : MeshTest
 
         Volatile.Write(ref token, "token-2");
         _deletedToken = "token-1";
-        await UntilAsync(() => _lastToken == "token-2");
+        await SkipPausesAsync(() => _lastToken == "token-2");
         _deletedToken = "token-2";
-        await UntilAsync(() => Volatile.Read(ref _leaderRequests) > 8);
+        await SkipPausesAsync(() => Volatile.Read(ref _leaderRequests) > 8);
         Assert.Equal("200 db GET /", await CallAsync());
 
         _leader = "127.0.0.1:8300";
-        await UntilAsync(() => running.IsCompleted);
+        await SkipPausesAsync(() => running.IsCompleted);
         Assert.StartsWith("no valid token", (await Assert.ThrowsAsync<ProxyCutOffException>(() => running)).Message);
     }
 
@@ -247,7 +256,8 @@ public sealed class ProxyHostTests : MeshTest
         await using var host = new ProxyHost(await OptionsAsync() with { ExitsWhenCutOff = true }, Log, Time);
 
         Task running = host.RunAsync(TestContext.Current.CancellationToken);
-        await UntilAsync("it exits", () => Task.FromResult(running.IsCompleted));
+        Time.Advance(TimeSpan.FromSeconds(6));
+        await SkipPausesAsync("it exits", () => Task.FromResult(running.IsCompleted));
 
         Assert.Contains("code: 400", (await Assert.ThrowsAsync<ProxyCutOffException>(() => running)).Message);
     }
@@ -269,7 +279,7 @@ public sealed class ProxyHostTests : MeshTest
                 return Task.CompletedTask;
             },
             stop.Token);
-        await UntilAsync(() => fresh.Count >= 4);
+        await SkipPausesAsync(() => fresh.Count >= 4);
         await stop.EndAsync(running);
 
         Assert.Equal([true, false, true, false], fresh.Take(4));
@@ -283,12 +293,13 @@ public sealed class ProxyHostTests : MeshTest
         {
             await ReadyAsync();
             Assert.Equal("200 db GET /", await CallAsync());
-            await UntilAsync("the request is counted", async () => (await StatusAsync()).Traffic.Count(pair => pair.Requests == 1) == 2);
+            await SkipPausesAsync(
+                "the request is counted", async () => (await StatusAsync()).Traffic.Count(pair => pair.Requests == 1) == 2);
             Assert.Equal(["web", "db"], (await StatusAsync()).Services.Select(service => service.Name));
 
             _registered["db"].Proxy = _registered["db"].Proxy with { LocalServicePort = _admin };
             _entries = [];
-            await UntilAsync("the admin port is the application", async () => await CallAsync("GET /ready") == "200 ok\n");
+            await SkipPausesAsync("the admin port is the application", async () => await CallAsync("GET /ready") == "200 ok\n");
             foreach (string path in new[] { "/status", "/drain", "/graceful_shutdown" })
             {
                 Assert.StartsWith("403 allowed only from loopback", await CallAsync("GET " + path));
@@ -331,7 +342,7 @@ public sealed class ProxyHostTests : MeshTest
             await using var successor = new ProxyHost(options, Log, Time);
             Task running = successor.RunAsync(CancellationToken.None);
             Time.Advance(Handover.StartTimeout);
-            await UntilAsync(() => running.IsCompleted);
+            await SkipPausesAsync(() => running.IsCompleted);
 
             Assert.Contains("is not replaced: waiting", (await Assert.ThrowsAsync<IOException>(() => running)).Message);
             Assert.StartsWith("503 waiting", await CallAsync(_admin, "GET /ready"));
@@ -352,7 +363,7 @@ public sealed class ProxyHostTests : MeshTest
             await using var successor = new ProxyHost(options with { Sources = [] }, Log, Time);
             Task running = successor.RunAsync(CancellationToken.None);
             Time.Advance(Handover.StartTimeout);
-            await UntilAsync(() => running.IsCompleted);
+            await SkipPausesAsync(() => running.IsCompleted);
 
             Assert.Contains("has no listeners", (await Assert.ThrowsAsync<IOException>(() => running)).Message);
             Assert.Equal("200 db GET /", await CallAsync());
@@ -385,18 +396,21 @@ public sealed class ProxyHostTests : MeshTest
             using var stop = new CancellationTokenSource();
             await using var successor = new ProxyHost(options, Log, Time);
             Task running = successor.RunAsync(stop.Token);
-            await UntilAsync(() => Log.Lines.Any(line => line.Contains("not a JSON Web Key Set")));
+
+            // Each of the two proxies has read the keys once.
+            await SkipPausesAsync(() => Log.Lines.Count(line => line.Contains("not a JSON Web Key Set")) >= 2);
             Assert.False(HasTakenOver());
             if (recovers)
             {
                 Volatile.Write(ref keys, issuer.KeySet);
-                await UntilAsync(HasTakenOver);
+                Time.Advance(new DocumentSchedule().PauseWithoutCopy);
+                await SkipPausesAsync(HasTakenOver);
                 await stop.EndAsync(running);
                 return;
             }
 
             Time.Advance(Handover.StartTimeout);
-            await UntilAsync(() => running.IsCompleted);
+            await SkipPausesAsync(() => running.IsCompleted);
             Assert.Contains("JWT provider sso", (await Assert.ThrowsAsync<IOException>(() => running)).Message);
         });
 
@@ -423,7 +437,7 @@ public sealed class ProxyHostTests : MeshTest
             Assert.Equal("200 db GET /", await SendRawAsync(witness));
             await RunAsync(options, async () =>
             {
-                await UntilAsync(() => Log.Lines.Any(line => line.Contains("has taken over the listeners")));
+                await SkipPausesAsync(() => Log.Lines.Any(line => line.Contains("has taken over the listeners")));
                 await Eventually.TrueAsync("the replaced proxy drains", async () => await SendRawAsync(witness) == "closed");
                 Assert.Equal("200 db GET /", await CallAsync());
                 Time.Advance(TimeSpan.FromSeconds(5));
@@ -462,11 +476,11 @@ public sealed class ProxyHostTests : MeshTest
             await ReadyAsync();
             await File.WriteAllTextAsync(file, "second\n");
             Time.Suspend(TimeSpan.FromHours(20));
-            await UntilAsync(() => _lastToken == "token-2");
+            await SkipPausesAsync(() => _lastToken == "token-2");
 
             _deletedToken = "token-2";
             Time.Advance(TimeSpan.FromSeconds(5));
-            await UntilAsync(() => _lastToken == "token-3");
+            await SkipPausesAsync(() => _lastToken == "token-3");
         });
 
         File.Delete(file);
@@ -570,24 +584,9 @@ public sealed class ProxyHostTests : MeshTest
     private async Task ReadyAsync()
     {
         Task<string> startup = CallAsync(_admin, "GET /graceful_startup");
-        await UntilAsync(() => startup.IsCompleted);
+        await SkipPausesAsync(() => startup.IsCompleted);
         Assert.Equal("200 ok\n", await startup);
     }
-
-    /// <summary>Lets the watches' pauses elapse about as fast as real time, so that their timeouts stay far away.</summary>
-    private Task UntilAsync(Func<bool> condition) => Eventually.TrueAsync(
-        () =>
-        {
-            Time.Advance(TimeSpan.FromMilliseconds(5));
-            return condition();
-        },
-        "the proxy follows the agent");
-
-    private Task UntilAsync(string what, Func<Task<bool>> condition) => Eventually.TrueAsync(what, () =>
-    {
-        Time.Advance(TimeSpan.FromMilliseconds(50));
-        return condition();
-    });
 
     /// <returns>Zero if the request succeeds.</returns>
     private int FailureOf(string path, string token) => path.Split('/') switch
@@ -602,11 +601,17 @@ public sealed class ProxyHostTests : MeshTest
 
     private async Task AgentAsync(HttpContext context)
     {
+        await _agentStart;
         if (context.Request.Path == "/v1/status/leader")
         {
             await context.Response.WriteAsync($"\"{_leader}\"", context.RequestAborted);
             Interlocked.Increment(ref _leaderRequests);
             return;
+        }
+
+        if (context.Request.Path.Value!.EndsWith("/leaf/db", StringComparison.Ordinal))
+        {
+            Interlocked.Increment(ref _dbLeafRequests);
         }
 
         string token = _lastToken = context.Request.Headers["X-Consul-Token"].ToString();

@@ -23,8 +23,8 @@ public sealed class ClosingTests() : GatewayTest(Bound)
 
         Assert.Matches("(?s)^HTTP/1.1 200.*Connection: close.*a GET /$", await busy.ReadThroughAsync(end: null));
         Assert.Equal("closed", await GetAsync());
-        await AdvanceUntilAsync(idle.ReadThroughAsync(end: null));
-        await AdvanceUntilAsync(drained);
+        await Time.AdvanceThroughTimersAsync(ServerTimeouts.DrainNotice, idle.ReadThroughAsync(end: null));
+        await Time.AdvanceThroughTimersAsync(ServerTimeouts.DrainNotice, drained);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class ClosingTests() : GatewayTest(Bound)
         }
 
         Assert.Equal("closed", await GetAsync());
-        await AdvanceUntilAsync(clients[0].ReadThroughAsync(end: null));
+        await Time.AdvanceThroughTimersAsync(ServerTimeouts.DrainNotice, clients[0].ReadThroughAsync(end: null));
         clients[0].Dispose();
 
         await Eventually.TrueAsync("there is room", async () => await GetAsync() == "200 a GET /");
@@ -54,12 +54,4 @@ public sealed class ClosingTests() : GatewayTest(Bound)
         await client.ReadThroughAsync("a GET /");
         return client;
     }
-
-    private Task AdvanceUntilAsync(Task task) => Eventually.TrueAsync(
-        () =>
-        {
-            Time.Advance(ServerTimeouts.DrainNotice / 4);
-            return task.IsCompletedSuccessfully;
-        },
-        "the connection is closed");
 }

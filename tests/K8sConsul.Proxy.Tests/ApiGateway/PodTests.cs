@@ -171,12 +171,11 @@ public sealed class PodTests : GatewayTest
         {
             await UntilAsync("/ready", "waiting for the agent");
             Assert.Equal("200 a GET /", await GetAsync());
-            await UntilAsync(async () =>
-            {
-                // The gateway reports that it waits before it arms its timer, so a single step could come too early.
-                Time.Advance(SnapshotComposer.StartDelayMax);
-                return (await CallAsync(_admin, "GET /ready")).StartsWith("200");
-            });
+
+            // The gateway reports that it waits before it arms its timer, so the timer may count from after this step.
+            Time.Advance(SnapshotComposer.StartDelayMax);
+            await Time.SkipPausesAsync(
+                SnapshotComposer.StartDelayMax, "it is ready", async () => (await CallAsync(_admin, "GET /ready")).StartsWith("200"));
 
             _isAgentDown = false;
             await UntilAsync("/status", $"127.0.0.1:{_legacyPort}");
@@ -276,12 +275,7 @@ public sealed class PodTests : GatewayTest
     private Task UntilAsync(string path, string text) => UntilAsync(async () =>
         await CallAsync(_admin, $"GET {path}") is var response && (text == "200" ? response.StartsWith(text) : response.Contains(text)));
 
-    /// <summary>Lets backoffs elapse a few times faster than real time, so that timeouts stay far away.</summary>
-    private Task UntilAsync(Func<Task<bool>> condition) => Eventually.TrueAsync("the gateway follows", () =>
-    {
-        Time.Advance(TimeSpan.FromMilliseconds(50));
-        return condition();
-    });
+    private Task UntilAsync(Func<Task<bool>> condition) => SkipPausesAsync("the gateway follows", condition);
 
     private async Task KubernetesAsync(HttpContext context)
     {

@@ -233,13 +233,7 @@ public sealed class RequestTests : GatewayTest
 
         Task<string> call = CallAsync(Port, "POST /", "Content-Length: 10\r\n");
         await arrived.Task.InTimeAsync();
-        await Eventually.TrueAsync(
-            () =>
-            {
-                Time.Advance(RouteOverrides.DefaultIdleTimeout);
-                return call.IsCompleted;
-            },
-            "the timeout passes");
+        await Time.AdvanceThroughTimersAsync(RouteOverrides.DefaultIdleTimeout, call);
 
         Assert.StartsWith("408", await call);
     }

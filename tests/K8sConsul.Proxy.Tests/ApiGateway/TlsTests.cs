@@ -125,20 +125,12 @@ public sealed class TlsTests : GatewayTest
     public async Task A_handshake_that_stalls_is_closed()
     {
         Serve(Secure("", "shop"));
-        int timers = Time.Armed;
         using RawPeer client = await RawPeer.ConnectAsync(Port);
         await client.SendAsync("\x16\x03\x01");
-        await Eventually.TrueAsync(() => Time.Armed > timers, "the connection is accepted");
 
-        Task<string> closed = client.ReadThroughAsync(end: null);
-        await Eventually.TrueAsync(
-            () =>
-            {
-                Time.Advance(MeshTls.HandshakeTimeout);
-                return closed.IsCompleted;
-            },
-            "the timeout passes");
+        await Time.AdvanceWhenArmedAsync(MeshTls.HandshakeTimeout);
 
+        Assert.Empty(await client.ReadThroughAsync(end: null));
         Assert.Contains(Log.Lines, line => line.Contains("TLS handshake: timed out"));
     }
 

@@ -133,14 +133,10 @@ public sealed class TrustedProxyTests : EdgeTest
         await using NetworkStream stream = await ConnectFromAsync(Balancer, Port);
         await stream.WriteAsync(Encoding.ASCII.GetBytes("PROXY TCP4 203.0.113.9"));
 
-        await Eventually.TrueAsync(
-            () =>
-            {
-                Time.Advance(Security.MeshTls.HandshakeTimeout);
-                return Log.Lines.Any(line => line.Contains("no header arrived in time", StringComparison.Ordinal));
-            },
-            "the timeout passes");
+        await Time.AdvanceWhenArmedAsync(Security.MeshTls.HandshakeTimeout);
 
+        await Eventually.TrueAsync(
+            () => Log.Lines.Any(line => line.Contains("no header arrived in time", StringComparison.Ordinal)), "the timeout is logged");
         Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().InTimeAsync());
     }
 

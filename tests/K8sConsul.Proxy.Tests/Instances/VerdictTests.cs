@@ -60,7 +60,7 @@ public sealed class VerdictTests : MeshTest
             if (route.Contains("IdleTimeout"))
             {
                 // The proxy may note the request's progress only after it has arrived, which starts the idle timeout again.
-                await AdvanceUntilAsync(call, _second / 20);
+                await Time.AdvanceThroughTimersAsync(_second, call);
             }
 
             Assert.Equal("4", await call);
@@ -90,9 +90,8 @@ public sealed class VerdictTests : MeshTest
 
         Apply(end == "deny" ? [Http, router, DenyIf("'PathPrefix':'/export'")] : [Http, router]);
         Task ended = Task.WhenAll(streams.Select(stream => Assert.ThrowsAnyAsync<IOException>(() => stream.CopyToAsync(Stream.Null))));
-        await AdvanceUntilAsync(ended, end == "deny" ? TimeSpan.Zero : _second / 4);
+        await Time.AdvanceThroughTimersAsync(end == "deny" ? TimeSpan.Zero : _second, ended);
 
-        await ended;
         Assert.Equal(ejections, Ejections.Length);
     }
 
@@ -111,11 +110,9 @@ public sealed class VerdictTests : MeshTest
             if (reached[^1] == "hanging")
             {
                 Time.Advance(_second / 5);
-                await Eventually.TrueAsync(() => Time.NextDue is { TotalMilliseconds: <= 25 } || call.IsCompleted, "the backoff begins");
-                Time.Advance(TimeSpan.FromMilliseconds(25));
             }
 
-            Assert.StartsWith("200", await call);
+            Assert.StartsWith("200", await SkipPausesAsync(call));
         }
     }
 
@@ -140,14 +137,6 @@ public sealed class VerdictTests : MeshTest
         Assert.Contains("the response had the status 503", Ejections[0]);
         Assert.Contains("retries_refused_total", await MetricsAsync());
     }
-
-    private Task AdvanceUntilAsync(Task ended, TimeSpan step) => Eventually.TrueAsync(
-        () =>
-        {
-            Time.Advance(step);
-            return ended.IsCompleted;
-        },
-        "the calls end");
 
     private Task<string> NextArrivalAsync() => _arrivals.Reader.ReadAsync().AsTask().InTimeAsync();
 

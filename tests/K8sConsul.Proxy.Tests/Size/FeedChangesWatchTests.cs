@@ -34,13 +34,13 @@ public sealed class FeedChangesWatchTests : MeshTest
 
         await SendAsync(shops[..40]);
         _last!.Demand!(Query(0));
-        await UntilAsync(() => _last.Instances.ContainsKey(Query(0)));
+        await SkipPausesAsync(() => _last.Instances.ContainsKey(Query(0)));
         await SendAsync(shops[..41]);
         Assert.Equal([Query(0)], _last.Instances.Keys);
 
         await SendAsync(shops[1..42]);
         _last.Demand!(Query(41));
-        await UntilAsync(() => _last.Instances.ContainsKey(Query(41)));
+        await SkipPausesAsync(() => _last.Instances.ContainsKey(Query(41)));
         Assert.Equal([Query(41)], _last.Instances.Keys);
         Assert.Equal([false, true, true], _askedForChanges.Take(3));
         await stop.EndAsync(watching);
@@ -51,16 +51,8 @@ public sealed class FeedChangesWatchTests : MeshTest
     private async Task SendAsync(FeedUpstream[] upstreams)
     {
         await _feeds.Writer.WriteAsync(ScriptedMesh.Transparent(15001, upstreams));
-        await UntilAsync(() => _last?.Config.Clusters.Has(new InstanceQuery(upstreams[^1].Upstream.DestinationName, "dc1")) == true);
+        await SkipPausesAsync(() => _last?.Config.Clusters.Has(new InstanceQuery(upstreams[^1].Upstream.DestinationName, "dc1")) == true);
     }
-
-    private Task UntilAsync(Func<bool> condition) => Eventually.TrueAsync(
-        () =>
-        {
-            Time.Advance(TimeSpan.FromMilliseconds(5));
-            return condition();
-        },
-        "the proxy follows the agent");
 
     private async Task AgentAsync(HttpContext context, bool sendsChanges)
     {

@@ -65,13 +65,7 @@ public sealed class InstanceBatchTests : MeshTest
             lists.Enqueue(string.Join(' ', updates[0].Instances!.Select(static it => ((IPEndPoint)it.Address.EndPoint).Port))));
 
         await watcher.ChangeAsync([Query("db")], removed: []);
-        await Eventually.TrueAsync(
-            () =>
-            {
-                Time.Advance(TimeSpan.FromMilliseconds(5));
-                return lists.Count >= 3;
-            },
-            "three lists are read");
+        await SkipPausesAsync(() => lists.Count >= 3);
 
         Assert.Equal(["1 2 3", "1 4 5 3", "1 2 3"], lists.Take(3));
 

@@ -16,6 +16,9 @@ public abstract class MeshTest : IAsyncDisposable
     internal const string Grpc = "{'Kind':'proxy-defaults','Name':'global','Config':{'protocol':'grpc'}}";
     internal const string DenyWeb = "{'Kind':'service-intentions','Name':'db','Sources':[{'Name':'web','Action':'deny'}]}";
 
+    /// <summary>The longest backoff of a watch, and the interval at which host names and files are read.</summary>
+    private static readonly TimeSpan _loopPauseMax = TimeSpan.FromSeconds(10);
+
     private readonly List<Sidecar> _sidecars = [];
     private readonly List<TestServer> _servers = [];
 
@@ -170,18 +173,18 @@ public abstract class MeshTest : IAsyncDisposable
     /// <summary>Replaces all config entries. They are JSON with single quotes.</summary>
     internal void Apply(params string[] entries) => _sidecars.ForEach(sidecar => sidecar.Apply(Entries(entries), _sidecars));
 
-    /// <summary>Lets backoffs and polls elapse, but not the longer timeouts.</summary>
+    /// <summary>Ends the backoffs between attempts, while the clock stands still.</summary>
     internal async Task<T> SkipPausesAsync<T>(Task<T> task)
     {
-        await Eventually.TrueAsync(
-            () =>
-            {
-                Time.Advance(Time.NextDue is { TotalMilliseconds: <= 250 } due ? due : TimeSpan.Zero);
-                return task.IsCompleted;
-            },
-            "the task completes");
+        await Time.SkipPausesAsync(TimeSpan.FromMilliseconds(250), () => task.IsCompleted, "the task completes");
         return await task;
     }
+
+    /// <summary>Ends the pauses of the proxy's loops until the condition holds, while the clock stands still.</summary>
+    internal Task SkipPausesAsync(Func<bool> condition) => Time.SkipPausesAsync(_loopPauseMax, condition, "the proxy follows");
+
+    /// <inheritdoc cref="SkipPausesAsync(Func{bool})"/>
+    internal Task SkipPausesAsync(string what, Func<Task<bool>> ask) => Time.SkipPausesAsync(_loopPauseMax, what, ask);
 
     /// <summary>
     /// A caller can have its response before the callee's proxy has put the connection back into its pool. That proxy counts the request

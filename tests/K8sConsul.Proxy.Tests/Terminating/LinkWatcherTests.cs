@@ -32,18 +32,24 @@ public sealed class LinkWatcherTests : GatewayTest
         Links.Add(new() { Name = "cache" });
         await WatchAsync([], async () =>
         {
-            await UntilAsync(() => LeafOf("db") is not null && Problems.Any(it => it.Contains("needs service:write on \"cache\"")));
+            await SkipPausesAsync(() => LeafOf("db") is not null && Problems.Any(it => it.Contains("needs service:write on \"cache\"")));
             Assert.Null(LeafOf("cache"));
             Assert.Single(Log.Lines, line => line.Contains("has a problem") && line.Contains("needs service:write"));
 
             Credentials first = LeafOf("db")!;
             _signed["cache"] = Leaf("cache");
-            await UntilAsync(() => LeafOf("cache") is not null && Problems.Count == 0);
+            Time.Advance(LeafPoller.RetryInterval);
+            await SkipPausesAsync(() => LeafOf("cache") is not null && Problems.Count == 0);
             Assert.Same(first, LeafOf("db"));
 
             _signed["db"] = Leaf("db");
             _signed.TryRemove("cache", out _);
-            await UntilAsync(() => LeafOf("db") != first && Problems.Any(problem => problem.Contains("cache keeps its last certificate")));
+
+            // Each step ends when a leaf is due, so the clock does not move during a read.
+            Time.Advance(LeafPoller.Interval - LeafPoller.RetryInterval);
+            await SkipPausesAsync(() => LeafOf("db") != first);
+            Time.Advance(LeafPoller.RetryInterval);
+            await SkipPausesAsync(() => Problems.Any(problem => problem.Contains("cache keeps its last certificate")));
             Assert.NotNull(LeafOf("cache"));
         });
     }
@@ -53,13 +59,13 @@ public sealed class LinkWatcherTests : GatewayTest
     {
         await WatchAsync(["{'Kind':'service-defaults','Name':'db','Destination':{'Addresses':['db.example'],'Port':80}}"], async () =>
         {
-            await UntilAsync(() => Resolved() == "127.0.0.1:80 127.0.0.2:80");
+            await SkipPausesAsync(() => Resolved() == "127.0.0.1:80 127.0.0.2:80");
             _addresses = [];
-            await UntilAsync(() => Problems.Any(problem => problem.StartsWith("host db.example keeps its last addresses")));
+            await SkipPausesAsync(() => Problems.Any(problem => problem.StartsWith("host db.example keeps its last addresses")));
             Assert.Equal("127.0.0.1:80 127.0.0.2:80", Resolved());
 
             _addresses = ["127.0.0.3"];
-            await UntilAsync(() => Resolved() == "127.0.0.3:80" && Problems.Count == 0);
+            await SkipPausesAsync(() => Resolved() == "127.0.0.3:80" && Problems.Count == 0);
         });
 
         string Resolved() =>
@@ -74,13 +80,13 @@ public sealed class LinkWatcherTests : GatewayTest
         Links[0] = Links[0] with { CaFile = site.PathOf("later.pem") };
         await WatchAsync([], async () =>
         {
-            await UntilAsync(() => Problems.Any(problem => problem.Contains("db is not served: CAFile: open")));
+            await SkipPausesAsync(() => Problems.Any(problem => problem.Contains("db is not served: CAFile: open")));
             File.Move(site.PathOf("ca.pem"), site.PathOf("later.pem"));
-            await UntilAsync(() => Material() is not null);
+            await SkipPausesAsync(() => Material() is not null);
 
             TlsMaterial good = Material()!;
             await File.WriteAllTextAsync(site.PathOf("later.pem"), "half");
-            await UntilAsync(() => Problems.Any(problem => problem.Contains("db keeps its last TLS files")));
+            await SkipPausesAsync(() => Problems.Any(problem => problem.Contains("db keeps its last TLS files")));
             Assert.Same(good, Material());
         });
 
@@ -102,14 +108,6 @@ public sealed class LinkWatcherTests : GatewayTest
 
     private Credentials? LeafOf(string service) => _published!.Links.Leaves[service].Value;
 
-    private Task UntilAsync(Func<bool> condition) => Eventually.TrueAsync(
-        () =>
-        {
-            Time.Advance(TimeSpan.FromMilliseconds(500));
-            return condition();
-        },
-        "the gateway follows");
-
     private async Task WatchAsync(string[] entries, Func<Task> test)
     {
         await using var runtime = new ProxyRuntime(Log, Time) { TlsDirectories = TlsDirectories, LookUpHost = LookUp };
@@ -123,7 +121,6 @@ public sealed class LinkWatcherTests : GatewayTest
         Task running = watcher.RunAsync(stop.Token);
         try
         {
-            // The clock stands still until the first leaves are read, so that none of these reads times out.
             await Eventually.TrueAsync(() => _published is not null, "the gateway has tried each link");
             await test();
         }
