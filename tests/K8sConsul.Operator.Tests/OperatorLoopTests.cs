@@ -22,7 +22,7 @@ public sealed class OperatorLoopTests
     public async Task Each_loop_is_restarted_or_ends_the_process()
     {
         await using ObjectServer server = await ObjectServer.StartAsync();
-        var time = new FakeTimeProvider();
+        var time = new ManualTime();
         var ended = new TaskCompletionSource();
         var loops = new LoopOwner(NullLogger.Instance, time, ended.SetResult);
         NullLoggerFactory loggers = NullLoggerFactory.Instance;
@@ -41,8 +41,10 @@ public sealed class OperatorLoopTests
         server.Objects[$"/apis/{ConsulCluster.Resource.ApiVersion}/consulclusters/new"] =
             """{"metadata": {"name": "new", "namespace": "shop", "uid": "u", "resourceVersion": "1"}, "spec": {} }""";
         Assert.True(loops.Fail("watch of ConsulCluster", new InvalidOperationException()));
-        await TestLoops.AdvanceUntilAsync(
-            time, () => server.Requests.Any(static request => request.Contains("/shop/consulclusters/new", StringComparison.Ordinal)));
+        await time.AdvanceWhenArmedAsync(LoopOwner.Backoff.Pause(1));
+        await Eventually.TrueAsync(
+            () => server.Requests.Any(static request => request.Contains("/shop/consulclusters/new", StringComparison.Ordinal)),
+            "the restarted loops work");
 
         Assert.True(loops.Fail(Assert.Single(loops.Running, static loop => loop.EndsProcess).Name, new InvalidOperationException()));
         await ended.Task.InTimeAsync();

@@ -16,7 +16,7 @@ public sealed class InformerPropertyTests
         {
             using var stop = new CancellationTokenSource();
             var server = new RandomHistory(seed, stop);
-            var time = new FakeTimeProvider();
+            var time = new ManualTime();
             var rebuilt = new SortedDictionary<ObjectKey, V1Service>();
             var informer = new Informer<V1Service>(server, time, NullLogger.Instance)
             {
@@ -30,14 +30,8 @@ public sealed class InformerPropertyTests
                     }
                 },
             };
-            Task running = informer.RunAsync(stop.Token);
-            while (!running.IsCompleted)
-            {
-                time.Advance(TimeSpan.FromSeconds(15));
-                await Task.Yield();
-            }
+            await time.AdvanceThroughTimersAsync(TimeSpan.FromSeconds(15), informer.RunAsync(stop.Token));
 
-            await running;
             string expected = Text(server.Objects);
             Assert.True(expected == Text(informer.Objects.Values), $"seed {seed}: {expected} became {Text(informer.Objects.Values)}");
             Assert.True(expected == Text(rebuilt.Values), $"seed {seed}: {expected} was told as {Text(rebuilt.Values)}");

@@ -11,7 +11,7 @@ internal static class TestLoops
     /// <summary>Waits for the named loops, and then makes each running loop fail. It must be reported, and run again.</summary>
     /// <param name="time">The owner's clock.</param>
     /// <param name="whileDown">Gets the name of each loop while it waits for its restart.</param>
-    public static async Task FailEachAsync(LoopOwner owner, FakeTimeProvider time, string[] expected, Func<string, Task>? whileDown = null)
+    public static async Task FailEachAsync(LoopOwner owner, ManualTime time, string[] expected, Func<string, Task>? whileDown = null)
     {
         await RunAsync(owner, expected);
         string[] names = [.. owner.Running.Where(static loop => !loop.EndsProcess).Select(static loop => loop.Name).Distinct()];
@@ -24,29 +24,13 @@ internal static class TestLoops
             Assert.True(owner.Fail(name, new InvalidOperationException()), name);
             await Eventually.TrueAsync(() => owner.Down.Count(failure => failure.Name == name) == count, $"{name} is reported");
             await (whileDown?.Invoke(name) ?? Task.CompletedTask);
-            await Eventually.TrueAsync(() => HasRestarted(name), $"{name} is restarted");
+            await time.SkipPausesAsync(LoopOwner.Backoff.First, () => HasRestarted(name), $"{name} is restarted");
         }
 
         await RunAsync(owner, names);
         Assert.All(owner.Failures, static failure => Assert.IsType<InvalidOperationException>(failure.Cause));
 
-        bool HasRestarted(string name)
-        {
-            time.Advance(LoopOwner.Backoff.First);
-            return owner.Down.Count == 0 && owner.Running.Any(loop => loop.Name == name);
-        }
-    }
-
-    /// <summary>Moves the clock in small steps, so that pauses end, until the restarted loops have done some work.</summary>
-    public static Task AdvanceUntilAsync(FakeTimeProvider time, Func<bool> hasWorked)
-    {
-        return Eventually.TrueAsync(Step, "the restarted loops work");
-
-        bool Step()
-        {
-            time.Advance(TimeSpan.FromMilliseconds(250));
-            return hasWorked();
-        }
+        bool HasRestarted(string name) => owner.Down.Count == 0 && owner.Running.Any(loop => loop.Name == name);
     }
 
     private static Task RunAsync(LoopOwner owner, string[] names)

@@ -49,7 +49,8 @@ public sealed class LoopTests : IDisposable
                 server.Objects["/v1/agent/services"] = "{}";
                 server.Objects["/v1/agent/checks"] = "{}";
                 server.Objects["/api/v1/pods/web"] = KubeJson.Serialize(TestPod.Create("web", "80").Annotated("SERVICE_NAME=web"));
-                await TestLoops.AdvanceUntilAsync(time, () => server.Requests.Contains("PUT /v1/agent/service/register"));
+                await time.SkipPausesAsync(
+                    TimeSpan.FromSeconds(15), () => server.Requests.Contains("PUT /v1/agent/service/register"), "the restarted loops work");
             });
     }
 
@@ -65,7 +66,7 @@ public sealed class LoopTests : IDisposable
 
     /// <param name="afterwards">Runs when all loops have been restarted.</param>
     private async Task FailEachAsync(
-        ObjectServer server, string[] arguments, string[] expected, Func<Surroundings, FakeTimeProvider, Task>? afterwards = null)
+        ObjectServer server, string[] arguments, string[] expected, Func<Surroundings, ManualTime, Task>? afterwards = null)
     {
         var variables = new Dictionary<string, string>(StringComparer.Ordinal)
         {
@@ -73,7 +74,7 @@ public sealed class LoopTests : IDisposable
             ["DOCKER_HOST"] = server.Address,
             ["K8SCONSUL_REGISTRATOR_WAIT"] = "1s",
         };
-        var time = new FakeTimeProvider();
+        var time = new ManualTime();
         var surroundings =
             new Surroundings(variables.GetValueOrDefault, TextWriter.Null, TextWriter.Null, NullLoggerFactory.Instance, time);
         using var stop = new CancellationTokenSource();
@@ -90,7 +91,10 @@ public sealed class LoopTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, await LivenessAsync());
         await (afterwards?.Invoke(surroundings, time) ?? Task.CompletedTask);
         await stop.CancelAsync();
-        Assert.Equal(0, await running.InTimeAsync());
+
+        // Even a shutdown delay of zero is a timer.
+        await time.AdvanceThroughTimersAsync(TimeSpan.Zero, running);
+        Assert.Equal(0, await running);
     }
 
     private async Task<HttpStatusCode> LivenessAsync() => (await ProbeAsync("livez")).Status;

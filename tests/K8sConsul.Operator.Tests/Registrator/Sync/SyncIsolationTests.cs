@@ -154,7 +154,7 @@ public sealed class SyncIsolationTests
     public async Task Each_loop_is_reported_and_restarted()
     {
         await using ObjectServer server = await ObjectServer.StartAsync();
-        var time = new FakeTimeProvider();
+        var time = new ManualTime();
         var loops = LoopOwner.Standalone(NullLogger.Instance, time);
         SyncContext context = ContextOf(server, loops);
         ServeCatalog(server, Instance("gone"));
