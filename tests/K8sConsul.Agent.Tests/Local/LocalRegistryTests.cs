@@ -250,9 +250,11 @@ public sealed class LocalRegistryTests : IDisposable
         Task reaper = _registry.ReapAsync(stop.Token);
         for (int i = 0; i < 3; i++)
         {
+            // The reaper's own look may still be running, so this one shows that it is too early.
+            _registry.ReapCritical();
             Assert.Contains("web", _state.Current.Services.Keys);
+            Assert.Equal(TimeSpan.FromSeconds(30), _time.NextDue);
             _time.Advance(TimeSpan.FromSeconds(30));
-            await Task.WhenAny(Until(() => _state.Current.Services.IsEmpty), Task.Delay(20));
         }
 
         await Until(() => _state.Current.Services.IsEmpty);

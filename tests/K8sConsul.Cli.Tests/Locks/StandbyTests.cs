@@ -170,17 +170,7 @@ public sealed class StandbyTests : IAsyncDisposable
     private async Task<bool> AcquireAsync(ConsulLock wanted)
     {
         Task<bool> acquiring = wanted.AcquireAsync(TestContext.Current.CancellationToken);
-        await Eventually.TrueAsync(
-            () =>
-            {
-                if (_time.NextDue is { } due && due <= TimeSpan.FromSeconds(1))
-                {
-                    _time.Advance(due);
-                }
-
-                return acquiring.IsCompleted;
-            },
-            "the contender has a result");
+        await _time.AdvanceThroughTimersAsync(TimeSpan.FromSeconds(1), Task.WhenAny(acquiring));
         Assert.Empty(_unexpected);
         Assert.Empty(_script);
         return await acquiring;

@@ -9,6 +9,7 @@ public sealed class InstrumentTests
     {
         const int Threads = 4;
         const int Each = 100_000;
+        const int PerInterval = 100;
         var time = new FakeTimeProvider(new DateTimeOffset(2026, 11, 20, 9, 0, 3, TimeSpan.Zero));
         using var registry = new MetricsRegistry(
             new MetricsOptions { IntervalsMax = int.MaxValue, PrometheusRetention = TimeSpan.FromDays(1) }, time);
@@ -22,15 +23,13 @@ public sealed class InstrumentTests
                 {
                     counter.Increment();
                     sample.Observe(2);
+                    if (i % PerInterval == 0)
+                    {
+                        EndInterval();
+                    }
                 }
             })),
         ];
-        while (!observers.All(observer => observer.IsCompleted))
-        {
-            time.Advance(TimeSpan.FromSeconds(10));
-            _ = registry.Latest();
-            await Task.Yield();
-        }
 
         await Task.WhenAll(observers);
         time.Advance(TimeSpan.FromSeconds(10));
@@ -38,6 +37,12 @@ public sealed class InstrumentTests
         Assert.Equal(Threads * Each, finished.SelectMany(interval => interval.Counters).Sum(value => value.Value.Count));
         Assert.Equal(2L * Threads * Each, finished.SelectMany(interval => interval.Samples).Sum(value => value.Value.Sum));
         Assert.Equal(Threads * Each, registry.Totals([]).Counters.Single().Value.Count);
+
+        void EndInterval()
+        {
+            time.Advance(TimeSpan.FromSeconds(10));
+            _ = registry.Latest();
+        }
     }
 
     [Theory]

@@ -90,13 +90,8 @@ public sealed class ReplicationTests
             NullLogger<AclReplicator>.Instance);
         using var stop = new CancellationTokenSource();
         Task running = replicator.RunAsync(stop.Token);
-        await Eventually.TrueAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return copy.Store.Current.AclPolicy("p").Policy is not null;
-            },
-            "the policy is copied");
+        await time.AdvanceWhenArmedAsync(TimeSpan.FromSeconds(2));
+        await Eventually.TrueAsync(() => copy.Store.Current.AclPolicy("p").Policy is not null, "the policy is copied");
         await stop.EndAsync(running);
     }
 

@@ -114,13 +114,11 @@ public sealed class ConnectionAdmissionTests
 
         await Task.WhenAll(agents[20..]).InTimeAsync();
         Assert.DoesNotContain(agents[..20], static agent => agent.IsCompleted);
-        await Eventually.TrueAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return Array.TrueForAll(agents, static agent => agent.IsCompletedSuccessfully);
-            },
-            "the connections of the agents are closed");
+
+        // A brief connection takes calls for one period, and they have another one to end.
+        await time.AdvanceWhenArmedAsync(TimeSpan.FromSeconds(2), timers: 20);
+        await time.AdvanceWhenArmedAsync(TimeSpan.FromSeconds(2), timers: 20);
+        await Task.WhenAll(agents).InTimeAsync();
         Assert.False(server.IsCompleted);
         peer.Abort();
         await server.InTimeAsync();

@@ -100,11 +100,7 @@ public sealed class MachineFunctionsTests : IDisposable
         Task<RenderOutcome> rendering = Task.Run(() => parsed.Render(KnownData.Sample, TestContext.Current.CancellationToken));
         using var reader = new StreamReader(pipe);
         Assert.Equal("up", await reader.ReadLineAsync().WaitAsync(_timeout));
-        while (!rendering.IsCompleted)
-        {
-            time.Advance(TimeSpan.FromSeconds(30));
-            await Task.Yield();
-        }
+        await time.AdvanceWhenArmedAsync(TimeSpan.FromSeconds(30));
 
         Assert.EndsWith("error calling plugin: exec \"sh\": did not finish within 30s", (await rendering).Error, StringComparison.Ordinal);
         Assert.Equal("", await reader.ReadToEndAsync().WaitAsync(_timeout));
