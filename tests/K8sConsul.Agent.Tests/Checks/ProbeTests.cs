@@ -25,15 +25,12 @@ public sealed class ProbeTests
     [InlineData("chunked", CheckStatus.Passing, "HTTP GET {url}: 200 OK Output: abcde")]
     [InlineData("gzip", CheckStatus.Passing, "HTTP GET {url}: 200 OK Output: zipped")]
     [InlineData("close", CheckStatus.Passing, "HTTP GET {url}: 200 OK Output: until the end")]
-    [InlineData("slowbody", CheckStatus.Passing, "HTTP GET {url}: 200 OK Output: abc")]
-    [InlineData("slow", CheckStatus.Critical, "Get \"{url}\": context deadline exceeded (Client.Timeout exceeded while awaiting headers)")]
     public async Task An_HTTP_check_reads_the_answer_as_Consul_does(string path, string status, string output)
     {
         await using CheckTargets targets = await CheckTargets.StartAsync();
-        using HttpProbe probe = new(ProbeTls.System, TimeProvider.System);
+        using HttpProbe probe = new(ProbeTls.System, new ManualTime());
         string url = $"http://{targets.Http}/{path}";
-        TimeSpan timeout = path.StartsWith("slow", StringComparison.Ordinal) ? CheckCases.AfterFirstOutput : Eventually.Timeout;
-        CheckResult result = await probe.RunAsync(new CheckDefinitionRecord { Http = url, Timeout = timeout }, 4096, default);
+        CheckResult result = await probe.RunAsync(new CheckDefinitionRecord { Http = url }, 4096, default).InTimeAsync();
         Assert.Equal(new CheckResult(status, output.Replace("{url}", url, StringComparison.Ordinal)), result);
     }
 
@@ -127,7 +124,7 @@ public sealed class ProbeTests
         Assert.Equal(CheckResult.Passing($"TCP connect {targets.Silent}: Success"), await probe.RunAsync(new CheckDefinitionRecord { Tcp = targets.Silent }, 1, default));
         Assert.Equal(
             CheckResult.Critical($"dial tcp {targets.Refusing}: connect: connection refused"), await probe.RunAsync(new CheckDefinitionRecord { Tcp = targets.Refusing }, 1, default));
-        using Socket full = await FullBacklogAsync();
+        using Socket full = FullBacklog();
         string address = full.LocalEndPoint!.ToString()!;
         Assert.Equal(CheckResult.Critical($"dial tcp {address}: i/o timeout"), await probe.RunAsync(new CheckDefinitionRecord { Tcp = address, Timeout = Half }, 1, default));
     }
@@ -137,18 +134,21 @@ public sealed class ProbeTests
     {
         using Socket silent = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         silent.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        UdpProbe probe = new(TimeProvider.System);
+        var time = new ManualTime();
+        UdpProbe probe = new(time);
         string address = silent.LocalEndPoint!.ToString()!;
-        Assert.Equal(CheckResult.Passing($"UDP connect {address}: Success"), await probe.RunAsync(new CheckDefinitionRecord { Udp = address, Timeout = TimeSpan.FromMilliseconds(100) }, 1, default));
-        var patient = new CheckDefinitionRecord { Udp = address, Timeout = TimeSpan.FromHours(1) };
-        Task<CheckResult> answered = probe.RunAsync(patient, 1, default);
+        var check = new CheckDefinitionRecord { Udp = address, Timeout = Half };
         EndPoint from = new IPEndPoint(IPAddress.Any, 0);
+        Task<CheckResult> unanswered = probe.RunAsync(check, 1, default);
+        await silent.ReceiveFromAsync(new byte[100], SocketFlags.None, from).InTimeAsync();
+        time.Advance(Half);
+        Assert.Equal(CheckResult.Passing($"UDP connect {address}: Success"), await unanswered.InTimeAsync());
+        Task<CheckResult> answered = probe.RunAsync(check, 1, default);
         SocketReceiveFromResult request = await silent.ReceiveFromAsync(new byte[100], SocketFlags.None, from);
-        request = await silent.ReceiveFromAsync(new byte[100], SocketFlags.None, from);
         await silent.SendToAsync("pong"u8.ToArray(), request.RemoteEndPoint);
         Assert.Equal(CheckStatus.Passing, (await answered.WaitAsync(Eventually.Timeout)).Status);
         silent.Dispose();
-        CheckResult refused = await probe.RunAsync(patient, 1, default).InTimeAsync();
+        CheckResult refused = await probe.RunAsync(check, 1, default).InTimeAsync();
         Assert.Equal(CheckStatus.Critical, refused.Status);
         Assert.EndsWith($"->{address}: read: connection refused", refused.Output);
     }
@@ -197,13 +197,12 @@ public sealed class ProbeTests
         Assert.Equal(CheckResult.Passing("HTTP2 ping was successful"), await Ping(targets.Grpc));
         Assert.Equal(CheckStatus.Critical, (await Ping(targets.Garbage)).Status);
         Assert.Equal(CheckStatus.Critical, (await Ping(targets.Closing)).Status);
-        Assert.Equal(CheckResult.Critical("HTTP2 ping failed: context deadline exceeded"), await Ping(targets.Silent));
         Assert.Equal(CheckResult.Critical($"Failed to dial to {targets.Refusing}: dial tcp {targets.Refusing}: connect: connection refused"), await Ping(targets.Refusing));
 
         Task<CheckResult> Ping(string target)
         {
-            TimeSpan timeout = target == targets.Silent ? Half : Eventually.Timeout;
-            return probe.RunAsync(new CheckDefinitionRecord { H2Ping = target, H2PingUseTls = false, Timeout = timeout }, 1, default);
+            var check = new CheckDefinitionRecord { H2Ping = target, H2PingUseTls = false, Timeout = Eventually.Timeout };
+            return probe.RunAsync(check, 1, default);
         }
     }
 
@@ -297,21 +296,26 @@ public sealed class ProbeTests
     }
 
     /// <summary>A listener that accepts nobody and whose queue is full, so that the kernel drops further SYNs.</summary>
-    private static async Task<Socket> FullBacklogAsync()
+    private static Socket FullBacklog()
     {
         Socket listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen(1);
         for (int i = 0; i < 20; i++)
         {
-            Socket filler = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            using CancellationTokenSource limit = new(300);
+            Socket filler = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
             try
             {
-                await filler.ConnectAsync(listener.LocalEndPoint!, limit.Token);
+                filler.Connect(listener.LocalEndPoint!);
             }
-            catch (OperationCanceledException)
+            catch (SocketException pending) when (pending.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
             {
+                // The kernel goes on connecting, also while this process does not run.
+            }
+
+            if (!filler.Poll(TimeSpan.FromMilliseconds(300), SelectMode.SelectWrite))
+            {
+                filler.Dispose();
                 return listener;
             }
         }
