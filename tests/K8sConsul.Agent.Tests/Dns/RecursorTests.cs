@@ -15,10 +15,6 @@ public sealed class RecursorTests
     private static DnsOptions Options(params string[] recursors)
         => new() { Recursors = recursors, RecursorTimeout = Eventually.Timeout };
 
-    /// <summary>For recursors that never send a usable reply.</summary>
-    private static DnsOptions ShortTimeout(params string[] recursors)
-        => new() { Recursors = recursors, RecursorTimeout = TimeSpan.FromMilliseconds(300) };
-
     [Fact]
     public async Task Query_is_passed_on_and_reply_back_octet_for_octet()
     {
@@ -91,10 +87,13 @@ public sealed class RecursorTests
         await dead.DisposeAsync();
         await using var good = new FakeUpstream((_, query) => FakeUpstream.Reply(query, RCode.NoError, s_address));
 
-        // The silent recursor uses the whole timeout, and the good one must keep it also on a busy machine.
-        DnsOptions options = Options(deadAddress, silent.Address, good.Address) with { RecursorTimeout = TimeSpan.FromSeconds(5) };
-        await using OurDns dns = OurDns.Start(new InMemoryDnsCatalog(), options);
-        byte[]? reply = await DnsClient.AskUdpAsync(dns.EndPoint, DnsClient.Query("www.example.com", RRType.A));
+        var time = new ManualTime();
+        DnsOptions options = Options(deadAddress, silent.Address, good.Address);
+        await using OurDns dns = OurDns.Start(new InMemoryDnsCatalog(), options, time: time);
+        Task<byte[]?> asking = DnsClient.AskUdpAsync(dns.EndPoint, DnsClient.Query("www.example.com", RRType.A));
+        await Eventually.TrueAsync(() => !silent.Asked.IsEmpty, "the silent recursor is asked");
+        await time.AdvanceWhenArmedAsync(options.RecursorTimeout);
+        byte[]? reply = await asking;
         Assert.Contains("1.2.3.4", DnsText.Full(reply), StringComparison.Ordinal);
         Assert.Single(silent.Asked);
     }
@@ -108,48 +107,40 @@ public sealed class RecursorTests
         Assert.Equal("flags=8182 q=1 an=0 ns=0 ar=1 size=44", DnsText.Shape(reply));
     }
 
-    [Fact]
-    public async Task Forged_replies_are_ignored()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Forged_replies_are_ignored(bool realOneFollows)
     {
-        byte[]? real = null;
-        await using var upstream = new FakeUpstream((_, query) =>
-        {
-            real = FakeUpstream.Reply(query, RCode.NoError, s_address);
-            return null;
-        });
-        await using OurDns dns = OurDns.Start(new InMemoryDnsCatalog(), Options(upstream.Address));
+        var time = new ManualTime();
+        using var recursor = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        DnsOptions options = Options($"{recursor.Client.LocalEndPoint}");
+        await using OurDns dns = OurDns.Start(new InMemoryDnsCatalog(), options, time: time);
+        Task<byte[]?> asking = DnsClient.AskUdpAsync(dns.EndPoint, DnsClient.Query("www.example.com", RRType.A));
+        UdpReceiveResult query = await recursor.ReceiveAsync().InTimeAsync();
+        byte[] real = FakeUpstream.Reply(query.Buffer, RCode.NoError, s_address);
 
-        // Another ID, another question, a query instead of a reply: none is taken, and the time runs out.
-        await using var forger = new FakeUpstream((_, query) =>
+        // Another ID, another question, and a query instead of a reply.
+        foreach ((int position, byte bit) in new (int, byte)[] { (1, 1), (13, 1), (2, 0x80) })
         {
-            byte[] reply = FakeUpstream.Reply(query, RCode.NoError, s_address);
-            switch (query[1] % 3)
-            {
-                case 0:
-                    reply[1] ^= 1;
-                    break;
-                case 1:
-                    reply[13] ^= 1;
-                    break;
-                default:
-                    reply[2] &= 0x7f;
-                    break;
-            }
+            byte[] forged = [.. real];
+            forged[position] ^= bit;
+            await recursor.SendAsync(forged, query.RemoteEndPoint);
+        }
 
-            return reply;
-        });
-        dns.Responder.Reload(OurDns.Configure(ShortTimeout(forger.Address)));
-        for (byte i = 0; i < 3; i++)
+        if (realOneFollows)
         {
-            byte[] query = DnsClient.Query("www.example.com", RRType.A);
-            query[1] = i;
-            byte[]? reply = await DnsClient.AskUdpAsync(dns.EndPoint, query);
-            Assert.True(DnsHeader.TryRead(reply, out DnsHeader header));
+            await recursor.SendAsync(real, query.RemoteEndPoint);
+            Assert.Equal(real, await asking);
+        }
+        else
+        {
+            await time.AdvanceWhenArmedAsync(options.RecursorTimeout);
+            Assert.True(DnsHeader.TryRead(await asking, out DnsHeader header));
             Assert.Equal(RCode.ServerFailure, header.RCode);
         }
 
-        Assert.Null(real);
-        await Eventually.TrueAsync(() => forger.Asked.Count == 3, "the forger has received each query once");
+        Assert.Equal(0, recursor.Available);
     }
 
     [Fact]
