@@ -538,18 +538,21 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         Put("a", "b");
         Put("b", "1");
         RunnerConfig config = Config(["-dedup"], Template("<kv.block(<kv.block(a)>)>", "out"));
-        Task<int> leader = Run(config);
-        await _log.WaitForAsync("(runner) all templates rendered");
+
+        // The leader's clock stands still, so that it has the time to end its session when it stops.
+        var time = new ManualTime();
+        Task<int> leader = new ConsulTemplate(new FakeEngine(), _signals, _printed, time, _log).RunAsync(config, _reread, _stop.Token);
+        await SkipPausesAsync(_log.WaitForAsync("(runner) all templates rendered"));
         string key = SharedKey.Of("consul-template/dedup/", TemplateUnit.IdOf(config.Templates[0]));
         var log = new LogList();
         using var stop = new CancellationTokenSource();
         Task<int> follower = new ConsulTemplate(new FakeEngine(), new FakeSignals(), _printed, TimeProvider.System, log).RunAsync(config, _reread, stop.Token);
-        await log.WaitForAsync("role=Follower");
-        await log.WaitForAsync("(runner) all templates rendered");
+        await SkipPausesAsync(log.WaitForAsync("role=Follower"));
+        await SkipPausesAsync(log.WaitForAsync("(runner) all templates rendered"));
         Assert.NotNull(_store.Get(key));
         log.Clear();
         Put("b", "2");
-        await log.WaitForAsync("(runner) rendered");
+        await SkipPausesAsync(log.WaitForAsync("(runner) rendered"));
         Assert.DoesNotContain("kv.block(a): received data", log.Text, StringComparison.Ordinal);
         Assert.Equal("2", _folder.Read("out"));
 
@@ -562,6 +565,12 @@ public sealed class ConsulTemplateTests : IAsyncLifetime
         await log.WaitForAsync("kv.block(b): received data");
         await stop.CancelAsync();
         Assert.Equal(RunnerExit.Interrupted, await follower.WaitAsync(_timeout));
+
+        async Task SkipPausesAsync(Task logged)
+        {
+            await time.SkipPausesAsync(TimeSpan.FromMilliseconds(500), () => logged.IsCompleted, "the line is logged");
+            await logged;
+        }
     }
 
     private void Put(string key, string value)

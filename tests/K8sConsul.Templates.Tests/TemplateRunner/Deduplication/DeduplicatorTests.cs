@@ -14,6 +14,7 @@ public sealed class DeduplicatorTests : IAsyncLifetime
 
     private readonly FakeStore _store = new();
     private readonly LogList _log = new();
+    private readonly ManualTime _time = new();
     private FakeConsul _consul = null!;
     private ConsulClient _client = null!;
 
@@ -69,6 +70,7 @@ public sealed class DeduplicatorTests : IAsyncLifetime
     {
         _store.RefusesSessions = true;
         await using var first = new Instance(this);
+        await _time.AdvanceWhenArmedAsync(TimeSpan.FromSeconds(2));
         await first.BecomesAsync(SharingRole.Alone);
         await _log.WaitForAsync("(dedup) session: error=\"Unexpected response code: 500 (no session for you)\"");
     }
@@ -100,6 +102,7 @@ public sealed class DeduplicatorTests : IAsyncLifetime
 
     private sealed class Instance : ISharingEvents, IAsyncDisposable
     {
+        private readonly ManualTime _time;
         private readonly Deduplicator _deduplicator;
         private readonly System.Threading.Channels.Channel<SharingRole> _roles = System.Threading.Channels.Channel.CreateUnbounded<SharingRole>();
         private readonly System.Threading.Channels.Channel<string> _heard = System.Threading.Channels.Channel.CreateUnbounded<string>();
@@ -107,7 +110,8 @@ public sealed class DeduplicatorTests : IAsyncLifetime
         public Instance(DeduplicatorTests tests, TimeSpan? ttl = null)
         {
             var config = new DeduplicateConfig { Enabled = true, Ttl = ttl ?? TimeSpan.FromSeconds(15) };
-            _deduplicator = new Deduplicator(tests._client, config, ["t"], TimeProvider.System, tests._log, this);
+            _time = tests._time;
+            _deduplicator = new Deduplicator(tests._client, config, ["t"], _time, tests._log, this);
             _deduplicator.Start();
         }
 
@@ -127,27 +131,26 @@ public sealed class DeduplicatorTests : IAsyncLifetime
             _heard.Writer.TryWrite(((KeyData)data[_a]).Value!);
         }
 
-        public async Task BecomesAsync(SharingRole wanted)
+        public Task BecomesAsync(SharingRole wanted)
         {
-            using var limit = new CancellationTokenSource(Eventually.Timeout);
-            while (await _roles.Reader.ReadAsync(limit.Token) != wanted)
-            {
-                // On the way there.
-            }
+            return ReadThroughAsync(_roles.Reader, wanted);
         }
 
-        public async Task HearsAsync(string wanted)
+        public Task HearsAsync(string wanted)
         {
-            using var limit = new CancellationTokenSource(Eventually.Timeout);
-            while (await _heard.Reader.ReadAsync(limit.Token) != wanted)
-            {
-                // An earlier one.
-            }
+            return ReadThroughAsync(_heard.Reader, wanted);
         }
 
         public ValueTask DisposeAsync()
         {
             return _deduplicator.DisposeAsync();
+        }
+
+        /// <summary>Skips the pauses between publications, and those between the renewals of a short session.</summary>
+        private Task ReadThroughAsync<T>(System.Threading.Channels.ChannelReader<T> events, T wanted)
+        {
+            return _time.SkipPausesAsync(
+                TimeSpan.FromMilliseconds(500), () => events.TryRead(out T? next) && Equals(next, wanted), $"the instance gets {wanted}");
         }
     }
 }
