@@ -45,7 +45,7 @@ public sealed class LogHubTests
     public void Watchers_have_levels_and_formats_of_their_own()
     {
         var output = new MemoryStream();
-        using var hub = new LogHub(LogLevel.Error, json: false, _time);
+        using var hub = new LogHub(LogLevel.Error, json: false, _time) { FlushTimeout = Eventually.Timeout };
         var sink = new StreamSink(output);
         sink.Open();
         hub.Add(sink);

@@ -94,7 +94,7 @@ public sealed class RotatingLogFileTests : IDisposable
     private LogHub Open(LogFileSettings settings)
     {
         Assert.True(RotatingLogFile.TryOpen(settings, _time, out RotatingLogFile? file, out string error), error);
-        var hub = new LogHub(LogLevel.Error, json: false, _time);
+        var hub = new LogHub(LogLevel.Error, json: false, _time) { FlushTimeout = Eventually.Timeout };
         hub.Add(file!);
         return hub;
     }

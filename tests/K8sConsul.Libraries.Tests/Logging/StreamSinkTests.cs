@@ -100,7 +100,8 @@ public sealed class StreamSinkTests
 
     private static LogHub Hub(StreamSink sink)
     {
-        var hub = new LogHub(LogLevel.Error, json: false, new FakeTimeProvider(DateTimeOffset.UnixEpoch.AddSeconds(1)));
+        var time = new FakeTimeProvider(DateTimeOffset.UnixEpoch.AddSeconds(1));
+        var hub = new LogHub(LogLevel.Error, json: false, time) { FlushTimeout = Eventually.Timeout };
         hub.Add(sink);
         return hub;
     }

@@ -176,7 +176,7 @@ public sealed class SyslogSinkTests : IDisposable
         var output = new MemoryStream();
         var stream = new StreamSink(output);
         stream.Open();
-        using var hub = new LogHub(LogLevel.Information, json: false, _time);
+        using var hub = new LogHub(LogLevel.Information, json: false, _time) { FlushTimeout = Eventually.Timeout };
         hub.Add(stream);
         hub.Add(sink!);
         sink!.WarnIfAbsent(hub.CreateLogger("agent"));
@@ -258,7 +258,7 @@ public sealed class SyslogSinkTests : IDisposable
     private LogHub Hub(SyslogSettings settings, Func<LogLine, string>? format = null)
     {
         Assert.True(SyslogSink.TryCreate(settings, format, _time, out SyslogSink? sink, out string error), error);
-        var hub = new LogHub(LogLevel.Trace, json: false, _time);
+        var hub = new LogHub(LogLevel.Trace, json: false, _time) { FlushTimeout = Eventually.Timeout };
         hub.Add(sink!);
         return hub;
     }
