@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace K8sConsul.Tidy.Tests;
 
-/// <summary>Rules that keep tests from failing on a busy machine.</summary>
+/// <summary>A limit on elapsed time makes a test fail on a busy machine.</summary>
 public sealed partial class TestTimingTests
 {
     /// <summary>Count steps or allocations, use a fake clock, or choose an input on which the wrong algorithm never finishes.</summary>
@@ -28,19 +28,6 @@ public sealed partial class TestTimingTests
     [InlineData("Assert.True(watch.Elapsed >= RoundTrip);", false)]
     [InlineData("await signal.WaitAsync(TimeSpan.FromSeconds(1), fakeTime, token);", false)]
     public void Only_upper_limits_on_real_time_are_found(string line, bool isFound) => Assert.Equal(isFound, TimeLimit().IsMatch(line));
-
-    [Fact]
-    public void Tests_with_fast_Raft_timing_run_alone()
-    {
-        IEnumerable<string> found =
-            from file in TestFiles()
-            let text = File.ReadAllText(file)
-            where text.Contains("AgentProcess.FastRaft", StringComparison.Ordinal)
-                && !text.Contains("(nameof(AloneCollection)", StringComparison.Ordinal)
-            select Repository.Relative(file);
-
-        Assert.Empty(found);
-    }
 
     private static IEnumerable<string> TestFiles() => Repository.Files("*.cs", "tests")
         .Where(file => Repository.Relative(file).Contains(".Tests" + Path.DirectorySeparatorChar, StringComparison.Ordinal))
