@@ -44,8 +44,7 @@ public sealed partial class StateSnapshot
             .Any(static gateway => gateway.Checks.All(static check => check.Status is CheckStatus.Passing or CheckStatus.Warning));
     }
 
-    private static bool HasWildcard(TerminatingGatewayEntry gateway) =>
-        gateway.Services.Any(static link => link.Name == MeshNames.Wildcard);
+    private static bool HasWildcard(TerminatingGatewayEntry gateway) => GatewayIndex.FindLink(gateway, MeshNames.Wildcard) is not null;
 
     private (ulong Index, IReadOnlyList<HealthRecord> Instances) TerminatingHealth(string service, WatchSet? watches)
     {
@@ -69,13 +68,12 @@ public sealed partial class StateSnapshot
     /// <summary>A wildcard stands for the ordinary services and the destinations, unless they are in the mesh themselves.</summary>
     private GatewayService? Link(TerminatingGatewayEntry gateway, string service)
     {
-        if (gateway.Services.FirstOrDefault(link => link.Name.Equals(service, StringComparison.OrdinalIgnoreCase)) is { } exact)
+        if (GatewayIndex.FindLink(gateway, service) is { } exact)
         {
             return new GatewayService(gateway, exact.Name, FromWildcard: false) { Link = exact };
         }
 
-        if (gateway.Services.FirstOrDefault(static link => link.Name == MeshNames.Wildcard) is not { } wildcard
-            || !MeshInstances(service).IsEmpty)
+        if (GatewayIndex.FindLink(gateway, MeshNames.Wildcard) is not { } wildcard || !MeshInstances(service).IsEmpty)
         {
             return null;
         }

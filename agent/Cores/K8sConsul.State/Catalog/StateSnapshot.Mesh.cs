@@ -123,15 +123,13 @@ public sealed partial class StateSnapshot
     /// <summary>A wildcard stands for the services that have a mesh instance and the listener's protocol.</summary>
     private IEnumerable<GatewayService> Links(IngressGatewayEntry gateway, string service)
     {
-        foreach (IngressListener listener in gateway.Listeners.OrderBy(static listener => listener.Port))
+        foreach ((_, IngressListener listener, IngressService named) in GatewayIndex.FindExposures(gateway, service))
         {
-            if (listener.Services.FirstOrDefault(named => named.Name.Equals(service, StringComparison.OrdinalIgnoreCase)) is { } exact)
+            if (named.Name.Equals(service, StringComparison.OrdinalIgnoreCase))
             {
-                yield return new GatewayService(gateway, exact.Name, FromWildcard: false) { Listener = listener, Hosts = exact.Hosts };
+                yield return new GatewayService(gateway, named.Name, FromWildcard: false) { Listener = listener, Hosts = named.Hosts };
             }
-            else if (listener.Services.Any(static named => named.Name == MeshNames.Wildcard)
-                && MeshInstances(service).Any()
-                && ConfigEntryView().ProtocolOf(MeshSpelling(service)) == listener.Protocol)
+            else if (MeshInstances(service).Any() && ConfigEntryView().ProtocolOf(MeshSpelling(service)) == listener.Protocol)
             {
                 yield return new GatewayService(gateway, service, FromWildcard: true) { Listener = listener };
             }
