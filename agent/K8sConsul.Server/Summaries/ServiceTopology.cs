@@ -61,30 +61,53 @@ internal sealed class ServiceTopology
         : entries.ServiceDefaults(service) is { Mode.Length: > 0 } defaults ? defaults.Mode
         : entries.ProxyDefaults()?.Mode) == "transparent";
 
-    public IEnumerable<TopologyEdge> UpstreamsOf(string service) => Candidates(
-            _explicit.Where(pair => pair.Caller == service).Select(static pair => pair.Upstream),
-            _state.IntentionsFrom(service).Intentions.Select(static intention => intention.DestinationName),
-            _transparent.Contains(service) ? _inMesh : [])
-        .Select(upstream => Edge(service, upstream, _state.IntentionsTo(upstream).Intentions))
-        .OfType<TopologyEdge>();
+    public IEnumerable<TopologyEdge> UpstreamsOf(string service)
+    {
+        IReadOnlyList<Intention> intentions = _state.IntentionsFrom(service).Intentions;
+        Func<string, Intention?> decisiveTo = DecisiveByName(intentions, static intention => intention.DestinationName);
+        return Candidates(
+                _explicit.Where(pair => pair.Caller == service).Select(static pair => pair.Upstream),
+                intentions.Select(static intention => intention.DestinationName),
+                _transparent.Contains(service) ? _inMesh : [])
+            .Select(upstream => Edge(service, upstream, DenialOf(upstream) ?? decisiveTo(upstream)))
+            .OfType<TopologyEdge>();
+
+        Intention? DenialOf(string upstream) => _state.DeniesAllCallers(upstream) ? _state.IntentionsTo(upstream).Intentions[0] : null;
+    }
 
     public IEnumerable<TopologyEdge> CallersOf(string service)
     {
         IReadOnlyList<Intention> intentions = _state.IntentionsTo(service).Intentions;
+        IEnumerable<Intention> local = intentions.Where(static intention => intention.MatchesSource(intention.SourceName));
+        Func<string, Intention?> decisiveFrom = DecisiveByName(local, static intention => intention.SourceName);
         return Candidates(
                 _explicit.Where(pair => pair.Upstream == service).Select(static pair => pair.Caller),
                 intentions.Select(static intention => intention.SourceName),
                 _transparent)
-            .Select(caller => Edge(caller, service, intentions))
+            .Select(caller => Edge(caller, service, decisiveFrom(caller)))
             .OfType<TopologyEdge>();
+    }
+
+    /// <summary>Returns a lookup of the first intention that has a name or the wildcard.</summary>
+    /// <param name="intentions">Ordered by precedence.</param>
+    private static Func<string, Intention?> DecisiveByName(IEnumerable<Intention> intentions, Func<Intention, string> nameOf)
+    {
+        var first = new Dictionary<string, Intention>(StringComparer.Ordinal);
+
+        // A wildcard hides everything of lower precedence.
+        foreach (Intention intention in intentions.TakeWhile(_ => !first.ContainsKey(MeshNames.Wildcard)))
+        {
+            first.TryAdd(nameOf(intention), intention);
+        }
+
+        return name => first.GetValueOrDefault(name) ?? first.GetValueOrDefault(MeshNames.Wildcard);
     }
 
     private static SortedSet<string> Candidates(params IEnumerable<string>[] names) =>
         new(names.SelectMany(static part => part).Where(static name => name != MeshNames.Wildcard), StringComparer.Ordinal);
 
-    private TopologyEdge? Edge(string caller, string destination, IReadOnlyList<Intention> intentions)
+    private TopologyEdge? Edge(string caller, string destination, Intention? decisive)
     {
-        Intention? decisive = intentions.FirstOrDefault(intention => intention.MatchesSource(caller));
         SourceRules rules = new IntentionSet(destination, decisive is null ? [] : [decisive], _allowsByDefault).For(caller);
         bool isImplicit = caller != destination && _transparent.Contains(caller) && _inMesh.Contains(destination)
             && (rules.Connection.Allowed || rules.HasPermissions);
