@@ -27,7 +27,8 @@ internal sealed record HealthTotals(string? Name, int Total, int Passing, int Wa
             .ToLookup(static failed => failed.Key.Service, static failed => failed.Value, StringComparer.Ordinal);
         Dictionary<string, int> inMaintenance = state.ChecksInState(CheckStatus.Critical).Checks
             .Where(IsMaintenance)
-            .SelectMany(check => InstancesOf(check).Concat(SidecarsOf(check)))
+            .GroupBy(static check => check.Node, StringComparer.Ordinal)
+            .SelectMany(checks => checks.SelectMany(InstancesOf).Concat(SidecarsOf(checks.Key, checks)))
             .Distinct<ServiceRecord>(ReferenceEqualityComparer.Instance)
             .CountBy(static instance => instance.Service, StringComparer.Ordinal)
             .ToDictionary(StringComparer.Ordinal);
@@ -45,8 +46,11 @@ internal sealed record HealthTotals(string? Name, int Total, int Passing, int Wa
             : [];
 
         // A sidecar's alias check is critical while its instance is in maintenance.
-        IEnumerable<ServiceRecord> SidecarsOf(CheckRecord check) =>
-            state.ServicesOfNode(check.Node).Where(service => service.Proxy?.DestinationServiceId == check.ServiceId);
+        IEnumerable<ServiceRecord> SidecarsOf(string node, IEnumerable<CheckRecord> checks)
+        {
+            var ids = checks.Select(static check => check.ServiceId).ToHashSet(StringComparer.Ordinal);
+            return state.ServicesOfNode(node).Where(service => service.Proxy is { } proxy && ids.Contains(proxy.DestinationServiceId));
+        }
     }
 
     /// <summary>The totals for each check name.</summary>

@@ -11,6 +11,7 @@ internal sealed class ServiceSummary(string name)
     private const string ProxyKind = "connect-proxy";
     private const string SourceMeta = "external-source";
 
+    private SortedSet<string>? _tags;
     private List<string>? _proxyFor;
     private List<string>? _externalSources;
 
@@ -20,7 +21,7 @@ internal sealed class ServiceSummary(string name)
     public string Kind { get; private set; } = string.Empty;
 
     /// <summary>The tags of all instances, without duplicates, in ordinal order.</summary>
-    public List<string> Tags { get; } = [];
+    public IReadOnlyList<string> Tags => _tags is null ? [] : [.. _tags];
 
     /// <summary>The node of each instance. A node with two instances is listed twice.</summary>
     public List<string> Nodes { get; } = [];
@@ -28,9 +29,9 @@ internal sealed class ServiceSummary(string name)
     /// <summary>
     /// The services that the instances are proxies for. Like <see cref="ExternalSources"/>, it is in the order of the instances.
     /// </summary>
-    public IReadOnlyList<string> ProxyFor => _proxyFor ?? [];
+    public IReadOnlyList<string> ProxyFor => WithoutDuplicates(_proxyFor);
 
-    public IReadOnlyList<string> ExternalSources => _externalSources ?? [];
+    public IReadOnlyList<string> ExternalSources => WithoutDuplicates(_externalSources);
 
     /// <summary>
     /// The number of passing checks. A node's checks count once for each instance on the node. The checks of sidecars count too.
@@ -157,21 +158,18 @@ internal sealed class ServiceSummary(string name)
         Nodes.Add(node.Node);
         foreach (string tag in service.Tags)
         {
-            int at = Tags.BinarySearch(tag, StringComparer.Ordinal);
-            if (at < 0)
-            {
-                Tags.Insert(~at, tag);
-            }
+            _tags ??= new(StringComparer.Ordinal);
+            _tags.Add(tag);
         }
 
         if (string.Equals(service.Kind, ProxyKind, StringComparison.Ordinal) && service.Proxy is { } proxy)
         {
-            AddOnce(ref _proxyFor, proxy.DestinationServiceName);
+            Append(ref _proxyFor, proxy.DestinationServiceName);
         }
 
         if (service.Meta?[SourceMeta] is { } source)
         {
-            AddOnce(ref _externalSources, source);
+            Append(ref _externalSources, source);
         }
 
         IsConnectNative |= service.ConnectNative;
@@ -196,12 +194,16 @@ internal sealed class ServiceSummary(string name)
         }
     }
 
-    private static void AddOnce(ref List<string>? texts, string text)
+    /// <summary>Skips only a repetition of the last text, which is the usual duplicate. A search would take quadratic time.</summary>
+    private static void Append(ref List<string>? texts, string text)
     {
         texts ??= [];
-        if (!texts.Contains(text, StringComparer.Ordinal))
+        if (texts.Count == 0 || texts[^1] != text)
         {
             texts.Add(text);
         }
     }
+
+    private static IReadOnlyList<string> WithoutDuplicates(IReadOnlyList<string>? texts) =>
+        texts is { Count: > 1 } ? [.. texts.Distinct(StringComparer.Ordinal)] : texts ?? [];
 }
