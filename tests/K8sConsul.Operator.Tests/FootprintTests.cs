@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -18,8 +17,6 @@ using K8sConsul.Registrator.Sync.ToConsul;
 namespace K8sConsul.Operator.Tests;
 
 /// <summary>The memory of each cache that grows with the cluster, measured with fewer objects and scaled to Kubernetes's limits.</summary>
-[Collection(nameof(FootprintTests))]
-[CollectionDefinition(nameof(FootprintTests), DisableParallelization = true)]
 public sealed class FootprintTests
 {
     private const int Nodes = 5_000;
@@ -88,27 +85,14 @@ public sealed class FootprintTests
 
     private static void AssertTakes(int mebibytesMax, int objects, Func<int, object> build, int measured = 500)
     {
-        // A collection can also free what other tests have left, such as pooled buffers. The median leaves out such a sample.
-        long[] samples = [.. Enumerable.Range(0, 5).Select(_ => MeasureBytes(build, measured)).Order()];
-        double each = samples[samples.Length / 2] / (double)measured;
+        // What all caches share, such as constants, does not count.
+        ObjectGraph shared = ObjectGraph.Empty.With([build(1)]);
+        double each = shared.With([build(measured)]).AddedBytes / (double)measured;
 
         double mebibytes = each * objects / (1024 * 1024);
         TestContext.Current.TestOutputHelper!.WriteLine($"{each:0} bytes each, and {mebibytes:0.0} MiB for {objects}");
         Assert.InRange(mebibytes, mebibytesMax / 2.0, mebibytesMax);
     }
-
-    private static long MeasureBytes(Func<int, object> build, int count)
-    {
-        // Other threads use the heap too. Measuring what the release of the result frees leaves out all that they keep during the build.
-        StrongBox<object?> kept = Build(build, count);
-        long before = GC.GetTotalMemory(forceFullCollection: true);
-        kept.Value = null;
-        return before - GC.GetTotalMemory(forceFullCollection: true);
-    }
-
-    /// <summary>Leaves no other reference to the result on the caller's stack.</summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static StrongBox<object?> Build(Func<int, object> build, int count) => new(build(count));
 
     private static ObjectCache<T> Cache<T>(int count, Func<int, T> create)
         where T : class, IKubernetesObject<V1ObjectMeta>

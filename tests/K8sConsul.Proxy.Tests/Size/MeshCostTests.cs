@@ -10,9 +10,7 @@ using K8sConsul.Proxy.Tests.Support;
 
 namespace K8sConsul.Proxy.Tests.Size;
 
-/// <summary>Counts bytes, from the agent's response to the data plane. It runs alone, because some tests measure the whole heap.</summary>
-[Collection(nameof(MeshCostTests))]
-[CollectionDefinition(nameof(MeshCostTests), DisableParallelization = true)]
+/// <summary>Counts bytes, from the agent's response to the data plane.</summary>
 public sealed class MeshCostTests : MeshTest
 {
     /// <summary>The gateway watches the instances of all its services, and the sidecar calls nobody.</summary>
@@ -90,15 +88,13 @@ public sealed class MeshCostTests : MeshTest
         byte[] response = MeshJson.Serialize(feed);
         var mesh = new ScriptedMesh();
         await using var plane = new DataPlane(Runtime);
-        long before = GC.GetTotalMemory(forceFullCollection: true);
+        long before = ReachableBytes(mesh, plane);
 
         plane.Apply(new ProxySnapshot(mesh.Receive(response), Web.Credentials, []));
 
-        long bytes = (GC.GetTotalMemory(forceFullCollection: true) - before) / Size;
+        long bytes = (ReachableBytes(mesh, plane) - before) / Size;
         TestContext.Current.TestOutputHelper!.WriteLine($"bytes for each destination: {bytes}, of which JSON: {response.Length / Size}");
         Assert.InRange(bytes, response.Length / Size, 3 * 1024);
-        GC.KeepAlive(mesh);
-        GC.KeepAlive(feed);
         ServiceStatus status = plane.Status()!;
         Assert.Equal(2 * 1024, status.Routes.Count);
         Assert.Equal("3976 more targets are not listed until their first call", Assert.Single(status.Warnings));
@@ -109,6 +105,7 @@ public sealed class MeshCostTests : MeshTest
     {
         long afterHalf = HeapAfter(0);
 
+        TestContext.Current.TestOutputHelper!.WriteLine($"bytes after half of the callers: {afterHalf}");
         Assert.InRange(HeapAfter(50_000) - afterHalf, long.MinValue, 512 * 1024);
 
         long HeapAfter(int first)
@@ -122,9 +119,11 @@ public sealed class MeshCostTests : MeshTest
                 Time.Advance(TimeSpan.FromSeconds(10));
             }
 
-            return GC.GetTotalMemory(forceFullCollection: true);
+            return ReachableBytes(Runtime);
         }
     }
+
+    private static long ReachableBytes(params object[] roots) => ObjectGraph.Empty.With(roots).AddedBytes;
 
     private static FeedGatewayService Listed(int number) => new() { Name = $"shop-{number}" };
 

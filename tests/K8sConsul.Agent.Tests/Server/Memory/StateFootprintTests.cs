@@ -7,9 +7,6 @@ using K8sConsul.State.Snapshots;
 
 namespace K8sConsul.Server.Tests.Memory;
 
-/// <summary>Measures the heap, so no other test may run meanwhile.</summary>
-[CollectionDefinition(nameof(StateFootprintTests), DisableParallelization = true)]
-[Collection(nameof(StateFootprintTests))]
 public sealed class StateFootprintTests
 {
     /// <summary>Too low an estimate lets a restore stop all servers, and too high a one refuses restores that would fit.</summary>
@@ -32,10 +29,7 @@ public sealed class StateFootprintTests
         using MemoryStream snapshot = SnapshotOf(kind, count);
         long estimate = StateFootprint.Estimate(snapshot, sharesParts: true, TestContext.Current.CancellationToken);
 
-        long before = GC.GetTotalMemory(forceFullCollection: true);
-        StateSnapshot state = Read(snapshot);
-        long taken = GC.GetTotalMemory(forceFullCollection: true) - before;
-        GC.KeepAlive(state);
+        long taken = ObjectGraph.Empty.With(ObjectGraph.StaticsOf(typeof(StateStore).Assembly)).With([Read(snapshot)]).AddedBytes;
 
         TestContext.Current.TestOutputHelper!.WriteLine(
             $"{kind}: {taken / count} bytes each, estimated {estimate / count}, in the snapshot {snapshot.Length / count}");

@@ -1,14 +1,16 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
-namespace K8sConsul.Server.Tests.Writes;
+namespace K8sConsul.Testing;
 
 /// <summary>
 /// A set of objects that were reached by reflection. It measures memory without the product's own estimates, and without the heap's
 /// counters, which include the objects of other tests.
 /// </summary>
-internal sealed class ObjectGraph
+/// <remarks>It misses what only a delegate, a timer or a static field refers to.</remarks>
+public sealed class ObjectGraph
 {
     private const BindingFlags Declared = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
     private const int HeaderBytes = 16;
@@ -38,8 +40,7 @@ internal sealed class ObjectGraph
         var pending = new Stack<object?>(roots);
         while (graph.AddedBytes <= bytesMax && pending.TryPop(out object? next))
         {
-            // A delegate or a type leads to the whole runtime.
-            if (next is not (null or Delegate or MemberInfo) && !Contains(next) && graph._objects.Add(next))
+            if (next is not null && !LeadsToRuntime(next) && !Contains(next) && graph._objects.Add(next))
             {
                 graph.AddedBytes += SizeOf(next);
                 if (graph.AddedBytes <= bytesMax)
@@ -53,6 +54,10 @@ internal sealed class ObjectGraph
     }
 
     private bool Contains(object value) => _objects.Contains(value) || _shared?.Contains(value) == true;
+
+    /// <summary>These refer to lists that the whole process shares, and so to the objects of other tests.</summary>
+    private static bool LeadsToRuntime(object value) =>
+        value is Delegate or MemberInfo or ExecutionContext or SynchronizationContext or Thread or ITimer or SafeHandle;
 
     private static long SizeOf(object value)
     {
