@@ -13,6 +13,7 @@ namespace K8sConsul.Agent.Tests.Checks;
 /// What thousands of checks cost. Not part of the usual run: <c>-explicit only -method *LoadMeasurement*</c>, with
 /// K8SCONSUL_LOAD_TARGET naming an HTTP server (<c>host:port</c>) in another process, whose work is then not counted.
 /// </summary>
+[FullTier(Part.Faults)]
 public sealed class LoadMeasurement(ITestOutputHelper output)
 {
     private const int Checks = 5000;

@@ -98,7 +98,8 @@ public sealed class PrometheusTextTests
     }
 
     [Fact]
-    public void The_process_tells_its_own_figures_truly()
+    [CiTier]
+    public Task The_process_tells_its_own_figures_truly() => OwnProcess.RunAsync(() =>
     {
         List<StrictPrometheusReader.Family> families = StrictPrometheusReader.Read(Text(new ProcessFigures().Read()));
         double Of(string name) => families.Single(family => family.Name == name).Series[0].Value;
@@ -108,7 +109,7 @@ public sealed class PrometheusTextTests
         Assert.InRange(Of("process_cpu_seconds_total"), 0.001, 1e6);
         Assert.InRange(DateTimeOffset.UtcNow.ToUnixTimeSeconds() - Of("process_start_time_seconds"), -1, 86_400);
         Assert.DoesNotContain(families, family => family.Name.StartsWith("go_", StringComparison.Ordinal));
-    }
+    });
 
     private string Text(IEnumerable<ProcessFigure> process) =>
         Encoding.UTF8.GetString(PrometheusText.Write(_registry.Totals(PrometheusText.Ranks), process));

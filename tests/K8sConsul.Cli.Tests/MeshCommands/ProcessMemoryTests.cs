@@ -4,13 +4,13 @@ using K8sConsul.Cli.Commands.Proxy;
 
 namespace K8sConsul.Cli.Tests.MeshCommands;
 
-/// <summary>Other tests share the process, so these assert only what holds however much memory those use.</summary>
+[CiTier]
 public sealed class ProcessMemoryTests
 {
     private readonly ProcessMemory _memory = new();
 
     [Fact]
-    public void What_malloc_has_handed_out_counts()
+    public Task What_malloc_has_handed_out_counts() => OwnProcess.RunAsync(() =>
     {
         // Its pages are never touched, so it takes only address space.
         const int Bytes = 1024 * 1024 * 1024;
@@ -23,10 +23,10 @@ public sealed class ProcessMemoryTests
         {
             Marshal.FreeHGlobal(block);
         }
-    }
+    });
 
     [Fact]
-    public void Finalizers_have_run_before_the_memory_is_measured()
+    public Task Finalizers_have_run_before_the_memory_is_measured() => OwnProcess.RunAsync(() =>
     {
         var isReleased = new StrongBox<bool>();
         Abandon(isReleased);
@@ -34,10 +34,10 @@ public sealed class ProcessMemoryTests
         _memory.Collect();
 
         Assert.True(isReleased.Value);
-    }
+    });
 
     [Fact]
-    public async Task A_check_follows_the_request_and_each_garbage_collection()
+    public Task A_check_follows_the_request_and_each_garbage_collection() => OwnProcess.RunAsync(async _ =>
     {
         var check = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _memory.RequestChecks(() => Volatile.Read(ref check).TrySetResult());
@@ -49,7 +49,7 @@ public sealed class ProcessMemoryTests
             GC.Collect();
             await check.Task.InTimeAsync();
         }
-    }
+    });
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Abandon(StrongBox<bool> isReleased) => GC.KeepAlive(new NativeObject(isReleased));

@@ -9,10 +9,8 @@ using static K8sConsul.Proxy.Tests.ApiGateway.Models;
 
 namespace K8sConsul.Proxy.Tests.Cost;
 
-/// <summary>Counts the bytes of a request and of an idle connection. It runs alone, because it measures the whole process.</summary>
+/// <summary>Counts the bytes of a request and of an idle connection.</summary>
 [CiTier]
-[Collection(nameof(FootprintTests))]
-[CollectionDefinition(nameof(FootprintTests), DisableParallelization = true)]
 public sealed class FootprintTests : GatewayTest, IDisposable
 {
     private const int Requests = 500;
@@ -36,60 +34,58 @@ public sealed class FootprintTests : GatewayTest, IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(7000)]
-    public async Task A_request_through_an_HTTPS_gateway_allocates_little_whatever_its_headers(int cookieBytes)
-    {
-        StartGateway();
-        await using SslStream client = await HandshakeAsync("shop.test");
+    public Task A_request_through_an_HTTPS_gateway_allocates_little_whatever_its_headers(int cookieBytes) =>
+        OwnProcess.RunAsync(async process =>
+        {
+            StartGateway();
+            await using SslStream client = await HandshakeAsync("shop.test");
 
-        Assert.InRange(await AllocatedForRequestAsync(client, cookieBytes), 1, 4000);
-    }
+            Assert.InRange(await AllocatedForRequestAsync(process, client, cookieBytes), 1, 4000);
+        });
 
     [Theory]
     [InlineData(0)]
     [InlineData(7000)]
-    public async Task A_request_through_two_sidecars_allocates_little_whatever_its_headers(int cookieBytes)
-    {
-        AddSidecar("db", _application.Port);
-        Apply(Http);
-        await using NetworkStream client = await ConnectAsync(Web.UpstreamPort);
+    public Task A_request_through_two_sidecars_allocates_little_whatever_its_headers(int cookieBytes) =>
+        OwnProcess.RunAsync(async process =>
+        {
+            AddSidecar("db", _application.Port);
+            Apply(Http);
+            await using NetworkStream client = await ConnectAsync(Web.UpstreamPort);
 
-        Assert.InRange(await AllocatedForRequestAsync(client, cookieBytes), 1, 7000);
-    }
+            Assert.InRange(await AllocatedForRequestAsync(process, client, cookieBytes), 1, 7000);
+        });
 
     /// <summary>The bounds count allocated bytes, of which not all are resident. OpenSSL's two buffers alone would take 33 KB.</summary>
     [Theory]
     [InlineData(false, 0)]
     [InlineData(false, 3000)]
     [InlineData(true, 3000)]
-    public async Task An_idle_TLS_connection_of_a_gateway_holds_no_buffers(bool http2, int cookieBytes)
-    {
-        StartGateway();
-        List<(long Managed, long Native)> growth = [];
-        for (int batch = 0; batch < Batches; batch++)
+    public Task An_idle_TLS_connection_of_a_gateway_holds_no_buffers(bool http2, int cookieBytes) =>
+        OwnProcess.RunAsync(async process =>
         {
-            (long managedBefore, long nativeBefore) = LiveBytes();
-            await OpenIdleAsync(http2, cookieBytes);
-            (long managedAfter, long nativeAfter) = LiveBytes();
-            growth.Add((managedAfter - managedBefore, nativeAfter - nativeBefore));
-        }
+            StartGateway();
+            List<(long Managed, long Native)> growth = [];
+            for (int batch = 0; batch < Batches; batch++)
+            {
+                (long managedBefore, long nativeBefore) = LiveBytes(process);
+                await OpenIdleAsync(http2, cookieBytes);
+                (long managedAfter, long nativeAfter) = LiveBytes(process);
+                growth.Add((managedAfter - managedBefore, nativeAfter - nativeBefore));
+            }
 
-        // The median, because the runtime's compiler takes and frees megabytes now and then.
-        long managed = growth.Select(it => it.Managed).Order().ElementAt(Batches / 2) / BatchConnections;
-        long native = growth.Select(it => it.Native).Order().ElementAt(Batches / 2) / BatchConnections;
-        TestContext.Current.TestOutputHelper!.WriteLine($"bytes of a connection: {managed} managed, {native} native");
-        Assert.InRange(managed, 1, 12_000);
-        Assert.InRange(native, 1, 40_000);
-    }
+            // The median, because the runtime's compiler takes and frees megabytes now and then.
+            long managed = growth.Select(it => it.Managed).Order().ElementAt(Batches / 2) / BatchConnections;
+            long native = growth.Select(it => it.Native).Order().ElementAt(Batches / 2) / BatchConnections;
+            TestContext.Current.TestOutputHelper!.WriteLine($"bytes of a connection: {managed} managed, {native} native");
+            Assert.InRange(managed, 1, 12_000);
+            Assert.InRange(native, 1, 40_000);
+        });
 
     private static byte[] RequestWith(int cookieBytes) => Encoding.ASCII.GetBytes(
         $"GET /items/1 HTTP/1.1\r\nHost: shop.test\r\nUser-Agent: test\r\nAccept: */*\r\nCookie: {new string('c', cookieBytes)}\r\n\r\n");
 
-    private static (long Managed, long Native) LiveBytes()
-    {
-        GC.Collect();
-        GC.WaitForPendingFinalizers();
-        return (GC.GetTotalMemory(forceFullCollection: true), MallocInfo().UsedBytes);
-    }
+    private static (long Managed, long Native) LiveBytes(OwnProcess process) => (process.MeasureLiveBytes(), MallocInfo().UsedBytes);
 
     [DllImport("libc", EntryPoint = "mallinfo2")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
@@ -115,13 +111,13 @@ public sealed class FootprintTests : GatewayTest, IDisposable
         Serve(Listener("", Host("", Rule("db"))) with { Tls = new() { Certificates = ["shop"] } });
     }
 
-    private async Task<long> AllocatedForRequestAsync(Stream client, int cookieBytes)
+    private async Task<long> AllocatedForRequestAsync(OwnProcess process, Stream client, int cookieBytes)
     {
         byte[] request = RequestWith(cookieBytes);
         await CallAsync(client, request, count: 50);
-        long before = GC.GetTotalAllocatedBytes(precise: true);
+        long before = process.AllocatedBytes;
         await CallAsync(client, request, Requests);
-        long bytes = (GC.GetTotalAllocatedBytes(precise: true) - before) / Requests;
+        long bytes = (process.AllocatedBytes - before) / Requests;
         TestContext.Current.TestOutputHelper!.WriteLine($"bytes of a request: {bytes}");
         return bytes;
     }

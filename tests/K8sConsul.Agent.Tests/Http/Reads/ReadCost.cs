@@ -1,6 +1,7 @@
 namespace K8sConsul.Agent.Tests.Http.Reads;
 
-/// <summary>The work that this process does for one read. Neither figure grows when other programs keep the machine busy.</summary>
+/// <summary>The work of the whole process: for one read, or since its start.</summary>
+/// <param name="Cpu">Zero if the test compares only allocations.</param>
 internal readonly record struct ReadCost(TimeSpan Cpu, long AllocatedBytes)
 {
     /// <summary>Ten times the input may cost this many times as much. Quadratic work would cost a hundred times as much.</summary>
@@ -14,17 +15,17 @@ internal readonly record struct ReadCost(TimeSpan Cpu, long AllocatedBytes)
     private const int SamplesMax = 8;
 
     /// <summary>Measures the small form of a read. The first sample includes the compilation of its code.</summary>
-    public static async Task<ReadCost> OfAsync(ReadAgent agent, string url) =>
-        Least(await SampleAsync(agent, url), await SampleAsync(agent, url));
+    public static async Task<ReadCost> OfAsync(ReadAgent agent, string url, Func<ReadCost> readTotal) =>
+        Least(await SampleAsync(agent, url, readTotal), await SampleAsync(agent, url, readTotal));
 
     /// <summary>Measures a read with ten times the input of this one.</summary>
     /// <returns>Its cost if that is too high; otherwise null.</returns>
-    public async Task<ReadCost?> FindExcessAsync(ReadAgent agent, string url)
+    public async Task<ReadCost?> FindExcessAsync(ReadAgent agent, string url, Func<ReadCost> readTotal)
     {
-        ReadCost least = await SampleAsync(agent, url);
+        ReadCost least = await SampleAsync(agent, url, readTotal);
         for (int samples = 1; samples < SamplesMax && !Allows(least); samples++)
         {
-            least = Least(least, await SampleAsync(agent, url));
+            least = Least(least, await SampleAsync(agent, url, readTotal));
         }
 
         return Allows(least) ? null : least;
@@ -32,12 +33,12 @@ internal readonly record struct ReadCost(TimeSpan Cpu, long AllocatedBytes)
 
     public override string ToString() => $"{Cpu.TotalMilliseconds:0.0} ms and {AllocatedBytes / 1024} KiB";
 
-    private static async Task<ReadCost> SampleAsync(ReadAgent agent, string url)
+    private static async Task<ReadCost> SampleAsync(ReadAgent agent, string url, Func<ReadCost> readTotal)
     {
-        TimeSpan cpu = Environment.CpuUsage.TotalTime;
-        long allocated = GC.GetTotalAllocatedBytes();
+        ReadCost before = readTotal();
         GeneratedReadTests.AssertExpected(url, await agent.GetAsync(url));
-        return new ReadCost(Environment.CpuUsage.TotalTime - cpu, Math.Max(GC.GetTotalAllocatedBytes() - allocated, 0));
+        ReadCost after = readTotal();
+        return new ReadCost(after.Cpu - before.Cpu, Math.Max(after.AllocatedBytes - before.AllocatedBytes, 0));
     }
 
     private static ReadCost Least(ReadCost first, ReadCost second) =>

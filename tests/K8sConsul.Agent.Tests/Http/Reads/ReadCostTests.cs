@@ -2,8 +2,9 @@ namespace K8sConsul.Agent.Tests.Http.Reads;
 
 /// <summary>
 /// Goal: ten times the input costs a read about ten times as much. Method: each generated read runs in a small and in a large form, and
-/// the CPU time and the allocations of the process are compared. No other test runs meanwhile.
+/// the CPU time and the allocations of the process are compared. No other test runs meanwhile, because that would affect the CPU time.
 /// </summary>
+[FullTier(Part.Faults)]
 [Collection(nameof(ReadCostTests))]
 [CollectionDefinition(nameof(ReadCostTests), DisableParallelization = true)]
 public sealed class ReadCostTests
@@ -13,10 +14,9 @@ public sealed class ReadCostTests
 
     [Fact]
     public Task Ten_times_the_data_and_the_parameters_cost_about_ten_times_as_much() =>
-        RunAsync(target => ReadShapes.Usual(target).Append(Plain(target)), usesClient: false);
+        RunAsync(UsualAndPlain, usesClient: false);
 
     [Fact]
-    [FullTier(Part.Faults)]
     public Task The_same_holds_at_a_client_agent() => RunAsync(target => ReadShapes.Usual(target), usesClient: true);
 
     /// <summary>The data stays the same, because each term is evaluated for each row.</summary>
@@ -25,18 +25,19 @@ public sealed class ReadCostTests
         RunAsync(target => ReadShapes.Filters(target, "=="), usesClient: false, growsData: false);
 
     [Fact]
-    [FullTier(Part.Faults)]
     public Task Ten_times_the_patterns_of_a_filter_cost_about_ten_times_as_much() =>
         RunAsync(target => ReadShapes.Filters(target, "matches"), usesClient: false, growsData: false);
 
     [Fact]
-    [FullTier(Part.Faults)]
     public Task Ten_times_the_length_or_the_number_of_any_parameter_costs_about_ten_times_as_much() =>
         RunAsync(ReadShapes.OfEachParameter, usesClient: false, growsData: false);
 
-    private static ReadShape Plain(ReadTarget target) => new(target.ToString(), _ => target.ToString());
+    internal static IEnumerable<ReadShape> UsualAndPlain(ReadTarget target) =>
+        ReadShapes.Usual(target).Append(new ReadShape(target.ToString(), _ => target.ToString()));
 
-    private static async Task RunAsync(Func<ReadTarget, IEnumerable<ReadShape>> generate, bool usesClient, bool growsData = true)
+    /// <param name="readTotal">Returns the work of the process so far.</param>
+    internal static async Task CompareAsync(
+        Func<ReadTarget, IEnumerable<ReadShape>> generate, Func<ReadCost> readTotal, bool usesClient, bool growsData)
     {
         await using ReadAgent server = await ReadAgent.StartServerAsync();
         await using ReadAgent? client = usesClient ? await server.StartClientAsync() : null;
@@ -46,7 +47,7 @@ public sealed class ReadCostTests
         List<(ReadShape Shape, ReadCost Small)> cases = [];
         foreach (ReadShape shape in ReadTargets.Of(agent, data).SelectMany(generate))
         {
-            cases.Add((shape, await ReadCost.OfAsync(agent, shape.UrlOf(SmallCount))));
+            cases.Add((shape, await ReadCost.OfAsync(agent, shape.UrlOf(SmallCount), readTotal)));
         }
 
         if (growsData)
@@ -57,7 +58,7 @@ public sealed class ReadCostTests
         List<string> failures = [];
         foreach ((ReadShape shape, ReadCost small) in cases)
         {
-            if (await small.FindExcessAsync(agent, shape.UrlOf(10 * SmallCount)) is { } large)
+            if (await small.FindExcessAsync(agent, shape.UrlOf(10 * SmallCount), readTotal) is { } large)
             {
                 failures.Add($"{shape.Name} costs {small}, and with ten times the input {large}");
             }
@@ -66,4 +67,7 @@ public sealed class ReadCostTests
         Assert.NotEmpty(cases);
         GeneratedReadTests.AssertNone(failures);
     }
+
+    private static Task RunAsync(Func<ReadTarget, IEnumerable<ReadShape>> generate, bool usesClient, bool growsData = true) =>
+        OwnProcess.RunAsync(process => CompareAsync(generate, () => new(process.CpuTime, process.AllocatedBytes), usesClient, growsData));
 }

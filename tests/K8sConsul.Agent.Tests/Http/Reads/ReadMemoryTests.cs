@@ -6,9 +6,9 @@ namespace K8sConsul.Agent.Tests.Http.Reads;
 
 /// <summary>
 /// Goal: what a read holds is admitted against a share, and nothing large outlives it. Method: generated reads are sent to every route,
-/// and the live heap of the process is compared with what the budgets count. No other test runs meanwhile.
+/// and the live heap of the process is compared with what the budgets count.
 /// </summary>
-[Collection(nameof(ReadCostTests))]
+[FullTier(Part.Faults)]
 public sealed class ReadMemoryTests
 {
     private const string Blocking = "index=99999999&wait=10m&";
@@ -20,17 +20,15 @@ public sealed class ReadMemoryTests
     public Task What_waiting_reads_hold_at_a_client_agent_and_its_server_is_counted() => CheckWaitingAsync(usesClient: true);
 
     [Fact]
-    [FullTier(Part.Faults)]
     public Task What_waiting_reads_hold_at_a_server_is_counted() => CheckWaitingAsync(usesClient: false);
 
     [Fact]
     public Task No_long_URL_outlives_its_read_at_a_client_agent_or_its_server() => CheckEndedAsync(usesClient: true);
 
     [Fact]
-    [FullTier(Part.Faults)]
     public Task No_long_URL_outlives_its_read_at_a_server() => CheckEndedAsync(usesClient: false);
 
-    private static async Task CheckWaitingAsync(bool usesClient)
+    private static Task CheckWaitingAsync(bool usesClient) => OwnProcess.RunAsync(async process =>
     {
         await using ReadAgent server = await ReadAgent.StartServerAsync();
         await using ReadAgent client = await server.StartClientAsync();
@@ -50,7 +48,7 @@ public sealed class ReadMemoryTests
 
         foreach ((string name, Func<ReadTarget, string> urlOf, string headers) in kinds)
         {
-            long before = LiveBytes();
+            long before = process.MeasureLiveBytes();
             List<(Socket Socket, long BytesMin)> reads = [];
             foreach (ReadTarget target in targets)
             {
@@ -67,7 +65,7 @@ public sealed class ReadMemoryTests
 
             // Reads may still begin or end during the collection.
             long admitted = CountedBytes(server) + CountedBytes(client);
-            long held = LiveBytes() - before;
+            long held = process.MeasureLiveBytes() - before;
             admitted = Math.Max(admitted, CountedBytes(server) + CountedBytes(client));
             int waiting = reads.Count(read => read.Socket.Available == 0);
             TestContext.Current.TestOutputHelper?.WriteLine($"{name}: {waiting} reads hold {held >> 10} KiB of {admitted >> 10} KiB");
@@ -79,10 +77,10 @@ public sealed class ReadMemoryTests
 
         static ReadShape Shape(ReadTarget target, string end) =>
             ReadShapes.Usual(target, Blocking).Single(shape => shape.Name.EndsWith(end, StringComparison.Ordinal));
-    }
+    });
 
     /// <summary>Caches, metrics and idle connections could keep a URL. All URLs differ, so each would be kept separately.</summary>
-    private static async Task CheckEndedAsync(bool usesClient)
+    private static Task CheckEndedAsync(bool usesClient) => OwnProcess.RunAsync(async process =>
     {
         await using ReadAgent server = await ReadAgent.StartServerAsync();
         await using ReadAgent client = await server.StartClientAsync();
@@ -91,7 +89,7 @@ public sealed class ReadMemoryTests
         await data.GrowAsync(3);
         string text = new('a', 250_000);
 
-        long before = LiveBytes();
+        long before = process.MeasureLiveBytes();
         foreach (ReadTarget target in ReadTargets.Of(agent, data))
         {
             // The routes that look up a service have most of the caches and metrics.
@@ -103,8 +101,8 @@ public sealed class ReadMemoryTests
             }
         }
 
-        Assert.InRange(LiveBytes() - before, long.MinValue, SlackBytes);
-    }
+        Assert.InRange(process.MeasureLiveBytes() - before, long.MinValue, SlackBytes);
+    });
 
     /// <summary>A read that is refused for lack of memory has not reached its handler, so it would prove nothing.</summary>
     private static async Task GetAdmittedAsync(ReadAgent agent, string url)
@@ -113,8 +111,6 @@ public sealed class ReadMemoryTests
         GeneratedReadTests.AssertExpected(url, reply);
         Assert.False(reply.Text.StartsWith("Not enough memory", StringComparison.Ordinal), $"{Reply.Shorten(url)} gets {reply}");
     }
-
-    private static long LiveBytes() => GC.GetTotalMemory(forceFullCollection: true);
 
     private static long CountedBytes(ReadAgent agent)
     {

@@ -11,12 +11,10 @@ using static K8sConsul.Agent.Tests.Server.Assessments.Samples;
 namespace K8sConsul.Agent.Tests.Server.Assessments;
 
 /// <summary>
-/// What the reports of 5,000 agents with ten proxies each cost the leader, from the body of the request on. The test measures the whole
-/// process, so nothing runs beside it. It bounds the memory, and only prints the CPU time, which varies with the machine and its load.
+/// What the reports of 5,000 agents with ten proxies each cost the leader, from the body of the request on. The test bounds the memory,
+/// and only prints the CPU time, which varies with the machine and its load.
 /// </summary>
 [FullTier(Part.Integrations)]
-[CollectionDefinition(nameof(LeaderCostTests), DisableParallelization = true)]
-[Collection(nameof(LeaderCostTests))]
 public sealed class LeaderCostTests(ITestOutputHelper output)
 {
     private const int Agents = 5000;
@@ -28,7 +26,7 @@ public sealed class LeaderCostTests(ITestOutputHelper output)
     private static readonly TimeSpan _round = ReportSchedule.IntervalFor(Agents) * 7 / 8;
 
     [Fact]
-    public async Task The_leader_keeps_less_than_64_MB_and_allocates_in_proportion_to_the_reports()
+    public Task The_leader_keeps_less_than_64_MB_and_allocates_in_proportion_to_the_reports() => OwnProcess.RunAsync(async process =>
     {
         int[] nodes = [.. Enumerable.Range(0, Agents)];
         MemberList members = MemberList.From(1, nodes.Select(node => MemberNamed(NodeName(node))));
@@ -38,15 +36,15 @@ public sealed class LeaderCostTests(ITestOutputHelper output)
         var time = new ManualTime();
         var leader = new FindingEndpoints(catalog, () => members, time);
         using var term = new CancellationTokenSource();
-        long heapBefore = GC.GetTotalMemory(forceFullCollection: true);
+        long heapBefore = process.MeasureLiveBytes();
         Task leading = leader.RunAsync(term.Token);
 
         // The first round also compiles the code.
         await RunRoundAsync(leader, reports, time, hasReaders: true);
-        Cost cost = await MeasureAsync(() => RunRoundAsync(leader, reports, time, hasReaders: false));
-        Cost withReaders = await MeasureAsync(() => RunRoundAsync(leader, reports, time, hasReaders: true));
+        Cost cost = await MeasureAsync(process, () => RunRoundAsync(leader, reports, time, hasReaders: false));
+        Cost withReaders = await MeasureAsync(process, () => RunRoundAsync(leader, reports, time, hasReaders: true));
         double allocatedPerByte = cost.AllocatedPerRound / reports.Sum(static report => (double)report.Body.Length);
-        long bytes = GC.GetTotalMemory(forceFullCollection: true) - heapBefore;
+        long bytes = process.MeasureLiveBytes() - heapBefore;
         output.WriteLine($"{cost.ShareOfCore:P2} of a core, {withReaders.ShareOfCore:P2} with readers, {bytes / 1e6:F1} MB");
         output.WriteLine($"{allocatedPerByte:F2} bytes allocated for each byte of a report");
         using ApiResponse findings = await leader.FindingsAsync(Read(), default);
@@ -57,20 +55,20 @@ public sealed class LeaderCostTests(ITestOutputHelper output)
         Assert.Equal((Agents, Agents * ProxiesPerAgent), (assessment.Agents, assessment.Proxies));
         Assert.InRange(allocatedPerByte, 0, 8);
         Assert.InRange(bytes, 0, 64_000_000);
-    }
+    });
 
-    private static async Task<Cost> MeasureAsync(Func<Task> runRound)
+    private static async Task<Cost> MeasureAsync(OwnProcess process, Func<Task> runRound)
     {
-        TimeSpan cpuBefore = Environment.CpuUsage.TotalTime;
-        long allocatedBefore = GC.GetTotalAllocatedBytes(precise: true);
+        TimeSpan cpuBefore = process.CpuTime;
+        long allocatedBefore = process.AllocatedBytes;
         for (int round = 0; round < Rounds; round++)
         {
             await runRound();
         }
 
         return new Cost(
-            ShareOfCore: (Environment.CpuUsage.TotalTime - cpuBefore) / (Rounds * _round),
-            AllocatedPerRound: (GC.GetTotalAllocatedBytes(precise: true) - allocatedBefore) / Rounds);
+            ShareOfCore: (process.CpuTime - cpuBefore) / (Rounds * _round),
+            AllocatedPerRound: (process.AllocatedBytes - allocatedBefore) / Rounds);
     }
 
     /// <summary>Every agent reports once. Readers get the findings and the traffic of all services every five seconds.</summary>
