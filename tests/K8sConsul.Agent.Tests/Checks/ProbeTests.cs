@@ -266,14 +266,35 @@ public sealed class ProbeTests
     }
 
     [Fact]
-    public async Task Waiting_scripts_hold_no_threads()
+    [CiTier]
+    public Task Waiting_scripts_hold_no_threads() => OwnProcess.RunWithSmallPoolAsync(Many_scripts_run_at_once);
+
+    /// <summary>Each script opens a named pipe, creates a file, and reads the pipe until the test closes it.</summary>
+    [Fact]
+    public async Task Many_scripts_run_at_once()
     {
-        ScriptProbe probe = new(TimeProvider.System);
-        Task<CheckResult>[] runs = [.. Enumerable.Range(0, 60).Select(_ => probe.RunAsync(new CheckDefinitionRecord { ScriptArgs = ["/bin/sleep", "1"] }, 4096, default))];
-        int threads = ThreadPool.ThreadCount;
-        CheckResult[] results = await Task.WhenAll(runs);
-        Assert.All(results, static r => Assert.Equal(CheckResult.Passing(""), r));
-        Assert.True(Math.Max(threads, ThreadPool.ThreadCount) < 55, $"{threads} and {ThreadPool.ThreadCount} threads for 60 sleeping scripts");
+        const int Count = 60;
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("k8sconsul-scripts-");
+        try
+        {
+            string pipe = Path.Combine(folder.FullName, "pipe");
+            await using var mkfifo = new BackgroundProcess("mkfifo", [pipe]);
+            Assert.Equal(0, await mkfifo.WaitForExitAsync());
+            ScriptProbe probe = new(new ManualTime());
+            var check = new CheckDefinitionRecord { ScriptArgs = ["/bin/sh", "-c", "exec <\"$0\"; : >\"$0.$$.started\"; exec cat", pipe] };
+            Task<CheckResult>[] runs;
+            using (File.OpenHandle(pipe, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite))
+            {
+                runs = [.. Enumerable.Range(0, Count).Select(_ => probe.RunAsync(check, 4096, default))];
+                await Eventually.TrueAsync(() => folder.GetFiles("*.started").Length == Count, "all scripts wait");
+            }
+
+            Assert.All(await Task.WhenAll(runs).InTimeAsync(), static r => Assert.Equal(CheckResult.Passing(""), r));
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
     }
 
     private static IEnumerable<string> CommandLines()

@@ -391,13 +391,16 @@ public sealed class WatcherSetTests : IAsyncLifetime
         Assert.Contains($"file({folder.Path("f")}): stat {folder.Path("f")}: no such file or directory (retry attempt 1", _log.Text, StringComparison.Ordinal);
     }
 
-    /// <summary>A thousand blocking queries at once: each holds a connection and none a thread.</summary>
+    [Fact]
+    [CiTier]
+    public Task Waiting_queries_hold_no_threads() => OwnProcess.RunWithSmallPoolAsync(Many_dependencies_are_watched_at_once);
+
+    /// <summary>A thousand blocking queries at once: each holds a connection.</summary>
     [Fact]
     public async Task Many_dependencies_are_watched_at_once()
     {
         const int Count = 1000;
         Use(new WatchSettings(), connectionsMax: 10 * Count);
-        int before = ThreadPool.ThreadCount;
         Dependency[] dependencies = [.. Enumerable.Range(0, Count).Select(i => DependencyParser.TryBlockingKey($"many{i}", out _)!)];
         foreach (Dependency dependency in dependencies)
         {
@@ -406,7 +409,6 @@ public sealed class WatcherSetTests : IAsyncLifetime
 
         FakeRequest[] requests = await Task.WhenAll(Enumerable.Range(0, Count).Select(i => _consul.NextAsync($"/v1/kv/many{i}")));
         Assert.Equal(Count, _consul.Pending);
-        Assert.True(ThreadPool.ThreadCount < before + 100, $"{ThreadPool.ThreadCount} threads");
         foreach (FakeRequest request in requests)
         {
             request.Reply(Pair("1"), index: 1);
