@@ -85,7 +85,7 @@ internal sealed class AgentRun
             Loop[] loops =
             [
                 new("configuration watch", _reloader.WatchAsync) { MayFinish = true },
-                new("heap trimmer", static stop => HeapTrimmer.RunAsync(TimeProvider.System, stop)) { MayFinish = true },
+                new("heap trimmer", static stop => HeapTrimmer.RunAsync(new RuntimeHeap(), TimeProvider.System, stop)) { MayFinish = true },
             ];
             Task watching = _process.Loops.RunAsync(loops, stopWatching.Token);
             Task reloading = ReloadOnHangupsAsync(stopWatching.Token);

@@ -27,26 +27,26 @@ public static class HeapTrimmer
     private static readonly TimeSpan AgeingInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Runs until it is cancelled, and then completes normally.</summary>
-    public static async Task RunAsync(TimeProvider time, CancellationToken cancellationToken)
+    public static async Task RunAsync(IHeap heap, TimeProvider time, CancellationToken cancellationToken)
     {
         bool hadLoad = false;
-        long collectedAt = GC.GetTotalAllocatedBytes();
+        long collectedAt = heap.TotalAllocatedBytes;
         try
         {
             while (true)
             {
-                long before = GC.GetTotalAllocatedBytes();
+                long before = heap.TotalAllocatedBytes;
                 await Task.Delay(Period, time, cancellationToken).ConfigureAwait(false);
-                long allocated = GC.GetTotalAllocatedBytes();
+                long allocated = heap.TotalAllocatedBytes;
                 bool hasLoad = allocated - before > LoadBytes;
                 if (hadLoad && !hasLoad)
                 {
-                    await TrimAsync(time, cancellationToken).ConfigureAwait(false);
+                    await TrimAsync(heap, time, cancellationToken).ConfigureAwait(false);
                     collectedAt = allocated;
                 }
                 else if (!hasLoad && allocated - collectedAt > IdleYoungBytes)
                 {
-                    GC.Collect(0);
+                    heap.CollectYoung();
                     collectedAt = allocated;
                 }
 
@@ -59,20 +59,20 @@ public static class HeapTrimmer
         }
     }
 
-    private static async Task TrimAsync(TimeProvider time, CancellationToken cancellationToken)
+    private static async Task TrimAsync(IHeap heap, TimeProvider time, CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
-        await new RuntimeHeap().CollectAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        await heap.CollectAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         if (time.GetElapsedTime(started) <= MarkingMax)
         {
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
+            heap.Compact();
             return;
         }
 
         for (int i = 0; i < AgeingCollections; i++)
         {
             await Task.Delay(AgeingInterval, time, cancellationToken).ConfigureAwait(false);
-            GC.Collect(0);
+            heap.CollectYoung();
         }
     }
 }

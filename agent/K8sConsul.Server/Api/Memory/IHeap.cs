@@ -1,6 +1,6 @@
 namespace K8sConsul.Api.Memory;
 
-/// <summary>The heap of the process, as far as the budget needs to know it.</summary>
+/// <summary>The heap of the process, as far as the budget and the trimmer need to know it.</summary>
 public interface IHeap
 {
     /// <summary>It can change at any time, so read it at each use, and keep nothing that is derived from it.</summary>
@@ -20,4 +20,13 @@ public interface IHeap
 
     /// <summary>What the objects take at this moment, including garbage.</summary>
     long AllocatedBytes { get; }
+
+    /// <summary>What the process has allocated since its start. It never decreases.</summary>
+    long TotalAllocatedBytes { get; }
+
+    /// <summary>Collects the young generation, and returns when that has ended.</summary>
+    void CollectYoung();
+
+    /// <summary>Compacts the whole heap with all threads stopped, and gives the free memory back to the system.</summary>
+    void Compact();
 }

@@ -18,6 +18,8 @@ public sealed class RuntimeHeap : IHeap
 
     public long AllocatedBytes => GC.GetTotalMemory(forceFullCollection: false);
 
+    public long TotalAllocatedBytes => GC.GetTotalAllocatedBytes();
+
     public long SurvivedBytes
     {
         get
@@ -36,6 +38,10 @@ public sealed class RuntimeHeap : IHeap
         Volatile.Write(ref _limitBytes, heapBytes);
         Volatile.Write(ref _changedLimitBytes, processBytes);
     }
+
+    public void CollectYoung() => GC.Collect(0);
+
+    public void Compact() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
 
     /// <summary>Collects in the background, because a blocking collection of a large state would delay Raft's heartbeats.</summary>
     public async Task CollectAsync()

@@ -1,27 +1,69 @@
 using K8sConsul.Api.Memory;
+using K8sConsul.Server.Tests.Support;
 
 namespace K8sConsul.Server.Tests.Memory;
 
-/// <summary>Counts the allocations and collections of the process, so no other test may run meanwhile.</summary>
-[Collection(nameof(StateFootprintTests))]
-public sealed class HeapTrimmerTests
+public sealed class HeapTrimmerTests : IDisposable
 {
+    private const long Mebibyte = 1024 * 1024;
+
+    private readonly ManualTime _time = new();
+    private readonly FakeHeap _heap = new(1024 * Mebibyte);
+    private readonly CancellationTokenSource _stop = new();
+
+    private (int Young, int Full, int Compactions) Collections => (_heap.YoungCollections, _heap.FullCollections, _heap.Compactions);
+
+    public void Dispose() => _stop.Dispose();
+
     [Fact]
     public async Task Without_load_a_little_garbage_is_collected()
     {
-        var time = new ManualTime();
-        using var stop = new CancellationTokenSource();
-        Task trimming = HeapTrimmer.RunAsync(time, stop.Token);
+        Task trimming = HeapTrimmer.RunAsync(_heap, _time, _stop.Token);
+
+        await PassPeriodAsync(allocatedBytes: Mebibyte);
+        Assert.Equal((0, 0, 0), Collections);
+        await PassPeriodAsync(allocatedBytes: Mebibyte);
+        Assert.Equal((1, 0, 0), Collections);
+        await PassPeriodAsync(allocatedBytes: 0);
+        Assert.Equal((1, 0, 0), Collections);
+        await _stop.EndAsync(trimming);
+    }
+
+    [Fact]
+    public async Task The_heap_is_compacted_once_when_a_load_has_ended()
+    {
+        Task trimming = HeapTrimmer.RunAsync(_heap, _time, _stop.Token);
+
+        await PassPeriodAsync(allocatedBytes: 100 * Mebibyte);
+        Assert.Equal((0, 0, 0), Collections);
+        await PassPeriodAsync(allocatedBytes: 0);
+        Assert.Equal((0, 1, 1), Collections);
+        await PassPeriodAsync(allocatedBytes: 0);
+        Assert.Equal((0, 1, 1), Collections);
+        await _stop.EndAsync(trimming);
+    }
+
+    [Fact]
+    [CiTier]
+    public Task Without_load_the_runtime_collects_a_little_garbage() => OwnProcess.RunAsync(async process =>
+    {
+        Task trimming = HeapTrimmer.RunAsync(new RuntimeHeap(), _time, _stop.Token);
         for (int i = 0; i < 2048; i++)
         {
             GC.KeepAlive(new byte[1024]);
         }
 
-        int collections = GC.CollectionCount(0);
-        time.Advance(time.NextDue!.Value);
-        await Eventually.TrueAsync(() => time.Armed == 1, "the trimmer waits again");
+        int collections = process.Collections;
+        await PassPeriodAsync(allocatedBytes: 0);
 
-        Assert.True(GC.CollectionCount(0) > collections);
-        await stop.EndAsync(trimming);
+        Assert.True(process.Collections > collections);
+        await _stop.EndAsync(trimming);
+    });
+
+    private Task PassPeriodAsync(long allocatedBytes)
+    {
+        _heap.TotalAllocatedBytes += allocatedBytes;
+        _time.Advance(_time.NextDue!.Value);
+        return Eventually.TrueAsync(() => _time.Armed == 1, "the trimmer waits again");
     }
 }

@@ -13,12 +13,18 @@ internal sealed class FakeHeap(long limitBytes) : IHeap
 
     public long AllocatedBytes { get; set; }
 
+    public long TotalAllocatedBytes { get; set; }
+
     public long SurvivedBytes { get; private set; }
 
     /// <summary>What a full collection leaves.</summary>
     public long LiveBytes { get; private set; }
 
     public int FullCollections { get; private set; }
+
+    public int YoungCollections { get; private set; }
+
+    public int Compactions { get; private set; }
 
     /// <summary>A full collection waits for it.</summary>
     public Task Collection { get; set; } = Task.CompletedTask;
@@ -30,6 +36,10 @@ internal sealed class FakeHeap(long limitBytes) : IHeap
         SurvivedBytes = liveBytes + garbageBytes;
         Collections++;
     }
+
+    public void CollectYoung() => YoungCollections++;
+
+    public void Compact() => Compactions++;
 
     public async Task CollectAsync()
     {
