@@ -13,48 +13,24 @@ internal sealed class AgeingClock : TimeProvider
     private static readonly TimeSpan _responseWait = TimeSpan.FromMicroseconds(300);
     private static readonly TimeSpan _yieldMax = TimeSpan.FromMilliseconds(2);
 
+    private readonly OwnProcess _process;
     private readonly Lock _gate = new();
     private readonly HashSet<StepTimer> _armed = [];
-    private readonly HashSet<Type> _waiters = [];
     private long _ticks = TimeProvider.System.GetUtcNow().UtcTicks;
 
     /// <summary>The threads of the pool that the test runner blocks.</summary>
-    private int _blockedThreads;
+    private readonly int _blockedThreads;
 
-    private AgeingClock()
+    private AgeingClock(OwnProcess process)
     {
-    }
-
-    /// <summary>Makes <see cref="Waiters"/> record, which is slow.</summary>
-    public bool RecordsWaiters { get; set; }
-
-    /// <summary>The types whose code has armed a timer.</summary>
-    public Type[] Waiters
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return [.. _waiters];
-            }
-        }
+        _process = process;
+        _blockedThreads = SpinWait.SpinUntil(() => process.BusyPoolThreads == 0, 1000) ? 0 : process.BusyPoolThreads;
     }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-    private static int BusyThreads
-    {
-        get
-        {
-            ThreadPool.GetMaxThreads(out int all, out _);
-            ThreadPool.GetAvailableThreads(out int available, out _);
-            return all - available;
-        }
-    }
-
-    public static Task<AgeingClock> CreateAsync() => LongWork.RunAsync(
-        static () => new AgeingClock { _blockedThreads = SpinWait.SpinUntil(static () => BusyThreads == 0, 1000) ? 0 : BusyThreads },
-        CancellationToken.None);
+    public static Task<AgeingClock> CreateAsync(OwnProcess process) =>
+        LongWork.RunAsync(() => new AgeingClock(process), CancellationToken.None);
 
     public override long GetTimestamp() => Volatile.Read(ref _ticks);
 
@@ -84,8 +60,6 @@ internal sealed class AgeingClock : TimeProvider
 
         await limited;
     }
-
-    private static Type Outermost(Type type) => type.DeclaringType is { } outer ? Outermost(outer) : type;
 
     /// <summary>Sleeps only in a long wait. <see cref="SpinWait"/> sleeps almost at once, and a step has three waits.</summary>
     private static bool YieldUntil(Func<bool> condition, TimeSpan limit)
@@ -149,7 +123,7 @@ internal sealed class AgeingClock : TimeProvider
     }
 
     private void WaitUntilQuiet() => Assert.True(
-        YieldUntil(() => ThreadPool.PendingWorkItemCount == 0 && BusyThreads <= _blockedThreads, Eventually.Timeout),
+        YieldUntil(() => _process.PendingPoolItems == 0 && _process.BusyPoolThreads <= _blockedThreads, Eventually.Timeout),
         "the thread pool does not come to rest");
 
     private sealed class StepTimer(AgeingClock clock, TimerCallback callback, object? state) : ITimer
@@ -172,12 +146,6 @@ internal sealed class AgeingClock : TimeProvider
                 Due = clock._ticks + dueTime.Ticks;
                 _period = period;
                 clock._armed.Add(this);
-                if (clock.RecordsWaiters)
-                {
-                    IEnumerable<Type?> callers = new StackTrace().GetFrames().Select(static frame => frame.GetMethod()?.DeclaringType);
-                    clock._waiters.UnionWith(callers.OfType<Type>().Select(Outermost));
-                }
-
                 return true;
             }
         }

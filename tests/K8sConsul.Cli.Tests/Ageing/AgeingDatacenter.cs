@@ -13,8 +13,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Cli.Tests.Ageing;
 
-/// <summary>A server, a client agent and a sidecar in this process, on one manual clock, with ACLs, the mesh and metrics.</summary>
-internal sealed class AgeingDatacenter(AgeingClock clock) : IAsyncDisposable
+/// <summary>A server, a client agent and a sidecar in this process, on one clock, with ACLs, the mesh and metrics.</summary>
+internal sealed class AgeingDatacenter(TimeProvider clock) : IAsyncDisposable
 {
     private const string Token = "5c1b8f0e-7d3a-4e6b-9a42-1f0d2c3b4a59";
 
@@ -46,11 +46,11 @@ internal sealed class AgeingDatacenter(AgeingClock clock) : IAsyncDisposable
 
     private int ReadyPort => _ports[8];
 
-    public Task StartAsync() => clock.RunUntilAsync(StartAllAsync());
+    public Task StartAsync() => RunUntilAsync(StartAllAsync());
 
     /// <summary>Waits until the sidecar is ready, and writes through the client agent succeed.</summary>
     /// <remarks>The rule keeps the sweep of keys running, and gives the keys of <see cref="ShortLivedNames"/> a history.</remarks>
-    public Task UntilServingAsync() => clock.RunUntilAsync(Eventually.TrueAsync("the datacenter serves", async () =>
+    public Task UntilServingAsync() => RunUntilAsync(Eventually.TrueAsync("the datacenter serves", async () =>
     {
         using HttpResponseMessage ready = await _http.GetAsync($"http://127.0.0.1:{ReadyPort}/ready");
         return ready.IsSuccessStatusCode
@@ -79,10 +79,12 @@ internal sealed class AgeingDatacenter(AgeingClock clock) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await clock.RunUntilAsync(StopAllAsync());
+        await RunUntilAsync(StopAllAsync());
         _stop.Dispose();
         _http.Dispose();
     }
+
+    private Task RunUntilAsync(Task work) => clock is AgeingClock manual ? manual.RunUntilAsync(work) : work.InTimeAsync();
 
     private async Task StartAllAsync()
     {

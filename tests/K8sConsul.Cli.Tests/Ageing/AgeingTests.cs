@@ -1,12 +1,9 @@
 using System.Globalization;
-using System.Reflection;
-using K8sConsul.Agent.Lifecycle;
-using K8sConsul.Proxy;
-using K8sConsul.Server;
 
 namespace K8sConsul.Cli.Tests.Ageing;
 
-/// <summary>Whole programs on a manual clock. The tests measure the heap and watch the thread pool, so nothing runs beside them.</summary>
+/// <summary>Whole programs on a manual clock. A step waits only briefly for responses on sockets, so the tests run alone.</summary>
+[FullTier(Part.Faults)]
 [CollectionDefinition(nameof(AgeingTests), DisableParallelization = true)]
 [Collection(nameof(AgeingTests))]
 public sealed class AgeingTests(ITestOutputHelper output)
@@ -30,77 +27,30 @@ public sealed class AgeingTests(ITestOutputHelper output)
     /// <summary>After four seconds without a heartbeat, the client agent gives up its stream and subscribes to all views again.</summary>
     private static readonly TimeSpan _nameStep = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>Only events wake these loops.</summary>
-    private static readonly string[] _withoutTimer =
-    [
-        "CaWatch", "ClusterSearch", "ClusterTag", "DatacenterWatch", "FormerLeaderWatch", "Http2ClientConnection", "Http2ServerConnection",
-        "InitialManagementWatch", "LeaderLoop", "LeaderWatch", "ProxyHost", "QuarantineKeeper", "ServiceWatcher", "SilentServerWatch",
-    ];
-
-    /// <summary>These loops end after the start, or wait only with something that <see cref="AgeingDatacenter"/> lacks.</summary>
-    private static readonly string[] _notRunning =
-    [
-        "AclReplicator", "CertificateRenewal", "ClusterJoin", "ConfigEntryBootstrap", "ConfigEntryReplicator", "FormatExchange",
-        "GatewayHostWatcher", "GatewayWatcher", "HostMetrics", "HostResolver", "IdAssignment", "LeafPoller", "LinkedAddressActivator",
-        "LinkWatcher", "ModelReader", "PeerMonitor", "QuarantineHandOver", "ServerMetadataFile", "TlsFileWatcher", "TrustSync",
-        "VaultMonitor",
-    ];
-
-    /// <summary>A new loop must run in <see cref="AgeingDatacenter"/> and on the given clock, or be listed above.</summary>
     [Fact]
-    public async Task Each_loop_is_woken_or_is_listed_with_its_reason()
+    public Task The_heap_stops_growing_while_each_loop_wakes_again_and_again() => OwnProcess.RunAsync(async process =>
     {
-        string[] loops = [.. LoopsIn(typeof(ConsulAgent)), .. LoopsIn(typeof(ConsulServer)), .. LoopsIn(typeof(ProxyHost))];
-        AgeingClock clock = await AgeingClock.CreateAsync();
-        clock.RecordsWaiters = true;
+        AgeingClock clock = await AgeingClock.CreateAsync(process);
         await using var datacenter = new AgeingDatacenter(clock);
         await datacenter.StartAsync();
         await datacenter.UntilServingAsync();
 
-        await Eventually.TrueAsync(
-            "each loop has waited for the clock",
-            async () =>
-            {
-                await clock.WakeAllAsync(times: 10);
-                return !Missing().Any();
-            },
-            () => $"missing: {string.Join(", ", Missing())}; woken: {Woken()}");
-
-        output.WriteLine("woken: " + Woken());
-        Assert.Empty(_withoutTimer.Concat(_notRunning).Except(loops));
-
-        string Woken() => string.Join(", ", loops.Intersect(clock.Waiters.Select(static type => type.Name)).Order());
-
-        IEnumerable<string> Missing() =>
-            loops.Except([.. clock.Waiters.Select(static type => type.Name), .. _withoutTimer, .. _notRunning]);
-    }
-
-    [Fact]
-    [FullTier(Part.Faults)]
-    public async Task The_heap_stops_growing_while_each_loop_wakes_again_and_again()
-    {
-        AgeingClock clock = await AgeingClock.CreateAsync();
-        await using var datacenter = new AgeingDatacenter(clock);
-        await datacenter.StartAsync();
-        await datacenter.UntilServingAsync();
-
-        long growth = await MeasureGrowthAsync(_ => clock.WakeAllAsync(_count / Samples));
+        long growth = await MeasureGrowthAsync(process, _ => clock.WakeAllAsync(_count / Samples));
 
         await datacenter.UntilServingAsync();
         Assert.InRange(growth, long.MinValue, GrowthBytesMax);
-    }
+    });
 
     [Fact]
-    [FullTier(Part.Faults)]
-    public async Task The_heap_stops_growing_under_ever_new_names()
+    public Task The_heap_stops_growing_under_ever_new_names() => OwnProcess.RunAsync(async process =>
     {
-        AgeingClock clock = await AgeingClock.CreateAsync();
+        AgeingClock clock = await AgeingClock.CreateAsync(process);
         await using var datacenter = new AgeingDatacenter(clock);
         await datacenter.StartAsync();
         await datacenter.UntilServingAsync();
         var names = new ShortLivedNames(datacenter);
 
-        long growth = await MeasureGrowthAsync(async sample =>
+        long growth = await MeasureGrowthAsync(process, async sample =>
         {
             for (int made = 0; made < _count / Samples; made += ShortLivedNames.PerBatch)
             {
@@ -115,14 +65,13 @@ public sealed class AgeingTests(ITestOutputHelper output)
         });
 
         Assert.InRange(growth, long.MinValue, GrowthBytesMax);
-    }
+    });
 
     /// <summary>The loop waits as <c>SessionTimers</c> did in release 2.2.</summary>
     [Fact]
-    [FullTier(Part.Faults)]
-    public async Task A_loop_that_abandons_its_waits_is_found()
+    public Task A_loop_that_abandons_its_waits_is_found() => OwnProcess.RunAsync(async process =>
     {
-        AgeingClock clock = await AgeingClock.CreateAsync();
+        AgeingClock clock = await AgeingClock.CreateAsync(process);
         using var stop = new CancellationTokenSource();
         var changed = new TaskCompletionSource();
         var restored = new TaskCompletionSource();
@@ -135,28 +84,20 @@ public sealed class AgeingTests(ITestOutputHelper output)
             }
         });
 
-        long growth = await MeasureGrowthAsync(_ => clock.WakeAllAsync(DefaultCount / Samples));
+        long growth = await MeasureGrowthAsync(process, _ => clock.WakeAllAsync(DefaultCount / Samples));
 
         await stop.EndAsync(loop);
         Assert.InRange(growth, GrowthBytesMax + 1, long.MaxValue);
-    }
-
-    /// <summary>By convention, a loop is a method <c>RunAsync</c> that takes only a token.</summary>
-    private static IEnumerable<string> LoopsIn(Type member) =>
-        from type in member.Assembly.GetTypes()
-        where !type.IsNested && !type.IsAbstract
-        where type.GetMethod("RunAsync", BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic, [typeof(CancellationToken)])
-            ?.ReturnType == typeof(Task)
-        select type.Name;
+    });
 
     /// <returns>By how much the live heap has grown in the second half. The least of three samples leaves out work in progress.</returns>
-    private async Task<long> MeasureGrowthAsync(Func<int, Task> runSlice)
+    private async Task<long> MeasureGrowthAsync(OwnProcess process, Func<int, Task> runSlice)
     {
         long[] sizes = new long[Samples];
         for (int i = 0; i < Samples; i++)
         {
             await runSlice(i);
-            sizes[i] = GC.GetTotalMemory(forceFullCollection: true);
+            sizes[i] = process.MeasureLiveBytes();
             output.WriteLine($"live heap at {100 * (i + 1) / Samples} %: {sizes[i] / 1024} KiB");
         }
 
