@@ -7,13 +7,14 @@ using K8sConsul.Dns;
 namespace K8sConsul.Agent.Tests.Lifecycle;
 
 /// <summary>Whole agents in this process, whose only server stops.</summary>
-public sealed class ServerOutageTests
+[Collection(nameof(IdleClock))]
+public sealed class ServerOutageTests(IdleClock clock)
 {
     [Fact]
     public async Task An_agent_with_a_reserve_stays_ready_and_resolves_a_new_name_and_one_without_it_does_neither()
     {
         int[] ports = Ports.Take(4);
-        await using OurAgent server = await OurAgent.StartAsync("""service { name = "web" port = 80 }""", ports: ports);
+        await using OurAgent server = await OurAgent.StartAsync(["""service { name = "web" port = 80 }"""], ports: ports, clock: clock);
         await server.UntilAsync("the service is in the catalog", async () => await AskAsync(server, "web") == RCode.NoError);
         await using OurAgent pod = await StartClientAsync("pod", ports[3], reserve: "true");
         await using OurAgent machine = await StartClientAsync("machine", ports[3], reserve: null);
@@ -43,13 +44,14 @@ public sealed class ServerOutageTests
         await pod.UntilAsync("nobody confirms the outage", async () => await ProbeAsync(pod) == HttpStatusCode.InternalServerError);
     }
 
-    private static async Task<OurAgent> StartClientAsync(string name, int joinPort, string? reserve)
+    private async Task<OurAgent> StartClientAsync(string name, int joinPort, string? reserve)
     {
         string settings = FormattableString.Invariant($$"""
             server = false node_name = "{{name}}" retry_join = ["127.0.0.1:{{joinPort}}"]
             performance { rpc_hold_timeout = "100ms" } telemetry { disable_hostname = true }
             """);
-        OurAgent agent = await OurAgent.StartAsync([settings], environment: key => key == "K8SCONSUL_DNS_RESERVE" ? reserve : null);
+        OurAgent agent = await OurAgent.StartAsync(
+            [settings], environment: key => key == "K8SCONSUL_DNS_RESERVE" ? reserve : null, clock: clock);
         await agent.UntilAsync("the agent is ready", async () => await ProbeAsync(agent) == HttpStatusCode.OK);
         return agent;
     }

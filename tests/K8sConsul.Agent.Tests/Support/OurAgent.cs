@@ -38,6 +38,9 @@ internal sealed class OurAgent : IAsyncDisposable
 
     public ILogger Logger => _log.CreateLogger(LogNames.Agent);
 
+    /// <summary>Null on the real clock.</summary>
+    private IdleClock? Clock { get; init; }
+
     public LogSubscription SubscribeToErrors() => _log.Subscribe(LogLevel.Error, json: false);
 
     public string DescribeMetrics() => _agent.DescribeMetrics();
@@ -49,8 +52,9 @@ internal sealed class OurAgent : IAsyncDisposable
     public static Task<OurAgent> StartAsync(string settings, string token = "", int[]? ports = null) => StartAsync([settings], token, ports);
 
     /// <summary>The same with several texts, of which a later one overrides an earlier one.</summary>
+    /// <param name="clock">Null for the real one.</param>
     public static async Task<OurAgent> StartAsync(
-        string[] settings, string token = "", int[]? ports = null, Func<string, string?>? environment = null)
+        string[] settings, string token = "", int[]? ports = null, Func<string, string?>? environment = null, IdleClock? clock = null)
     {
         ports ??= Ports.Take(4);
         string common = string.Create(
@@ -58,12 +62,13 @@ internal sealed class OurAgent : IAsyncDisposable
             $$"""node_name = "n1" ports { http = {{ports[0]}} dns = {{ports[1]}} server = {{ports[2]}} serf_lan = {{ports[3]}} serf_wan = -1 grpc = -1 }""");
         ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { DevMode = true, HclFragments = [common, .. settings] });
         Assert.True(outcome.Config is not null, outcome.Error);
-        var log = new LogHub(LogLevel.Error, json: false, TimeProvider.System, LogNames.Naming);
-        var setup = new AgentSetup(outcome.Config, log, TimeProvider.System, _ => Task.FromResult<string?>(null))
+        TimeProvider time = clock?.Time ?? TimeProvider.System;
+        var log = new LogHub(LogLevel.Error, json: false, time, LogNames.Naming);
+        var setup = new AgentSetup(outcome.Config, log, time, _ => Task.FromResult<string?>(null))
         {
             Environment = environment ?? (static _ => null),
         };
-        var agent = new OurAgent(new ConsulAgent(setup), outcome, log, ports[0], ports[1]);
+        var agent = new OurAgent(new ConsulAgent(setup), outcome, log, ports[0], ports[1]) { Clock = clock };
         if (token.Length > 0)
         {
             agent.Http.DefaultRequestHeaders.Add("X-Consul-Token", token);
@@ -99,25 +104,37 @@ internal sealed class OurAgent : IAsyncDisposable
 
     public async Task UntilAsync(string what, Func<Task<bool>> ask)
     {
+        if (Clock is not null)
+        {
+            await Clock.UntilAsync(what, TryAskAsync);
+            return;
+        }
+
         long started = TimeProvider.System.GetTimestamp();
         while (TimeProvider.System.GetElapsedTime(started) < WaitTimeout)
         {
-            try
+            if (await TryAskAsync())
             {
-                if (await ask())
-                {
-                    return;
-                }
-            }
-            catch (HttpRequestException)
-            {
-                // No leader yet.
+                return;
             }
 
             await Task.Delay(20);
         }
 
         Assert.Fail($"{what}: not within {WaitTimeout}");
+
+        async Task<bool> TryAskAsync()
+        {
+            try
+            {
+                return await ask();
+            }
+            catch (HttpRequestException)
+            {
+                // No leader yet.
+                return false;
+            }
+        }
     }
 
     public async ValueTask DisposeAsync()

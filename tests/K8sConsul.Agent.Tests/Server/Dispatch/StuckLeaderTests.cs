@@ -1,4 +1,5 @@
 using Grpc.Core;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Api;
 using K8sConsul.Clustering.Replicas;
 using K8sConsul.Clustering.Serving;
@@ -8,9 +9,10 @@ using K8sConsul.Server.Tests.Support;
 namespace K8sConsul.Server.Tests.Dispatch;
 
 /// <summary>A server whose applier is stopped has become the leader, so it cannot confirm its leadership.</summary>
-public sealed class StuckLeaderTests : IAsyncDisposable
+[Collection(nameof(IdleClock))]
+public sealed class StuckLeaderTests(IdleClock clock) : IAsyncDisposable
 {
-    private readonly ServerAgents _servers = new();
+    private readonly ServerAgents _servers = new(clock);
     private readonly ManualResetEventSlim _mayApply = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -82,7 +84,7 @@ public sealed class StuckLeaderTests : IAsyncDisposable
         await leader.Server.Raft.ApplyAsync(await TestPeer.LockAsync(leader.Server.Raft));
 
         Assert.Null(await leader.Server.Raft.TransferLeadershipAsync(raft.History.Self, Token));
-        await Eventually.TrueAsync(() => raft.View.IsLeader, "the stuck server leads");
+        await clock.UntilAsync(() => raft.View.IsLeader, "the stuck server leads");
         return stuck;
     }
 }

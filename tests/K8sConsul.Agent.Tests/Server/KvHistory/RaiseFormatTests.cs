@@ -1,14 +1,16 @@
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Tests.Support;
 
 namespace K8sConsul.Server.Tests.KvHistory;
 
 /// <summary>When a cluster of whole agents begins to store format version 11.</summary>
-public sealed class RaiseFormatTests : IAsyncDisposable
+[Collection(nameof(IdleClock))]
+public sealed class RaiseFormatTests(IdleClock clock) : IAsyncDisposable
 {
     private const string Raise = "/v1/operator/raft/raise-format";
 
-    private readonly ServerAgents _servers = new();
+    private readonly ServerAgents _servers = new(clock);
 
     public ValueTask DisposeAsync() => _servers.DisposeAsync();
 
@@ -49,7 +51,7 @@ public sealed class RaiseFormatTests : IAsyncDisposable
     [Fact]
     public async Task The_setting_of_the_leader_holds_the_format_against_writes_and_restores()
     {
-        await using var others = new ServerAgents();
+        await using var others = new ServerAgents(clock);
         ServerAgent other = await others.FormAsync(1);
         await other.CallAsync("PUT", Raise);
         (_, byte[] raised) = await other.SendAsync("GET", "/v1/snapshot");
@@ -69,9 +71,9 @@ public sealed class RaiseFormatTests : IAsyncDisposable
     public async Task The_setting_of_another_server_holds_it_too_and_a_new_history_then_has_the_old_format()
     {
         ServerAgent leader = await _servers.FormAsync(1);
-        await using var replica = new ServerAgent("replica", "read_replica = true", "max_format_version = 10");
+        await using var replica = new ServerAgent(clock, "replica", "read_replica = true", "max_format_version = 10");
         await replica.StartAsync([leader.GossipPort]);
-        await Eventually.TrueAsync(() => leader.Server.Raft.Configuration.Servers.Count == 2, "the replica is a member");
+        await clock.UntilAsync(() => leader.Server.Raft.Configuration.Servers.Count == 2, "the replica is a member");
 
         Assert.EndsWith("has max_format_version = 10", (await leader.CallAsync("PUT", Raise)).Text);
         Assert.Equal(200, (await leader.CallAsync("PUT", "/v1/kv-retention/app/")).Status);

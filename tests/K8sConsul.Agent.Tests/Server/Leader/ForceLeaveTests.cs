@@ -1,11 +1,13 @@
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Server.Tests.Support;
 
 namespace K8sConsul.Server.Tests.Leader;
 
 /// <summary>A force-leave of a dead voter that gossip has not told every agent about. The servers are whole agents.</summary>
-public sealed class ForceLeaveTests : IAsyncDisposable
+[Collection(nameof(IdleClock))]
+public sealed class ForceLeaveTests(IdleClock clock) : IAsyncDisposable
 {
-    private readonly ServerAgents _servers = new();
+    private readonly ServerAgents _servers = new(clock);
 
     public ValueTask DisposeAsync() => _servers.DisposeAsync();
 
@@ -57,5 +59,5 @@ public sealed class ForceLeaveTests : IAsyncDisposable
         $"{dead.Name} has left the catalog and Raft");
 
     private Task AwaitAllAsync(Func<ConsulServer, bool> condition, string what) =>
-        Eventually.TrueAsync(() => _servers.All.Where(static agent => agent.IsRunning).All(agent => condition(agent.Server)), what);
+        clock.UntilAsync(() => _servers.All.Where(static agent => agent.IsRunning).All(agent => condition(agent.Server)), what);
 }

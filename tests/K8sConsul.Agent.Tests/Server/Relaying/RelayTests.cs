@@ -9,7 +9,8 @@ using K8sConsul.State;
 namespace K8sConsul.Server.Tests.Relaying;
 
 /// <summary>A server relays to a development agent, which has the API of HashiCorp's servers. Tier Full has the real ones.</summary>
-public sealed class RelayTests : IAsyncLifetime
+[Collection(nameof(IdleClock))]
+public sealed class RelayTests(IdleClock clock) : IAsyncLifetime
 {
     private const string Migration = "/v1/operator/migration";
     private const string Acls = """acl { enabled = true default_policy = "deny" }""";
@@ -23,10 +24,11 @@ public sealed class RelayTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _source = await OurAgent.StartAsync([Acls, """acl { tokens { initial_management = "root" default = "root" } }"""], "root");
+        _source = await OurAgent.StartAsync(
+            [Acls, """acl { tokens { initial_management = "root" default = "root" } }"""], "root", clock: clock);
         await File.WriteAllTextAsync(TokenFile, "root\n");
         _settings[^1] = $$"""migration { source = ["{{_source.Http.BaseAddress}}"] token_file = "{{TokenFile}}" }""";
-        _relay = new ServerAgent("relay", _settings) { Token = "root" };
+        _relay = new ServerAgent(clock, "relay", _settings) { Token = "root" };
         await RestartAsync();
         await OkAsync("PUT", "/v1/kv/a", "1");
     }
@@ -132,9 +134,8 @@ public sealed class RelayTests : IAsyncLifetime
         await RestartAsync();
         await OkAsync("PUT", "/v1/kv/a", "2");
 
-        // On a busy machine, the hold may end even before this response.
-        Assert.Contains((await _relay.CallAsync("PUT", Migration + "/hold?stage=3&timeout=300ms")).Status, (int[])[200, 409]);
-        await Eventually.TrueAsync(() => !_relay.Server.Location.Stage.HoldsWrites, "the hold ends");
+        await OkAsync("PUT", Migration + "/hold?stage=3&timeout=300ms");
+        await clock.UntilAsync(() => !_relay.Server.Location.Stage.HoldsWrites, "the hold ends");
         await OkAsync("PUT", "/v1/kv/a", "3");
         Assert.Equal("3", await _source.Http.GetStringAsync("/v1/kv/a?raw"));
     }
@@ -143,7 +144,7 @@ public sealed class RelayTests : IAsyncLifetime
     public async Task A_cluster_with_data_keeps_it_when_it_gets_the_setting_and_when_it_loses_that_during_a_hold()
     {
         string[] settings = ["bootstrap = true", ""];
-        await using var used = new ServerAgent("used", settings);
+        await using var used = new ServerAgent(clock, "used", settings);
         await RestartAsync(used);
         await used.CallAsync("PUT", "/v1/kv/a", "own");
         settings[^1] = _settings[^1];
@@ -155,26 +156,26 @@ public sealed class RelayTests : IAsyncLifetime
         Assert.Equal((200, "1"), await used.CallAsync("PUT", Migration + "/hold?stage=0&timeout=55s"));
         settings[^1] = string.Empty;
         await RestartAsync(used);
-        await Eventually.TrueAsync(() => used.Server.Location.Stage == new MigrationStage(2, MigrationMode.Own), "the hold ends");
+        await clock.UntilAsync(() => used.Server.Location.Stage == new MigrationStage(2, MigrationMode.Own), "the hold ends");
     }
 
     [Fact]
     public async Task A_server_without_the_setting_does_not_stay_the_leader()
     {
-        await using var prepared = new ServerAgent("prepared", "bootstrap_expect = 2", _settings[^1]) { Token = "root" };
-        await using var other = new ServerAgent("other", "bootstrap_expect = 2");
+        await using var prepared = new ServerAgent(clock, "prepared", "bootstrap_expect = 2", _settings[^1]) { Token = "root" };
+        await using var other = new ServerAgent(clock, "other", "bootstrap_expect = 2");
         await prepared.StartAsync([]);
         await other.StartAsync([prepared.GossipPort]);
-        await Eventually.TrueAsync(() => other.Server.Location.LacksSource && prepared.Server.Raft.HoldsLease(out _), "the cluster relays");
+        await clock.UntilAsync(() => other.Server.Location.LacksSource && prepared.Server.Raft.HoldsLease(out _), "the cluster relays");
 
         ulong term = prepared.Server.Raft.View.Term;
-        await Eventually.TrueAsync("the leadership moves", async () =>
+        await clock.UntilAsync("the leadership moves", async () =>
         {
             await prepared.CallAsync("POST", "/v1/operator/raft/transfer-leader");
             return prepared.Server.Raft.View.Term > term;
         });
-        await Eventually.TrueAsync(() => prepared.Server.Raft.View is { IsLeader: true } view && view.Term > term, "it leads again");
-        await Eventually.TrueAsync("it relays", async () => await prepared.CallAsync("GET", "/v1/kv/a?raw") == (200, "1"));
+        await clock.UntilAsync(() => prepared.Server.Raft.View is { IsLeader: true } view && view.Term > term, "it leads again");
+        await clock.UntilAsync("it relays", async () => await prepared.CallAsync("GET", "/v1/kv/a?raw") == (200, "1"));
     }
 
     public async ValueTask DisposeAsync()
@@ -189,7 +190,7 @@ public sealed class RelayTests : IAsyncLifetime
         server ??= _relay;
         await server.StopAsync();
         await server.StartAsync([]);
-        await Eventually.TrueAsync(() => server.Server.Raft.HoldsLease(out _), "the server leads");
+        await clock.UntilAsync(() => server.Server.Raft.HoldsLease(out _), "the server leads");
     }
 
     private async Task<string> OkAsync(string method, string path, string? body = null)

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Grpc.Core;
 using K8sConsul.Agent.Tests.Dns;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Clustering.Replicas;
 using K8sConsul.Dns;
 using K8sConsul.Raft;
@@ -17,7 +18,8 @@ using K8sConsul.Timing;
 namespace K8sConsul.Server.Tests.Replicas;
 
 /// <summary>What callers see of a server whose data differs. The servers are whole agents.</summary>
-public sealed class QuarantineTests : IAsyncDisposable
+[Collection(nameof(IdleClock))]
+public sealed class QuarantineTests(IdleClock clock) : IAsyncDisposable
 {
     private const string Good = "good value";
     private const string Wrong = "gold value";
@@ -25,7 +27,7 @@ public sealed class QuarantineTests : IAsyncDisposable
 
     private static readonly (int, string) _noLeader = (500, "No cluster leader");
 
-    private readonly ServerAgents _servers = new();
+    private readonly ServerAgents _servers = new(clock);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -43,8 +45,8 @@ public sealed class QuarantineTests : IAsyncDisposable
 
         ulong index = odd.Server.Store.Current.KvGet("key").Index;
         Task<(int, string)> blocking = odd.CallAsync("GET", $"/v1/kv/key?raw&stale&index={index}&wait=10m");
-        await Eventually.TrueAsync("the query blocks", async () => await GaugeAsync(odd, "rpc.queries_blocking") > 0);
-        using var pool = new RpcPool(StoppedClock.Instance);
+        await clock.UntilAsync("the query blocks", async () => await GaugeAsync(odd, "rpc.queries_blocking") > 0);
+        using var pool = new RpcPool(clock.Time);
         using AsyncDuplexStreamingCall<SubscribeRequest, SubscribeResponse> stream =
             new Subscriber.SubscriberClient(pool.Channel($"127.0.0.1:{odd.RpcPort}")).Subscribe(cancellationToken: Token);
         await stream.RequestStream.WriteAsync(new SubscribeRequest(), Token);
@@ -153,7 +155,7 @@ public sealed class QuarantineTests : IAsyncDisposable
 
         Assert.Equal(200, (await only.SendAsync("PUT", "/v1/snapshot", archive)).Status);
 
-        await Eventually.TrueAsync(() => only.Server.Raft.Configuration.Servers[0].Address != formerAddress, "the duties have begun");
+        await clock.UntilAsync(() => only.Server.Raft.Configuration.Servers[0].Address != formerAddress, "the duties have begun");
         Assert.Equal((200, Good), await only.CallAsync("GET", "/v1/kv/key?raw"));
         Assert.Empty(only.Server.Replicas.Monitor.Report().Findings);
         await only.StopAsync();
@@ -220,7 +222,7 @@ public sealed class QuarantineTests : IAsyncDisposable
         return await reader.ReadToEndAsync(Token);
     }
 
-    private static Task AwaitFindingAsync(ServerAgent asked, ServerAgent odd) => Eventually.TrueAsync(
+    private Task AwaitFindingAsync(ServerAgent asked, ServerAgent odd) => clock.UntilAsync(
         $"the overview reports {odd.Name}",
         async () => (await asked.CallAsync("GET", "/v1/operator/cluster")).Text
             .Contains($"\"Kind\":\"replica-differs\",\"Subject\":\"{odd.Name}\"", StringComparison.Ordinal));
@@ -230,7 +232,7 @@ public sealed class QuarantineTests : IAsyncDisposable
         ServerAgent leader = await _servers.FormAsync(servers, settings);
         leader.Token = token;
         Assert.Equal((200, "true"), await leader.CallAsync("PUT", "/v1/kv/key", Good));
-        await Eventually.TrueAsync(
+        await clock.UntilAsync(
             () => _servers.All.All(static server => server.Server.Raft.History.Id is not null), "the first barriers have passed");
         return leader;
     }
@@ -241,7 +243,7 @@ public sealed class QuarantineTests : IAsyncDisposable
     private async Task CompareAsync()
     {
         ReplicaMonitor monitor = (await _servers.LeaderAsync()).Server.Replicas.Monitor;
-        await Eventually.TrueAsync(
+        await clock.UntilAsync(
             "all servers took part in a comparison",
             async () => await monitor.CompareAsync(Token)
                 && _servers.All.Select(static server => server.Server.Replicas.Hasher.Latest?.Barrier).Distinct().ToArray() is [not null]);

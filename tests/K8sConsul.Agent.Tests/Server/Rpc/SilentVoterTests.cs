@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Clustering.Releases;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Consensus;
@@ -7,13 +8,14 @@ using K8sConsul.Storage;
 namespace K8sConsul.Server.Tests.Rpc;
 
 /// <summary>The first write of a format version while one voter of three is down. The servers are whole agents.</summary>
-public sealed class SilentVoterTests : IAsyncDisposable
+[Collection(nameof(IdleClock))]
+public sealed class SilentVoterTests(IdleClock clock) : IAsyncDisposable
 {
     private const string InfoOf20 = "The file peers.json in this folder puts a cluster right that has lost its quorum";
     private const string InfoOf21 = "    consul operator raft recover -data-dir=DATA_DIR SURVIVOR...";
     private const string InfoOf22 = InfoOf21 + "\nWrites that only the lost servers had are gone. The cluster gets a new ID, and";
 
-    private readonly ServerAgents _servers = new();
+    private readonly ServerAgents _servers = new(clock);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -88,5 +90,5 @@ public sealed class SilentVoterTests : IAsyncDisposable
     }
 
     private Task AwaitLedgersAsync() =>
-        Eventually.TrueAsync(() => _servers.All.All(static server => CountStoredEntries(server) == 3), "all servers know all others");
+        clock.UntilAsync(() => _servers.All.All(static server => CountStoredEntries(server) == 3), "all servers know all others");
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
@@ -7,9 +8,10 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.Tests.Sessions;
 
 /// <summary>The lock delay through the routes of a real server.</summary>
-public sealed class LockDelayApiTests : IAsyncLifetime
+[Collection(nameof(IdleClock))]
+public sealed class LockDelayApiTests(IdleClock clock) : IAsyncLifetime
 {
-    private readonly ServerAgents _servers = new();
+    private readonly ServerAgents _servers = new(clock);
     private ServerAgent _leader = null!;
 
     public async ValueTask InitializeAsync()
@@ -59,7 +61,7 @@ public sealed class LockDelayApiTests : IAsyncLifetime
     [Fact]
     public async Task A_caller_without_the_permission_cannot_tell_that_a_key_is_within_its_delay()
     {
-        await using var guarded = new ServerAgents();
+        await using var guarded = new ServerAgents(clock);
         _leader = await guarded.FormAsync(1, """acl { enabled = true, default_policy = "deny", tokens { initial_management = "root" } }""");
         await _leader.Server.Raft.ApplyAsync(new RegisterCommand { Node = new NodeRecord { Node = "app", Address = "10.0.0.9" } });
         string holder = await CreateSessionAsync("?token=root");

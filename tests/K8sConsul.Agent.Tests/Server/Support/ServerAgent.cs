@@ -3,6 +3,7 @@ using System.Net;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Logging;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Logging;
 using Microsoft.Extensions.Logging;
 
@@ -10,10 +11,10 @@ namespace K8sConsul.Server.Tests.Support;
 
 /// <summary>A whole agent in server mode, in this process, with a data directory that outlasts its restarts.</summary>
 /// <param name="settings">Fragments of HCL.</param>
-internal sealed class ServerAgent(string name, params string[] settings) : IAsyncDisposable
+internal sealed class ServerAgent(IdleClock clock, string name, params string[] settings) : IAsyncDisposable
 {
     private readonly TemporaryDirectory _directory = new();
-    private readonly LogHub _log = new(LogLevel.Error, json: false, TimeProvider.System, LogNames.Naming);
+    private readonly LogHub _log = new(LogLevel.Error, json: false, clock.Time, LogNames.Naming);
     private readonly HttpClient _http = new();
     private readonly int[] _ports = Ports.Take(3);
     private ConsulAgent? _agent;
@@ -53,7 +54,7 @@ internal sealed class ServerAgent(string name, params string[] settings) : IAsyn
             """);
         ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { HclFragments = [common, .. settings] });
         Assert.True(outcome.Config is not null, outcome.Error);
-        _agent = new ConsulAgent(new AgentSetup(outcome.Config, _log, TimeProvider.System, static _ => Task.FromResult<string?>(null)));
+        _agent = new ConsulAgent(new AgentSetup(outcome.Config, _log, clock.Time, static _ => Task.FromResult<string?>(null)));
         await _agent.StartAsync(TestContext.Current.CancellationToken);
     }
 

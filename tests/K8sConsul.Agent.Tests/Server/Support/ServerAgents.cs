@@ -1,7 +1,9 @@
+using K8sConsul.Agent.Tests.Support;
+
 namespace K8sConsul.Server.Tests.Support;
 
 /// <summary>A datacenter of <see cref="ServerAgent"/>s.</summary>
-internal sealed class ServerAgents : IAsyncDisposable
+internal sealed class ServerAgents(IdleClock clock) : IAsyncDisposable
 {
     private readonly List<ServerAgent> _all = [];
 
@@ -11,9 +13,9 @@ internal sealed class ServerAgents : IAsyncDisposable
     /// <returns>The leader.</returns>
     public Task<ServerAgent> FormAsync(int servers, string settings = "")
     {
-        // The timeouts are short enough for several elections in a test, and long enough for a busy machine.
+        // An election takes fewer steps of the clock than with the default.
         string common = $"bootstrap_expect = {servers}\nperformance {{ raft_multiplier = 2 }}";
-        _all.AddRange(Enumerable.Range(1, servers).Select(number => new ServerAgent($"s{number}", common, settings)));
+        _all.AddRange(Enumerable.Range(1, servers).Select(number => new ServerAgent(clock, $"s{number}", common, settings)));
         return RestartAsync([.. _all]);
     }
 
@@ -36,7 +38,7 @@ internal sealed class ServerAgents : IAsyncDisposable
     {
         ServerAgent[] running = [.. _all.Where(static server => server.IsRunning)];
         ServerAgent? leader = null;
-        await Eventually.TrueAsync(() => (leader = Array.Find(running, Leads)) is not null, "all servers follow one leader");
+        await clock.UntilAsync(() => (leader = Array.Find(running, Leads)) is not null, "all servers follow one leader");
         return leader!;
 
         bool Leads(ServerAgent server) => server != except

@@ -1,13 +1,15 @@
 using System.Text.Json;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.Server.Timelines;
 
 namespace K8sConsul.Server.Tests.Timelines;
 
 /// <summary>The timeline of whole agents, through an election and a restart.</summary>
-public sealed class TimelineClusterTests : IAsyncDisposable
+[Collection(nameof(IdleClock))]
+public sealed class TimelineClusterTests(IdleClock clock) : IAsyncDisposable
 {
-    private readonly ServerAgents _servers = new();
+    private readonly ServerAgents _servers = new(clock);
 
     public ValueTask DisposeAsync() => _servers.DisposeAsync();
 
@@ -17,7 +19,7 @@ public sealed class TimelineClusterTests : IAsyncDisposable
         ServerAgent first = await _servers.FormAsync(3);
         foreach (ServerAgent server in _servers.All)
         {
-            await Eventually.TrueAsync(() => server.Server.Raft.Freshness.HasBeenCurrent, "the server follows the log");
+            await clock.UntilAsync(() => server.Server.Raft.Freshness.HasBeenCurrent, "the server follows the log");
         }
 
         await RegisterAsync(first, "passing");
