@@ -1,5 +1,4 @@
 using K8sConsul.Agent.Lifecycle.Restarts;
-using K8sConsul.Agent.Tests.Membership;
 using K8sConsul.Api;
 using K8sConsul.Clustering.Joining;
 using K8sConsul.Gossip;
@@ -110,32 +109,6 @@ public sealed class OutageReadinessTests
         _members = Members.List(_self);
         _cluster.Status = 500;
         Assert.Equal(expected, await ProbeAsync());
-    }
-
-    [Fact]
-    public async Task Gossip_confirms_only_that_all_targets_are_down_and_only_with_a_witness()
-    {
-        await using TestPool asker = await StartAsync("asker");
-        await using TestPool witness = await StartAsync("witness");
-        await using TestPool first = await StartAsync("first");
-        await using TestPool second = await StartAsync("second");
-        Member[] targets = [first.Pool.LocalMember, second.Pool.LocalMember];
-        Assert.False(await ConfirmAsync());
-
-        await asker.JoinAsync(witness.Address);
-        await asker.WaitForStatusAsync("witness", MemberStatus.Alive);
-        await first.Pool.ShutdownAsync();
-        Assert.False(await ConfirmAsync());
-        await second.Pool.ShutdownAsync();
-        Assert.True(await ConfirmAsync());
-        await witness.Pool.ShutdownAsync();
-        Assert.False(await ConfirmAsync());
-
-        Task<bool> ConfirmAsync() => asker.Pool.ConfirmUnreachableAsync(targets, TestContext.Current.CancellationToken);
-
-        // A ping on a busy machine has a second.
-        static Task<TestPool> StartAsync(string name) => TestPool.StartAsync(
-            name, static options => options with { Gossip = options.Gossip with { ProbeTimeout = TimeSpan.FromSeconds(1) } });
     }
 
     private async Task<int> ProbeAsync(string query = "ready")

@@ -1,20 +1,22 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Agent.Membership;
+using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Gossip;
 
 namespace K8sConsul.Agent.Tests.Membership;
 
 /// <summary>Pools of ours with each other, over real sockets.</summary>
-public sealed class GossipPoolTests
+[Collection(nameof(IdleClock))]
+public sealed class GossipPoolTests(IdleClock clock)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Two_pools_that_join_see_each_other_and_part_gracefully()
     {
-        await using TestPool a = await TestPool.StartAsync("a", o => o with { Tags = GossipTags.From([new("role", "x")]) });
-        await using TestPool b = await TestPool.StartAsync("b");
+        await using TestPool a = await StartAsync("a", o => o with { Tags = GossipTags.From([new("role", "x")]) });
+        await using TestPool b = await StartAsync("b");
 
         JoinResult joined = await b.JoinAsync(a.Address);
 
@@ -32,8 +34,8 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task An_address_that_hangs_does_not_hold_up_the_next_one()
     {
-        await using TestPool a = await TestPool.StartAsync("a");
-        await using TestPool b = await TestPool.StartAsync("b");
+        await using TestPool a = await StartAsync("a");
+        await using TestPool b = await StartAsync("b");
         using var hanging = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         hanging.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         hanging.Listen();
@@ -50,9 +52,9 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Member_that_vanishes_is_failed_and_can_be_forced_to_left_and_pruned()
     {
-        await using TestPool a = await TestPool.StartAsync("a", TestPool.QuickFailures);
-        await using TestPool b = await TestPool.StartAsync("b");
-        await using TestPool c = await TestPool.StartAsync("c", TestPool.QuickFailures);
+        await using TestPool a = await StartAsync("a", TestPool.QuickFailures);
+        await using TestPool b = await StartAsync("b");
+        await using TestPool c = await StartAsync("c", TestPool.QuickFailures);
         await b.JoinAsync(a.Address);
         await c.JoinAsync(a.Address);
         await b.WaitForStatusAsync("c", MemberStatus.Alive);
@@ -71,6 +73,28 @@ public sealed class GossipPoolTests
     }
 
     [Fact]
+    public async Task Gossip_confirms_only_that_all_targets_are_down_and_only_with_a_witness()
+    {
+        await using TestPool asker = await StartAsync("asker");
+        await using TestPool witness = await StartAsync("witness");
+        await using TestPool first = await StartAsync("first");
+        await using TestPool second = await StartAsync("second");
+        Member[] targets = [first.Pool.LocalMember, second.Pool.LocalMember];
+        Assert.False(await ConfirmAsync());
+
+        await asker.JoinAsync(witness.Address);
+        await asker.WaitForStatusAsync("witness", MemberStatus.Alive);
+        await first.Pool.ShutdownAsync();
+        Assert.False(await ConfirmAsync());
+        await second.Pool.ShutdownAsync();
+        Assert.True(await ConfirmAsync());
+        await witness.Pool.ShutdownAsync();
+        Assert.False(await ConfirmAsync());
+
+        Task<bool> ConfirmAsync() => asker.Pool.ConfirmUnreachableAsync(targets, Cancellation);
+    }
+
+    [Fact]
     public async Task Port_that_is_taken_is_reported_in_Gos_words()
     {
         using var holder = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -79,7 +103,7 @@ public sealed class GossipPoolTests
         int port = ((IPEndPoint)holder.LocalEndPoint!).Port;
 
         GossipStartException refused = await Assert.ThrowsAsync<GossipStartException>(
-            () => TestPool.StartAsync("a", o => o with { BindPort = (ushort)port }));
+            () => StartAsync("a", o => o with { BindPort = (ushort)port }));
 
         Assert.Equal(
             $"Failed to create memberlist: Could not set up network transport: failed to obtain an address: Failed to start TCP listener on \"127.0.0.1\" port {port}: listen tcp 127.0.0.1:{port}: bind: address already in use",
@@ -89,7 +113,7 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Join_errors_are_Consuls()
     {
-        await using TestPool a = await TestPool.StartAsync("a");
+        await using TestPool a = await StartAsync("a");
 
         JoinResult one = await a.JoinAsync("127.0.0.1:1");
         JoinResult two = await a.JoinAsync("127.0.0.1:1", "no-such-host.invalid");
@@ -104,8 +128,8 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task One_address_that_works_makes_the_join_a_success()
     {
-        await using TestPool a = await TestPool.StartAsync("a");
-        await using TestPool b = await TestPool.StartAsync("b");
+        await using TestPool a = await StartAsync("a");
+        await using TestPool b = await StartAsync("b");
 
         JoinResult joined = await b.JoinAsync("127.0.0.1:1", "a/" + a.Address);
 
@@ -117,8 +141,8 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Tags_can_be_changed_and_are_limited()
     {
-        await using TestPool a = await TestPool.StartAsync("a");
-        await using TestPool b = await TestPool.StartAsync("b");
+        await using TestPool a = await StartAsync("a");
+        await using TestPool b = await StartAsync("b");
         await b.JoinAsync(a.Address);
 
         await b.Pool.UpdateTagsAsync(_ => GossipTags.From([new("version", "2")]), Cancellation);
@@ -134,16 +158,16 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task User_event_reaches_everybody_once_and_newcomers_as_well()
     {
-        await using TestPool a = await TestPool.StartAsync("a");
-        await using TestPool b = await TestPool.StartAsync("b");
+        await using TestPool a = await StartAsync("a");
+        await using TestPool b = await StartAsync("b");
         await b.JoinAsync(a.Address);
 
         await a.Pool.SendUserEventAsync("deploy", "v1"u8.ToArray(), coalesce: false, Cancellation);
 
         await b.WaitForAsync(() => b.Events.OfType<UserEventReceived>().Any(), "the event at b");
         await a.WaitForAsync(() => a.Events.OfType<UserEventReceived>().Any(), "the event at its sender");
-        await using TestPool late = await TestPool.StartAsync("late");
-        await using TestPool deaf = await TestPool.StartAsync("deaf");
+        await using TestPool late = await StartAsync("late");
+        await using TestPool deaf = await StartAsync("deaf");
         await deaf.Pool.JoinAsync([a.Address], ignoreOldEvents: true, Cancellation);
         await late.JoinAsync(b.Address);
         await late.WaitForAsync(() => late.Events.OfType<UserEventReceived>().Any(), "the event at the newcomer");
@@ -159,16 +183,12 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Coordinates_are_learnt_from_probes()
     {
-        await using TestPool a = await TestPool.StartAsync("a");
-        await using TestPool b = await TestPool.StartAsync("b");
+        await using TestPool a = await StartAsync("a");
+        await using TestPool b = await StartAsync("b");
         await b.JoinAsync(a.Address);
 
         await a.WaitForStatusAsync("b", MemberStatus.Alive);
-        while (a.Pool.CoordinateOf("b") is null)
-        {
-            // The next probe is at most 100 ms away and brings the coordinate; nothing tells of its arrival.
-            await Task.Delay(20, Cancellation);
-        }
+        await clock.UntilAsync(() => a.Pool.CoordinateOf("b") is not null, "a probe brings the coordinate");
 
         Assert.NotEqual(Coordinate.Initial, a.Pool.Coordinate);
     }
@@ -178,22 +198,22 @@ public sealed class GossipPoolTests
     {
         string folder = Directory.CreateTempSubdirectory("gossip-").FullName;
         string snapshot = Path.Combine(folder, "serf", "local.snapshot");
-        await using TestPool a = await TestPool.StartAsync("a");
-        await using (TestPool b = await TestPool.StartAsync("b", o => o with { SnapshotFile = snapshot }))
+        await using TestPool a = await StartAsync("a");
+        await using (TestPool b = await StartAsync("b", o => o with { SnapshotFile = snapshot }))
         {
             await b.JoinAsync(a.Address);
             await b.WaitForStatusAsync("a", MemberStatus.Alive);
         }
 
         Assert.Contains($"alive: a {a.Address}", await File.ReadAllLinesAsync(snapshot, Cancellation));
-        await using (TestPool again = await TestPool.StartAsync("b2", o => o with { SnapshotFile = snapshot }))
+        await using (TestPool again = await StartAsync("b2", o => o with { SnapshotFile = snapshot }))
         {
             await again.WaitForStatusAsync("a", MemberStatus.Alive);
             await again.Pool.LeaveAsync(Cancellation);
         }
 
         Assert.Contains("leave", await File.ReadAllLinesAsync(snapshot, Cancellation));
-        await using TestPool gone = await TestPool.StartAsync("b3", o => o with { SnapshotFile = snapshot });
+        await using TestPool gone = await StartAsync("b3", o => o with { SnapshotFile = snapshot });
         Assert.DoesNotContain(gone.LogLines, line => line.Contains("Attempting re-join"));
         Directory.Delete(folder, recursive: true);
     }
@@ -204,7 +224,7 @@ public sealed class GossipPoolTests
         string folder = Directory.CreateTempSubdirectory("gossip-").FullName;
         string snapshot = Path.Combine(folder, "local.snapshot");
         await File.WriteAllTextAsync(snapshot, "clock: 7\nevent-clock: 3\nalive: x 127.0.", Cancellation);
-        await using (TestPool a = await TestPool.StartAsync("a", o => o with { SnapshotFile = snapshot }))
+        await using (TestPool a = await StartAsync("a", o => o with { SnapshotFile = snapshot }))
         {
             Assert.Equal(8UL, a.Pool.Stats.MemberTime);
             Assert.Equal(4UL, a.Pool.Stats.EventTime);
@@ -223,8 +243,8 @@ public sealed class GossipPoolTests
         string file = Path.Combine(folder, "serf", "local.keyring");
         byte[] first = [.. Enumerable.Repeat((byte)1, 32)];
         string second = Convert.ToBase64String([.. Enumerable.Repeat((byte)2, 32)]);
-        await using TestPool a = await TestPool.StartAsync("a", o => o with { EncryptKey = first, KeyringFile = file });
-        await using TestPool b = await TestPool.StartAsync("b", o => o with { EncryptKey = first });
+        await using TestPool a = await StartAsync("a", o => o with { EncryptKey = first, KeyringFile = file });
+        await using TestPool b = await StartAsync("b", o => o with { EncryptKey = first });
         await b.JoinAsync(a.Address);
         await a.WaitForStatusAsync("b", MemberStatus.Alive);
         await b.WaitForStatusAsync("a", MemberStatus.Alive);
@@ -263,11 +283,11 @@ public sealed class GossipPoolTests
         // Windows' editors begin a text with a byte-order mark.
         await File.WriteAllTextAsync(file, $"[\"{keys[0]}\",\"{keys[1]}\"]", System.Text.Encoding.UTF8, Cancellation);
 
-        await using TestPool a = await TestPool.StartAsync("a", o => o with { EncryptKey = new byte[32], KeyringFile = file });
+        await using TestPool a = await StartAsync("a", o => o with { EncryptKey = new byte[32], KeyringFile = file });
 
         Assert.Equal(keys, a.Pool.LocalKeys);
         await File.WriteAllTextAsync(file, "[]", Cancellation);
-        KeyringException empty = await Assert.ThrowsAsync<KeyringException>(() => TestPool.StartAsync("b", o => o with { KeyringFile = file }));
+        KeyringException empty = await Assert.ThrowsAsync<KeyringException>(() => StartAsync("b", o => o with { KeyringFile = file }));
         Assert.Equal($"no keys present in keyring: {file}", empty.Message);
         Directory.Delete(folder, recursive: true);
     }
@@ -275,9 +295,9 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Strangers_without_the_key_are_kept_out_and_told_why()
     {
-        await using TestPool a = await TestPool.StartAsync("a", o => o with { EncryptKey = new byte[16] });
-        await using TestPool other = await TestPool.StartAsync("other", o => o with { EncryptKey = new byte[32] });
-        await using TestPool naked = await TestPool.StartAsync("naked");
+        await using TestPool a = await StartAsync("a", o => o with { EncryptKey = new byte[16] });
+        await using TestPool other = await StartAsync("other", o => o with { EncryptKey = new byte[32] });
+        await using TestPool naked = await StartAsync("naked");
 
         JoinResult wrongKey = await other.JoinAsync(a.Address);
         JoinResult noKey = await naked.JoinAsync(a.Address);
@@ -296,9 +316,9 @@ public sealed class GossipPoolTests
             Tags = new ConsulTags { Datacenter = datacenter, NodeId = id, Build = "1.8.7:" }.ForClient(),
             MergeRule = ConsulMergeRules.Lan(datacenter, id, o.Name),
         };
-        await using TestPool a = await TestPool.StartAsync("a", o => In(o, "dc1", "0001"));
-        await using TestPool b = await TestPool.StartAsync("b", o => In(o, "dc2", "0002"));
-        await using TestPool twin = await TestPool.StartAsync("twin", o => In(o, "dc1", "0001"));
+        await using TestPool a = await StartAsync("a", o => In(o, "dc1", "0001"));
+        await using TestPool b = await StartAsync("b", o => In(o, "dc2", "0002"));
+        await using TestPool twin = await StartAsync("twin", o => In(o, "dc1", "0001"));
 
         Assert.Equal("Failed to join 127.0.0.1: Member 'a' part of wrong datacenter 'dc1'", Assert.Single((await b.JoinAsync(a.Address)).Errors));
         Assert.Equal(
@@ -310,9 +330,9 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Network_outside_the_allowed_ones_stays_outside()
     {
-        await using TestPool a = await TestPool.StartAsync("a", o => o with { AllowedCidrs = [IPNetwork.Parse("127.0.0.1/32")] });
-        await using TestPool b = await TestPool.StartAsync("b", o => o with { BindAddress = IPAddress.Parse("127.0.0.2") });
-        await using TestPool c = await TestPool.StartAsync("c");
+        await using TestPool a = await StartAsync("a", o => o with { AllowedCidrs = [IPNetwork.Parse("127.0.0.1/32")] });
+        await using TestPool b = await StartAsync("b", o => o with { BindAddress = IPAddress.Parse("127.0.0.2") });
+        await using TestPool c = await StartAsync("c");
 
         await b.JoinAsync(a.Address);
         await c.JoinAsync(a.Address);
@@ -326,10 +346,10 @@ public sealed class GossipPoolTests
     public async Task Pools_meet_over_IPv6()
     {
         Assert.SkipUnless(Socket.OSSupportsIPv6, "no IPv6 here");
-        await using TestPool a = await TestPool.StartAsync("a", o => o with { BindAddress = IPAddress.IPv6Loopback });
-        await using TestPool b = await TestPool.StartAsync(
+        await using TestPool a = await StartAsync("a", o => o with { BindAddress = IPAddress.IPv6Loopback });
+        await using TestPool b = await StartAsync(
             "b", o => o with { BindAddress = IPAddress.IPv6Any, AdvertiseAddress = IPAddress.IPv6Loopback });
-        await using TestPool four = await TestPool.StartAsync("four");
+        await using TestPool four = await StartAsync("four");
 
         Assert.Empty((await b.JoinAsync(a.Address)).Errors);
 
@@ -345,8 +365,8 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Address_of_the_other_family_is_survived()
     {
-        await using TestPool a = await TestPool.StartAsync("a", TestPool.QuickFailures);
-        await using TestPool b = await TestPool.StartAsync("b", o => o with { AdvertiseAddress = IPAddress.Parse("2001:db8::1") });
+        await using TestPool a = await StartAsync("a", TestPool.QuickFailures);
+        await using TestPool b = await StartAsync("b", o => o with { AdvertiseAddress = IPAddress.Parse("2001:db8::1") });
 
         await b.JoinAsync(a.Address);
 
@@ -356,8 +376,8 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Shutdown_is_quick_can_be_repeated_and_ends_what_waits()
     {
-        TestPool a = await TestPool.StartAsync("a");
-        await using TestPool b = await TestPool.StartAsync("b");
+        TestPool a = await StartAsync("a");
+        await using TestPool b = await StartAsync("b");
         await a.JoinAsync(b.Address);
         Task leave = a.Pool.LeaveAsync(Cancellation);
 
@@ -377,8 +397,8 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task Garbage_on_both_sockets_does_no_harm()
     {
-        await using TestPool a = await TestPool.StartAsync("a");
-        await using TestPool b = await TestPool.StartAsync("b");
+        await using TestPool a = await StartAsync("a");
+        await using TestPool b = await StartAsync("b");
         IPEndPoint target = a.Pool.LocalMember.Address.ToEndPoint();
         var random = new SeededRandom(99);
         using var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
@@ -409,7 +429,7 @@ public sealed class GossipPoolTests
     public async Task A_request_of_another_protocol_is_not_reported_as_a_refused_peer()
     {
         int refusals = 0;
-        await using TestPool a = await TestPool.StartAsync(
+        await using TestPool a = await StartAsync(
             "a", options => options with { PeerRefused = (_, _) => Interlocked.Increment(ref refusals) });
         using var tcp = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await tcp.ConnectAsync(a.Pool.LocalMember.Address.ToEndPoint(), Cancellation);
@@ -423,11 +443,14 @@ public sealed class GossipPoolTests
     [Fact]
     public async Task A_new_pool_has_one_member_and_its_clocks_start_at_one()
     {
-        await using TestPool a = await TestPool.StartAsync("a");
+        await using TestPool a = await StartAsync("a");
 
         Assert.Equal(new GossipStats { Members = 1, MemberTime = 1, EventTime = 1, QueryTime = 1 }, a.Pool.Stats);
     }
 
     private static (int, int, int, int, int, int) Versions(Member m) =>
         (m.ProtocolMin, m.ProtocolMax, m.ProtocolCur, m.DelegateMin, m.DelegateMax, m.DelegateCur);
+
+    private Task<TestPool> StartAsync(string name, Func<GossipPoolOptions, GossipPoolOptions>? configure = null) =>
+        TestPool.StartAsync(name, configure, clock.Time);
 }

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Agent.Tests.Membership;
 
-/// <summary>The search of an empty server for a cluster, over real sockets. Only the search's own clock is manual.</summary>
+/// <summary>The search of an empty server for a cluster, over real sockets. The clocks of the pools stand still.</summary>
 public sealed class JoinSearchTests
 {
     private readonly ManualTime _time = new();
@@ -15,8 +15,8 @@ public sealed class JoinSearchTests
     [Fact]
     public async Task It_ends_as_soon_as_all_addresses_have_responded()
     {
-        await using TestPool searcher = await TestPool.StartAsync("searcher");
-        await using TestPool other = await TestPool.StartAsync("other", AsServer);
+        await using TestPool searcher = await StartAsync("searcher");
+        await using TestPool other = await StartAsync("other", AsServer);
 
         await SearchAsync(searcher, other.Address);
 
@@ -27,7 +27,7 @@ public sealed class JoinSearchTests
     [Fact]
     public async Task It_goes_on_while_it_has_found_only_the_server_itself()
     {
-        await using TestPool searcher = await TestPool.StartAsync("searcher");
+        await using TestPool searcher = await StartAsync("searcher");
         Task search = SearchAsync(searcher, searcher.Address);
         await Eventually.TrueAsync(() => _time.Armed == 2, "it waits to try again");
 
@@ -39,8 +39,8 @@ public sealed class JoinSearchTests
     [Fact]
     public async Task It_goes_on_while_it_has_found_only_a_client_agent()
     {
-        await using TestPool searcher = await TestPool.StartAsync("searcher", AsServer);
-        await using TestPool client = await TestPool.StartAsync("client");
+        await using TestPool searcher = await StartAsync("searcher", AsServer);
+        await using TestPool client = await StartAsync("client");
         Task search = SearchAsync(searcher, client.Address);
         await Eventually.TrueAsync(() => _time.Armed == 2, "it waits to try again");
 
@@ -52,8 +52,8 @@ public sealed class JoinSearchTests
     [Fact]
     public async Task A_silent_address_hides_no_other_and_does_not_prolong_the_search()
     {
-        await using TestPool searcher = await TestPool.StartAsync("searcher");
-        await using TestPool other = await TestPool.StartAsync("other", AsServer);
+        await using TestPool searcher = await StartAsync("searcher");
+        await using TestPool other = await StartAsync("other", AsServer);
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
 
@@ -68,17 +68,20 @@ public sealed class JoinSearchTests
     [Fact]
     public async Task It_finds_a_server_that_starts_a_moment_later()
     {
-        await using TestPool searcher = await TestPool.StartAsync("searcher");
+        await using TestPool searcher = await StartAsync("searcher");
         var port = (ushort)Ports.Take();
         Task search = SearchAsync(searcher, "127.0.0.1:" + port);
         await Eventually.TrueAsync(() => _time.Armed == 2, "it waits to try again");
 
-        await using TestPool late = await TestPool.StartAsync("late", options => AsServer(options) with { BindPort = port });
+        await using TestPool late = await StartAsync("late", options => AsServer(options) with { BindPort = port });
         _time.Advance(_time.NextDue!.Value);
 
         await search;
         Assert.Equal(MemberStatus.Alive, searcher.StatusOf("late"));
     }
+
+    private static Task<TestPool> StartAsync(string name, Func<GossipPoolOptions, GossipPoolOptions>? configure = null) =>
+        TestPool.StartAsync(name, configure, new ManualTime());
 
     private static GossipPoolOptions AsServer(GossipPoolOptions options) =>
         options with { Tags = GossipTags.Empty.Add("role", ConsulTags.ServerRole) };

@@ -13,9 +13,9 @@ internal sealed class TestPool : IAsyncDisposable
 
     private readonly CollectingLogger<GossipPool> _log = new();
 
-    private TestPool(GossipPoolOptions options)
+    private TestPool(GossipPoolOptions options, TimeProvider time)
     {
-        Pool = new GossipPool(options, TimeProvider.System, new GossipLoggers(_log, _log), new GossipMetrics(MetricsRegistry.Unread()));
+        Pool = new GossipPool(options, time, new GossipLoggers(_log, _log), new GossipMetrics(MetricsRegistry.Unread()));
     }
 
     public GossipPool Pool { get; }
@@ -49,9 +49,11 @@ internal sealed class TestPool : IAsyncDisposable
     public static GossipPoolOptions QuickFailures(GossipPoolOptions options) =>
         options with { Gossip = options.Gossip with { SuspicionMult = 3 } };
 
-    public static async Task<TestPool> StartAsync(string name, Func<GossipPoolOptions, GossipPoolOptions>? configure = null)
+    /// <param name="time">Null for the real clock, which only a pool with members in other processes needs.</param>
+    public static async Task<TestPool> StartAsync(
+        string name, Func<GossipPoolOptions, GossipPoolOptions>? configure = null, TimeProvider? time = null)
     {
-        var pool = new TestPool(configure?.Invoke(Options(name)) ?? Options(name));
+        var pool = new TestPool(configure?.Invoke(Options(name)) ?? Options(name), time ?? TimeProvider.System);
         await pool.Pool.StartAsync(TestContext.Current.CancellationToken);
         return pool;
     }
