@@ -51,7 +51,7 @@ public sealed class SecuredAgents : IAsyncLifetime
     /// <returns>Its LAN gossip port.</returns>
     private async Task<int> StartAsync(string settings)
     {
-        // Development mode declares members dead within a second, which a loaded machine would trigger.
+        // Development mode suspects a member after 100 ms, which a loaded machine would trigger.
         const string Gossip = """gossip_lan { probe_interval = "10s" } gossip_wan { probe_interval = "10s" } """;
         int[] ports = Ports.Take(4);
         _started.Add(await OurAgent.StartAsync(Gossip + settings, AclHttp.Root, ports));

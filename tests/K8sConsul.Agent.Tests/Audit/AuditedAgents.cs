@@ -37,7 +37,7 @@ public sealed class AuditedAgents : IAsyncLifetime
 
     private async Task StartAsync(string settings, int[]? ports = null)
     {
-        // Development mode declares members dead within a second, which a loaded machine would trigger.
+        // Development mode suspects a member after 100 ms, which a loaded machine would trigger.
         const string Gossip = """gossip_lan { probe_interval = "10s" }""";
         _started.Add(await OurAgent.StartAsync([Gossip, AuditTrail.Acls, settings], AclHttp.Root, ports));
     }

@@ -38,8 +38,10 @@ public sealed class ReloadFindingTests
     [Fact]
     public async Task A_new_gossip_key_is_not_pending_once_the_keyring_has_had_it()
     {
-        await using OurAgent agent = await OurAgent.StartAsync($"encrypt = \"{FirstKey}\"", ports: _ports);
-        await agent.ReloadAsync(Started, $"encrypt = \"{SecondKey}\"");
+        // An operation on the keyring times out after 16 of these intervals.
+        const string Gossip = """gossip_lan { gossip_interval = "1m" }""";
+        await using OurAgent agent = await OurAgent.StartAsync([Gossip, $"encrypt = \"{FirstKey}\""], ports: _ports);
+        await agent.ReloadAsync(Started, Gossip, $"encrypt = \"{SecondKey}\"");
         Assert.Contains("restart: encrypt;", await FindingsAsync(agent), StringComparison.Ordinal);
 
         using var key = new StringContent($$"""{"Key":"{{SecondKey}}"}""");

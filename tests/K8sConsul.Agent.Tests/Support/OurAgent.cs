@@ -60,11 +60,10 @@ internal sealed class OurAgent : IAsyncDisposable
         string common = string.Create(
             CultureInfo.InvariantCulture,
             $$"""node_name = "n1" ports { http = {{ports[0]}} dns = {{ports[1]}} server = {{ports[2]}} serf_lan = {{ports[3]}} serf_wan = -1 grpc = -1 }""");
-        ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { DevMode = true, HclFragments = [common, .. settings] });
-        Assert.True(outcome.Config is not null, outcome.Error);
+        ConfigOutcome outcome = Load(clock, [common, .. settings]);
         TimeProvider time = clock?.Time ?? TimeProvider.System;
         var log = new LogHub(LogLevel.Error, json: false, time, LogNames.Naming);
-        var setup = new AgentSetup(outcome.Config, log, time, _ => Task.FromResult<string?>(null))
+        var setup = new AgentSetup(outcome.Config!, log, time, _ => Task.FromResult<string?>(null))
         {
             Environment = environment ?? (static _ => null),
         };
@@ -94,8 +93,7 @@ internal sealed class OurAgent : IAsyncDisposable
 
     public Task ReloadAsync(params string[] settings)
     {
-        ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { DevMode = true, HclFragments = settings });
-        Assert.True(outcome.Config is not null, outcome.Error);
+        ConfigOutcome outcome = Load(Clock, settings);
         return _agent.ReloadAsync(ReloadPlan.Between(_started, outcome), CancellationToken.None);
     }
 
@@ -142,5 +140,18 @@ internal sealed class OurAgent : IAsyncDisposable
         Http.Dispose();
         await _agent.DisposeAsync();
         _log.Dispose();
+    }
+
+    /// <remarks>
+    /// Development mode declares a silent member failed within a second, which a pause of the process would cause. So on the real clock
+    /// a suspicion lasts for hours, and a test that needs a failed member uses <see cref="IdleClock"/>.
+    /// </remarks>
+    private static ConfigOutcome Load(IdleClock? clock, string[] settings)
+    {
+        const string NoFailures = "gossip_lan { suspicion_mult = 100000 } gossip_wan { suspicion_mult = 100000 }";
+        var inputs = new ConfigInputs { DevMode = true, HclFragments = clock is null ? [NoFailures, .. settings] : settings };
+        ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(inputs);
+        Assert.True(outcome.Config is not null, outcome.Error);
+        return outcome;
     }
 }
