@@ -13,15 +13,16 @@ namespace K8sConsul.Server.Tests.Dispatch;
 public sealed class StuckLeaderTests(IdleClock clock) : IAsyncDisposable
 {
     private readonly ServerAgents _servers = new(clock);
-    private readonly ManualResetEventSlim _mayApply = new();
+
+    /// <summary>The applier blocks a thread of the pool. The pool replaces that thread at once only if it waits for a task.</summary>
+    private readonly TaskCompletionSource _mayApply = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     public async ValueTask DisposeAsync()
     {
-        _mayApply.Set();
+        _mayApply.TrySetResult();
         await _servers.DisposeAsync();
-        _mayApply.Dispose();
     }
 
     [Fact]
@@ -57,7 +58,7 @@ public sealed class StuckLeaderTests(IdleClock clock) : IAsyncDisposable
         Task waiting = ForwardAsync(stuck);
 
         stuck.Server.Raft.Quarantine.Set(new QuarantineMark(1, "kvs"));
-        _mayApply.Set();
+        _mayApply.TrySetResult();
 
         Assert.Equal(StatusCode.FailedPrecondition, (await Assert.ThrowsAsync<RpcException>(() => waiting)).StatusCode);
     }
@@ -80,7 +81,7 @@ public sealed class StuckLeaderTests(IdleClock clock) : IAsyncDisposable
         ServerAgent leader = await _servers.FormAsync(3);
         ServerAgent stuck = _servers.All.First(server => server != leader);
         RaftHost raft = stuck.Server.Raft;
-        raft.OnLockDelay = _ => _mayApply.Wait(Eventually.Timeout);
+        raft.OnLockDelay = _ => _mayApply.Task.Wait(Eventually.Timeout);
         await leader.Server.Raft.ApplyAsync(await TestPeer.LockAsync(leader.Server.Raft));
 
         Assert.Null(await leader.Server.Raft.TransferLeadershipAsync(raft.History.Self, Token));
