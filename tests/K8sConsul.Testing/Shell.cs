@@ -74,14 +74,9 @@ public sealed class Shell : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        foreach (string name in start.Environment.Keys.Where(name => name.StartsWith("CONSUL_", StringComparison.Ordinal)).ToList())
-        {
-            start.Environment.Remove(name);
-        }
-
+        Isolation.RestoreForLaterTier(start);
         start.Environment["PATH"] = _programs + Path.PathSeparator + Testbed.SearchPath;
         start.Environment["LC_ALL"] = "C";
-        start.Environment["TZ"] = "UTC";
         foreach ((string name, string value) in _variables.Select(pair => (pair.Key, pair.Value)).Concat(variables))
         {
             start.Environment[name] = value;
