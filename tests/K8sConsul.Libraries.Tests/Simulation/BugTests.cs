@@ -46,7 +46,7 @@ public sealed class BugTests
     [InlineData(Bug.OverlapLockAttempts, 1)]
     public void A_deliberate_bug_is_found(object bug, int first)
     {
-        var runner = new SeedRunner(Environment.ProcessorCount);
+        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
         IReadOnlyList<SeedResult> found = runner.Run((ulong)first, SeedsMax, seed => new SimulationOptions(seed, Bug: (Bug)bug), stopAtFirst: true);
         Assert.True(found.Count > 0, $"{bug} was not found within {SeedsMax} seeds from {first} on");
     }

@@ -77,7 +77,7 @@ public sealed class DatacenterTests
 
     private static SeedRunner Run(ulong first, int count)
     {
-        var runner = new SeedRunner(Environment.ProcessorCount);
+        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
         using var report = new StringWriter();
         foreach (SeedResult violation in runner.Run(first, count, Options, stopAtFirst: true))
         {

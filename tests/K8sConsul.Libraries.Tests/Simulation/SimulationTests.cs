@@ -55,7 +55,7 @@ public sealed class SimulationTests
     [Fact]
     public void No_promise_is_broken_and_every_fault_was_met()
     {
-        var runner = new SeedRunner(Environment.ProcessorCount);
+        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
         IReadOnlyList<SeedResult> violations = runner.Run(first: 1, FixedSeeds, seed => new SimulationOptions(seed), stopAtFirst: true);
         Assert.True(violations.Count == 0, Told(violations));
 
@@ -89,7 +89,7 @@ public sealed class SimulationTests
     public void A_cluster_that_one_server_has_founded_keeps_every_promise(int servers)
     {
         const int Seeds = 100;
-        var runner = new SeedRunner(Environment.ProcessorCount);
+        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
         IReadOnlyList<SeedResult> violations = runner.Run(
             (ulong)FreshSeed.Or(1), Seeds, seed => new SimulationOptions(seed, Servers: servers, IsFoundedByOne: true), stopAtFirst: true);
         Assert.True(violations.Count == 0, Told(violations));
@@ -101,7 +101,7 @@ public sealed class SimulationTests
     public void Two_clusters_that_meet_both_keep_every_promise()
     {
         const int Seeds = 60;
-        var runner = new SeedRunner(Environment.ProcessorCount);
+        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
         IReadOnlyList<SeedResult> violations = runner.Run(
             (ulong)FreshSeed.Or(1), Seeds, seed => new SimulationOptions(seed, MeetsAnother: true), stopAtFirst: true);
         Assert.True(violations.Count == 0, Told(violations));
