@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.NetworkInformation;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -24,9 +22,7 @@ public sealed class InstallationTests : NamespaceTest
         await ApplyClusterAsync("{name: foreign, annotations: {k8sconsul.io/operator: elsewhere}}", "{}");
         await ApplyClusterAsync("{name: good}", "{}");
         await Api.CreateAsync(ConsulBackup.Resource, new() { Metadata = Named("nightly"), Spec = new() { Cluster = "good" } }, default);
-        bool hasIPv6 = IPGlobalProperties.GetIPGlobalProperties().GetUnicastAddresses()
-            .Any(own => own.Address.Equals(IPAddress.IPv6Loopback));
-        string url = $"http://{(hasIPv6 ? "[::1]" : "127.0.0.1")}:{Ports.Take()}";
+        string url = $"http://{(Loopback.HasIPv6 ? "[::1]" : "127.0.0.1")}:{Ports.Take()}";
         await using var program = new BackgroundProcess(
             TestedProgram.Operator,
             ["--kubeconfig", await NamespacedKubeconfigAsync(), $"--watch-namespaces=forbidden,{Namespace}", "--listen", url]);

@@ -1,8 +1,5 @@
-using System.Net;
-using System.Net.NetworkInformation;
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Tests.Support;
-using K8sConsul.Outside;
 
 namespace K8sConsul.Agent.Tests.Checks;
 
@@ -23,7 +20,16 @@ public sealed class OddCheckTests
     public async Task Our_agent_finds_the_status_of_the_table()
     {
         await using OurAgent agent = await OurAgent.StartAsync("enable_script_checks = true");
-        await AssertStatusesAsync(agent.Http, static row => row.Openssl is null, static row => row.Ours ?? row.Status);
+        await AssertStatusesAsync(
+            agent.Http, static row => row.Openssl is null && row.Listen != "::1", static row => row.Ours ?? row.Status);
+    }
+
+    [Fact]
+    public async Task Our_agent_finds_the_status_of_the_rows_that_need_IPv6()
+    {
+        Loopback.RequireIPv6();
+        await using OurAgent agent = await OurAgent.StartAsync("");
+        await AssertStatusesAsync(agent.Http, static row => row.Listen == "::1", static row => row.Ours ?? row.Status);
     }
 
     [Fact]
@@ -39,14 +45,14 @@ public sealed class OddCheckTests
     public async Task Consul_finds_the_status_of_the_table()
     {
         await using RealConsul consul = await RealConsul.StartAsync();
-        await AssertStatusesAsync(consul.Http, static _ => true, static row => row.Status);
+        await AssertStatusesAsync(consul.Http, static row => row.Listen != "::1" || Loopback.HasIPv6, static row => row.Status);
     }
 
     private static async Task AssertStatusesAsync(HttpClient agent, Func<OddCheck, bool> isChosen, Func<OddCheck, string> expected)
     {
         await using HealthHost grpc = await HealthHost.StartAsync(hasHealth: true);
         await using var targets = new OddTargets(grpc);
-        OddCheck[] rows = [.. OddCheck.ReadAll().Where(isChosen).Where(CanRunHere)];
+        OddCheck[] rows = [.. OddCheck.ReadAll().Where(isChosen)];
         string[] checks = new string[rows.Length];
         for (int i = 0; i < rows.Length; i++)
         {
@@ -79,21 +85,6 @@ public sealed class OddCheckTests
                select $"{row.Name}: {Found(row, "Status")}: {Found(row, "Output")}",
         ];
         Assert.True(wrong.Length == 0, string.Join('\n', wrong));
-    }
-
-    /// <summary>A machine may have no IPv6, or a forward proxy that would get the requests for unspecified addresses.</summary>
-    private static bool CanRunHere(OddCheck row)
-    {
-        if (row.Listen == "::1" && !NetworkInterface.GetAllNetworkInterfaces()
-            .SelectMany(static card => card.GetIPProperties().UnicastAddresses)
-            .Any(static unicast => unicast.Address.Equals(IPAddress.IPv6Loopback)))
-        {
-            return false;
-        }
-
-        string url = ((string?)row.Check["HTTP"] ?? "").Replace("{port}", "1", StringComparison.Ordinal);
-        return !Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed)
-            || new EnvironmentProxy(Environment.GetEnvironmentVariable).IsBypassed(parsed);
     }
 
     private static async Task RegisterAsync(HttpClient agent, JsonNode check, string name, string status)

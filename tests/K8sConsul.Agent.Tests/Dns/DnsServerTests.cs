@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Dns;
@@ -273,9 +272,7 @@ public sealed class DnsServerTests
     [Fact]
     public async Task All_addresses_of_both_families_answer()
     {
-        Assert.SkipUnless(
-            Socket.OSSupportsIPv6 && NetworkInterface.GetAllNetworkInterfaces().Any(nic => nic.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(IPAddress.IPv6Loopback))),
-            "No IPv6 loopback here.");
+        Loopback.RequireIPv6();
         await using OurDns dns = OurDns.Start(DnsWorld.Catalog(), address: new IPEndPoint(IPAddress.IPv6Any, 0));
         Assert.NotNull(await DnsClient.AskUdpAsync(new IPEndPoint(IPAddress.IPv6Loopback, dns.EndPoint.Port), s_query));
         Assert.NotNull(await DnsClient.AskUdpAsync(new IPEndPoint(IPAddress.Loopback, dns.EndPoint.Port), s_query));

@@ -345,7 +345,7 @@ public sealed class GossipPoolTests(IdleClock clock)
     [Fact]
     public async Task Pools_meet_over_IPv6()
     {
-        Assert.SkipUnless(Socket.OSSupportsIPv6, "no IPv6 here");
+        Loopback.RequireIPv6();
         await using TestPool a = await StartAsync("a", o => o with { BindAddress = IPAddress.IPv6Loopback });
         await using TestPool b = await StartAsync(
             "b", o => o with { BindAddress = IPAddress.IPv6Any, AdvertiseAddress = IPAddress.IPv6Loopback });
