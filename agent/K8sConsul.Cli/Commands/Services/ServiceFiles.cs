@@ -19,7 +19,9 @@ internal static class ServiceFiles
             return null;
         }
 
-        ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { DevMode = true, Paths = paths });
+        // The host's name would be the node's, which these commands do not use. One with a dot would cause a warning.
+        ConfigHost host = ConfigHost.System() with { HostName = "localhost" };
+        ConfigOutcome outcome = new ConfigLoader(host).Load(new ConfigInputs { DevMode = true, Paths = paths });
         if (outcome.Config is null)
         {
             error = $"Error: {outcome.Error}";
