@@ -4,7 +4,7 @@ using System.Diagnostics;
 namespace K8sConsul.Testing;
 
 /// <summary>A process that runs beside a test. Its output is collected, and disposal kills it.</summary>
-public sealed class BackgroundProcess : IAsyncDisposable
+public sealed class BackgroundProcess : IBackgroundProgram
 {
     private readonly ConcurrentQueue<string> _lines = new();
     private readonly Process _process;
@@ -30,10 +30,8 @@ public sealed class BackgroundProcess : IAsyncDisposable
 
     public bool HasExited => _disposed || _process.HasExited;
 
-    /// <summary>Standard output and standard error so far.</summary>
     public string Log => string.Concat(_lines);
 
-    /// <summary>Polls a condition that this process brings about. Fails with the log on a timeout, or if the process exits.</summary>
     public Task WaitUntilAsync(string what, Func<Task<bool>> condition) => Eventually.TrueAsync(
         what,
         () => HasExited ? throw new InvalidOperationException($"{what}: {_process.StartInfo.FileName} exited\n{Log}") : condition(),

@@ -58,6 +58,11 @@ internal sealed class ObservedOutput : MemoryStream
 
     private void Notify()
     {
+        if (OnWritten is null && _waiting.Count == 0)
+        {
+            return;
+        }
+
         string content = Encoding.UTF8.GetString(ToArray());
         OnWritten?.Invoke(content);
         foreach ((string text, TaskCompletionSource written) in _waiting)

@@ -24,15 +24,22 @@ public sealed class ConformanceTests
 
     [Theory]
     [MemberData(nameof(Half), 0)]
-    public Task Our_answers_are_those_of_the_real_program(string name) => CompareAsync(name);
+    public Task Our_answers_are_those_of_the_real_program(string name) => CompareAsync(name, TestAgent.StartInProcessAsync);
 
-    private static async Task CompareAsync(string name)
+    [Theory]
+    [CiTier]
+    [MemberData(nameof(Half), 0)]
+    public Task The_answers_of_our_program_are_the_same(string name) => CompareAsync(name, StartProgramAsync);
+
+    private static Task<TestAgent> StartProgramAsync(Script script) => TestAgent.StartAsync(AgentProcess.Program, script);
+
+    private static async Task CompareAsync(string name, Func<Script, Task<TestAgent>> start)
     {
         Script script = ScriptReader.Read(name);
         IReadOnlyList<(string Title, string Transcript)> real = RecordedAnswers.Read(name);
         Assert.Equal(script.Cases.Select(c => c.Title), real.Select(c => c.Title));
 
-        await using TestAgent agent = await TestAgent.StartAsync(AgentProcess.Program, script);
+        await using TestAgent agent = await start(script);
         IReadOnlyList<(string Title, string Transcript)> ours = await Player.PlayAsync(script, agent, LaterReleases.WithoutAdditions);
         var report = new StringBuilder();
         for (int i = 0; i < real.Count; i++)
@@ -59,6 +66,11 @@ public sealed class ConformanceTests
     {
         [Theory]
         [MemberData(nameof(Half), 1, MemberType = typeof(ConformanceTests))]
-        public Task Our_answers_are_those_of_the_real_program(string name) => CompareAsync(name);
+        public Task Our_answers_are_those_of_the_real_program(string name) => CompareAsync(name, TestAgent.StartInProcessAsync);
+
+        [Theory]
+        [CiTier]
+        [MemberData(nameof(Half), 1, MemberType = typeof(ConformanceTests))]
+        public Task The_answers_of_our_program_are_the_same(string name) => CompareAsync(name, StartProgramAsync);
     }
 }

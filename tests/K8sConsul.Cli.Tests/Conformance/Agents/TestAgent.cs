@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
+using K8sConsul.Cli.Tests.AgentCommands;
 using K8sConsul.Conformance.Tests.Scripts;
 
 namespace K8sConsul.Conformance.Tests.Agents;
 
-/// <summary>A one-server cluster of either program on free ports of the loopback, started as a process.</summary>
+/// <summary>A one-server cluster of either program on free ports of the loopback.</summary>
 internal sealed class TestAgent : IAsyncDisposable
 {
     /// <summary>Both programs get it, so that it needs no normalisation.</summary>
@@ -14,10 +15,13 @@ internal sealed class TestAgent : IAsyncDisposable
     /// <summary>Of the agent in the second datacenter.</summary>
     public const string NodeIdElsewhere = "6cd3c1ce-3b2b-4e2b-8d33-a6a6c3f1d1ab";
 
-    private readonly BackgroundProcess _process;
+    /// <summary>Development mode would declare the other datacenter failed within a second.</summary>
+    private const string SlowSuspicion = "-hcl=gossip_wan { suspicion_mult = 600 }";
+
+    private readonly IBackgroundProgram _process;
     private readonly DirectoryInfo _folder;
 
-    private TestAgent(BackgroundProcess process, DirectoryInfo folder, int[] ports)
+    private TestAgent(IBackgroundProgram process, DirectoryInfo folder, int[] ports)
     {
         _process = process;
         _folder = folder;
@@ -43,14 +47,19 @@ internal sealed class TestAgent : IAsyncDisposable
     /// <summary>An index that transcripts rank as another one; see <see cref="OrderRegistrationsAsync"/>.</summary>
     public (ulong Index, ulong RanksAs) IndexAlias { get; private set; }
 
-    public static async Task<TestAgent> StartAsync(string program, Script script)
+    public static Task<TestAgent> StartAsync(string program, Script script) =>
+        StartAsync(flags => new BackgroundProcess(program, ["agent", .. flags]), script);
+
+    public static Task<TestAgent> StartInProcessAsync(Script script) => StartAsync(flags => new InProcessAgent(flags), script);
+
+    private static async Task<TestAgent> StartAsync(Func<string[], IBackgroundProgram> start, Script script)
     {
-        TestAgent agent = await BeginAsync(program, script, "dc1", "n1", NodeId, script.Config);
+        TestAgent agent = await BeginAsync(start, script, "dc1", "n1", NodeId, script.Config);
         try
         {
             if (script.Elsewhere is { } config)
             {
-                agent.Elsewhere = await BeginAsync(program, script, "dc2", "n2", NodeIdElsewhere, config);
+                agent.Elsewhere = await BeginAsync(start, script, "dc2", "n2", NodeIdElsewhere, config);
             }
 
             await agent.WaitUntilSyncedAsync("n1");
@@ -80,7 +89,8 @@ internal sealed class TestAgent : IAsyncDisposable
         return agent;
     }
 
-    private static async Task<TestAgent> BeginAsync(string program, Script script, string datacenter, string node, string nodeId, string more)
+    private static async Task<TestAgent> BeginAsync(
+        Func<string[], IBackgroundProgram> start, Script script, string datacenter, string node, string nodeId, string more)
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("k8sconsul-conformance-");
         int[] ports = Testing.Ports.Take(5);
@@ -99,7 +109,8 @@ internal sealed class TestAgent : IAsyncDisposable
             "server" => ["-server", "-bootstrap-expect=1", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=" + Path.Combine(folder.FullName, "data")],
             _ => throw new FormatException($"unknown mode {script.Mode}"),
         };
-        return new TestAgent(new BackgroundProcess(program, ["agent", .. mode, "-config-file", config]), folder, ports);
+        string[] gossip = script.Elsewhere is null ? [] : [SlowSuspicion];
+        return new TestAgent(start([.. mode, .. gossip, "-config-file", config]), folder, ports);
     }
 
     public string Output => _process.Log;

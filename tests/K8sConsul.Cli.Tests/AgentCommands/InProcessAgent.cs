@@ -1,0 +1,39 @@
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Cli.Commands.Agent;
+
+namespace K8sConsul.Cli.Tests.AgentCommands;
+
+/// <summary>Runs <c>consul agent</c> in this process, where its code is compiled only once for all agents.</summary>
+internal sealed class InProcessAgent : IBackgroundProgram
+{
+    private readonly ObservedOutput _output = new();
+    private readonly FakeSignals _signals = new();
+    private readonly Task<int> _run;
+
+    /// <param name="flags">Those of a server, which SIGTERM ends without a leave.</param>
+    public InProcessAgent(IReadOnlyList<string> flags)
+    {
+        var terminal = new Terminal(_output, _output, () => Stream.Null, _ => null, TimeProvider.System);
+        var command = new AgentCommand(terminal, new ConsulAgentFactory(), ConfigHost.System(), () => _signals);
+
+        // The command blocks its thread until the agent ends.
+        _run = Task.Factory.StartNew(
+            () => command.Run(flags), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    }
+
+    public string Log => _output.Content;
+
+    public Task WaitUntilAsync(string what, Func<Task<bool>> condition) => Eventually.TrueAsync(
+        what,
+        () => _run.IsCompleted ? throw new InvalidOperationException($"{what}: the agent exited\n{Log}", _run.Exception) : condition(),
+        () => Log);
+
+    public async ValueTask DisposeAsync()
+    {
+        _signals.Send(AgentSignal.Terminated);
+        await _run.WaitAsync(Eventually.Timeout);
+        await _output.DisposeAsync();
+        _signals.Dispose();
+    }
+}
