@@ -24,6 +24,7 @@ internal sealed partial class Player
     private readonly Dictionary<string, string> _captured = new(StringComparer.Ordinal);
     private readonly Dictionary<string, byte[]> _saved = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (ScriptStep Step, Task<(WireAnswer Answer, TimeSpan Elapsed)> Answer)> _pending = new(StringComparer.Ordinal);
+    private readonly Stopwatch _caseTime = new();
     private readonly Script _script;
     private readonly TestAgent _agent;
     private readonly Normaliser _normaliser;
@@ -55,6 +56,7 @@ internal sealed partial class Player
 
     private async Task<string> PlayAsync(ScriptCase one)
     {
+        _caseTime.Restart();
         var transcript = new StringBuilder();
         foreach (ScriptStep step in one.Steps)
         {
@@ -194,7 +196,7 @@ internal sealed partial class Player
         }
     }
 
-    private static string Show(ScriptStep step, WireAnswer answer, TimeSpan elapsed)
+    private string Show(ScriptStep step, WireAnswer answer, TimeSpan elapsed)
     {
         var text = new StringBuilder();
         if (answer.Status == WireAnswer.None)
@@ -218,7 +220,7 @@ internal sealed partial class Player
             // Lengths follow from bodies; the time is the time; who compresses what is stated in Testdata/README.md.
             if (name.ToLowerInvariant() is not ("date" or "content-length" or "content-encoding" or "transfer-encoding"))
             {
-                text.Append(CultureInfo.InvariantCulture, $"{name}: {value}\n");
+                text.Append(CultureInfo.InvariantCulture, $"{name}: {(IsAgeWithinCase(name, value) ? "0" : value)}\n");
             }
         }
 
@@ -235,6 +237,12 @@ internal sealed partial class Player
 
         return shown;
     }
+
+    /// <summary>What a case has cached is at most as old as the case. That is less than a second, unless the machine is slow.</summary>
+    private bool IsAgeWithinCase(string header, string value) =>
+        header == "Age"
+        && uint.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out uint seconds)
+        && seconds <= _caseTime.Elapsed.TotalSeconds;
 
     [GeneratedRegex(@"\$\{(?<name>\w+)\}", RegexOptions.CultureInvariant)]
     private static partial Regex Placeholder();
