@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
@@ -126,13 +125,15 @@ public sealed class CurrentCommandTests(CurrentCommandTests.Server server) : ICl
     {
         using var bound = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         bound.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        (int open, int closed) = (server.Agent.HttpPort, ((IPEndPoint)bound.LocalEndPoint!).Port);
+        (int open, int closed) = (server.HttpPort, ((IPEndPoint)bound.LocalEndPoint!).Port);
         Assert.Matches(
             $"^TCP: Port {open} on 127.0.0.1 is open.\nTCP: Port {closed} on 127.0.0.1 is closed",
             await OutputAsync("troubleshoot", "ports", $"-ports={open},{closed}"));
     }
 
+    /// <summary>The command writes to the working directory, so it needs a process.</summary>
     [Fact]
+    [CiTier]
     public async Task A_CA_gets_the_given_name_and_cluster_ID()
     {
         using var shell = new Shell(Runs.OurProgram);
@@ -156,9 +157,9 @@ public sealed class CurrentCommandTests(CurrentCommandTests.Server server) : ICl
     [InlineData("/v1/acl/info/s3cret", "/v1/acl/info/<hidden>")]
     public async Task Requests_are_logged_without_tokens(string url, string logged)
     {
-        (await server.Agent.Http.GetAsync(url)).Dispose();
-        await Eventually.TrueAsync(() => server.Agent.Log.Contains(logged, StringComparison.Ordinal), "the request is logged");
-        Assert.DoesNotMatch("s3cret", server.Agent.Log);
+        (await server.Http.GetAsync(url)).Dispose();
+        await Eventually.TrueAsync(() => server.Log.Contains(logged, StringComparison.Ordinal), "the request is logged");
+        Assert.DoesNotMatch("s3cret", server.Log);
     }
 
     [Fact]
@@ -166,7 +167,7 @@ public sealed class CurrentCommandTests(CurrentCommandTests.Server server) : ICl
     {
         await File.WriteAllTextAsync(server.PathOf("web.hcl"), """service { name = "web" }""");
         await Eventually.TrueAsync("the service is registered", async () =>
-            (await server.Agent.Http.GetStringAsync("/v1/agent/services")).Contains("web", StringComparison.Ordinal));
+            (await server.Http.GetStringAsync("/v1/agent/services")).Contains("web", StringComparison.Ordinal));
     }
 
     private async Task<ILookup<string, JsonNode>> DecodeAsync(string file) => (await OutputAsync("snapshot", "decode", file))
@@ -183,40 +184,20 @@ public sealed class CurrentCommandTests(CurrentCommandTests.Server server) : ICl
     {
         using var output = new MemoryStream();
         using var error = new MemoryStream();
-        string address = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{server.Agent.HttpPort}");
+        string address = server.Address;
         var terminal = new Terminal(output, error, () => Stream.Null, name => name == "CONSUL_HTTP_ADDR" ? address : null, TimeProvider.System);
         int code = await Task.Factory.StartNew(
             () => CommandLine.Run(arguments, terminal), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return new RunResult(Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()), code);
     }
 
-    public sealed class Server : IAsyncLifetime
+    public sealed class Server : DevAgentFixture
     {
-        private readonly string _folder = Directory.CreateTempSubdirectory("k8sconsul-").FullName;
-
-        public Server()
+        public override async ValueTask InitializeAsync()
         {
-            Agent = new AgentProcess("n1", _folder, "-dev", "-auto-reload-config", "-config-dir=" + _folder, "-log-file=" + PathOf("agent.log"))
-            {
-                Executable = Runs.OurProgram,
-            };
-        }
-
-        public AgentProcess Agent { get; }
-
-        public string PathOf(string name) => Path.Combine(_folder, name);
-
-        public async ValueTask InitializeAsync()
-        {
-            await Agent.StartWithLeaderAsync();
+            await StartAsync("-auto-reload-config", "-config-dir=" + Folder, "-log-file=" + PathOf("agent.log"));
             await Eventually.TrueAsync("the node is synced", async () =>
-                (await Agent.Http.GetStringAsync("/v1/health/service/consul")).Contains("consul-version", StringComparison.Ordinal));
-        }
-
-        public async ValueTask DisposeAsync()
-        {
-            await Agent.DisposeAsync();
-            Directory.Delete(_folder, recursive: true);
+                (await Http.GetStringAsync("/v1/health/service/consul")).Contains("consul-version", StringComparison.Ordinal));
         }
     }
 }

@@ -5,6 +5,7 @@ using K8sConsul.Cli.Tests.Transcripts;
 namespace K8sConsul.Cli.Tests;
 
 /// <summary>The program as a process: its entry, its descriptors, and the quick way of <c>kv get</c>.</summary>
+[CiTier]
 public sealed class ProcessTests
 {
     private static string Program => TestedProgram.Find();

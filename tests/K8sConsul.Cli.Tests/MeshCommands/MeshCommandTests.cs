@@ -11,7 +11,7 @@ namespace K8sConsul.Cli.Tests.MeshCommands;
 
 /// <summary>The commands of the service mesh. Each test uses service names of its own.</summary>
 [CiTier]
-public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClassFixture<CurrentCommandTests.Server>
+public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFixture<MeshCommandTests.Server>
 {
     private AgentProcess _agent = server.Agent;
     private int _port = server.Agent.HttpPort;
@@ -423,5 +423,29 @@ public sealed class MeshCommandTests(CurrentCommandTests.Server server) : IClass
         Assert.True(code == actual, $"{command} exited with {actual}: {printed}");
         Assert.Matches(pattern, printed);
         return printed;
+    }
+
+    public sealed class Server : IAsyncLifetime
+    {
+        private readonly string _folder = Directory.CreateTempSubdirectory("k8sconsul-").FullName;
+
+        public Server() => Agent = new AgentProcess("n1", _folder, "-dev");
+
+        public AgentProcess Agent { get; }
+
+        public string PathOf(string name) => Path.Combine(_folder, name);
+
+        public async ValueTask InitializeAsync()
+        {
+            await Agent.StartWithLeaderAsync();
+            await Eventually.TrueAsync("the node is synced", async () =>
+                (await Agent.Http.GetStringAsync("/v1/health/service/consul")).Contains("consul-version", StringComparison.Ordinal));
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await Agent.DisposeAsync();
+            Directory.Delete(_folder, recursive: true);
+        }
     }
 }

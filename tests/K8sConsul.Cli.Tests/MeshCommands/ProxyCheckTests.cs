@@ -7,7 +7,7 @@ namespace K8sConsul.Cli.Tests.MeshCommands;
 
 /// <summary>A sidecar's process and its agent's, with ACLs.</summary>
 [CiTier]
-public sealed class ProxyCheckTests(SecuredAgent agent) : IClassFixture<SecuredAgent>
+public sealed class ProxyCheckTests(ProxyCheckTests.SecuredProcess agent) : IClassFixture<ProxyCheckTests.SecuredProcess>
 {
     /// <summary>With an interval of a day, the check runs only because the proxy reports.</summary>
     [Fact]
@@ -66,4 +66,9 @@ public sealed class ProxyCheckTests(SecuredAgent agent) : IClassFixture<SecuredA
     }
 
     private Task<RunResult> RunAsync(string line) => RawRun.OfAsync(agent.Address, line, ("CONSUL_HTTP_TOKEN", SecuredAgent.Management));
+
+    public sealed class SecuredProcess : SecuredAgent
+    {
+        protected override IBackgroundProgram Launch(string[] flags) => new BackgroundProcess(Runs.OurProgram, ["agent", .. flags]);
+    }
 }

@@ -38,7 +38,7 @@ public sealed class ExecCommandTests
     public async Task An_agent_runs_nothing_unless_its_configuration_allows_it()
     {
         using Workplace place = Workplace.Create();
-        await using DevAgent agent = await DevAgent.StartAsync(Runs.OurProgram, place);
+        await using DevAgent agent = await DevAgent.StartInProcessAsync(place);
         RunResult result = await Runs.OursAsync(new ProgramRun(["exec", "-wait=500ms", "echo hello"]), agent.Words, agent.Address);
         Assert.Equal(new RunResult("0 / 0 node(s) completed / acknowledged\n", string.Empty, 0), result);
     }

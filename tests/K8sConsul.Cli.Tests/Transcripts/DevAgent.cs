@@ -1,14 +1,15 @@
 using System.Text.Json.Nodes;
+using K8sConsul.Cli.Tests.AgentCommands;
 
 namespace K8sConsul.Cli.Tests.Transcripts;
 
 /// <summary>An agent of either program in development mode, on ports of its own.</summary>
 internal sealed class DevAgent : IAsyncDisposable
 {
-    private readonly BackgroundProcess _process;
+    private readonly IBackgroundProgram _process;
     private readonly int[] _ports;
 
-    private DevAgent(BackgroundProcess process, int[] ports)
+    private DevAgent(IBackgroundProgram process, int[] ports)
     {
         _process = process;
         _ports = ports;
@@ -26,7 +27,15 @@ internal sealed class DevAgent : IAsyncDisposable
     /// <param name="more">Arguments.</param>
     public static async Task<DevAgent> StartAsync(string program, Workplace place, params string[] more)
     {
-        DevAgent agent = Launch(program, more);
+        DevAgent agent = Launch(AsProcess(program), more);
+        await agent.PrepareAsync(place);
+        return agent;
+    }
+
+    /// <summary>Ours, in this process.</summary>
+    public static async Task<DevAgent> StartInProcessAsync(Workplace place)
+    {
+        DevAgent agent = Launch(flags => new InProcessAgent(flags));
         await agent.PrepareAsync(place);
         return agent;
     }
@@ -36,7 +45,7 @@ internal sealed class DevAgent : IAsyncDisposable
     /// <param name="place">Where files are that commands name.</param>
     public static async Task<DevAgent> StartWithAclsAsync(string program, Workplace place)
     {
-        DevAgent agent = Launch(program, "-hcl", "acl { enabled = true default_policy = \"deny\" }");
+        DevAgent agent = Launch(AsProcess(program), "-hcl", "acl { enabled = true default_policy = \"deny\" }");
         agent.Words.Add(place.Folder, "{dir}");
         foreach (string id in AclInvocations.GivenIds)
         {
@@ -47,16 +56,19 @@ internal sealed class DevAgent : IAsyncDisposable
         return agent;
     }
 
-    private static DevAgent Launch(string program, params string[] more)
+    private static Func<string[], IBackgroundProgram> AsProcess(string program) =>
+        flags => new BackgroundProcess(program, ["agent", .. flags]);
+
+    private static DevAgent Launch(Func<string[], IBackgroundProgram> start, params string[] more)
     {
         int[] ports = Ports.Take(4);
         string[] arguments =
         [
-            "agent", "-dev", "-node", "n1", "-bind", "127.0.0.1", "-client", "127.0.0.1", "-dns-port", "-1", "-grpc-port", "-1",
+            "-dev", "-node", "n1", "-bind", "127.0.0.1", "-client", "127.0.0.1", "-dns-port", "-1", "-grpc-port", "-1",
             "-http-port", $"{ports[0]}", "-server-port", $"{ports[1]}", "-serf-lan-port", $"{ports[2]}", "-serf-wan-port", $"{ports[3]}",
             "-log-level", "err", .. more,
         ];
-        return new DevAgent(new BackgroundProcess(program, arguments), ports);
+        return new DevAgent(start(arguments), ports);
     }
 
     public async ValueTask DisposeAsync()
