@@ -250,7 +250,7 @@ public sealed class CommandTests
         byte[] value = [0, 255, 10, 13, 0x80];
         await using var agent = new HttpPeer(_ => Task.FromResult(new PeerAnswer(200, [], value)));
         using var output = new MemoryStream();
-        var terminal = new Terminal(output, new MemoryStream(), () => Stream.Null, name => name == "CONSUL_HTTP_ADDR" ? agent.Address : null, TimeProvider.System);
+        var terminal = new Terminal(output, new MemoryStream(), () => Stream.Null, name => name == "CONSUL_HTTP_ADDR" ? agent.Address : null, PatientTime.Instance);
         int code = await Task.Factory.StartNew(
             () => CommandLine.Run(["kv", "get", "k"], terminal), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         Assert.Equal(0, code);

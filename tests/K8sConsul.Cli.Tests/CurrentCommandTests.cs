@@ -185,7 +185,7 @@ public sealed class CurrentCommandTests(CurrentCommandTests.Server server) : ICl
         using var output = new MemoryStream();
         using var error = new MemoryStream();
         string address = server.Address;
-        var terminal = new Terminal(output, error, () => Stream.Null, name => name == "CONSUL_HTTP_ADDR" ? address : null, TimeProvider.System);
+        var terminal = new Terminal(output, error, () => Stream.Null, name => name == "CONSUL_HTTP_ADDR" ? address : null, PatientTime.Instance);
         int code = await Task.Factory.StartNew(
             () => CommandLine.Run(arguments, terminal), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return new RunResult(Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()), code);

@@ -21,7 +21,7 @@ internal static class RawRun
         environment["CONSUL_HTTP_ADDR"] = address;
         using var output = new MemoryStream();
         using var error = new MemoryStream();
-        var terminal = new Terminal(output, error, () => Stream.Null, environment.GetValueOrDefault, TimeProvider.System)
+        var terminal = new Terminal(output, error, () => Stream.Null, environment.GetValueOrDefault, PatientTime.Instance)
         {
             IsOutputTerminal = () => isTerminal,
         };

@@ -160,7 +160,7 @@ public sealed class DnsServerTests
     [Fact]
     public async Task A_connection_carries_several_queries_and_ends_after_the_last()
     {
-        await using OurDns dns = OurDns.Start(DnsWorld.Catalog(), limits: new DnsServerLimits { TcpQueriesMax = 3 });
+        await using OurDns dns = OurDns.Start(DnsWorld.Catalog(), limits: OurDns.Limits with { TcpQueriesMax = 3 });
         byte[]?[] replies = await DnsClient.AskTcpAsync(dns.EndPoint, [.. Enumerable.Repeat(s_query, 5)]);
         Assert.Equal([true, true, true, false, false], replies.Select(reply => reply is not null));
     }
@@ -171,7 +171,7 @@ public sealed class DnsServerTests
     [InlineData(true)]
     public async Task A_connection_that_the_server_ends_is_not_reset(bool afterDroppedMessage)
     {
-        var limits = new DnsServerLimits { TcpQueriesMax = afterDroppedMessage ? 10 : 1, TcpIdleTimeout = Eventually.Timeout };
+        DnsServerLimits limits = OurDns.Limits with { TcpQueriesMax = afterDroppedMessage ? 10 : 1 };
         await using OurDns dns = OurDns.Start(DnsWorld.Catalog(), limits: limits);
         using var client = new TcpClient { NoDelay = true };
         await client.ConnectAsync(dns.EndPoint);
@@ -224,7 +224,7 @@ public sealed class DnsServerTests
     [Fact]
     public async Task Connections_above_the_bound_are_closed_at_once()
     {
-        await using OurDns dns = OurDns.Start(DnsWorld.Catalog(), limits: new DnsServerLimits { TcpConnectionsMax = 2 });
+        await using OurDns dns = OurDns.Start(DnsWorld.Catalog(), limits: OurDns.Limits with { TcpConnectionsMax = 2 });
         using var one = new TcpClient();
         using var two = new TcpClient();
         await one.ConnectAsync(dns.EndPoint);

@@ -17,6 +17,10 @@ internal sealed class OurDns : IAsyncDisposable
         Metrics = metrics;
     }
 
+    /// <summary>The default limits, with timeouts that a busy machine does not reach.</summary>
+    public static DnsServerLimits Limits { get; } =
+        new() { TcpFirstQueryTimeout = Eventually.Timeout, TcpIdleTimeout = Eventually.Timeout };
+
     public IPEndPoint EndPoint => _server.Addresses[0];
 
     public DnsServer Server => _server;
@@ -40,7 +44,7 @@ internal sealed class OurDns : IAsyncDisposable
         var server = DnsServer.Start(
             [address ?? new IPEndPoint(IPAddress.Loopback, 0)],
             responder,
-            limits ?? new DnsServerLimits(),
+            limits ?? Limits,
             time,
             1,
             logger);

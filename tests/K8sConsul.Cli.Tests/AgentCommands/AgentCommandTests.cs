@@ -570,7 +570,7 @@ public sealed class AgentCommandTests : IDisposable
     private static string Times(string text)
     {
         return Regex.Replace(
-            text, @"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\S+", "<time>", RegexOptions.None, TimeSpan.FromSeconds(1));
+            text, @"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\S+", "<time>", RegexOptions.None, _timeout);
     }
 
     private sealed class NoInterfaces : INetworkInterfaces

@@ -75,9 +75,9 @@ public sealed partial class TemplateTranscriptTests : IDisposable
 
     private static string Unquote(string word) => word.Length > 1 && word[0] is '\'' ? word[1..^1] : word;
 
-    [GeneratedRegex(@"'[^']*'|\S+", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"'[^']*'|\S+")]
     private static partial Regex Word();
 
-    [GeneratedRegex(@"log-\d+\.log", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"log-\d+\.log")]
     private static partial Regex LogFile();
 }

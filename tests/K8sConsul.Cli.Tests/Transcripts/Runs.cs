@@ -31,7 +31,10 @@ internal static class Runs
         using var output = new MemoryStream();
         using var error = new MemoryStream();
         using var input = new MemoryStream(Encoding.UTF8.GetBytes(invocation.Input ?? string.Empty));
-        var terminal = new Terminal(output, error, () => input, environment.GetValueOrDefault, TimeProvider.System);
+
+        // A restore prints a warning if the agent does not tell within two seconds that its ACLs are disabled.
+        TimeProvider time = invocation.Arguments is ["snapshot", "restore", ..] ? PatientTime.Instance : TimeProvider.System;
+        var terminal = new Terminal(output, error, () => input, environment.GetValueOrDefault, time);
         int code = CommandLine.Run([.. invocation.Arguments.Select(words.Restore)], terminal);
         string errors = WithFlagList(Encoding.UTF8.GetString(error.ToArray()), invocation, terminal);
         return Normalise(invocation, words, Encoding.UTF8.GetString(output.ToArray()), errors, code);

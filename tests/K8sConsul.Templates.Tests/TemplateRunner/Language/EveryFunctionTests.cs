@@ -60,7 +60,7 @@ public sealed class EveryFunctionTests : IDisposable
     {
         IReadOnlyCollection<string> names = Engine.FunctionsOf(new TemplateSource { Text = "" }).Names;
         string rows = string.Join('\n', FunctionTable.Read("helpers.txt").Concat(FunctionTable.Read("consul.txt")).Select(static row => row.Data.Item1));
-        Assert.Empty(names.Where(name => !Regex.IsMatch(rows, $@"(?<![\w.]){name}(?!\w)", RegexOptions.None, TimeSpan.FromSeconds(1))).Order(StringComparer.Ordinal));
+        Assert.Empty(names.Where(name => !Regex.IsMatch(rows, $@"(?<![\w.]){name}(?!\w)", RegexOptions.None, Eventually.Timeout)).Order(StringComparer.Ordinal));
         Assert.Empty(Documented.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Except(names, StringComparer.Ordinal));
     }
 
