@@ -26,10 +26,10 @@ internal static partial class ProbeTarget
             ? rune.ToString()
             : Uri.EscapeDataString(rune.ToString())));
 
-    [GeneratedRegex("%(?![0-9A-Fa-f]{2})", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("%(?![0-9A-Fa-f]{2})", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex InvalidEscape();
 
     /// <summary>The kubelet replaces the scheme and the host.</summary>
-    [GeneratedRegex("^([A-Za-z][A-Za-z0-9+.-]*:)?//(?!/)[^/]*", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("^([A-Za-z][A-Za-z0-9+.-]*:)?//(?!/)[^/]*", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Authority();
 }

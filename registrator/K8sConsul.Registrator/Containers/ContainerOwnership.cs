@@ -62,6 +62,6 @@ internal sealed partial class ContainerOwnership(ContainerHost host, bool withOr
 
     private static bool IsUdp(string id) => id.EndsWith(":udp", StringComparison.Ordinal);
 
-    [GeneratedRegex("^(?<host>[^:]*):(?<container>[^:]+):[0-9]+(:udp)?$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("^(?<host>[^:]*):(?<container>[^:]+):[0-9]+(:udp)?$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex OriginalId();
 }

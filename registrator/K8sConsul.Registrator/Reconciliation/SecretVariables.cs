@@ -15,6 +15,6 @@ internal static partial class SecretVariables
         "(PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|CREDENTIAL|_PASS|_PWD|(API|ACCESS|ACCOUNT|PRIVATE|ROLE|SIGNING|ENCRYPTION)_?KEY)S?(_|$)"
         + "|^SERVICE_([0-9]+_)?KEY$",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
+        matchTimeoutMilliseconds: 10_000)]
     private static partial Regex SecretWord();
 }

@@ -150,6 +150,6 @@ internal static partial class SprigWords
         @"(?<marks>[\s_\-]+)|(?<signs>\p{P}+)|\p{Lu}+(?!" + Small + @")|\p{Lu}?" + Small + "+"
             + @"|(?<number>\p{N}+)(?!\p{N}|" + Small + @")|\p{N}(\p{N}|" + Small + ")*"
             + @"|[^\s\p{P}\p{N}-[\p{L}-[" + Chinese + "]]]+",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Parts();
 }

@@ -164,26 +164,26 @@ public static partial class DependencyParser
     // the greedy tag gives back at most up to its last dot.
     [GeneratedRegex(
         @"\A((?<tag>[A-Za-z0-9_=:.\-]+)\.)?(?<name>[A-Za-z0-9_\-]+)" + Query + DatacenterPart + NearPart + @"(\|(?<filter>[A-Za-z0-9_,]+))?\z",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex ServicePattern();
 
     [GeneratedRegex(
         @"\A/?(?<key>[^@?]+)" + Query + DatacenterPart + @"\z",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex KeyPattern();
 
     [GeneratedRegex(
         @"\A(?<name>[A-Za-z0-9_.\-]+)?" + Query + DatacenterPart + @"\z",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex NodePattern();
 
     [GeneratedRegex(
         @"\A" + Query + DatacenterPart + NearPart + @"\z",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex NodesPattern();
 
     [GeneratedRegex(
         @"\A" + Query + DatacenterPart + @"\z",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex ServicesPattern();
 }
