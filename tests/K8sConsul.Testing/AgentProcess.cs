@@ -56,7 +56,7 @@ public sealed class AgentProcess : IAsyncDisposable
             Launcher = launcher ?? [],
         };
 
-    public static string Program { get; } = TestedProgram.Find();
+    public static string Program => TestedProgram.Find();
 
     /// <summary>Ours, unless a test wants another in the same place. A change counts from the next start on.</summary>
     public string Executable { get; set; } = Program;

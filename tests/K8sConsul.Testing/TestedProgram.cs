@@ -19,7 +19,13 @@ public static class TestedProgram
 
     public static string Registrator => _registrator.Value;
 
-    public static string Find() => _consul.Value;
+    public static string Find()
+    {
+        Assert.True(
+            TestContext.Current.Test?.Traits.ContainsKey(nameof(Tier)) ?? true,
+            "What was published is no part of the commit: start the agent in this process, or give the test [CiTier] or [FullTier].");
+        return _consul.Value;
+    }
 
     private static string PublishedPath(string project, string name) => Checkout.File($"artifacts/publish/{project}/release/{name}");
 
