@@ -1,4 +1,7 @@
+using System.Buffers;
+using System.Collections;
 using System.Net.Sockets;
+using System.Reflection;
 using K8sConsul.Agent.Tests.Requests;
 using K8sConsul.Api.Memory;
 
@@ -15,6 +18,9 @@ public sealed class ReadMemoryTests
 
     /// <summary>For buffers that pools keep, for the connections, and for the caches' own limits on long URLs.</summary>
     private const long SlackBytes = 12 * 1024 * 1024;
+
+    /// <summary>The same without the buffers of the shared pools.</summary>
+    private const long KeptBytesMax = 6 * 1024 * 1024;
 
     [Fact]
     public Task What_waiting_reads_hold_at_a_client_agent_and_its_server_is_counted() => CheckWaitingAsync(usesClient: true);
@@ -89,7 +95,7 @@ public sealed class ReadMemoryTests
         await data.GrowAsync(3);
         string text = new('a', 250_000);
 
-        long before = process.MeasureLiveBytes();
+        long before = process.MeasureLiveBytes() - PooledBytes();
         foreach (ReadTarget target in ReadTargets.Of(agent, data))
         {
             // The routes that look up a service have most of the caches and metrics.
@@ -101,7 +107,9 @@ public sealed class ReadMemoryTests
             }
         }
 
-        Assert.InRange(process.MeasureLiveBytes() - before, long.MinValue, SlackBytes);
+        long kept = process.MeasureLiveBytes() - PooledBytes() - before;
+        TestContext.Current.TestOutputHelper?.WriteLine($"{kept >> 10} KiB are kept, and {PooledBytes() >> 10} KiB are in shared pools");
+        Assert.InRange(kept, long.MinValue, KeptBytesMax);
     });
 
     /// <summary>A read that is refused for lack of memory has not reached its handler, so it would prove nothing.</summary>
@@ -110,6 +118,21 @@ public sealed class ReadMemoryTests
         Reply reply = await agent.GetAsync(url);
         GeneratedReadTests.AssertExpected(url, reply);
         Assert.False(reply.Text.StartsWith("Not enough memory", StringComparison.Ordinal), $"{Reply.Shorten(url)} gets {reply}");
+    }
+
+    /// <summary>The free buffers in the shared array pools. Each thread keeps its own, so their size depends on the machine.</summary>
+    private static long PooledBytes()
+    {
+        object[] pools = [ArrayPool<byte>.Shared, ArrayPool<char>.Shared];
+        return ObjectGraph.Empty.With([.. pools, .. pools.SelectMany(BuffersOfThreads)]).AddedBytes;
+
+        // They are in a weak table, which the graph does not enter.
+        static IEnumerable<object> BuffersOfThreads(object pool)
+        {
+            FieldInfo? table = pool.GetType().GetField("_allTlsBuckets", BindingFlags.Instance | BindingFlags.NonPublic);
+            Assert.True(table is not null, "the runtime's array pool has changed");
+            return ((IEnumerable)table.GetValue(pool)!).Cast<object>();
+        }
     }
 
     private static long CountedBytes(ReadAgent agent)
