@@ -143,7 +143,6 @@ internal sealed class UpstreamInputs
     /// </remarks>
     public static IEnumerable<ProxyInput> DeniedDestinations(string source, bool allowsByDefault, StateSnapshot state, WatchSet? watches)
     {
-        HashSet<string>? linked = null;
         return state.DestinationsWithSource(source, watches)
             .Where(name => IsDestination(name) && NamesSource(name) && IsLinked(name))
             .Where(name => !Allows(source, name, state.IntentionEntriesTo(name, watches), allowsByDefault))
@@ -155,15 +154,9 @@ internal sealed class UpstreamInputs
         bool NamesSource(string name) =>
             state.ServiceIntentions(name, watches)?.Sources.Any(own => own.Name == source && own.Peer.Length == 0) == true;
 
-        // The gateways are read, and so watched, only if a destination names the source.
-        bool IsLinked(string name)
-        {
-            linked ??= state.ConfigEntries(ConfigEntryKinds.TerminatingGateway, watches).Entries
-                .OfType<TerminatingGatewayEntry>()
-                .SelectMany(static gateway => gateway.Services, static (_, link) => link.Name)
-                .ToHashSet(StringComparer.Ordinal);
-            return linked.Contains(name) || linked.Contains(MeshNames.Wildcard);
-        }
+        bool IsLinked(string name) => state.ConfigEntries(ConfigEntryKinds.TerminatingGateway, watches).Entries
+            .OfType<TerminatingGatewayEntry>()
+            .Any(gateway => GatewayIndex.HasLink(gateway, name) || GatewayIndex.HasLink(gateway, MeshNames.Wildcard));
     }
 
     private static bool IsInDirectory(string name, StateSnapshot state, WatchSet? watches) =>

@@ -5,17 +5,21 @@ namespace K8sConsul.State;
 
 /// <summary>Finds a service in the entry of a gateway, without a pass over all its services. Names compare without case.</summary>
 /// <remarks>Entries are immutable, so the first lookup builds an index that lasts as long as the entry.</remarks>
-internal static class GatewayIndex
+public static class GatewayIndex
 {
     private static readonly ConditionalWeakTable<TerminatingGatewayEntry, ILookup<string, LinkedService>> _links = [];
     private static readonly ConditionalWeakTable<IngressGatewayEntry, ILookup<string, Exposure>> _exposures = [];
 
+    /// <summary>Whether a link has exactly this name, in this case.</summary>
+    public static bool HasLink(TerminatingGatewayEntry gateway, string name) =>
+        _links.GetValue(gateway, IndexLinks)[name].Any(link => link.Name == name);
+
     /// <summary>The first link with this name. The wildcard is found only by its own name.</summary>
-    public static LinkedService? FindLink(TerminatingGatewayEntry gateway, string name) =>
+    internal static LinkedService? FindLink(TerminatingGatewayEntry gateway, string name) =>
         _links.GetValue(gateway, IndexLinks)[name].FirstOrDefault();
 
     /// <summary>One result for each listener that names the service, or else has the wildcard. They are ordered by port.</summary>
-    public static IEnumerable<Exposure> FindExposures(IngressGatewayEntry gateway, string name)
+    internal static IEnumerable<Exposure> FindExposures(IngressGatewayEntry gateway, string name)
     {
         ILookup<string, Exposure> byName = _exposures.GetValue(gateway, IndexExposures);
         return byName[name].Concat(byName[MeshNames.Wildcard]).DistinctBy(static found => found.Rank).OrderBy(static found => found.Rank);
@@ -30,5 +34,5 @@ internal static class GatewayIndex
         .ToLookup(static exposure => exposure.Service.Name, StringComparer.OrdinalIgnoreCase);
 
     /// <param name="Rank">The position of the listener when all are ordered by port.</param>
-    public sealed record Exposure(int Rank, IngressListener Listener, IngressService Service);
+    internal sealed record Exposure(int Rank, IngressListener Listener, IngressService Service);
 }
