@@ -55,7 +55,7 @@ public readonly struct GrpcDeadline : IDisposable
 
     /// <summary>What to throw for a failed call: <c>DeadlineExceeded</c>, or else as <see cref="GrpcFailure.Of"/> says.</summary>
     public Exception FailureOf(RpcException failure) => HasPassed && !_caller.IsCancellationRequested
-        ? new RpcException(new Status(StatusCode.DeadlineExceeded, "context deadline exceeded"))
+        ? new RpcException(GrpcFailure.DeadlineExceeded())
         : GrpcFailure.Of(failure, _caller);
 
     public void Dispose() => _deadline?.Dispose();

@@ -16,13 +16,16 @@ public static class GrpcFailure
         ? new OperationCanceledException("the call was cancelled by its caller", failure, stop)
         : new RpcException(StatusOf(failure), failure.Trailers);
 
+    /// <summary>The status of a call that took too long, in grpc-go's words.</summary>
+    public static Status DeadlineExceeded(Exception? cause = null) => new(StatusCode.DeadlineExceeded, "context deadline exceeded", cause);
+
     /// <summary>The status of a failed call in grpc-go's words.</summary>
     public static Status StatusOf(RpcException failure)
     {
         if (failure.StatusCode == StatusCode.DeadlineExceeded)
         {
             // The peer may be first to say it, in its own words.
-            return new Status(StatusCode.DeadlineExceeded, "context deadline exceeded", failure.Status.DebugException);
+            return DeadlineExceeded(failure.Status.DebugException);
         }
 
         Exception? broken = null;

@@ -84,7 +84,7 @@ internal sealed class ReadStream(Func<Internal.InternalClient> client, TimeProvi
 
             throw new RpcException(failure switch
             {
-                _ when hasTimedOut => new Status(StatusCode.DeadlineExceeded, "context deadline exceeded"),
+                _ when hasTimedOut => GrpcFailure.DeadlineExceeded(),
                 RpcException refused => GrpcFailure.StatusOf(refused),
                 _ => new Status(StatusCode.Unavailable, "connection closed", failure),
             });
