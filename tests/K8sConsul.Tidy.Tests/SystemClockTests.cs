@@ -51,6 +51,14 @@ public sealed partial class SystemClockTests
     public void No_library_runs_a_timer_for_the_product() => SourceRulesTests.AssertOnlyIn(
         [], LibraryTimer(), "These take no TimeProvider. Use GrpcDeadline, RateLimiter or TimeProvider.CreateTimer.");
 
+    /// <summary>This timeout of .NET takes no clock, but only it also covers the handler's TLS handshake.</summary>
+    [Fact]
+    public void Only_the_shared_HTTP_handlers_have_a_connect_timeout() => Assert.Equal(
+        ["HandlerTransport", "Connector", "KubeConnection"],
+        from file in Repository.Files("*.cs", SourceRulesTests.Product)
+        where HandlerTimeout().IsMatch(File.ReadAllText(file))
+        select Path.GetFileNameWithoutExtension(file));
+
     [Fact]
     public void Only_a_token_source_with_a_clock_is_cancelled_after_a_time()
     {
@@ -140,6 +148,11 @@ public sealed partial class SystemClockTests
         @"[(,]\s*deadline: |\.WithDeadline\(|\b(TokenBucket|FixedWindow|SlidingWindow)RateLimiter\b|new Timer\(|\bTimer\?? \w+ = new\(",
         RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant)]
     private static partial Regex LibraryTimer();
+
+    [GeneratedRegex(
+        @"new SocketsHttpHandler\s*\{[^}]*\bConnectTimeout = (?!Timeout\.Inf)|[hH]andler\.ConnectTimeout = ",
+        RegexOptions.CultureInvariant)]
+    private static partial Regex HandlerTimeout();
 
     [GeneratedRegex(@"\.CancelAfter\(", RegexOptions.CultureInvariant)]
     private static partial Regex CancelAfter();
