@@ -167,6 +167,7 @@ public sealed class PoolSimulationTests
     [InlineData(1000, 60)]
     [InlineData(700, 10)]
     [FullTier(Part.Faults)]
+    [Searched]
     public void An_agent_that_dies_with_a_server_is_seldom_seen_failed_late_with_other_seeds(int probeMilliseconds, int lateMax)
     {
         FreshSeed first = FreshSeed.Take(fallback: 1001);
