@@ -105,6 +105,7 @@ public sealed class OwnProcess
         string program = Path.ChangeExtension(type.Assembly.Location, OperatingSystem.IsWindows() ? "exe" : null);
         var start = new ProcessStartInfo(program, ["-noLogo", "-noColor", "-method", $"{type.FullName}.{method.MethodName}"])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };

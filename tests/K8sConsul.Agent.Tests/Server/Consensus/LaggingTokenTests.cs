@@ -1,5 +1,4 @@
 using K8sConsul.Api;
-using K8sConsul.Clustering.Serving;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Tests.Support;

@@ -13,7 +13,6 @@ using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Subscriptions.Wire;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.Storage;
-using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Tests.Replicas;
 
