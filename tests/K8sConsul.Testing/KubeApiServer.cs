@@ -115,7 +115,11 @@ public sealed class KubeApiServer : IAsyncDisposable
             await process.DisposeAsync();
         }
 
-        Directory.Delete(_folder, recursive: true);
+        // The shared server outlives the tests, and Isolation removes the temporary folder when they end.
+        if (Directory.Exists(_folder))
+        {
+            Directory.Delete(_folder, recursive: true);
+        }
     }
 
     private static string OutputOf(ShellResult result)
