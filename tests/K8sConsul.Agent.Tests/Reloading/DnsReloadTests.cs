@@ -12,6 +12,7 @@ public sealed class DnsReloadTests
     private const string Web = "web.service.consul";
     private const string Servers = "consul.service.consul";
     private const string Outside = "example.test";
+    private const string LongTimeout = "dns_config { recursor_timeout = '1h' }";
     private const string WithoutViews = "use_streaming_backend = false dns_config { use_cache = true }";
 
     /// <summary>The service has five instances with two tags. One has a warning, and only that one is in the agent's zone.</summary>
@@ -95,10 +96,10 @@ public sealed class DnsReloadTests
     public async Task A_reloaded_recursor_is_asked_and_an_invalid_one_is_refused(string key)
     {
         await using FakeUpstream upstream = Answering(RCode.NoError);
-        await using OurAgent agent = await ReloadedKeys.StartAsync(string.Empty);
+        await using OurAgent agent = await ReloadedKeys.StartAsync(LongTimeout);
         Assert.NotEqual(RCode.NoError, await CodeAsync(agent, Outside));
 
-        await agent.ReloadKeyAsync(key, $"['{upstream.Address}']");
+        await agent.ReloadKeyAsync(key, $"['{upstream.Address}']", LongTimeout);
         Assert.Equal(RCode.NoError, await CodeAsync(agent, Outside));
 
         AgentFailedException refusal = await Assert.ThrowsAsync<AgentFailedException>(() => agent.ReloadKeyAsync(key, "['127.0.0.1:x']"));
@@ -125,7 +126,7 @@ public sealed class DnsReloadTests
     {
         await using FakeUpstream first = Answering(RCode.NoError);
         await using FakeUpstream second = Answering(RCode.NameError);
-        string settings = $"recursors = ['{first.Address}', '{second.Address}']";
+        string settings = $"recursors = ['{first.Address}', '{second.Address}'] {LongTimeout}";
         await using OurAgent agent = await ReloadedKeys.StartAsync(settings);
         Assert.Equal(RCode.NoError, await CodeAsync(agent, Outside));
 

@@ -15,8 +15,9 @@ internal sealed class TestAgent : IAsyncDisposable
     /// <summary>Of the agent in the second datacenter.</summary>
     public const string NodeIdElsewhere = "6cd3c1ce-3b2b-4e2b-8d33-a6a6c3f1d1ab";
 
-    /// <summary>Development mode would declare the other datacenter failed within a second.</summary>
-    private const string SlowSuspicion = "-hcl=gossip_wan { suspicion_mult = 600 }";
+    /// <summary>Development mode would declare the other datacenter failed within a second, and end a keyring query after 1.6 s.</summary>
+    private const string SlowGossip =
+        """-hcl=gossip_wan { suspicion_mult = 600, gossip_interval = "500ms" } gossip_lan { gossip_interval = "500ms" }""";
 
     private readonly IBackgroundProgram _process;
     private readonly DirectoryInfo _folder;
@@ -109,7 +110,7 @@ internal sealed class TestAgent : IAsyncDisposable
             "server" => ["-server", "-bootstrap-expect=1", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=" + Path.Combine(folder.FullName, "data")],
             _ => throw new FormatException($"unknown mode {script.Mode}"),
         };
-        string[] gossip = script.Elsewhere is null ? [] : [SlowSuspicion];
+        string[] gossip = script.Elsewhere is null ? [] : [SlowGossip];
         return new TestAgent(start([.. mode, .. gossip, "-config-file", config]), folder, ports);
     }
 
