@@ -72,7 +72,17 @@ public sealed class IdleClock : IAsyncLifetime
         }
 
         Task[] ends = [waiter.Task, _stepping];
-        Task? ended = await FirstTask.WaitAsync(ends, realTimeout, TimeProvider.System, TestContext.Current.CancellationToken);
+        Task? ended;
+        long before;
+
+        // Real time bounds only a clock that is stuck. While it moves, a slow machine may take as long as it needs.
+        do
+        {
+            before = _time.GetTimestamp();
+            ended = await FirstTask.WaitAsync(ends, realTimeout, TimeProvider.System, TestContext.Current.CancellationToken);
+        }
+        while (ended is null && _time.GetTimestamp() > before);
+
         Assert.True(ended is not null, $"has not happened: {what}; the clock last waited for the thread {_busyThread}");
         await ended;
     }
