@@ -7,7 +7,7 @@ using K8sConsul.State.Snapshots;
 namespace K8sConsul.EndToEnd.Tests.Operations;
 
 /// <summary>
-/// Goal: during an upgrade, a leader of this release proposes nothing that the previous release cannot apply, load or restore. Method: the
+/// Goal: during an upgrade, a leader of this release proposes nothing that an earlier release cannot apply, load or restore. Method: the
 /// requests of <c>GeneratedWriteTests</c> go to real servers with the chart's memory limit, of which only the leader is upgraded.
 /// </summary>
 public sealed class MixedClusterWriteTests : IDisposable
@@ -29,10 +29,18 @@ public sealed class MixedClusterWriteTests : IDisposable
 
     [Fact]
     [FullTier(Part.Upgrades)]
-    public async Task Generated_writes_stop_no_server_of_the_previous_release_and_allow_a_rollback()
+    public Task Generated_writes_stop_no_server_of_the_previous_release_and_allow_a_rollback() =>
+        WriteAndRollBackAsync(Release.Previous, FreshSeed.Take(fallback: 1));
+
+    /// <summary>Its servers apply whatever the leader proposes, and stop at what later releases survive.</summary>
+    [Fact]
+    [FullTier(Part.Upgrades)]
+    public Task Generated_writes_stop_no_server_of_the_release_before_rehearsals_and_allow_a_rollback() =>
+        WriteAndRollBackAsync(Release.BeforeRehearsals, FreshSeed.Take(fallback: 1));
+
+    private async Task WriteAndRollBackAsync(Release earlier, FreshSeed seed)
     {
-        FreshSeed seed = FreshSeed.Take(fallback: 1);
-        await using Cluster cluster = await StartAsync();
+        await using Cluster cluster = await StartAsync(earlier);
         AgentProcess leader = cluster.Servers[0];
         await RestartAsync(cluster, leader, AgentProcess.Program);
 
@@ -59,19 +67,19 @@ public sealed class MixedClusterWriteTests : IDisposable
         await AssertEqualAndHealthyAsync(cluster);
         byte[] backup = await leader.Http.GetByteArrayAsync("/v1/snapshot");
 
-        await RestartAsync(cluster, leader, Release.Previous.Program);
+        await RestartAsync(cluster, leader, earlier.Program);
         await AssertEqualAndHealthyAsync(cluster);
         Reply restored = await SendAsync(leader, new GeneratedRequest("PUT", "/v1/snapshot", backup));
-        Assert.True(restored.IsAccepted, $"the previous release does not restore the backup: {restored}. {seed.Replay}");
+        Assert.True(restored.IsAccepted, $"the earlier release does not restore the backup: {restored}. {seed.Replay}");
         await AssertEqualAndHealthyAsync(cluster);
     }
 
-    private static async Task<Cluster> StartAsync()
+    private static async Task<Cluster> StartAsync(Release earlier)
     {
         // The long timeouts of Raft keep the leadership where it is. External checks are off by default, so no server calls a check.
         Cluster cluster = await Cluster.StartWithLauncherAsync(
             ["env", "DOTNET_GCHeapHardLimit=18000000"],
-            Release.Previous.Program,
+            earlier.Program,
             servers: 3,
             clients: 0,
             "-hcl=leave_on_terminate = false connect { enabled = true } performance { raft_multiplier = 10 }",
@@ -111,7 +119,7 @@ public sealed class MixedClusterWriteTests : IDisposable
         }
     }
 
-    /// <summary>A leader of the previous release would accept the requests that stop it.</summary>
+    /// <summary>A leader of release 2.3 would accept the requests that stop it.</summary>
     private static Task LeadAsync(AgentProcess server) => Eventually.TrueAsync(
         $"{server.Name} leads",
         async () =>
