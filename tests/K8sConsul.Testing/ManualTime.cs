@@ -139,7 +139,8 @@ public sealed class ManualTime(DateTimeOffset? start = null)
 
     /// <summary>
     /// For loops that poll or retry. Until the condition holds, it fires the timers that are due within <paramref name="longest"/> early,
-    /// except those of cancellation sources. The clock stands still, so no deadline expires, however slow the machine is.
+    /// except those of cancellation sources. The clock stands still, so no <c>Deadline</c> expires, however slow the machine is. The timeout
+    /// of <c>Task.WaitAsync</c> counts as a pause, so <paramref name="longest"/> should be below one that must not expire.
     /// </summary>
     public Task SkipPausesAsync(TimeSpan longest, Func<bool> condition, string what) =>
         Eventually.TrueAsync(() => SkipPausesUnless(condition(), longest), what);

@@ -15,7 +15,7 @@ internal sealed class TestAgent : IAsyncDisposable
     /// <summary>Of the agent in the second datacenter.</summary>
     public const string NodeIdElsewhere = "6cd3c1ce-3b2b-4e2b-8d33-a6a6c3f1d1ab";
 
-    /// <summary>Development mode would declare the other datacenter failed within a second, and end a keyring query after 1.6 s.</summary>
+    /// <summary>Development mode would fail the other datacenter within a second, and end a keyring query after 1.6 s.</summary>
     private const string SlowGossip =
         """-hcl=gossip_wan { suspicion_mult = 600, gossip_interval = "500ms" } gossip_lan { gossip_interval = "500ms" }""";
 
