@@ -13,8 +13,6 @@ namespace K8sConsul.Agent.Tests.Support;
 /// <summary>An agent of ours in development mode, in this process, on free ports of the loopback address.</summary>
 internal sealed class OurAgent : IAsyncDisposable
 {
-    private static readonly TimeSpan WaitTimeout = Eventually.Timeout;
-
     private readonly ConsulAgent _agent;
     private readonly ConfigOutcome _started;
     private readonly LogHub _log;
@@ -49,7 +47,8 @@ internal sealed class OurAgent : IAsyncDisposable
     /// <param name="settings">HCL.</param>
     /// <param name="token">Of all requests, where access control is on.</param>
     /// <param name="ports">For HTTP, DNS, server RPC and gossip; free ones when null.</param>
-    public static Task<OurAgent> StartAsync(string settings, string token = "", int[]? ports = null) => StartAsync([settings], token, ports);
+    public static Task<OurAgent> StartAsync(string settings, string token = "", int[]? ports = null) =>
+        StartAsync([settings], token, ports);
 
     /// <summary>The same with several texts, of which a later one overrides an earlier one.</summary>
     /// <param name="clock">Null for the real one.</param>
@@ -59,7 +58,10 @@ internal sealed class OurAgent : IAsyncDisposable
         ports ??= Ports.Take(4);
         string common = string.Create(
             CultureInfo.InvariantCulture,
-            $$"""node_name = "n1" ports { http = {{ports[0]}} dns = {{ports[1]}} server = {{ports[2]}} serf_lan = {{ports[3]}} serf_wan = -1 grpc = -1 }""");
+            $$"""
+            node_name = "n1"
+            ports { http = {{ports[0]}} dns = {{ports[1]}} server = {{ports[2]}} serf_lan = {{ports[3]}} serf_wan = -1 grpc = -1 }
+            """);
         ConfigOutcome outcome = Load(clock, [common, .. settings]);
         TimeProvider time = clock?.Time ?? TimeProvider.System;
         var log = new LogHub(LogLevel.Error, json: false, time, LogNames.Naming);
@@ -109,7 +111,7 @@ internal sealed class OurAgent : IAsyncDisposable
         }
 
         long started = TimeProvider.System.GetTimestamp();
-        while (TimeProvider.System.GetElapsedTime(started) < WaitTimeout)
+        while (TimeProvider.System.GetElapsedTime(started) < Eventually.Timeout)
         {
             if (await TryAskAsync())
             {
@@ -119,7 +121,7 @@ internal sealed class OurAgent : IAsyncDisposable
             await Task.Delay(20);
         }
 
-        Assert.Fail($"{what}: not within {WaitTimeout}");
+        Assert.Fail($"{what}: not within {Eventually.Timeout}");
 
         async Task<bool> TryAskAsync()
         {
