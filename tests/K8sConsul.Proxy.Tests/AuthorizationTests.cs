@@ -14,12 +14,9 @@ public sealed class AuthorizationTests : MeshTest
     /// normalized bytes, exactly when the rule allows them; and decoding them must not reveal a dot segment or the denied prefix.
     /// </summary>
     [Theory]
-    [InlineData(1, false, "KEEP_UNCHANGED")]
-    [InlineData(2, true, "UNESCAPE_AND_FORWARD")]
-    [InlineData(3, false, "REJECT_REQUEST")]
-    [FreshSeedData(false, "KEEP_UNCHANGED", Count = 1)]
-    [FreshSeedData(true, "UNESCAPE_AND_FORWARD", Count = 1)]
-    [FreshSeedData(false, "REJECT_REQUEST", Count = 1)]
+    [SearchedData(1, false, "KEEP_UNCHANGED", Count = 1)]
+    [SearchedData(2, true, "UNESCAPE_AND_FORWARD", Count = 1)]
+    [SearchedData(3, false, "REJECT_REQUEST", Count = 1)]
     public async Task The_path_that_was_authorized_is_the_path_that_the_application_receives(int seed, bool merge, string slashes)
     {
         string[] pieces =

@@ -21,9 +21,8 @@ public sealed class DesynchronizationTests : MeshTest
     private int _answered;
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
-    [FreshSeedData]
     public async Task No_request_or_response_desynchronizes_a_pooled_connection(int seed)
     {
         using TcpListener application = RawPeer.Listen();

@@ -14,14 +14,13 @@ public sealed class SearchedAttribute : Attribute, ITraitAttribute
 }
 
 /// <summary>
-/// Gives a theory rows for <c>.ci/search</c>, with a fresh seed for its parameter <c>seed</c>. Outside a search it adds no row.
-/// The seed of a find becomes an ordinary row of the theory.
+/// A row of a theory, like <c>InlineData</c>. For <c>.ci/search</c>, it becomes several rows with fresh values of the parameter
+/// <c>seed</c>. The seed of a find becomes an ordinary row of the theory.
 /// </summary>
-/// <param name="others">The arguments for the other parameters, in their order.</param>
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
-public sealed class FreshSeedDataAttribute(params object[] others) : DataAttribute
+public sealed class SearchedDataAttribute(params object[] arguments) : DataAttribute
 {
-    /// <summary>The number of rows, which have consecutive seeds.</summary>
+    /// <summary>The number of rows in a search, which have consecutive seeds.</summary>
     public int Count { get; init; } = 3;
 
     public override bool SupportsDiscoveryEnumeration() => true;
@@ -29,18 +28,18 @@ public sealed class FreshSeedDataAttribute(params object[] others) : DataAttribu
     public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker)
     {
         ParameterInfo seed = testMethod.GetParameters().Single(parameter => parameter.Name == "seed");
-        if (FreshSeed.Requested is not { } first)
+        if (FreshSeed.Requested is { } first)
         {
-            return new([]);
+            return new([.. Enumerable.Range(first, Count).Select(value => RowOf(seed, value))]);
         }
 
-        return new([.. Enumerable.Range(first, Count).Select(value => RowOf(seed, value))]);
+        return new([RowOf(seed, arguments[seed.Position])]);
     }
 
-    private TheoryDataRow RowOf(ParameterInfo seed, int value)
+    private TheoryDataRow RowOf(ParameterInfo seed, object value)
     {
-        List<object?> arguments = [.. others];
-        arguments.Insert(seed.Position, Convert.ChangeType(value, seed.ParameterType));
-        return new TheoryDataRow([.. arguments]).WithTrait(SearchedAttribute.Trait, "true");
+        object?[] row = [.. arguments];
+        row[seed.Position] = Convert.ChangeType(value, seed.ParameterType);
+        return new TheoryDataRow(row).WithTrait(SearchedAttribute.Trait, "true");
     }
 }

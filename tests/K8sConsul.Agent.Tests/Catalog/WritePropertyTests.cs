@@ -16,12 +16,9 @@ public sealed class WritePropertyTests(CatalogAgent agent) : IClassFixture<Catal
     private Random _random = null!;
 
     [Theory]
-    [InlineData("catalog", 1)]
-    [InlineData("txn", 2)]
-    [InlineData("agent", 3)]
-    [FreshSeedData("catalog")]
-    [FreshSeedData("txn")]
-    [FreshSeedData("agent")]
+    [SearchedData("catalog", 1)]
+    [SearchedData("txn", 2)]
+    [SearchedData("agent", 3)]
     public async Task No_write_changes_a_record_that_its_token_may_not_write(string api, int seed)
     {
         _random = new Random(seed);

@@ -31,10 +31,9 @@ public sealed class DnsCatalogPropertyTests
     private static readonly Place[] _places = [new("", ""), new("eu", "a"), new("eu", "A"), new("eu", "b"), new("us", "a"), new("", "b")];
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [FreshSeedData]
     public async Task All_catalogs_give_the_answer_of_the_model(int seed)
     {
         await using OurAgent server = await OurAgent.StartAsync(string.Empty);

@@ -17,11 +17,10 @@ public sealed class MeshDirectoryPropertyTests
     private const string Restricted = "restricted";
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    [FreshSeedData]
     public async Task The_directory_gives_the_feed_of_the_list_and_changes_give_the_whole_feed(int seed)
     {
         using var rig = new FeedRig();

@@ -30,13 +30,12 @@ public sealed class ViewPropertyTests
     ];
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    [FreshSeedData]
     public void Each_view_equals_the_servers_response_at_its_index(int seed)
     {
         using var world = new World(new Random(seed));

@@ -172,9 +172,8 @@ public sealed class ViewStoreTests
     }
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
-    [FreshSeedData]
     public void The_changes_between_any_two_snapshots_are_their_difference(int seed)
     {
         var random = new Random(seed);

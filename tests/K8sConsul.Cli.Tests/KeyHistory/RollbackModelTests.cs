@@ -38,20 +38,20 @@ public sealed class RollbackModelTests
     private bool _hasLimits;
     private int _second;
 
-    public static TheoryData<ulong> Seeds => [.. Enumerable.Range(1, 20).Select(static seed => (ulong)seed)];
+    public static TheoryData<ulong> Seeds => [.. Enumerable.Range(2, 19).Select(static seed => (ulong)seed)];
 
     private DateTimeOffset Now => DateTimeOffset.UnixEpoch.AddSeconds(_second);
 
     private KvStamp Stamp => new(Now, Author: null);
 
     [Theory]
+    [SearchedData(1, Count = 20)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData(Count = 20)]
     public void Within_its_limits_the_history_rolls_back_to_every_state(ulong seed) => Run(seed, hasLimits: false);
 
     [Theory]
+    [SearchedData(1, Count = 20)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData(Count = 20)]
     public void Beyond_its_limits_a_rollback_is_exact_or_has_a_true_reason(ulong seed) => Run(seed, hasLimits: true);
 
     [Theory]

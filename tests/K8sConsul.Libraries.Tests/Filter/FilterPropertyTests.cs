@@ -63,10 +63,9 @@ public sealed class FilterPropertyTests
     }
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [FreshSeedData]
     public void Random_expressions_keep_the_rows_that_a_direct_evaluation_keeps(int seed)
     {
         var random = new Random(seed);
@@ -99,9 +98,8 @@ public sealed class FilterPropertyTests
     ];
 
     [Theory]
-    [InlineData(11)]
+    [SearchedData(11)]
     [InlineData(12)]
-    [FreshSeedData]
     public void Random_text_gives_a_filter_or_an_error_and_never_throws(int seed)
     {
         var random = new Random(seed);

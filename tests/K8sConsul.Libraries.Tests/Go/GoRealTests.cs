@@ -24,8 +24,7 @@ public sealed class GoRealTests
     }
 
     [Theory]
-    [InlineData(1)]
-    [FreshSeedData]
+    [SearchedData(1)]
     public void No_digit_is_lost(int seed)
     {
         var random = new Random(seed);

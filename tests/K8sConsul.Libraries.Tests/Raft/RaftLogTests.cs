@@ -6,11 +6,10 @@ namespace K8sConsul.Raft.Tests;
 public sealed class RaftLogTests
 {
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    [FreshSeedData]
     public void It_equals_a_list_whatever_is_cached(int seed)
     {
         RaftRandom random = new((ulong)seed);

@@ -9,12 +9,11 @@ public abstract class LogStoreSuite
     private protected abstract IRaftLogStore NewStore();
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
-    [FreshSeedData]
     public async Task It_equals_the_model_after_every_call(int seed)
     {
         await using IRaftLogStore log = NewStore();

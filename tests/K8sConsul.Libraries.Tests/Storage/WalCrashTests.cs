@@ -15,9 +15,8 @@ public sealed class WalCrashTests
     private static readonly WriteAheadLogOptions s_options = new() { SegmentBytes = 4096, PreparesAhead = false, NewSalt = () => 42 };
 
     [Theory]
-    [InlineData(11)]
+    [SearchedData(11)]
     [InlineData(12)]
-    [FreshSeedData]
     [CiTier]
     public async Task Every_byte_of_every_write(int seed)
     {

@@ -13,10 +13,9 @@ public sealed class WalKilledProcessTests
     private static readonly WriteAheadLogOptions s_options = new() { SegmentBytes = 4096, FlushesItself = false };
 
     [Theory]
-    [InlineData(1UL)]
+    [SearchedData(1UL)]
     [InlineData(2UL)]
     [InlineData(3UL)]
-    [FreshSeedData]
     public async Task What_the_next_process_believes_survives_a_power_loss(ulong seed)
     {
         SimulatedFileSystem disk = new();

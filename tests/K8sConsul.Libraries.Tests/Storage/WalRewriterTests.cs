@@ -13,11 +13,10 @@ public sealed class WalRewriterTests
     private static readonly WriteAheadLogOptions _options = new() { SegmentBytes = 4096, PreparesAhead = false };
 
     [Theory]
-    [InlineData(1UL)]
+    [SearchedData(1UL)]
     [InlineData(2UL)]
     [InlineData(3UL)]
     [InlineData(4UL)]
-    [FreshSeedData]
     public async Task Any_entry_of_a_log_with_truncations_and_compactions_is_emptied_alone(ulong seed)
     {
         (SimulatedFileSystem written, LogModel model) = await WriteAsync(seed);

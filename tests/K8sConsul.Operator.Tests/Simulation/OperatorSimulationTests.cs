@@ -7,7 +7,7 @@ public sealed class OperatorSimulationTests
 
     /// <summary>Seeds that have found a fault, and those that find the planted ones below.</summary>
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1, Count = 20)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(5)]
@@ -23,7 +23,6 @@ public sealed class OperatorSimulationTests
     [InlineData(9540502)]
     [InlineData(9540505)]
     [InlineData(9541136)]
-    [FreshSeedData(Count = 20)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]

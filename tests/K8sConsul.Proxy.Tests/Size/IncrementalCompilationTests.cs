@@ -19,11 +19,11 @@ public sealed class IncrementalCompilationTests : MeshTest
     private const int Names = 70;
     private const int Addresses = 60;
 
-    public static TheoryData<int> Seeds => [1, 2, 3, 4, 5, 6];
+    public static TheoryData<int> Seeds => [2, 3, 4, 5, 6];
 
     [Theory]
+    [SearchedData(1)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData]
     public void A_transparent_proxy_routes_and_watches_as_after_a_whole_compilation(int seed)
     {
         var random = new Random(seed);
@@ -58,8 +58,8 @@ public sealed class IncrementalCompilationTests : MeshTest
 
     /// <summary>Some configurations are skipped, as those are that arrive before the certificates.</summary>
     [Theory]
+    [SearchedData(1)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData]
     public void All_clusters_of_a_watched_query_are_live_and_those_that_stay_are_kept(int seed)
     {
         var random = new Random(seed);
@@ -100,8 +100,8 @@ public sealed class IncrementalCompilationTests : MeshTest
     }
 
     [Theory]
+    [SearchedData(1)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData]
     public void A_mesh_gateway_routes_as_after_a_whole_compilation(int seed)
     {
         string[] names = ["a", "A", "b", "c", "d", "v1.a", "v1.b", "v2.c"];

@@ -12,11 +12,11 @@ public sealed class FunctionPropertyTests
         ".nil", "(uint 7)", "(bytes \"hi\")", "(sprig_list 1 \"a\")", "(sprig_dict \"a\" 1)", "(loop 3)", "2i", "\"a/b/c\"", "\"http://h/p?q#f\"", "\"\\u0000\\ud800\"",
     ];
 
-    public static TheoryData<int> Seeds => [1, 2, 3, 4];
+    public static TheoryData<int> Seeds => [2, 3, 4];
 
     [Theory]
+    [SearchedData(1)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData]
     public void Random_calls_print_or_fail_as_templates_do(int seed)
     {
         var random = new Random(seed);

@@ -13,10 +13,9 @@ namespace K8sConsul.Server.Tests.Acl;
 public sealed class ReplicationTests
 {
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [FreshSeedData]
     public void After_the_changes_of_any_difference_the_copy_is_the_original(int seed)
     {
         var random = new Random(seed);

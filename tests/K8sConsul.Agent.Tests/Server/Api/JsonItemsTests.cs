@@ -6,12 +6,12 @@ namespace K8sConsul.Api.Tests;
 
 public sealed class JsonItemsTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(2, 11)];
 
     /// <summary>The document has several lists of random lengths, also lists within lists, and text between and after them.</summary>
     [Theory]
+    [SearchedData(1)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData]
     public async Task A_body_that_is_encoded_in_pieces_equals_one_that_is_encoded_at_once(int seed)
     {
         var random = new Random(seed);

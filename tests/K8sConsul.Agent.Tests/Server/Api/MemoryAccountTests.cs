@@ -4,12 +4,12 @@ namespace K8sConsul.Api.Tests;
 
 public sealed class MemoryAccountTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 20)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(2, 19)];
 
     /// <summary>Requests come, give up and end in a random order, while the capacity changes. A plain list of them is the model.</summary>
     [Theory]
+    [SearchedData(1)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData]
     public void Nothing_is_granted_beyond_the_capacity_and_no_claim_waits_while_it_fits(int seed)
     {
         var random = new Random(seed);
@@ -51,8 +51,8 @@ public sealed class MemoryAccountTests
     }
 
     [Theory]
+    [SearchedData(1)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData]
     public void The_shares_leave_the_reserve_whatever_the_size_of_the_data(int seed)
     {
         var random = new Random(seed);

@@ -11,9 +11,8 @@ public sealed class TokenExpiriesTests
     private readonly StoreLog _log = new();
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
-    [FreshSeedData]
     public void It_finds_what_a_scan_of_all_tokens_finds(int seed)
     {
         var random = new Random(seed);

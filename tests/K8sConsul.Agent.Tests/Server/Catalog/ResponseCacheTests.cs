@@ -53,10 +53,9 @@ public sealed class ResponseCacheTests
 
     /// <summary>After each of many random changes every question is asked often enough to be kept, and once in a way that nobody asked before.</summary>
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [FreshSeedData]
     public async Task Nothing_that_changes_is_missed(int seed)
     {
         var random = new Random(seed);

@@ -18,12 +18,10 @@ public sealed class ServiceFeedTests
     public ServiceFeedTests() => _feed = new ServiceFeedEndpoint(_log.NewReader());
 
     [Theory]
-    [InlineData(1, false)]
+    [SearchedData(1, false)]
     [InlineData(2, false)]
-    [InlineData(3, true)]
+    [SearchedData(3, true)]
     [InlineData(4, true)]
-    [FreshSeedData(false)]
-    [FreshSeedData(true)]
     public async Task Applying_the_changes_gives_the_full_list(int seed, bool isRestricted)
     {
         string[] readable = isRestricted ? ["web", "db", "a-b"] : RandomMesh.Names;

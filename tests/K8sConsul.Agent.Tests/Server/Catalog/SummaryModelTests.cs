@@ -15,9 +15,8 @@ public sealed class SummaryModelTests
     private readonly StoreLog _log = new();
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
-    [FreshSeedData]
     public void Totals_give_what_a_scan_gives(int seed)
     {
         var writes = new RandomMesh(seed);

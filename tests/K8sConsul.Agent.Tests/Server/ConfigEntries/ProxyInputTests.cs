@@ -20,10 +20,9 @@ public sealed class ProxyInputTests
     private StateSnapshot State => _log.Store.Current;
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [FreshSeedData]
     public void Inputs_equal_a_comparison_with_every_service_and_no_change_is_missed(int seed)
     {
         var writes = new RandomMesh(seed);

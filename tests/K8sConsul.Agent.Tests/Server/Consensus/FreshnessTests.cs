@@ -24,14 +24,12 @@ public sealed class FreshnessTests
     /// their schedules: a response of age A has everything that any server showed before the time A ago.
     /// </summary>
     [Theory]
-    [InlineData(1, false)]
+    [SearchedData(1, false)]
     [InlineData(2, false)]
     [InlineData(3, false)]
     [InlineData(4, false)]
-    [InlineData(5, true)]
+    [SearchedData(5, true)]
     [InlineData(6, true)]
-    [FreshSeedData(false)]
-    [FreshSeedData(true)]
     public async Task A_response_has_all_that_was_visible_at_the_time_that_it_claims(ulong seed, bool isLeaderOfRelease20)
     {
         var random = new RaftRandom(seed);

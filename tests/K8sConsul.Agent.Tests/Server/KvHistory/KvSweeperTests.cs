@@ -30,11 +30,10 @@ public sealed class KvSweeperTests
     }
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    [FreshSeedData]
     public Task No_key_expires_early_or_late_through_elections_restores_and_wrong_clocks(int seed) =>
         Task.Run(() => SimulateAsync(seed, Bug.None));
 

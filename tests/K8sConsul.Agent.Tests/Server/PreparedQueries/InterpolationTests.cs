@@ -75,10 +75,9 @@ public sealed class InterpolationTests
 
     /// <summary>Any text is rendered or refused with a reason, and always the same.</summary>
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [FreshSeedData]
     public void Random_texts_are_rendered_or_refused(int seed)
     {
         string[] pieces = Pieces.Split(' ');

@@ -60,10 +60,9 @@ public sealed class TransmitQueueTests
 
     /// <summary>Random use beside a list that is sorted anew each time.</summary>
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [FreshSeedData]
     public void Queue_behaves_as_the_slow_and_obvious_one(ulong seed)
     {
         var random = new SeededRandom(seed);

@@ -5,12 +5,12 @@ public sealed class CloneSimulationTests
 {
     private const string Id = "id-n4";
 
-    public static MatrixTheoryData<string, int> Clones { get; } = new(["n4", "copy"], [1, 2, 3, 4, 5, 6, 7, 8]);
+    public static MatrixTheoryData<string, int> Clones { get; } = new(["n4", "copy"], [2, 3, 4, 5, 6, 7, 8]);
 
     [Theory]
+    [SearchedData("n4", 1)]
+    [SearchedData("copy", 1)]
     [MemberData(nameof(Clones))]
-    [FreshSeedData("n4")]
-    [FreshSeedData("copy")]
     public void A_clone_is_refused_until_the_original_stops_responding(string name, int seed)
     {
         SimulatedPool pool = Gather(seed);
@@ -30,9 +30,9 @@ public sealed class CloneSimulationTests
     }
 
     [Theory]
+    [SearchedData("n4", 1)]
+    [SearchedData("copy", 1)]
     [MemberData(nameof(Clones))]
-    [FreshSeedData("n4")]
-    [FreshSeedData("copy")]
     public void A_clone_that_leaves_does_not_take_the_original_along(string name, int seed)
     {
         SimulatedPool pool = Gather(seed);
@@ -49,9 +49,9 @@ public sealed class CloneSimulationTests
     }
 
     [Theory]
+    [SearchedData("n4", 1)]
+    [SearchedData("copy", 1)]
     [MemberData(nameof(Clones))]
-    [FreshSeedData("n4")]
-    [FreshSeedData("copy")]
     public void A_clone_does_not_turn_the_leave_of_the_original_into_a_failure(string name, int seed)
     {
         SimulatedPool pool = Gather(seed);
@@ -101,9 +101,9 @@ public sealed class CloneSimulationTests
 
     /// <summary>The clone's half is the larger one, and the original's has two of the three servers.</summary>
     [Theory]
+    [SearchedData("n4", 1)]
+    [SearchedData("copy", 1)]
     [MemberData(nameof(Clones))]
-    [FreshSeedData("n4")]
-    [FreshSeedData("copy")]
     public void When_two_halves_meet_the_node_that_most_servers_know_stays(string name, int seed)
     {
         SimulatedPool pool = Gather(seed);
@@ -124,9 +124,9 @@ public sealed class CloneSimulationTests
     }
 
     [Theory]
+    [SearchedData("n4", 1)]
+    [SearchedData("copy", 1)]
     [MemberData(nameof(Clones))]
-    [FreshSeedData("n4")]
-    [FreshSeedData("copy")]
     public void Of_three_clones_that_boot_together_one_stays(string name, int seed)
     {
         SimulatedPool pool = Gather(seed, count: 3);

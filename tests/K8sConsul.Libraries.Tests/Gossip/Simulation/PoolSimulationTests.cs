@@ -4,12 +4,11 @@ namespace K8sConsul.Gossip.Tests.Simulation;
 public sealed class PoolSimulationTests
 {
     [Theory]
-    [InlineData(3, 1)]
-    [InlineData(3, 2)]
+    [SearchedData(3, 1)]
+    [SearchedData(3, 2)]
     [InlineData(10, 3)]
     [InlineData(25, 4)]
     [InlineData(50, 5)]
-    [FreshSeedData(10)]
     public void Every_member_is_seen_alive_on_a_quiet_network(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed);
@@ -201,11 +200,10 @@ public sealed class PoolSimulationTests
     }
 
     [Theory]
-    [InlineData(3, 11)]
-    [InlineData(8, 12)]
+    [SearchedData(3, 11)]
+    [SearchedData(8, 12)]
     [InlineData(20, 13)]
     [InlineData(50, 14)]
-    [FreshSeedData(10)]
     public void Killed_members_are_seen_failed_and_the_others_alive_despite_loss(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed, new NetworkFaults
@@ -231,9 +229,8 @@ public sealed class PoolSimulationTests
 
     /// <summary>A pod that is replaced has its node's data, and another address. Its old one must not stand in its way until a stranger could have the name.</summary>
     [Theory]
-    [InlineData(3, 17)]
-    [InlineData(10, 18)]
-    [FreshSeedData(10)]
+    [SearchedData(3, 17)]
+    [SearchedData(10, 18)]
     public void A_member_that_comes_back_at_another_address_is_soon_seen_there(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed);
@@ -295,9 +292,8 @@ public sealed class PoolSimulationTests
 
     /// <summary>One packet of ten is lost and probes have no TCP to fall back on: members are suspected now and then, and refute in time.</summary>
     [Theory]
-    [InlineData(10, 15)]
-    [InlineData(25, 16)]
-    [FreshSeedData(10)]
+    [SearchedData(10, 15)]
+    [SearchedData(25, 16)]
     public void Nobody_fails_who_only_suffers_loss(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed, new NetworkFaults { Loss = 0.1, DelayMax = TimeSpan.FromMilliseconds(50) });
@@ -328,10 +324,9 @@ public sealed class PoolSimulationTests
     }
 
     [Theory]
-    [InlineData(4, 21)]
-    [InlineData(12, 22)]
+    [SearchedData(4, 21)]
+    [SearchedData(12, 22)]
     [InlineData(30, 23)]
-    [FreshSeedData(10)]
     public void Partition_splits_the_view_and_heals(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed);
@@ -368,10 +363,9 @@ public sealed class PoolSimulationTests
     }
 
     [Theory]
-    [InlineData(2, 41)]
-    [InlineData(5, 42)]
+    [SearchedData(2, 41)]
+    [SearchedData(5, 42)]
     [InlineData(20, 43)]
-    [FreshSeedData(10)]
     public void Member_that_leaves_is_seen_left_by_all(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed, new NetworkFaults { Loss = 0.05 });

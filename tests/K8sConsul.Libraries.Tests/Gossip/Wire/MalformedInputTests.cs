@@ -42,10 +42,9 @@ public sealed class MalformedInputTests
     }
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [FreshSeedData]
     public void Messages_with_changed_bytes_are_refused_or_understood_and_nothing_else(ulong seed)
     {
         var random = new SeededRandom(seed);
@@ -58,9 +57,8 @@ public sealed class MalformedInputTests
 
     /// <summary>The same at the door of a node, which must neither throw nor stop working.</summary>
     [Theory]
-    [InlineData(11)]
+    [SearchedData(11)]
     [InlineData(12)]
-    [FreshSeedData]
     public void Node_survives_damaged_packets_and_streams(ulong seed)
     {
         var random = new SeededRandom(seed);

@@ -106,9 +106,8 @@ public sealed class KvFormatTests
     }
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
-    [FreshSeedData]
     public void The_gaps_of_a_rule_are_bounded_and_cover_every_forgotten_key(ulong seed)
     {
         var random = new SeededRandom(seed);

@@ -39,21 +39,21 @@ public sealed class KvHistoryModelTests
         SkipsDeletions,
     }
 
-    public static TheoryData<ulong> Seeds => [1, 2, 3, 4, 5, 6];
+    public static TheoryData<ulong> Seeds => [2, 3, 4, 5, 6];
 
     [Theory]
+    [SearchedData(1)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData]
     public void The_history_never_claims_a_state_that_did_not_exist(ulong seed) => Run(seed, hasLimits: true, Bug.None);
 
     [Theory]
+    [SearchedData(1)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData]
     public void Within_its_limits_the_history_knows_every_state(ulong seed) => Run(seed, hasLimits: false, Bug.None);
 
     [Theory]
+    [SearchedData(1)]
     [MemberData(nameof(Seeds))]
-    [FreshSeedData]
     public void The_same_holds_when_the_format_version_is_raised_on_the_way(ulong seed) =>
         Run(seed, hasLimits: seed % 2 == 0, Bug.None, raisesAt: 10 * (int)(1 + ((seed + 5) % 6)));
 

@@ -15,10 +15,9 @@ public sealed class DerivedDataTests
     private static readonly string[] _addresses = ["", "10.0.0.1", "::ffff:10.0.0.1", "10.0.0.10", "fd00::a", "FD00:0::A", "host"];
 
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [FreshSeedData]
     public void Derived_data_equals_a_recomputation(ulong seed)
     {
         var random = new SeededRandom(seed);

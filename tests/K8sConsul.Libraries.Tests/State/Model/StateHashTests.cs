@@ -19,11 +19,10 @@ public sealed class StateHashTests
 
     /// <summary>One replica publishes each entry. The other applies them in batches, and often restarts from its own snapshot.</summary>
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    [FreshSeedData]
     [CiTier]
     public void A_replica_that_loaded_snapshots_has_the_hashes_of_one_that_applied_the_log(ulong seed)
     {

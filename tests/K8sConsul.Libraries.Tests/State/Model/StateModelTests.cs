@@ -33,11 +33,10 @@ public sealed class StateModelTests
     }
 
     [Theory]
-    [InlineData(81)]
+    [SearchedData(81)]
     [InlineData(82)]
     [InlineData(83)]
     [InlineData(84)]
-    [FreshSeedData]
     public void Store_equals_the_model_and_keeps_the_contract_of_blocking_queries(ulong seed)
     {
         var random = new SeededRandom(seed);
@@ -83,10 +82,9 @@ public sealed class StateModelTests
 
     /// <summary>As when the log is committed in runs of entries, among them some that are refused when they had changed something.</summary>
     [Theory]
-    [InlineData(91)]
+    [SearchedData(91)]
     [InlineData(92)]
     [InlineData(93)]
-    [FreshSeedData]
     public void Commands_that_are_published_together_give_what_they_give_one_by_one(ulong seed)
     {
         var random = new SeededRandom(seed);

@@ -27,9 +27,8 @@ public sealed class RadixConcurrencyTests
     }
 
     [Theory]
-    [InlineData(21)]
+    [SearchedData(21)]
     [InlineData(22)]
-    [FreshSeedData]
     public async Task Every_reader_sees_the_last_write_of_its_key(ulong seed)
     {
         var published = new Published(RadixTree<string>.CreateEmpty());

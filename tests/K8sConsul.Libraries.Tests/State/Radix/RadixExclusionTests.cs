@@ -7,12 +7,10 @@ namespace K8sConsul.State.Tests.Radix;
 public sealed class RadixExclusionTests
 {
     [Theory]
-    [InlineData(1, 2, 10)]
-    [InlineData(2, 2, 5000)]
-    [InlineData(3, 4, 5000)]
-    [InlineData(4, 40, 5000)]
-    [FreshSeedData(2, 5000)]
-    [FreshSeedData(40, 5000)]
+    [SearchedData(1, 2, 10)]
+    [SearchedData(2, 2, 5000)]
+    [SearchedData(3, 4, 5000)]
+    [SearchedData(4, 40, 5000)]
     public void Exactly_the_nodes_that_the_new_tree_lacks_are_fired(ulong seed, int alphabet, int changes)
     {
         var random = new SeededRandom(seed);

@@ -14,13 +14,11 @@ public sealed class RadixModelTests
     }
 
     [Theory]
-    [InlineData(1, 2)]
-    [InlineData(2, 3)]
-    [InlineData(3, 4)]
-    [InlineData(4, 40)]
-    [InlineData(5, 256)]
-    [FreshSeedData(2)]
-    [FreshSeedData(256)]
+    [SearchedData(1, 2)]
+    [SearchedData(2, 3)]
+    [SearchedData(3, 4)]
+    [SearchedData(4, 40)]
+    [SearchedData(5, 256)]
     public void Tree_equals_a_sorted_dictionary(ulong seed, int alphabet)
     {
         var random = new SeededRandom(seed);

@@ -173,10 +173,9 @@ public sealed class RadixWatchTests
     /// to differs from what it was, it must have fired.
     /// </summary>
     [Theory]
-    [InlineData(11, 2)]
-    [InlineData(12, 3)]
-    [InlineData(13, 5)]
-    [FreshSeedData(3)]
+    [SearchedData(11, 2)]
+    [SearchedData(12, 3)]
+    [SearchedData(13, 5)]
     public void No_change_goes_unnoticed(ulong seed, int alphabet)
     {
         var random = new SeededRandom(seed);

@@ -144,13 +144,12 @@ public sealed class LeaderElectionTests : IAsyncLifetime
 
     /// <summary>Copies are cut off, hang, lose answers, die and stop by a seed. Each seed gives the same run again.</summary>
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    [FreshSeedData]
     public async Task Whatever_happens_there_are_never_two_leaders_and_in_the_end_there_is_one(int seed)
     {
         var random = new Random(seed);

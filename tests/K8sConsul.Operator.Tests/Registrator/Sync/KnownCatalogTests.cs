@@ -11,9 +11,8 @@ public sealed class KnownCatalogTests
 {
     /// <summary>Services change at random, and the catalog is sometimes read again. It must always equal what all Services want.</summary>
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
-    [FreshSeedData]
     public void Plans_for_single_Services_write_what_a_comparison_of_all_would(int seed)
     {
         var random = new Random(seed);

@@ -243,11 +243,10 @@ public sealed class RunLoopTests
     /// anything; in the end each file is what its template says about the last data, and nothing was put off beyond its maximum.
     /// </summary>
     [Theory]
-    [InlineData(1)]
+    [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    [FreshSeedData]
     public void Random_runs_keep_the_rules(int seed)
     {
         var random = new Random(seed);
