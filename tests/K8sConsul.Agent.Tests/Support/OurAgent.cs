@@ -102,26 +102,9 @@ internal sealed class OurAgent : IAsyncDisposable
     /// <summary>Stops without leaving the cluster.</summary>
     public Task StopAsync() => _agent.ShutdownAsync();
 
-    public async Task UntilAsync(string what, Func<Task<bool>> ask)
+    public Task UntilAsync(string what, Func<Task<bool>> ask)
     {
-        if (Clock is not null)
-        {
-            await Clock.UntilAsync(what, TryAskAsync);
-            return;
-        }
-
-        long started = TimeProvider.System.GetTimestamp();
-        while (TimeProvider.System.GetElapsedTime(started) < Eventually.Timeout)
-        {
-            if (await TryAskAsync())
-            {
-                return;
-            }
-
-            await Task.Delay(20);
-        }
-
-        Assert.Fail($"{what}: not within {Eventually.Timeout}");
+        return Clock is null ? Eventually.TrueAsync(what, ask) : Clock.UntilAsync(what, TryAskAsync);
 
         async Task<bool> TryAskAsync()
         {
