@@ -57,7 +57,7 @@ public sealed class Isolation : ITestPipelineStartup
     /// <summary>Gives a program the user's home, temporary folder, proxy and CAs, unless a test of the first tier starts it.</summary>
     public static void RestoreForLaterTier(ProcessStartInfo start)
     {
-        if (TestContext.Current.Test is { } test && !test.Traits.ContainsKey(nameof(Tier)))
+        if (CurrentTest.IsOfFirstTier)
         {
             return;
         }

@@ -15,8 +15,8 @@ public static class Testbed
     /// <summary>The path of a program; see <see cref="Absent"/> for one that is not installed.</summary>
     public static string Program(string name)
     {
-        Assert.True(
-            TestContext.Current.Test?.Traits.ContainsKey(nameof(Tier)) ?? true,
+        Assert.False(
+            CurrentTest.IsOfFirstTier,
             $"The README's test command needs only the SDK: a test that runs {name} needs [CiTier] or [FullTier].");
         return Find(name) ?? Absent($"{name} is absent: it is neither in {Folder}/bin nor on the PATH");
     }

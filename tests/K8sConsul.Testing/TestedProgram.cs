@@ -21,8 +21,8 @@ public static class TestedProgram
 
     public static string Find()
     {
-        Assert.True(
-            TestContext.Current.Test?.Traits.ContainsKey(nameof(Tier)) ?? true,
+        Assert.False(
+            CurrentTest.IsOfFirstTier,
             "What was published is no part of the commit: start the agent in this process, or give the test [CiTier] or [FullTier].");
         return _consul.Value;
     }

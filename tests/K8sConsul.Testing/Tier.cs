@@ -29,6 +29,12 @@ public enum Part
     Size,
 }
 
+internal static class CurrentTest
+{
+    /// <summary>False while a fixture starts or stops, because no test runs then.</summary>
+    public static bool IsOfFirstTier => TestContext.Current.Test is { } test && !test.Traits.ContainsKey(nameof(Tier));
+}
+
 /// <summary>Puts tests into <see cref="Tier.Ci"/>.</summary>
 [AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class | AttributeTargets.Method)]
 public sealed class CiTierAttribute : Attribute, ITraitAttribute
