@@ -15,6 +15,7 @@ public sealed class TopologyModelTests
     private static readonly string[] _names = [.. _services, "Web", MeshNames.Wildcard];
 
     [Fact]
+    [Searched]
     public void Each_edge_has_the_first_intention_that_matches_its_caller()
     {
         var log = new StoreLog();
@@ -23,7 +24,7 @@ public sealed class TopologyModelTests
             log.Apply(SidecarCallingAll(service));
         }
 
-        var random = new SeededRandom(1);
+        var random = new SeededRandom((ulong)FreshSeed.Or(1));
         for (int step = 0; step < 300; step++)
         {
             log.Apply(new ConfigEntryCommand([new ConfigEntryChange(RandomEntry(random))]));
