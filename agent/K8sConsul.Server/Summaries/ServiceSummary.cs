@@ -21,7 +21,7 @@ internal sealed class ServiceSummary(string name)
     public string Kind { get; private set; } = string.Empty;
 
     /// <summary>The tags of all instances, without duplicates, in ordinal order.</summary>
-    public IReadOnlyList<string> Tags => _tags is null ? [] : [.. _tags];
+    public IReadOnlyList<string> Tags() => _tags is null ? [] : [.. _tags];
 
     /// <summary>The node of each instance. A node with two instances is listed twice.</summary>
     public List<string> Nodes { get; } = [];
@@ -29,9 +29,9 @@ internal sealed class ServiceSummary(string name)
     /// <summary>
     /// The services that the instances are proxies for. Like <see cref="ExternalSources"/>, it is in the order of the instances.
     /// </summary>
-    public IReadOnlyList<string> ProxyFor => WithoutDuplicates(_proxyFor);
+    public IReadOnlyList<string> ProxyFor() => WithoutDuplicates(_proxyFor);
 
-    public IReadOnlyList<string> ExternalSources => WithoutDuplicates(_externalSources);
+    public IReadOnlyList<string> ExternalSources() => WithoutDuplicates(_externalSources);
 
     /// <summary>
     /// The number of passing checks. A node's checks count once for each instance on the node. The checks of sidecars count too.

@@ -169,15 +169,15 @@ public sealed class SummaryEndpoints(StateReader reader, Func<IReadOnlySet<strin
         json.Name("Name"u8);
         json.String(service.Name);
         json.Name("Tags"u8);
-        RecordJson.WriteTags(json, service.Tags, nullable: true);
+        RecordJson.WriteTags(json, service.Tags(), nullable: true);
         json.Name("Nodes"u8);
         RecordJson.WriteTexts(json, service.Nodes);
         json.Name("InstanceCount"u8);
         json.Number(service.Nodes.Count);
-        if (service.ProxyFor.Count > 0)
+        if (service.ProxyFor() is { Count: > 0 } proxyFor)
         {
             json.Name("ProxyFor"u8);
-            RecordJson.WriteTexts(json, service.ProxyFor);
+            RecordJson.WriteTexts(json, proxyFor);
         }
 
         json.Name("ChecksPassing"u8);
@@ -187,7 +187,7 @@ public sealed class SummaryEndpoints(StateReader reader, Func<IReadOnlySet<strin
         json.Name("ChecksCritical"u8);
         json.Number(service.Critical);
         json.Name("ExternalSources"u8);
-        RecordJson.WriteTags(json, service.ExternalSources, nullable: true);
+        RecordJson.WriteTags(json, service.ExternalSources(), nullable: true);
         json.Name("GatewayConfig"u8);
         json.BeginObject();
         if (service.LinkedServiceCount > 0)

@@ -107,7 +107,7 @@ public sealed class MeshReadCostTests
 
         ServiceSummary summary = await InTimeAsync(() => ServiceSummary.Of(records, State).Single());
 
-        Assert.Equal((tagsEach, instances), (summary.Tags.Count, summary.ExternalSources.Count));
+        Assert.Equal((tagsEach, instances), (summary.Tags().Count, summary.ExternalSources().Count));
     }
 
     [Fact]
