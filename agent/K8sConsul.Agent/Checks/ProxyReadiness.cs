@@ -15,6 +15,7 @@ namespace K8sConsul.Agent.Checks;
 internal sealed class ProxyReadiness(Func<LocalSnapshot> local, Action<string> runNow, TimeProvider time)
 {
     private const int ProcessesMax = 4;
+    private const string OutputPrefix = "The proxy is not ready: ";
 
     /// <summary>How long a report counts.</summary>
     private static readonly TimeSpan _lifetime = ReportLimits.ProxyInterval * 4;
@@ -38,10 +39,10 @@ internal sealed class ProxyReadiness(Func<LocalSnapshot> local, Action<string> r
         }
 
         // A check that has the right result already keeps its turn.
-        bool isReady = WhyNotReady(report.ProxyId) is null;
+        string? reason = WhyNotReady(report.ProxyId);
         foreach (LocalCheck check in registered.ChecksOf(report.ProxyId))
         {
-            if (check.Record.Status != (isReady ? CheckStatus.Passing : CheckStatus.Critical))
+            if (!Shows(check.Record, reason))
             {
                 runNow(check.Id);
             }
@@ -51,8 +52,20 @@ internal sealed class ProxyReadiness(Func<LocalSnapshot> local, Action<string> r
     /// <returns>Null unless the check belongs to a proxy that has said that it is not ready.</returns>
     public string? WhyCheckFails(string checkId) =>
         local().Checks.TryGetValue(checkId, out LocalCheck? check) && WhyNotReady(check.ServiceId) is { } reason
-            ? $"The proxy is not ready: {reason}"
+            ? OutputPrefix + reason
             : null;
+
+    /// <param name="reason">Null for a proxy that is ready.</param>
+    private static bool Shows(CheckRecord check, string? reason)
+    {
+        if (reason is null)
+        {
+            return check.Status == CheckStatus.Passing;
+        }
+
+        bool hasOtherReason = check.Output.StartsWith(OutputPrefix, StringComparison.Ordinal) && check.Output != OutputPrefix + reason;
+        return check.Status == CheckStatus.Critical && !hasOtherReason;
+    }
 
     private string? WhyNotReady(string proxyId)
     {
@@ -63,7 +76,7 @@ internal sealed class ProxyReadiness(Func<LocalSnapshot> local, Action<string> r
         }
     }
 
-    /// <returns>Whether the process's readiness may have changed.</returns>
+    /// <returns>Whether the process's readiness, or the reason for its absence, may have changed.</returns>
     private bool Record(PartReport report, LocalSnapshot registered)
     {
         lock (_lock)
@@ -84,7 +97,7 @@ internal sealed class ProxyReadiness(Func<LocalSnapshot> local, Action<string> r
 
             var next = new Claim(report.Instance, ReportLimits.Cut(report.NotReady, ReportLimits.ErrorLengthMax), time.GetTimestamp());
             _claims[report.ProxyId] = [next, .. others];
-            return last is null || (last.NotReady.Length > 0) != (next.NotReady.Length > 0) || time.GetElapsedTime(last.At) > _gapMax;
+            return last is null || last.NotReady != next.NotReady || time.GetElapsedTime(last.At) > _gapMax;
         }
     }
 

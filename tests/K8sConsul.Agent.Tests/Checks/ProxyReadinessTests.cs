@@ -60,6 +60,19 @@ public sealed class ProxyReadinessTests
     }
 
     [Fact]
+    public void A_check_that_shows_an_earlier_reason_runs_again()
+    {
+        Register("proxy", Sidecar, CheckStatus.Critical, "The proxy is not ready: waiting");
+        Report("a", "waiting");
+        Assert.Empty(_runs);
+
+        Report("a", "listen :21000: in use");
+        Report("a", "listen :21000: in use");
+
+        Assert.Equal(["proxy-check"], _runs);
+    }
+
+    [Fact]
     public void One_ready_process_suffices_until_it_leaves()
     {
         Report("working");
@@ -88,9 +101,9 @@ public sealed class ProxyReadinessTests
     private void Report(string instance, string notReady = "") =>
         _readiness.Take(new PartReport(Sidecar, "web", "proxy", instance, NotReady: notReady));
 
-    private void Register(string id, string kind, string status)
+    private void Register(string id, string kind, string status, string output = "")
     {
-        var check = new CheckRecord { Node = "n1", CheckId = id + "-check", ServiceId = id, Status = status };
+        var check = new CheckRecord { Node = "n1", CheckId = id + "-check", ServiceId = id, Status = status, Output = output };
         _local = _local
             .WithService(new LocalService { Record = ServiceRecord.Empty with { Id = id, Kind = kind }, Source = RegistrationSource.Api })
             .WithCheck(new LocalCheck { Record = check, Source = RegistrationSource.Api });
