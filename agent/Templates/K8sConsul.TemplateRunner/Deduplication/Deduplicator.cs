@@ -42,6 +42,9 @@ internal sealed partial class Deduplicator : IAsyncDisposable
     /// <summary>Empty while there is none. Replaced whole by the keeper of the session, read by the lanes.</summary>
     private volatile string _session = string.Empty;
 
+    /// <summary>The last session that has expired. It is written before <see cref="_session"/> is cleared.</summary>
+    private volatile string _expiredSession = string.Empty;
+
     public Deduplicator(
         ConsulClient client, DeduplicateConfig config, IEnumerable<string> templateIds, TimeProvider time, ILogger logger, ISharingEvents events)
     {
@@ -129,6 +132,7 @@ internal sealed partial class Deduplicator : IAsyncDisposable
                 if ((await _client.SendAsync(SessionApi.Renew(_session), stop).ConfigureAwait(false)).Value is null)
                 {
                     // Expired, and the locks with it: the lanes see that in their keys.
+                    _expiredSession = _session;
                     _session = string.Empty;
                 }
             }
@@ -170,6 +174,11 @@ internal sealed partial class Deduplicator : IAsyncDisposable
                     if (string.Equals(held.Session, _session, StringComparison.Ordinal))
                     {
                         SetRole(lane, SharingRole.Leader, "the lock is ours");
+                    }
+                    else if (string.Equals(held.Session, _expiredSession, StringComparison.Ordinal))
+                    {
+                        // The response is older than the expiry. Nobody will publish more under that lock, so there is no one to follow.
+                        SetRole(lane, SharingRole.Alone, "the lock was lost");
                     }
                     else
                     {

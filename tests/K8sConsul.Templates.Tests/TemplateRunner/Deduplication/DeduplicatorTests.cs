@@ -66,6 +66,21 @@ public sealed class DeduplicatorTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_instance_does_not_follow_its_own_expired_session()
+    {
+        await using var first = new Instance(this, ttl: TimeSpan.FromMilliseconds(40));
+        await first.BecomesAsync(SharingRole.Leader);
+        _store.ForgetSessions();
+        await _time.SkipPausesAsync(TimeSpan.FromMilliseconds(20), () => _store.Sessions == 1, "the instance has a new session");
+
+        _store.Put("wakes/the/watch", [1]);
+
+        await first.BecomesAsync(SharingRole.Alone);
+        _store.Put(Key, value: null);
+        await first.BecomesAsync(SharingRole.Leader);
+    }
+
+    [Fact]
     public async Task Without_a_session_each_asks_for_himself()
     {
         _store.RefusesSessions = true;

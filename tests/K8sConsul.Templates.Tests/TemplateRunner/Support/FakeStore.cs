@@ -74,6 +74,15 @@ internal sealed class FakeStore
         }
     }
 
+    /// <summary>Ends the sessions but keeps their locks, as a stale read shows them.</summary>
+    public void ForgetSessions()
+    {
+        lock (_gate)
+        {
+            _sessions.Clear();
+        }
+    }
+
     public async Task<bool> ServeAsync(HttpContext context)
     {
         string path = context.Request.Path.Value!;
