@@ -15,7 +15,6 @@ namespace K8sConsul.Agent.Checks;
 internal sealed class ProxyReadiness(Func<LocalSnapshot> local, Action<string> runNow, TimeProvider time)
 {
     private const int ProcessesMax = 4;
-    private const string OutputPrefix = "The proxy is not ready: ";
 
     /// <summary>How long a report counts.</summary>
     private static readonly TimeSpan _lifetime = ReportLimits.ProxyInterval * 4;
@@ -52,7 +51,7 @@ internal sealed class ProxyReadiness(Func<LocalSnapshot> local, Action<string> r
     /// <returns>Null unless the check belongs to a proxy that has said that it is not ready.</returns>
     public string? WhyCheckFails(string checkId) =>
         local().Checks.TryGetValue(checkId, out LocalCheck? check) && WhyNotReady(check.ServiceId) is { } reason
-            ? OutputPrefix + reason
+            ? LocalState.ProxyNotReady + reason
             : null;
 
     /// <param name="reason">Null for a proxy that is ready.</param>
@@ -63,7 +62,8 @@ internal sealed class ProxyReadiness(Func<LocalSnapshot> local, Action<string> r
             return check.Status == CheckStatus.Passing;
         }
 
-        bool hasOtherReason = check.Output.StartsWith(OutputPrefix, StringComparison.Ordinal) && check.Output != OutputPrefix + reason;
+        bool hasOtherReason = check.Output.StartsWith(LocalState.ProxyNotReady, StringComparison.Ordinal)
+            && check.Output != LocalState.ProxyNotReady + reason;
         return check.Status == CheckStatus.Critical && !hasOtherReason;
     }
 

@@ -87,6 +87,22 @@ public sealed class LocalStateTests : IDisposable
         Assert.False(_state.Current.Checks["c"].InSync);
     }
 
+    [Theory]
+    [InlineData("connect-proxy", false)]
+    [InlineData("", true)]
+    public void Only_a_proxy_s_new_reason_for_not_being_ready_is_synced_at_once(string kind, bool isDeferred)
+    {
+        var service = new LocalService { Record = ServiceRecord.Empty with { Id = "web", Kind = kind }, Source = RegistrationSource.Api };
+        _state.PutService(service, [OfWeb()]);
+        string id = OfWeb().Id;
+        _state.UpdateCheck(id, CheckStatus.Critical, LocalState.ProxyNotReady + "waiting");
+        MarkAllInSync();
+
+        _state.UpdateCheck(id, CheckStatus.Critical, LocalState.ProxyNotReady + "listen :21000: in use");
+
+        Assert.Equal((isDeferred, isDeferred), (_state.Current.Checks[id].OutputDeferred, _state.Current.Checks[id].InSync));
+    }
+
     [Fact]
     public void The_first_result_wants_a_sync_at_once_also_with_the_initial_status()
     {

@@ -5,6 +5,9 @@ namespace K8sConsul.Clustering.Sync;
 
 public sealed partial class LocalState
 {
+    /// <summary>The beginning of the output of a check whose proxy has said why it is not ready.</summary>
+    public const string ProxyNotReady = "The proxy is not ready: ";
+
     // Armed while output of that check waits to be synced. Touched only under the lock.
     private readonly Dictionary<string, ITimer> _deferrals = new(StringComparer.Ordinal);
 
@@ -40,6 +43,11 @@ public sealed partial class LocalState
         check.Record.Type == "ttl"
         && snapshot.Services.GetValueOrDefault(check.ServiceId)?.Record.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway;
 
+    /// <summary>The first reason for which a proxy is not ready is seldom the lasting one, so the next must not wait either.</summary>
+    private static bool IsProxyReport(LocalSnapshot snapshot, LocalCheck check, string output) =>
+        output.StartsWith(ProxyNotReady, StringComparison.Ordinal)
+        && snapshot.Services.GetValueOrDefault(check.ServiceId) is { Record.Kind.Length: > 0 };
+
     private (LocalSnapshot Next, bool Dirty) Update(
         LocalSnapshot snapshot, LocalCheck check, string status, string output, StatusOrigin origin)
     {
@@ -62,7 +70,11 @@ public sealed partial class LocalState
             CriticalSince = status != CheckStatus.Critical ? null : check.CriticalSince ?? _time.GetTimestamp(),
             Revision = ++_revision,
         };
-        if (!isFirst && check.Status == status && _options.CheckUpdateInterval > TimeSpan.Zero && !IsGatewayReport(snapshot, check))
+        if (!isFirst
+            && check.Status == status
+            && _options.CheckUpdateInterval > TimeSpan.Zero
+            && !IsGatewayReport(snapshot, check)
+            && !IsProxyReport(snapshot, check, output))
         {
             Defer(check.Id);
             return (snapshot.WithCheck(updated with { OutputDeferred = true }), false);
