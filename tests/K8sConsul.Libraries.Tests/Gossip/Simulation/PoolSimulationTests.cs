@@ -5,8 +5,8 @@ public sealed class PoolSimulationTests
 {
     [Theory]
     [SearchedData(3, 1)]
-    [SearchedData(3, 2)]
-    [InlineData(10, 3)]
+    [InlineData(3, 2)]
+    [SearchedData(10, 3)]
     [InlineData(25, 4)]
     [InlineData(50, 5)]
     public void Every_member_is_seen_alive_on_a_quiet_network(int count, ulong seed)
