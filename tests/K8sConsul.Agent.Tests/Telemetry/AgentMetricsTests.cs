@@ -74,7 +74,7 @@ public sealed class AgentMetricsTests
                 return missing.Length == 0;
             });
         }
-        catch (Xunit.Sdk.FailException failure)
+        catch (TimeoutException failure)
         {
             Assert.Fail($"{failure.Message}; missing:\n{missing}");
         }
