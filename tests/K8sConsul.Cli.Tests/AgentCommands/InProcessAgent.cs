@@ -7,6 +7,9 @@ namespace K8sConsul.Cli.Tests.AgentCommands;
 /// <summary>Runs <c>consul agent</c> in this process, where its code is compiled only once for all agents.</summary>
 internal sealed class InProcessAgent : IBackgroundProgram
 {
+    /// <summary>The first start compiles the agent. That takes seconds of CPU, and minutes if many tests share one processor.</summary>
+    private static readonly TimeSpan _startTimeout = 5 * Eventually.Timeout;
+
     private readonly ObservedOutput _output = new();
     private readonly FakeSignals _signals = new();
     private readonly Task<int> _run;
@@ -27,7 +30,8 @@ internal sealed class InProcessAgent : IBackgroundProgram
     public Task WaitUntilAsync(string what, Func<Task<bool>> condition) => Eventually.TrueAsync(
         what,
         () => _run.IsCompleted ? throw new InvalidOperationException($"{what}: the agent exited\n{Log}", _run.Exception) : condition(),
-        () => Log);
+        () => Log,
+        _startTimeout);
 
     public async ValueTask DisposeAsync()
     {
