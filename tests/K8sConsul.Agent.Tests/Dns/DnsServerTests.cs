@@ -109,7 +109,7 @@ public sealed class DnsServerTests
         Task<byte[]?[]> tcp = DnsClient.AskTcpAsync(dns.EndPoint, s_query);
         using var idle = new TcpClient();
         await idle.ConnectAsync(dns.EndPoint);
-        await WaitUntilAsync(() => catalog.LookUps >= 2, "both queries are being looked up");
+        await Eventually.TrueAsync(() => catalog.LookUps >= 2, "both queries are being looked up");
 
         Task stopping = dns.DisposeAsync().AsTask();
         await stopping.WaitAsync(Eventually.Timeout);
@@ -127,7 +127,7 @@ public sealed class DnsServerTests
         var gate = new TaskCompletionSource();
         catalog.Gate = gate.Task;
         Task<byte[]?> slow = DnsClient.AskUdpAsync(dns.EndPoint, DnsClient.Query("db.service.consul", RRType.A));
-        await WaitUntilAsync(() => catalog.LookUps == 2, "the slow query is being looked up");
+        await Eventually.TrueAsync(() => catalog.LookUps == 2, "the slow query is being looked up");
         Assert.NotNull(await DnsClient.AskUdpAsync(dns.EndPoint, s_query));
         Assert.False(slow.IsCompleted);
         gate.SetResult();
@@ -142,7 +142,7 @@ public sealed class DnsServerTests
         catalog.Gate = gate.Task;
         await using OurDns dns = OurDns.Start(catalog, limits: new DnsServerLimits { PendingMax = 3, UdpSockets = 1 });
         Task<byte[]?>[] held = [.. Enumerable.Range(0, 3).Select(_ => DnsClient.AskUdpAsync(dns.EndPoint, s_query))];
-        await WaitUntilAsync(() => catalog.LookUps == 3, "three queries are being looked up");
+        await Eventually.TrueAsync(() => catalog.LookUps == 3, "three queries are being looked up");
         Assert.Null(await DnsClient.AskUdpAsync(dns.EndPoint, s_query, timeoutMs: 300));
         gate.SetResult();
         Assert.All(await Task.WhenAll(held), Assert.NotNull);
@@ -264,7 +264,7 @@ public sealed class DnsServerTests
         catalog.Gate = gate.Task;
         await using OurDns dns = OurDns.Start(catalog, address: new IPEndPoint(IPAddress.Any, 0));
         Task<byte[]?> reply = DnsClient.AskUdpAsync(new IPEndPoint(IPAddress.Parse("127.0.0.2"), dns.EndPoint.Port), s_query);
-        await WaitUntilAsync(() => catalog.LookUps == 1, "the query is being looked up");
+        await Eventually.TrueAsync(() => catalog.LookUps == 1, "the query is being looked up");
         gate.SetResult();
         Assert.NotNull(await reply);
     }
@@ -299,7 +299,7 @@ public sealed class DnsServerTests
         var gate = new TaskCompletionSource();
         catalog.Gate = gate.Task;
         Task<byte[]?> slow = DnsClient.AskUdpAsync(address, DnsClient.Query("bar.node.consul", RRType.A));
-        await WaitUntilAsync(() => catalog.LookUps == 2, "the slow query is being looked up");
+        await Eventually.TrueAsync(() => catalog.LookUps == 2, "the slow query is being looked up");
         gate.SetResult();
         Assert.Contains("10.0.0.2", DnsText.Full(await slow), StringComparison.Ordinal);
         await listener.StopAsync().WaitAsync(Eventually.Timeout);
@@ -316,21 +316,6 @@ public sealed class DnsServerTests
             // Closed with a reset: the server had not read everything.
             return 0;
         }
-    }
-
-    private static async Task WaitUntilAsync(Func<bool> condition, string what)
-    {
-        for (int i = 0; i < 1000; i++)
-        {
-            if (condition())
-            {
-                return;
-            }
-
-            await Task.Delay(10);
-        }
-
-        Assert.Fail($"It did not come to pass that {what}.");
     }
 
     private sealed class ThrowingCatalog : IDnsCatalog

@@ -25,7 +25,8 @@ public sealed class SnapshotFileTests : IDisposable
                 if (i % 1_000 == 0)
                 {
                     // Gives the writer its turn: it takes lines in bundles, and looks at the size after each.
-                    await WaitForAsync(() => File.ReadAllText(FilePath).Contains($"clock: {i}\n"));
+                    // The file is written by a task of its own, half a second later; only the file itself tells.
+                    await Eventually.TrueAsync(() => File.ReadAllText(FilePath).Contains($"clock: {i}\n"), "the file has the clock");
                 }
             }
         }
@@ -77,17 +78,6 @@ public sealed class SnapshotFileTests : IDisposable
         GossipStartException refused = Assert.Throws<GossipStartException>(() => Open(out _));
 
         Assert.StartsWith("failed to open snapshot: ", refused.Message);
-    }
-
-    private static async Task WaitForAsync(Func<bool> condition)
-    {
-        // The file is written by a task of its own, half a second later; only the file itself tells.
-        for (int i = 0; i < 500 && !condition(); i++)
-        {
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
-
-        Assert.True(condition());
     }
 
     private SnapshotFile Open(out SnapshotState previous) =>
