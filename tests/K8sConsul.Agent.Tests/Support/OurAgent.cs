@@ -63,7 +63,7 @@ internal sealed class OurAgent : IAsyncDisposable
             ports { http = {{ports[0]}} dns = {{ports[1]}} server = {{ports[2]}} serf_lan = {{ports[3]}} serf_wan = -1 grpc = -1 }
             """);
         ConfigOutcome outcome = Load(clock, [common, .. settings]);
-        TimeProvider time = clock?.Time ?? TimeProvider.System;
+        TimeProvider time = clock?.Time ?? RealTime();
         var log = new LogHub(LogLevel.Error, json: false, time, LogNames.Naming);
         var setup = new AgentSetup(outcome.Config!, log, time, _ => Task.FromResult<string?>(null))
         {
@@ -125,6 +125,14 @@ internal sealed class OurAgent : IAsyncDisposable
         Http.Dispose();
         await _agent.DisposeAsync();
         _log.Dispose();
+    }
+
+    /// <summary>A test of a later tier may wait for a real timeout. A fixture has no test, so its class tells the tier.</summary>
+    private static TimeProvider RealTime()
+    {
+        ITestContext context = TestContext.Current;
+        bool isOfLaterTier = (context.Test?.Traits ?? context.TestClass?.Traits)?.ContainsKey(nameof(Tier)) ?? false;
+        return isOfLaterTier ? TimeProvider.System : PatientTime.ForLongDeadlines;
     }
 
     /// <remarks>
