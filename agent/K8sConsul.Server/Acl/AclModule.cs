@@ -96,7 +96,7 @@ internal sealed class AclModule : IServerModule<AclModule>
     {
         AclOptions options = _server.Options.Acl;
         var reconciler = new AclReconciler(
-            options, _server.Store, _server.Log, _server.Time, _server.Clock, _server.Loggers.CreateLogger<AclReconciler>())
+            options, _server.Store, _server.LeaderLog, _server.Time, _server.Clock, _server.Loggers.CreateLogger<AclReconciler>())
         {
             Jobs = _server.Jobs,
             WithholdsInitialManagement = () => _initialManagement.FindDeletion() is { IsFromEarlierRun: false, IsUndone: false },
@@ -106,7 +106,7 @@ internal sealed class AclModule : IServerModule<AclModule>
             _server.SendToPrimary.Invoke,
             _server.Source,
             _server.Store,
-            _server.Log,
+            _server.LeaderLog,
             _replication,
             _server.Time,
             _server.Loggers.CreateLogger<AclReplicator>());

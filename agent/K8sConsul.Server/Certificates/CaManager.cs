@@ -59,7 +59,8 @@ internal sealed partial class CaManager(
     /// <param name="configure">Builds the next configuration from the stored one, which is null if there is none.</param>
     /// <exception cref="ApiRefusedException">The configuration was refused and has not been applied.</exception>
     public Task ConfigureAsync(Func<CaConfigurationRecord?, CaConfigurationRecord> configure, CancellationToken cancellationToken) =>
-        ChangeAsync(ca => planner.ConfigureAsync(ca, configure(ca.Records.Configuration), cancellationToken), cancellationToken);
+        ChangeAsync(
+            server.Log, ca => planner.ConfigureAsync(ca, configure(ca.Records.Configuration), cancellationToken), cancellationToken);
 
     /// <summary>The leader duty: reconciles the CA whenever it changes, and at regular intervals.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -272,14 +273,18 @@ internal sealed partial class CaManager(
             || await server.Clock.IsDueAsync(now => now >= signer.Lifetime.Middle, cancellationToken).ConfigureAwait(false);
         if (server.Options.SignsForClients && !waitsForVault && isDue)
         {
-            await server.Log.ApplyAsync(new AgentCaCommand(CaTransitions.CreateAgentOnlyKey(Uuid.Create(), Now))).ConfigureAwait(false);
+            await server.LeaderLog.ApplyAsync(new AgentCaCommand(CaTransitions.CreateAgentOnlyKey(Uuid.Create(), Now))).ConfigureAwait(false);
         }
 
         return null;
     }
 
+    /// <summary>Makes a change that has no input from a caller.</summary>
+    private Task ChangeAsync(Func<CaState, ValueTask<CaRecords?>> change, CancellationToken cancellationToken) =>
+        ChangeAsync(server.LeaderLog, change, cancellationToken);
+
     /// <param name="change">Returns the next version, or null for no change.</param>
-    private async Task ChangeAsync(Func<CaState, ValueTask<CaRecords?>> change, CancellationToken cancellationToken)
+    private async Task ChangeAsync(ICommandLog log, Func<CaState, ValueTask<CaRecords?>> change, CancellationToken cancellationToken)
     {
         await _changing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
@@ -291,7 +296,7 @@ internal sealed partial class CaManager(
                 cancellationToken.ThrowIfCancellationRequested();
                 ca = await CarryOverAsync().ConfigureAwait(false);
             }
-            while (await change(ca).ConfigureAwait(false) is { } next && !await TryStoreAsync(ca, next).ConfigureAwait(false));
+            while (await change(ca).ConfigureAwait(false) is { } next && !await TryStoreAsync(log, ca, next).ConfigureAwait(false));
 
             await CarryOverAsync().ConfigureAwait(false);
         }
@@ -309,7 +314,7 @@ internal sealed partial class CaManager(
         if (_isLeading && _seen is { } before && before.Restores != ca.Restores)
         {
             while (CaTransitions.CarryOver(before, ca, server.Options.SignsForClients, Now) is { } next
-                && !await TryStoreAsync(ca, next).ConfigureAwait(false))
+                && !await TryStoreAsync(server.LeaderLog, ca, next).ConfigureAwait(false))
             {
                 ca = states.Current;
             }
@@ -319,7 +324,7 @@ internal sealed partial class CaManager(
                 foreach (AgentCaRecord lost in before.Records.Keys
                     .Where(key => key.IsAgentOnly && ca.Records.Keys.All(k => k.Id != key.Id)))
                 {
-                    await server.Log.ApplyAsync(new AgentCaCommand(lost)).ConfigureAwait(false);
+                    await server.LeaderLog.ApplyAsync(new AgentCaCommand(lost)).ConfigureAwait(false);
                 }
             }
 
@@ -330,9 +335,9 @@ internal sealed partial class CaManager(
         return ca;
     }
 
-    private async Task<bool> TryStoreAsync(CaState ca, CaRecords next)
+    private async Task<bool> TryStoreAsync(ICommandLog log, CaState ca, CaRecords next)
     {
-        ApplyOutcome outcome = await server.Log.ApplyAsync(new CaSetCommand(next, ca.Index)).ConfigureAwait(false);
+        ApplyOutcome outcome = await log.ApplyAsync(new CaSetCommand(next, ca.Index)).ConfigureAwait(false);
         if (outcome.Result.Succeeded && states.Current is { ActiveRoot: { } root } stored)
         {
             LogChanged(stored.ClusterId, root.Id, root.SigningKeyId, stored.Roots.Count);

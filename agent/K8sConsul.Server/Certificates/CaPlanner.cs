@@ -165,7 +165,7 @@ internal sealed class CaPlanner(
 
     /// <summary>Checked before Vault is changed, so that a refused configuration leaves nothing there.</summary>
     private ValueTask RequireReadersAsync(CaConfigurationRecord config, CancellationToken cancellationToken) =>
-        server.Log.RequireReadersAsync(
+        server.Formats.RequireReadersAsync(
             FormatVersions.Max(FormatVersion.ServiceMesh, CaProviders.All.RequiredBy(config.Provider)), cancellationToken);
 
     /// <returns>Null if the new settings need another key.</returns>

@@ -6,8 +6,8 @@ using K8sConsul.Mesh;
 using K8sConsul.Mesh.ApiEntries;
 using K8sConsul.Mesh.Reviews;
 using K8sConsul.Server.Authorization;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
+using K8sConsul.Server.Writes;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Radix;
@@ -16,7 +16,7 @@ using K8sConsul.State.Watching;
 namespace K8sConsul.Server.ConfigEntries;
 
 /// <summary><c>/v1/config</c>.</summary>
-internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter writer, ReadableLog log, AclOptions acl)
+internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter writer, FormatGate formats, AclOptions acl)
 {
     private static readonly FilterSchema<ConfigEntry> _filter = new FilterSchema<ConfigEntry>()
         .Text("Kind", static entry => entry.Kind)
@@ -57,7 +57,7 @@ internal sealed class ConfigEntryEndpoints(StateReader reader, ConfigEntryWriter
             throw entry is ExportedServicesEntry ? DecodingFailed(error) : ApiRefusedException.Failed(error);
         }
 
-        await log.RequireReadersAsync(ConfigEntryKinds.WrittenSince(entry), cancellationToken).ConfigureAwait(false);
+        await formats.RequireReadersAsync(ConfigEntryKinds.WrittenSince(entry), cancellationToken).ConfigureAwait(false);
         var change = new ConfigEntryChange(entry is ServiceIntentionsEntry intentions ? intentions.WithoutLegacyIds() : entry);
         bool isWritten = await writer.WriteAsync(change, CasOf(request), cancellationToken).ConfigureAwait(false);
         return ApiResponse.Json(request, isWritten).WithWarnings(isWritten ? WarningsAfterChange(entry) : []);

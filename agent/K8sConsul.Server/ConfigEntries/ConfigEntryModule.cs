@@ -24,7 +24,7 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
     {
         _server = server;
         _writer = new ConfigEntryWriter(server.Store, server.Log);
-        _entries = new ConfigEntryEndpoints(server.Reader, _writer, server.Log, server.Options.Acl);
+        _entries = new ConfigEntryEndpoints(server.Reader, _writer, server.Formats, server.Options.Acl);
         _replica = new ConfigEntryReplicaEndpoint(server.Reader, server.Loggers.CreateLogger<ConfigEntryModule>());
         _intentionReads = new IntentionReadEndpoints(server.Reader, server.Options.Mesh.AllowsByDefault);
         _intentionWrites = new IntentionWriteEndpoints(server.Reader, _writer, server.Time);
@@ -41,7 +41,8 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
     {
         ILogger logger = _server.Loggers.CreateLogger<ConfigEntryModule>();
         bool isPrimary = !_server.Options.Acl.HasPrimaryElsewhere;
-        var bootstrap = new ConfigEntryBootstrap(_server.Options.BootstrapEntries, isPrimary, _writer, _server.Time, logger)
+        ConfigEntryWriter writer = _writer.WithLog(_server.LeaderLog);
+        var bootstrap = new ConfigEntryBootstrap(_server.Options.BootstrapEntries, isPrimary, writer, _server.Time, logger)
         {
             Jobs = _server.Jobs,
         };
@@ -53,7 +54,8 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
             return [creation];
         }
 
-        var replicator = new ConfigEntryReplicator(ReadReplicaPageAsync, _server.Store, _server.Log, _server.Time, logger);
+        var replicator = new ConfigEntryReplicator(
+            ReadReplicaPageAsync, _server.Store, _server.LeaderLog, _server.Formats, _server.Time, logger);
         _replicator = replicator;
         _server.Metrics.Registry.Gauge("leader.replication.config-entries.status", () => replicator.Index > 0 ? 1 : 0);
         _server.Metrics.Registry.Gauge("leader.replication.config-entries.index", () => replicator.Index);

@@ -4,6 +4,7 @@ using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Writes;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.Timing;
@@ -16,7 +17,8 @@ namespace K8sConsul.Server.ConfigEntries;
 internal sealed partial class ConfigEntryReplicator(
     Func<ApiQuery, CancellationToken, ValueTask<ApiResponse>> readPage,
     StateStore store,
-    ReadableLog log,
+    ICommandLog log,
+    FormatGate formats,
     TimeProvider time,
     ILogger logger)
 {
@@ -71,7 +73,7 @@ internal sealed partial class ConfigEntryReplicator(
     internal async Task<ulong> CopyAsync(ulong waitAbove, CancellationToken cancellationToken)
     {
         // With the leader's own version, one older follower would make the gate refuse the entries, and no later deny would arrive.
-        FormatVersion format = await log.HighestEntryVersionAsync(cancellationToken).ConfigureAwait(false);
+        FormatVersion format = await formats.HighestEntryVersionAsync(cancellationToken).ConfigureAwait(false);
         var wanted = new List<ConfigEntry>();
         (ulong index, bool hasMore) = await ReadPageAsync(wanted, format, waitAbove, cancellationToken).ConfigureAwait(false);
         while (hasMore)

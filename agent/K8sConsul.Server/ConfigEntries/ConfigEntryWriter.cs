@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
@@ -16,7 +17,10 @@ internal sealed class ConfigEntryWriter(StateStore store, ICommandLog log)
     /// <summary>Writes take turns, so only a former leader's entries, replication or a restore can cause another attempt.</summary>
     private const int AttemptsMax = 8;
 
-    private Task _lastWrite = Task.CompletedTask;
+    private StrongBox<Task> LastWrite { get; init; } = new(Task.CompletedTask);
+
+    /// <summary>A writer for commands of another origin. It takes turns with this one.</summary>
+    public ConfigEntryWriter WithLog(ICommandLog other) => new(store, other) { LastWrite = LastWrite };
 
     /// <param name="cas">The expected modify index, with 0 for an absent entry. Null accepts any.</param>
     /// <inheritdoc cref="EditAsync"/>
@@ -42,7 +46,7 @@ internal sealed class ConfigEntryWriter(StateStore store, ICommandLog log)
     public async Task<bool> EditAsync(ConfigEntryEdit edit, CancellationToken cancellationToken)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await Interlocked.Exchange(ref _lastWrite, done.Task).ConfigureAwait(false);
+        await Interlocked.Exchange(ref LastWrite.Value!, done.Task).ConfigureAwait(false);
         try
         {
             for (int attempt = 0; attempt < AttemptsMax; attempt++)

@@ -15,7 +15,7 @@ internal sealed class CoordinateModule : IServerModule<CoordinateModule>
     public CoordinateModule(ServerContext server, IDatacenters datacenters)
     {
         _batcher = new CoordinateBatcher(
-            server.Log, server.Store, server.Options.Memory.Data, server.Options.CoordinatePeriod, server.Time);
+            server.LeaderLog, server.Store, server.Options.Memory.Data, server.Options.CoordinatePeriod, server.Time);
         _coordinates = new CoordinateEndpoints(server.Reader, _batcher, datacenters);
     }
 

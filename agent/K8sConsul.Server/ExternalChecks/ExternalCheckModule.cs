@@ -16,7 +16,7 @@ internal sealed class ExternalCheckModule(ServerContext server) : IServerModule<
         if (server.Options.ExternalChecks is { } options)
         {
             ILogger logger = server.Loggers.CreateLogger<ExternalCheckRunner>();
-            yield return new("external checks", term => new ExternalCheckRunner(server.Store, server.Log, options, server.Time, logger)
+            yield return new("external checks", term => new ExternalCheckRunner(server.Store, server.LeaderLog, options, server.Time, logger)
             {
                 Loops = server.Options.Loops,
                 Jobs = server.Jobs,

@@ -16,7 +16,7 @@ namespace K8sConsul.Server.Kv;
 /// <summary><c>/v1/kv/:key</c></summary>
 public sealed class KvEndpoints(StateReader reader, ICommandLog log, KvStamps stamps, KvFirstUse firstUse, bool requiresListPermission)
 {
-    /// <inheritdoc cref="LockGuardedLog.IsDelayed"/>
+    /// <inheritdoc cref="Writes.LockGate.IsDelayed"/>
     public Predicate<string> IsDelayed { get; init; } = static _ => false;
 
     /// <summary>GET: one entry, a tree (<c>?recurse</c>), key names (<c>?keys</c>), or the bare value (<c>?raw</c>).</summary>

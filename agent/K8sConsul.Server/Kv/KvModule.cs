@@ -22,7 +22,7 @@ internal sealed class KvModule : IServerModule<KvModule>
         {
             IsDelayed = isDelayed,
         };
-        _tombstones = new TombstoneCollector(server.Store, server.Log, server.Time, server.Metrics.Leader);
+        _tombstones = new TombstoneCollector(server.Store, server.LeaderLog, server.Time, server.Metrics.Leader);
     }
 
     public KvStamps Stamps { get; }

@@ -25,7 +25,7 @@ internal sealed class KvHistoryModule : IServerModule<KvHistoryModule>
         _rules = new RetentionEndpoints(server.Reader, server.Log, keys.Stamps, keys.FirstUse, cluster.HasOnlyRunAsync, historyBytesMax);
         _history = new HistoryEndpoints(server.Reader, server.Log, keys.Stamps, requiresListPermission);
         _deadlines = new TtlEndpoints(server.Reader, keys.Stamps, keys.FirstUse, server.Clock, requiresListPermission);
-        _sweeper = new KvSweeper(server.Store, server.Log, server.Clock, server.Time) { HistoryBytesMax = historyBytesMax };
+        _sweeper = new KvSweeper(server.Store, server.LeaderLog, server.Clock, server.Time) { HistoryBytesMax = historyBytesMax };
     }
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<KvHistoryModule> bind)

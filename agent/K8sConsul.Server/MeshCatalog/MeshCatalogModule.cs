@@ -31,7 +31,7 @@ internal sealed class MeshCatalogModule(ServerContext server) : IServerModule<Me
     }
 
     public IEnumerable<LeaderDuty> LeaderDuties() =>
-        [new("linked addresses", new LinkedAddressActivator(server.Store, server.Log, server.Time).RunAsync)];
+        [new("linked addresses", new LinkedAddressActivator(server.Store, server.LeaderLog, server.Formats, server.Time).RunAsync)];
 
     private ValueTask<ApiResponse> GatewayServicesAsync(ApiRequest request, CancellationToken cancellationToken)
     {

@@ -13,6 +13,7 @@ using K8sConsul.Server.Reading;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Telemetry;
+using K8sConsul.Server.Writes;
 using K8sConsul.State;
 using K8sConsul.Storage;
 using Microsoft.Extensions.Logging;
@@ -107,9 +108,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         };
 
         options.Memory.Data.ReservedBytes = () => store.Current.ReservedBytes;
-        var budgeted = new BudgetedLog(Raft.ApplyAsync, store, options.Memory.Data);
-        var rehearsed = new RehearsedLog(budgeted, store, options.Memory.Data, FindRelease23, BarrierAsync, time);
-        Locks = new LockGuardedLog(rehearsed, store, Gate.BecomeFreshAsync, time);
+        Locks = new LockGate(store, Gate.BecomeFreshAsync, time);
         Raft.OnLockDelay = Locks.AddDelay;
         var clocks = new ClockFetcher(Raft, options.Raft.Self, Pool, RpcAddressOf);
         var readers = new EntryReaders(Raft, options.Raft.Self, Pool, RpcAddressOf)
@@ -117,11 +116,16 @@ internal sealed class ClusterParts : IAsyncDisposable
             Known = Formats,
             VersionMax = options.FormatVersionMax,
         };
+        var formats = new FormatGate(store, readers.FindObstacleAsync);
+        var rehearsals = new RehearsalGate(store, options.Memory.Data, FindRelease23, BarrierAsync, time);
+        var writes = new WritePath(formats, Locks, rehearsals, new GrowthGate(store, options.Memory.Data), Raft.ApplyAsync);
         Context = new ServerContext(
             options,
             store,
             new StateReader(store, options.ReadLimits, time, longest => longest * random.NextDouble(), () => Raft.Freshness, metrics.Rpc),
-            new ReadableLog(Locks, store, readers.FindObstacleAsync),
+            writes.LogFor(WriteOrigin.Request),
+            writes.LogFor(WriteOrigin.Leader),
+            formats,
             (request, cancellationToken) => _datacenters.AskAsync(options.Acl.PrimaryDatacenter, request, cancellationToken),
             time,
             new ClockGuard(clocks.FetchAsync, time, loggers.CreateLogger<ClockGuard>()),
@@ -134,7 +138,7 @@ internal sealed class ClusterParts : IAsyncDisposable
     /// <summary>The state and the log, backed by these parts.</summary>
     public ServerContext Context { get; }
 
-    /// <summary>Modules propose commands through <see cref="ServerContext.Log"/>, which checks that all servers can read them.</summary>
+    /// <summary>Modules propose their commands through the logs of <see cref="Context"/>, which lead to the <see cref="WritePath"/>.</summary>
     public RaftHost Raft { get; }
 
     /// <summary>For the files beside the log. The log and the snapshots belong to <see cref="Raft"/>.</summary>
@@ -150,7 +154,7 @@ internal sealed class ClusterParts : IAsyncDisposable
 
     public OperationRunner Runner { get; }
 
-    public LockGuardedLog Locks { get; }
+    public LockGate Locks { get; }
 
     public FormerLeaderWatch FormerLeaders { get; }
 
@@ -182,7 +186,7 @@ internal sealed class ClusterParts : IAsyncDisposable
     {
         // Asking the servers also adds their ledgers to this one.
         return !Formats.Ledger.HasOlderThan(version)
-            && await Context.Log.AllServersReadAsync(version, cancellationToken).ConfigureAwait(false)
+            && await Context.Formats.AllServersReadAsync(version, cancellationToken).ConfigureAwait(false)
             && !Formats.Ledger.HasOlderThan(version);
     }
 

@@ -87,7 +87,8 @@ internal sealed class PeerExchange(
         PeeringRecord peering = FindActive(request);
         try
         {
-            await trust.StoreAsync(peering, MeshJson.Parse<TrustBundle>(request.Body.Span), cancellationToken).ConfigureAwait(false);
+            TrustBundle sent = MeshJson.Parse<TrustBundle>(request.Body.Span);
+            await trust.StoreAsync(log, peering, sent, cancellationToken).ConfigureAwait(false);
         }
         catch (MeshFormatException mistake)
         {

@@ -6,6 +6,7 @@ using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Writes;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
@@ -19,7 +20,8 @@ namespace K8sConsul.Server.Peering;
 /// <param name="invite">How other clusters reach this one; null where they do not.</param>
 internal sealed partial class PeeringEndpoints(
     StateStore store,
-    ReadableLog log,
+    ICommandLog log,
+    FormatGate formats,
     PeerLinks links,
     PeerMonitor monitor,
     PeerExchange exchange,
@@ -93,7 +95,7 @@ internal sealed partial class PeeringEndpoints(
             Meta = wanted.Meta is null ? present?.Meta : PeeringBody.MetaOf(wanted.Meta),
             SecretOfPeer = Uuid.Create(),
         };
-        await log.RequireReadersAsync(FormatVersion.Peerings, cancellationToken).ConfigureAwait(false);
+        await formats.RequireReadersAsync(FormatVersion.Peerings, cancellationToken).ConfigureAwait(false);
         PeeringInvitation own = invite() ?? new PeeringInvitation();
         if (wanted.ServerExternalAddresses is { Count: > 0 } external)
         {

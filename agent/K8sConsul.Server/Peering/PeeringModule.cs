@@ -41,6 +41,7 @@ internal sealed class PeeringModule : IServerModule<PeeringModule>, IDisposable
         _peerings = new PeeringEndpoints(
             server.Store,
             server.Log,
+            server.Formats,
             links,
             _monitor,
             _exchange,

@@ -1,6 +1,7 @@
 using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Certificates;
+using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Reports;
 using K8sConsul.State;
@@ -55,7 +56,7 @@ internal sealed partial class TrustKeeper(ServerContext server) : IDisposable
 
     /// <param name="peering">As it was before the bundle was received. If it has changed since, the bundle is dropped as outdated.</param>
     /// <exception cref="ApiRefusedException">The bundle is refused, or not all servers can store it yet.</exception>
-    public async Task StoreAsync(PeeringRecord peering, TrustBundle sent, CancellationToken cancellationToken)
+    public async Task StoreAsync(ICommandLog log, PeeringRecord peering, TrustBundle sent, CancellationToken cancellationToken)
     {
         await _storing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
@@ -72,7 +73,7 @@ internal sealed partial class TrustKeeper(ServerContext server) : IDisposable
             }
 
             var command = new PeeringCommand(IsDeletion: false, next, peering.ModifyIndex);
-            if ((await server.Log.ApplyAsync(command).ConfigureAwait(false)).Result.Succeeded)
+            if ((await log.ApplyAsync(command).ConfigureAwait(false)).Result.Succeeded)
             {
                 LogStored(next.Name, next.PeerTrustDomain);
             }

@@ -94,7 +94,8 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
                 .ExchangeTrust(peer.SecretForPeer, MeshJson.Serialize(own with { PeerName = peer.Name }))
                 .WithResponseLimit(TrustRules.BundleBytesMax);
             ConsulReply<byte[]> reply = await links.AskAsync(peer, request, TimeSpan.Zero, deadline.Token).ConfigureAwait(false);
-            await keeper.StoreAsync(peer, MeshJson.Parse<TrustBundle>(reply.Value), cancellationToken).ConfigureAwait(false);
+            TrustBundle sent = MeshJson.Parse<TrustBundle>(reply.Value);
+            await keeper.StoreAsync(server.LeaderLog, peer, sent, cancellationToken).ConfigureAwait(false);
             return null;
         }
         catch (ConsulException failure) when (failure.StatusCode == 404)

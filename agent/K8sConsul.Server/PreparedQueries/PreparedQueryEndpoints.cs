@@ -13,7 +13,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Server.PreparedQueries;
 
 /// <summary><c>/v1/query…</c></summary>
-public sealed class PreparedQueryEndpoints(StateReader reader, ReadableLog log, QueryExecutor executor, PreparedQueryMetrics metrics)
+public sealed class PreparedQueryEndpoints(StateReader reader, ICommandLog log, QueryExecutor executor, PreparedQueryMetrics metrics)
 {
     private static ApiRefusedException NotFound => new(404, "Query not found");
 

@@ -4,6 +4,7 @@ using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
+using K8sConsul.Server.Writes;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.Timing;
@@ -14,7 +15,7 @@ namespace K8sConsul.Server.Relaying;
 /// <summary>The shell of <see cref="WriteHold"/>: it has the lock, the clock, the waits and the log.</summary>
 /// <remarks>A wait at the leader ends with <see cref="ConsensusFailure.NotLeader"/> when its term does.</remarks>
 internal sealed partial class HoldKeeper(
-    RaftHost raft, ReadableLog log, ConsistencyGate gate, DataLocation location, TimeProvider time, ILogger<HoldKeeper> logger)
+    RaftHost raft, FormatGate formats, ConsistencyGate gate, DataLocation location, TimeProvider time, ILogger<HoldKeeper> logger)
 {
     private readonly long _started = time.GetTimestamp();
     private readonly Lock _lock = new();
@@ -94,7 +95,7 @@ internal sealed partial class HoldKeeper(
         // A first mode that cannot be stored has no timeout, so the write fails instead of waiting for it.
         if (location.UsesSource)
         {
-            await log.RequireReadersAsync(FormatVersion.Release24, cancellationToken).ConfigureAwait(false);
+            await formats.RequireReadersAsync(FormatVersion.Release24, cancellationToken).ConfigureAwait(false);
         }
 
         return (await UntilAsync(_core.TryAdmitWrite, cancellationToken).ConfigureAwait(false)).Stage;
@@ -111,7 +112,7 @@ internal sealed partial class HoldKeeper(
     /// <returns>The number of the hold, once it is in force.</returns>
     public async Task<ulong> HoldAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        await log.RequireReadersAsync(FormatVersion.Release24, cancellationToken).ConfigureAwait(false);
+        await formats.RequireReadersAsync(FormatVersion.Release24, cancellationToken).ConfigureAwait(false);
         await gate.BecomeFreshAsync(cancellationToken).ConfigureAwait(false);
         ulong hold = Decide(moment => _core.TryBegin(timeout, moment)) ?? throw new ApiRefusedException(409, "writes are already held");
         _changed.Set();
@@ -177,7 +178,7 @@ internal sealed partial class HoldKeeper(
     /// <summary>The command bypasses the memory budget, because a hold must end also when that is full.</summary>
     private async Task<bool> ProposeAsync(MigrationCommand command, CancellationToken cancellationToken)
     {
-        await log.RequireReadersAsync(command.RequiredVersion(), cancellationToken).ConfigureAwait(false);
+        await formats.RequireReadersAsync(command.RequiredVersion(), cancellationToken).ConfigureAwait(false);
         bool hasChanged = (await raft.ApplyAsync(command).ConfigureAwait(false)).Result.Succeeded;
         if (hasChanged)
         {

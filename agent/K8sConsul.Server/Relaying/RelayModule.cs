@@ -34,7 +34,8 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
         RelayToken? reader = null;
         _snapshots = snapshots.Endpoints;
         _cluster = cluster;
-        _holds = new HoldKeeper(cluster.Raft, server.Log, cluster.Gate, cluster.Location, time, server.Loggers.CreateLogger<HoldKeeper>());
+        _holds = new HoldKeeper(
+            cluster.Raft, server.Formats, cluster.Gate, cluster.Location, time, server.Loggers.CreateLogger<HoldKeeper>());
         if (server.Options.Migration is { } options)
         {
             // Each server has its own order, which spreads the load over the source.

@@ -15,7 +15,7 @@ internal sealed class SessionModule : IServerModule<SessionModule>
     public SessionModule(ServerContext server)
     {
         _timers = new SessionTimers(
-            server.Store, server.Log, server.Time, server.Loggers.CreateLogger<SessionTimers>(), server.Metrics.Leader);
+            server.Store, server.LeaderLog, server.Time, server.Loggers.CreateLogger<SessionTimers>(), server.Metrics.Leader);
         _sessions = new SessionEndpoints(server.Reader, server.Log, _timers, new SessionLimits(server.Options.SessionTtlMin));
         server.Metrics.Registry.Gauge("session_ttl.active", () => _timers.Active);
     }

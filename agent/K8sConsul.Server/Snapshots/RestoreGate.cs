@@ -1,7 +1,7 @@
 using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
-using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Writes;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Limits;
 using K8sConsul.State.Snapshots;
@@ -16,7 +16,7 @@ internal static class RestoreGate
     /// and older ones could skip a part of it.
     /// </summary>
     /// <exception cref="ApiRefusedException">500: the snapshot is damaged, or this server or another one cannot read it.</exception>
-    public static async Task RequireReadersAsync(ReadableLog log, Stream state, CancellationToken cancellationToken)
+    public static async Task RequireReadersAsync(FormatGate formats, Stream state, CancellationToken cancellationToken)
     {
         try
         {
@@ -26,7 +26,7 @@ internal static class RestoreGate
             byte[] buffer = new byte[RestoreCommand.PieceBytes];
             state.Position = 0;
             reader.Feed(buffer.AsSpan(0, await state.ReadAsync(buffer, cancellationToken).ConfigureAwait(false)));
-            if (await log.AllServersReadAsync(FormatVersions.Current, cancellationToken).ConfigureAwait(false))
+            if (await formats.AllServersReadAsync(FormatVersions.Current, cancellationToken).ConfigureAwait(false))
             {
                 return;
             }
@@ -40,7 +40,7 @@ internal static class RestoreGate
             FormatVersion version = reader.Finish().RequiredVersion();
             if (version >= FormatVersion.ServiceMesh)
             {
-                await log.RequireReadersAsync(version, cancellationToken).ConfigureAwait(false);
+                await formats.RequireReadersAsync(version, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (MsgPackFormatException failure)

@@ -9,6 +9,7 @@ using K8sConsul.MessagePack;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Telemetry;
+using K8sConsul.Server.Writes;
 using K8sConsul.State.Snapshots;
 using K8sConsul.Timing;
 using SnapshotMeta = K8sConsul.Contracts.Model.SnapshotMeta;
@@ -18,7 +19,7 @@ namespace K8sConsul.Server.Snapshots;
 
 /// <summary><c>/v1/snapshot</c>: saves and restores the whole state as an archive.</summary>
 internal sealed class SnapshotEndpoints(
-    RaftHost raft, ReadableLog log, ArchiveImport import, MemoryBudget memory, TimeProvider time, RaftMetrics metrics)
+    RaftHost raft, FormatGate formats, ArchiveImport import, MemoryBudget memory, TimeProvider time, RaftMetrics metrics)
     : IDisposable
 {
     /// <summary>The maximum size of an uploaded archive, and of the state that it unpacks to.</summary>
@@ -181,7 +182,7 @@ internal sealed class SnapshotEndpoints(
         [
             .. await LongWork.RunAsync(() => import.Convert(state, scratch: archive, cancellationToken), cancellationToken).ConfigureAwait(false),
         ];
-        await RestoreGate.RequireReadersAsync(log, state, cancellationToken).ConfigureAwait(false);
+        await RestoreGate.RequireReadersAsync(formats, state, cancellationToken).ConfigureAwait(false);
         if (FindRelease23() is { } server)
         {
             await LongWork.RunAsync(() => RestoreGate.RequireRelease23Reads(state, server, cancellationToken), cancellationToken)

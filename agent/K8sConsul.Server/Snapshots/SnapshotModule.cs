@@ -11,7 +11,7 @@ internal sealed class SnapshotModule(ServerContext server, ClusterParts cluster)
 {
     private readonly SnapshotEndpoints _snapshots = new(
         cluster.Raft,
-        server.Log,
+        server.Formats,
         new(server.Loggers.CreateLogger<ArchiveImport>()),
         server.Options.Memory,
         server.Time,

@@ -16,6 +16,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Server.Writes;
 using K8sConsul.State;
 using K8sConsul.State.Snapshots;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -53,12 +54,15 @@ internal sealed class CaDatacenter : IDisposable
             Mesh = mesh ?? new MeshOptions { IsEnabled = true },
             Acl = new AclOptions { PrimaryDatacenter = primary is null ? string.Empty : "dc1", ReplicationToken = () => ReplicationToken },
         };
-        var readable = new ReadableLog(Log, Log.Store, (version, _) => new(ObstacleTo(version)));
+        var formats = new FormatGate(Log.Store, (version, _) => new(ObstacleTo(version)));
+        WritePath writes = new TestWritePath(Log.Store, Log) { Formats = formats }.Build();
         var context = new ServerContext(
             options,
             Log.Store,
             Log.NewReader(),
-            readable,
+            writes.LogFor(WriteOrigin.Request),
+            writes.LogFor(WriteOrigin.Leader),
+            formats,
             (primary ?? this).InvokeAsync,
             time,
             TestClocks.Guard(time, [followers ?? time, followers ?? time]),

@@ -6,6 +6,7 @@ using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Snapshots;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Server.Writes;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Snapshots;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -22,7 +23,9 @@ public sealed class ConfigEntryWriteTests
     private readonly StoreLog _log = new();
     private readonly StoreLog _other = new();
 
-    private ReadableLog WithOldServer => new(_log, _log.Store, (_, _) => new("an old server"));
+    private FormatGate OldServer => new(_log.Store, (_, _) => new("an old server"));
+
+    private ICommandLog WithOldServer => TestWritePath.Behind(OldServer, _log.Store, _log);
 
     private IEnumerable<string> Kinds => _log.Store.Current.ConfigEntries("").Entries.Select(entry => entry.Kind);
 
@@ -70,7 +73,7 @@ public sealed class ConfigEntryWriteTests
     [Fact]
     public async Task Beside_an_old_server_only_a_snapshot_without_the_mesh_is_restored()
     {
-        var log = new ReadableLog(_log, _log.Store, (_, _) => new("old or down"));
+        var formats = new FormatGate(_log.Store, (_, _) => new("old or down"));
         _other.Apply(new ExportedServicesCommand(new ExportedServicesEntry(), CheckIndex: null));
         await CheckAsync();
 
@@ -81,7 +84,7 @@ public sealed class ConfigEntryWriteTests
         Assert.StartsWith("service mesh records cannot", (await Assert.ThrowsAsync<ApiRefusedException>(CheckAsync)).Message);
 
         Task CheckAsync() => RestoreGate.RequireReadersAsync(
-            log, new MemoryStream([.. SnapshotWriter.Write(_other.Store.Current).SelectMany(piece => piece.ToArray())]), default);
+            formats, new MemoryStream([.. SnapshotWriter.Write(_other.Store.Current).SelectMany(piece => piece.ToArray())]), default);
     }
 
     [Fact]
@@ -124,7 +127,7 @@ public sealed class ConfigEntryWriteTests
     {
         _log.Apply(new ConfigEntryCommand([_http]));
         var replicator = new ConfigEntryReplicator(
-            (_, _) => new(ApiResponse.EmptyWithStatus(404)), _log.Store, WithOldServer, new ManualTime(), NullLogger.Instance);
+            (_, _) => new(ApiResponse.EmptyWithStatus(404)), _log.Store, WithOldServer, OldServer, new ManualTime(), NullLogger.Instance);
 
         await Assert.ThrowsAsync<ApiRefusedException>(() => replicator.CopyAsync(waitAbove: 0, default));
 
@@ -138,6 +141,7 @@ public sealed class ConfigEntryWriteTests
             new ApiRequest { Method = "GET", Path = "/", Query = query, Source = new("n2", "dc2", ""), Authorizer = token }, stop),
         _log.Store,
         WithOldServer,
+        OldServer,
         new ManualTime(),
         NullLogger.Instance).CopyAsync(waitAbove: 0, default);
 }

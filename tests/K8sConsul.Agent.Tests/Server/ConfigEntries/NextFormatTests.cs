@@ -5,7 +5,6 @@ using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.ConfigEntries;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.MeshCatalog;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
@@ -13,6 +12,7 @@ using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Snapshots;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Server.Writes;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Snapshots;
@@ -68,7 +68,7 @@ public sealed class NextFormatTests
             "the log entry has format version 100, ",
             Assert.Throws<MsgPackFormatException>(() => StateCommand.Decode(written[0])).Message);
         ApiRefusedException refusal = await Assert.ThrowsAsync<ApiRefusedException>(() =>
-            RestoreGate.RequireReadersAsync(new ReadableLog(log, log.Store, (_, _) => default), new MemoryStream(written[1]), default));
+            RestoreGate.RequireReadersAsync(new FormatGate(log.Store, (_, _) => default), new MemoryStream(written[1]), default));
         Assert.StartsWith("failed to restore snapshot: the snapshot has format version 100, ", refusal.Message);
 
         // Release 2.0 knows no versions, and reads the first key of the header as text.
@@ -96,7 +96,8 @@ public sealed class NextFormatTests
         await using RpcHost released = await FakePeers.StartAsync(new ReleasedServer());
         string address = released.EndPoint.ToString();
         var readers = new EntryReaders(leader.Raft, leader.Id, leader.Pool, (_, _) => address);
-        var writer = new ConfigEntryWriter(leader.Store, new ReadableLog(leader.Raft, leader.Store, readers.FindObstacleAsync));
+        var formats = new FormatGate(leader.Store, readers.FindObstacleAsync);
+        var writer = new ConfigEntryWriter(leader.Store, TestWritePath.Behind(formats, leader.Store, leader.Raft));
 
         Assert.True(await writer.WriteAsync(Intentions(Plain), cas: null, default));
         ApiRefusedException refusal = await Assert.ThrowsAsync<ApiRefusedException>(() =>
@@ -171,12 +172,14 @@ public sealed class NextFormatTests
         var endpoint = new ConfigEntryReplicaEndpoint(primary.NewReader(), logger);
         Authorizer token = Authorizer.Unlimited;
         FormatVersion oldest = FormatVersions.Unstated;
+        var formats = new FormatGate(secondary.Store, (version, _) => new(version > oldest ? "an older server" : null));
         var replicator = new ConfigEntryReplicator(
             (query, stop) => endpoint.ReadAsync(
                 new ApiRequest { Method = "GET", Path = "/", Query = query, Source = new("n", "dc2", ""), Authorizer = token },
                 stop),
             secondary.Store,
-            new ReadableLog(secondary, secondary.Store, (version, _) => new(version > oldest ? "an older server" : null)),
+            TestWritePath.Behind(formats, secondary.Store, secondary),
+            formats,
             new ManualTime(),
             NullLogger.Instance);
         primary.Apply(new ConfigEntryCommand([Intentions($"{Narrowed},{Plain}")]));

@@ -1,7 +1,6 @@
 using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Server.ConfigEntries;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Commands;
 
@@ -73,7 +72,7 @@ public sealed class ReadBackTests
 
     private async Task<ConfigEntry> WriteAsync(ConfigEntry entry, string? obstacle)
     {
-        var writer = new ConfigEntryWriter(_log.Store, new ReadableLog(_log, _log.Store, (_, _) => new(obstacle)));
+        var writer = new ConfigEntryWriter(_log.Store, TestWritePath.Behind(new(_log.Store, (_, _) => new(obstacle)), _log.Store, _log));
         Assert.True(await writer.WriteAsync(new ConfigEntryChange(entry), cas: null, CancellationToken.None));
         return _log.Store.Current.ConfigEntry(entry.Kind, entry.Name).Entry!;
     }

@@ -1,12 +1,12 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.PreparedQueries;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.RpcServer;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Server.Writes;
 
 namespace K8sConsul.Server.Tests.PreparedQueries;
 
@@ -20,12 +20,13 @@ public sealed class FirstQueryTests
         int asked = 0;
         var log = new StoreLog();
         StateReader reader = log.NewReader();
-        var readable = new ReadableLog(log, log.Store, (_, _) =>
+        var formats = new FormatGate(log.Store, (_, _) =>
         {
             asked++;
             return ValueTask.FromResult<string?>(obstacle);
         });
-        var endpoints = new PreparedQueryEndpoints(reader, readable, null!, TestMetrics.New().PreparedQueries);
+        var endpoints = new PreparedQueryEndpoints(
+            reader, TestWritePath.Behind(formats, log.Store, log), null!, TestMetrics.New().PreparedQueries);
 
         ApiRefusedException refusal = await Assert.ThrowsAsync<ApiRefusedException>(() => CreateAsync("a"));
         Assert.Equal((500, "prepared queries cannot be stored yet: server s2 is of an older release"), (refusal.Status, refusal.Message));

@@ -11,6 +11,7 @@ using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Server.Writes;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Records;
 
@@ -95,7 +96,7 @@ public sealed class RefusalCodeTests
             case RefusalCode.UnknownField:
                 throw RegisterBody.Refused(Assert.Throws<GoJsonException>(() => RegisterBody.Decode("""{"Future":1}"""u8, "dc2")));
             case RefusalCode.UpgradeRequired:
-                var gate = new ReadableLog(log, log.Store, (_, _) => new("s1 is older"));
+                var gate = new FormatGate(log.Store, (_, _) => new("s1 is older"));
                 await gate.RequireReadersAsync(FormatVersion.ServiceMesh, default);
                 break;
             case RefusalCode.UnreadableRules:

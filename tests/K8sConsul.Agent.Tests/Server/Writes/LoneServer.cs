@@ -79,7 +79,7 @@ internal sealed class LoneServer : IAsyncDisposable
 
     public void StartDutiesOf<T>()
         where T : class, IServerModule =>
-        _duties.AddRange(_modules.Get<T>().LeaderDuties().Select(duty => BudgetedLog.RunLeaderWorkAsync(() => duty.RunAsync(_stop.Token))));
+        _duties.AddRange(_modules.Get<T>().LeaderDuties().Select(duty => duty.RunAsync(_stop.Token)));
 
     public byte[][] CommandsAfter(ulong index) => _log.CommandsAfter(index);
 

@@ -1,14 +1,16 @@
 using K8sConsul.Api;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Tests.Support;
+using K8sConsul.Server.Writes;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Transactions;
 
-namespace K8sConsul.Server.Tests.Consensus;
+namespace K8sConsul.Server.Tests.Writes;
 
 /// <summary>The log holds its proposals until the test applies them, so each order of requests and commits can be arranged.</summary>
-public sealed class LockGuardedLogTests : ICommandLog
+public sealed class LockGateTests : ICommandLog
 {
     private const string Key = "locks/leader";
     private const string Holder = "11111111-0000-4000-8000-000000000000";
@@ -19,13 +21,17 @@ public sealed class LockGuardedLogTests : ICommandLog
     private readonly StateStore _store = new();
     private readonly FakeTimeProvider _time = new();
     private readonly Queue<(StateCommand Command, TaskCompletionSource<ApplyOutcome> Done)> _proposed = new();
-    private readonly LockGuardedLog _log;
+    private readonly LockGate _gate;
+    private readonly ICommandLog _log;
     private Action _catchUp = static () => { };
     private ulong _index;
 
-    public LockGuardedLogTests()
+    public LockGateTests()
     {
-        _log = new LockGuardedLog(this, _store, CatchUpAsync, _time);
+        _gate = new LockGate(_store, CatchUpAsync, _time);
+
+        // The leader's commands are not withheld after their rehearsal, so only the gate decides.
+        _log = new TestWritePath(_store, this) { Locks = _gate }.Build().LogFor(WriteOrigin.Leader);
         Apply(new RegisterCommand { Node = new NodeRecord { Node = "holder", Address = "10.0.0.1" } });
         Apply(new RegisterCommand { Node = new NodeRecord { Node = "contender", Address = "10.0.0.2" } });
         Apply(new SessionCommand(Destroy: false, new SessionRecord { Id = Holder, Node = "holder", LockDelay = _delay }));
@@ -233,7 +239,7 @@ public sealed class LockGuardedLogTests : ICommandLog
         CommandResult result = _store.Apply(++_index, command);
         foreach (LockDelay delay in result.LockDelays)
         {
-            _log.AddDelay(delay);
+            _gate.AddDelay(delay);
         }
 
         _store.Publish();

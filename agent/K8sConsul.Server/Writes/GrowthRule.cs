@@ -4,7 +4,7 @@ using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Server.Consensus;
+namespace K8sConsul.Server.Writes;
 
 /// <summary>
 /// Says which commands may be refused for lack of memory. A full cluster must keep working with the data that it has, so deletes and
@@ -17,7 +17,33 @@ internal static class GrowthRule
     private const int FreeLocksMax = 4096;
 
     /// <param name="entryBytes">The size of the encoded command.</param>
-    public static bool AddsData(StateCommand command, int entryBytes, StateSnapshot state) => command switch
+    /// <param name="enlargementBytes">See <see cref="State.Limits.RehearsalResult.EnlargementBytes"/>.</param>
+    public static GrowthKind KindOf(StateCommand command, WriteOrigin origin, int entryBytes, long enlargementBytes, StateSnapshot state)
+    {
+        if (origin == WriteOrigin.Leader)
+        {
+            return GrowthKind.NeverRefused;
+        }
+
+        if (AddsData(command, entryBytes, state))
+        {
+            return GrowthKind.NewData;
+        }
+
+        if (SetsKeys(command))
+        {
+            return GrowthKind.Replacement;
+        }
+
+        if (enlargementBytes > MemoryShares.SmallGrowthBytesMax || AddsEssentialData(command, state))
+        {
+            return GrowthKind.Essential;
+        }
+
+        return enlargementBytes > 0 ? GrowthKind.Enlargement : GrowthKind.NeverRefused;
+    }
+
+    private static bool AddsData(StateCommand command, int entryBytes, StateSnapshot state) => command switch
     {
         KvCommand kv => AddsData(kv.Verb, kv.Entry, state),
         RegisterCommand register => AddsData(register, entryBytes, state),
@@ -31,7 +57,7 @@ internal static class GrowthRule
     };
 
     /// <summary>Of the commands that a full cluster accepts, those with which a client could add data without end.</summary>
-    public static bool AddsEssentialData(StateCommand command, StateSnapshot state) => command switch
+    private static bool AddsEssentialData(StateCommand command, StateSnapshot state) => command switch
     {
         SessionCommand session => !session.Destroy,
         AclSetCommand => true,
@@ -41,7 +67,7 @@ internal static class GrowthRule
     };
 
     /// <summary>Values can be replaced much faster than a snapshot is written, and the snapshot keeps the old ones.</summary>
-    public static bool SetsKeys(StateCommand command) => command switch
+    private static bool SetsKeys(StateCommand command) => command switch
     {
         KvCommand kv => kv.Verb is KvVerb.Set or KvVerb.Cas,
         TxnCommand txn => txn.Operations.Any(static operation => operation is TxnKvOperation { Verb: KvVerb.Set or KvVerb.Cas }),

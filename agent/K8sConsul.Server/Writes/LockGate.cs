@@ -1,17 +1,17 @@
 using K8sConsul.Api;
 using K8sConsul.Clustering.Locks;
 using K8sConsul.Go;
+using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Transactions;
 using K8sConsul.Timing;
 
-namespace K8sConsul.Server.Consensus;
+namespace K8sConsul.Server.Writes;
 
-/// <summary>The guard of the log that enforces lock delays. It proposes only what <see cref="LockAdmission"/> admits.</summary>
+/// <summary>Enforces lock delays. It lets pass only what <see cref="LockAdmission"/> admits.</summary>
 /// <param name="becomeFresh">Waits until the state has every write that any caller may have seen.</param>
-public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<CancellationToken, ValueTask> becomeFresh, TimeProvider time)
-    : ICommandLog
+internal sealed class LockGate(StateStore store, Func<CancellationToken, ValueTask> becomeFresh, TimeProvider time)
 {
     /// <summary>An attempt normally waits for one commit. After a long wait, it could get the lock for a caller that has left.</summary>
     private static readonly TimeSpan _turnTimeout = TimeSpan.FromSeconds(10);
@@ -41,12 +41,23 @@ public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<Cance
         }
     }
 
-    /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
+    /// <summary>Waits until no other attempt at the command's keys is on its way. A command that acquires no key passes at once.</summary>
     /// <exception cref="ApiRefusedException">429: the attempts of other sessions at the same key have not ended.</exception>
-    public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command) =>
-        LockAttempt.AllOf(command) is { } attempts ? AttemptAsync(command, attempts) : log.ApplyAsync(command);
+    public ValueTask<LockTurn> TakeTurnAsync(StateCommand command) =>
+        LockAttempt.AllOf(command) is { } attempts ? AttemptAsync(command, attempts) : default;
 
-    private async ValueTask<ApplyOutcome> AttemptAsync(StateCommand command, List<LockAttempt> attempts)
+    /// <summary>Only <see cref="LockTurn"/> calls this.</summary>
+    public void End(List<LockAttempt> attempts)
+    {
+        lock (_gate)
+        {
+            _admission.End(attempts);
+        }
+
+        _attemptEnded.Set();
+    }
+
+    private async ValueTask<LockTurn> AttemptAsync(StateCommand command, List<LockAttempt> attempts)
     {
         TimeSpan deadline = Now + _turnTimeout;
         bool isFresh = false;
@@ -57,7 +68,7 @@ public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<Cance
             switch (verdict)
             {
                 case LockVerdict.Propose:
-                    return await ProposeAsync(command, attempts).ConfigureAwait(false);
+                    return new LockTurn(this, attempts);
                 case LockVerdict.Wait when Now >= deadline:
                     throw new ApiRefusedException(429, "Too many sessions are acquiring this key; nothing was changed, so try again");
                 case LockVerdict.Wait:
@@ -70,7 +81,7 @@ public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<Cance
                     break;
                 case LockVerdict.Fails:
                     // The rehearsal gives the errors that applying would give, such as that of an unknown session.
-                    CommandResult? refusal = RehearsedLog.FindRefusal(state, WithoutValues(command));
+                    CommandResult? refusal = RehearsalGate.FindRefusal(state, WithoutValues(command));
                     return Withheld(state, refusal ?? Failure(command, obstructed, ", lock is already held"));
                 default:
                     return Withheld(state, Failure(command, obstructed, " due to lock delay"));
@@ -102,25 +113,8 @@ public sealed class LockGuardedLog(ICommandLog log, StateStore store, Func<Cance
         }
     }
 
-    private async ValueTask<ApplyOutcome> ProposeAsync(StateCommand command, List<LockAttempt> attempts)
-    {
-        try
-        {
-            return await log.ApplyAsync(command).ConfigureAwait(false);
-        }
-        finally
-        {
-            lock (_gate)
-            {
-                _admission.End(attempts);
-            }
-
-            _attemptEnded.Set();
-        }
-    }
-
-    private static ApplyOutcome Withheld(StateSnapshot state, CommandResult result) =>
-        new(state.AppliedIndex, result) { IsWithheld = true };
+    private static LockTurn Withheld(StateSnapshot state, CommandResult result) =>
+        new(new ApplyOutcome(state.AppliedIndex, result) { IsWithheld = true });
 
     /// <summary>No error depends on a value, and without the values a command is small enough for a rehearsal.</summary>
     private static StateCommand WithoutValues(StateCommand command) => command switch

@@ -2,24 +2,14 @@ using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Mesh;
 using K8sConsul.State;
-using K8sConsul.State.Commands;
 
-namespace K8sConsul.Server.Consensus;
+namespace K8sConsul.Server.Writes;
 
-/// <summary>The log with the version gate: a command is refused until all servers can read its format version.</summary>
+/// <summary>Refuses a command until all servers can read its format version.</summary>
 /// <param name="findObstacle">Says which server cannot read a version, or returns null. <c>EntryReaders</c> asks the servers.</param>
-public sealed class ReadableLog(
-    ICommandLog log, StateStore store, Func<FormatVersion, CancellationToken, ValueTask<string?>> findObstacle) : ICommandLog
+public sealed class FormatGate(StateStore store, Func<FormatVersion, CancellationToken, ValueTask<string?>> findObstacle)
 {
-    /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
-    /// <exception cref="ApiRefusedException">500: a server cannot read the command.</exception>
-    public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
-    {
-        FormatVersion version = command.RequiredVersion();
-        return IsInUse(version) ? log.ApplyAsync(command) : ApplyFirstAsync(command, version);
-    }
-
-    /// <summary>Checks the gate in advance, for a caller that does other work before it proposes its command.</summary>
+    /// <summary>Every command passes this check. A caller that does other work before it proposes one can also make it in advance.</summary>
     /// <exception cref="ApiRefusedException">500: a server cannot read the version.</exception>
     public async ValueTask RequireReadersAsync(FormatVersion version, CancellationToken cancellationToken)
     {
@@ -49,12 +39,6 @@ public sealed class ReadableLog(
 
     /// <summary>Asking about any other version would cost a call to each server in every round of replication, for nothing.</summary>
     private static bool AddsToEntries(FormatVersion version) => version is > FormatVersions.Unstated and not FormatVersion.Release23;
-
-    private async ValueTask<ApplyOutcome> ApplyFirstAsync(StateCommand command, FormatVersion version)
-    {
-        await RequireReadersAsync(version, CancellationToken.None).ConfigureAwait(false);
-        return await log.ApplyAsync(command).ConfigureAwait(false);
-    }
 
     /// <summary>A version that is in use needs no new check, so an unreachable server blocks only its first use.</summary>
     private bool IsInUse(FormatVersion version) => version == FormatVersion.Initial || store.Current.Knows(version);

@@ -4,12 +4,13 @@ using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Server.Writes;
 using K8sConsul.State.Acl;
 
-namespace K8sConsul.Server.Tests.Consensus;
+namespace K8sConsul.Server.Tests.Writes;
 
 /// <summary>A server of an older release reads a token with templated policies, and forgets them.</summary>
-public sealed class ReadableLogTests
+public sealed class FormatGateTests
 {
     private static readonly TokenRecord _token = new() { AccessorId = "t", SecretId = "s" };
     private static readonly TemplatedPolicy[] _policies = [new("builtin/dns", "", [])];
@@ -25,7 +26,9 @@ public sealed class ReadableLogTests
         new BindingRuleRecord { Id = "b", BindType = BindingRuleRecord.TemplatedPolicyType, BindName = "builtin/dns" },
     ];
 
-    private ReadableLog Log => new(_log, _log.Store, (kind, _) =>
+    private ICommandLog Log => TestWritePath.Behind(Gate, _log.Store, _log);
+
+    private FormatGate Gate => new(_log.Store, (kind, _) =>
     {
         _asked.Add(kind);
         return ValueTask.FromResult(_obstacle);
@@ -60,7 +63,7 @@ public sealed class ReadableLogTests
             .Select(static member => member.GetCustomAttribute<SinceAttribute>()?.Version ?? FormatVersion.Initial)
             .Where(static version => version > FormatVersions.Unstated);
 
-        Assert.Equal(FormatVersions.Unstated, await Log.HighestEntryVersionAsync(TestContext.Current.CancellationToken));
+        Assert.Equal(FormatVersions.Unstated, await Gate.HighestEntryVersionAsync(TestContext.Current.CancellationToken));
 
         Assert.Equal(used.Distinct().OrderDescending(), _asked);
     }

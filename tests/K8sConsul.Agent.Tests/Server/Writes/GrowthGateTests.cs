@@ -1,15 +1,15 @@
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
-using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Server.Writes;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Server.Tests.Memory;
+namespace K8sConsul.Server.Tests.Writes;
 
 /// <summary>What a server takes while its data fills its share of the memory.</summary>
-public sealed class BudgetedLogTests
+public sealed class GrowthGateTests
 {
     private static readonly Dictionary<string, (StateCommand Command, bool IsRefused)> _cases = new(StringComparer.Ordinal)
     {
@@ -39,15 +39,15 @@ public sealed class BudgetedLogTests
 
     private readonly StoreLog _store = new();
     private readonly FakeHeap _heap = new(100_000_000);
-    private readonly BudgetedLog _log;
-    private int _proposed;
+    private readonly GrowthGate _gate;
+    private int _admitted;
 
-    public BudgetedLogTests()
+    public GrowthGateTests()
     {
         _store.Apply(Kv(KvVerb.Set, "key", 100));
         _store.Apply(Register("node", "web", "alive"));
         _heap.Set(liveBytes: 74_000_000);
-        _log = new BudgetedLog(Propose, _store.Store, new MemoryBudget(_heap, new ManualTime()).Data);
+        _gate = new GrowthGate(_store.Store, new MemoryBudget(_heap, new ManualTime()).Data);
     }
 
     public static TheoryData<string> Cases => [.. _cases.Keys];
@@ -58,11 +58,11 @@ public sealed class BudgetedLogTests
     {
         (StateCommand command, bool isRefused) = _cases[name];
 
-        await BudgetedLog.RunLeaderWorkAsync(() => _log.ApplyAsync(command).InTimeAsync());
-        Exception? failure = await Record.ExceptionAsync(() => _log.ApplyAsync(command).InTimeAsync());
+        await AdmitAsync(command, WriteOrigin.Leader);
+        Exception? failure = await Record.ExceptionAsync(() => AdmitAsync(command));
 
         Assert.Equal(isRefused ? 503 : null, failure is null ? (int?)null : Assert.IsType<ApiRefusedException>(failure).Status);
-        Assert.Equal(isRefused ? 1 : 2, _proposed);
+        Assert.Equal(isRefused ? 1 : 2, _admitted);
     }
 
     [Theory]
@@ -80,14 +80,14 @@ public sealed class BudgetedLogTests
     {
         StateCommand command = _cases[name].Command;
         _heap.Set(liveBytes: 76_000_000);
-        await _log.ApplyAsync(command).InTimeAsync();
+        await AdmitAsync(command);
 
         _heap.Set(liveBytes: 77_000_000);
-        await BudgetedLog.RunLeaderWorkAsync(() => _log.ApplyAsync(command).InTimeAsync());
-        Exception? failure = await Record.ExceptionAsync(() => _log.ApplyAsync(command).InTimeAsync());
+        await AdmitAsync(command, WriteOrigin.Leader);
+        Exception? failure = await Record.ExceptionAsync(() => AdmitAsync(command));
 
         Assert.Equal(isRefused ? 503 : null, failure is null ? (int?)null : Assert.IsType<ApiRefusedException>(failure).Status);
-        Assert.Equal(isRefused ? 2 : 3, _proposed);
+        Assert.Equal(isRefused ? 2 : 3, _admitted);
     }
 
     [Fact]
@@ -95,9 +95,9 @@ public sealed class BudgetedLogTests
     {
         _heap.Set(liveBytes: 60_000_000, garbageBytes: 30_000_000);
 
-        await _log.ApplyAsync(_cases["a session"].Command).InTimeAsync();
+        await AdmitAsync(_cases["a session"].Command);
 
-        Assert.Equal((1, 1), (_proposed, _heap.FullCollections));
+        Assert.Equal((1, 1), (_admitted, _heap.FullCollections));
     }
 
     [Fact]
@@ -105,11 +105,11 @@ public sealed class BudgetedLogTests
     {
         _heap.Set(liveBytes: 80_000_000);
 
-        var refused = await Assert.ThrowsAsync<ApiRefusedException>(() => _log.ApplyAsync(Kv(KvVerb.Set, "key", 100)).InTimeAsync());
-        await _log.ApplyAsync(Kv(KvVerb.Delete, "key", 0)).InTimeAsync();
-        await _log.ApplyAsync(Kv(KvVerb.Unlock, "key", 0)).InTimeAsync();
+        var refused = await Assert.ThrowsAsync<ApiRefusedException>(() => AdmitAsync(Kv(KvVerb.Set, "key", 100)));
+        await AdmitAsync(Kv(KvVerb.Delete, "key", 0));
+        await AdmitAsync(Kv(KvVerb.Unlock, "key", 0));
 
-        Assert.Equal((429, 2), (refused.Status, _proposed));
+        Assert.Equal((429, 2), (refused.Status, _admitted));
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class BudgetedLogTests
         _store.Apply(new KvRetentionCommand(rule, IsDeletion: false));
         _store.Apply(Kv(KvVerb.Set, "key", 99));
 
-        var refused = await Assert.ThrowsAsync<ApiRefusedException>(() => _log.ApplyAsync(Kv(KvVerb.Set, "key", 98)).InTimeAsync());
+        var refused = await Assert.ThrowsAsync<ApiRefusedException>(() => AdmitAsync(Kv(KvVerb.Set, "key", 98)));
         StateCommand[] accepted =
         [
             Kv(KvVerb.Set, "key", 99), Kv(KvVerb.Delete, "key", 0), new KvPurgeCommand("key", IsPrefix: false, Stamp: null),
@@ -127,10 +127,10 @@ public sealed class BudgetedLogTests
         ];
         foreach (StateCommand command in accepted)
         {
-            await _log.ApplyAsync(command).InTimeAsync();
+            await AdmitAsync(command);
         }
 
-        Assert.Equal((503, accepted.Length), (refused.Status, _proposed));
+        Assert.Equal((503, accepted.Length), (refused.Status, _admitted));
         Assert.Contains("purge the history of keys", refused.Message, StringComparison.Ordinal);
     }
 
@@ -149,9 +149,9 @@ public sealed class BudgetedLogTests
         Checks = [new CheckRecord { Node = node, CheckId = check, ServiceId = service, Output = new string('o', outputLength) }],
     };
 
-    private ValueTask<ApplyOutcome> Propose(StateCommand command, byte[] entry)
+    private async Task AdmitAsync(StateCommand command, WriteOrigin origin = WriteOrigin.Request)
     {
-        _proposed++;
-        return default;
+        await _gate.AdmitAsync(command, new RehearsedWrite { Entry = command.Encode() }, origin).InTimeAsync();
+        _admitted++;
     }
 }

@@ -2,13 +2,14 @@ using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Tests.Support;
+using K8sConsul.Server.Writes;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 
-namespace K8sConsul.Server.Tests.Consensus;
+namespace K8sConsul.Server.Tests.Writes;
 
 /// <summary>A server with a heap of 100 MB, whose data takes as much as it may.</summary>
-public sealed class RehearsedLogTests
+public sealed class RehearsalGateTests
 {
     private const int KeyCount = 20_000;
 
@@ -17,14 +18,15 @@ public sealed class RehearsedLogTests
     private readonly StoreLog _store = new();
     private readonly FakeHeap _heap = new(100_000_000);
     private readonly ManualTime _time = new();
-    private readonly RehearsedLog _log;
+    private readonly ICommandLog _log;
+    private readonly ICommandLog _leaderLog;
     private string? _olderServer;
     private int _barriers;
 
     /// <summary>Proposed, and applied by the next barrier.</summary>
     private StateCommand? _onItsWay;
 
-    public RehearsedLogTests()
+    public RehearsalGateTests()
     {
         foreach (int[] numbers in Enumerable.Range(0, KeyCount).Chunk(128))
         {
@@ -34,8 +36,13 @@ public sealed class RehearsedLogTests
 
         _heap.Set(liveBytes: 72_000_000);
         DataGauge data = new MemoryBudget(_heap, _time).Data;
-        var budgeted = new BudgetedLog((command, _) => _store.ApplyAsync(command), _store.Store, data);
-        _log = new RehearsedLog(budgeted, _store.Store, data, () => _olderServer, BarrierAsync, _time);
+        WritePath path = new TestWritePath(_store.Store, _store)
+        {
+            Rehearsals = new RehearsalGate(_store.Store, data, () => _olderServer, BarrierAsync, _time),
+            Growth = new GrowthGate(_store.Store, data),
+        }.Build();
+        _log = path.LogFor(WriteOrigin.Request);
+        _leaderLog = path.LogFor(WriteOrigin.Leader);
     }
 
     [Theory]
@@ -73,7 +80,7 @@ public sealed class RehearsedLogTests
         Assert.Equal(503, (await RefusalAsync(_deleteTree)).Status);
         Assert.Equal(KeyCount, _store.Store.Current.KvCount);
 
-        await BudgetedLog.RunLeaderWorkAsync(() => _log.ApplyAsync(_deleteTree).InTimeAsync());
+        await _leaderLog.ApplyAsync(_deleteTree).InTimeAsync();
         Assert.Equal(0, _store.Store.Current.KvCount);
     }
 
@@ -97,7 +104,7 @@ public sealed class RehearsedLogTests
         ApiRefusedException refusal = await RefusalAsync(session);
 
         Assert.Equal((400, "the write cannot be stored: 66000 elements exceed the limit of 65536"), (refusal.Status, refusal.Message));
-        await BudgetedLog.RunLeaderWorkAsync(() => RefusalAsync(session));
+        await Assert.ThrowsAsync<ApiRefusedException>(() => _leaderLog.ApplyAsync(session).InTimeAsync());
     }
 
     [Fact]

@@ -1,27 +1,26 @@
 using System.Globalization;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
+using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Limits;
 using K8sConsul.Timing;
 
-namespace K8sConsul.Server.Consensus;
+namespace K8sConsul.Server.Writes;
 
 /// <summary>
-/// The log with the gate that keeps a command from stopping servers. Raft copies every entry to every server, so before a command is
-/// proposed, a <see cref="Rehearsal"/> must show that all of them can read it, apply it, and restore its result.
+/// Keeps a command from stopping servers. Raft copies every entry to every server, so before a command is proposed, a
+/// <see cref="Rehearsal"/> must show that all of them can read it, apply it, and restore its result.
 /// </summary>
 /// <remarks>
 /// Nearly all commands are small, and are rehearsed at once on their own thread. A large one takes as much memory in its rehearsal as
-/// when it is applied, so large ones take turns, from the start of the rehearsal until they are applied. Only the commands that
-/// the leader makes from gossip and from its own configuration go to the log directly, because those sources bound them.
+/// when it is applied, so large ones take turns, from the start of the rehearsal until they are applied.
 /// </remarks>
 /// <param name="findRelease23">Names a server that may still run release 2.3 or an earlier one, or returns null.</param>
 /// <param name="barrier">Waits until all that was proposed before is applied, and returns the index of the last applied entry.</param>
-internal sealed class RehearsedLog(
-    BudgetedLog log, StateStore store, DataGauge data, Func<string?> findRelease23, Func<ValueTask<ulong>> barrier, TimeProvider time)
-    : ICommandLog
+internal sealed class RehearsalGate(
+    StateStore store, DataGauge data, Func<string?> findRelease23, Func<ValueTask<ulong>> barrier, TimeProvider time)
 {
     /// <summary>A small command stays within this memory on every release. The reserve for consensus covers it.</summary>
     private const int SmallBytesMax = 2 * 1024 * 1024;
@@ -39,13 +38,12 @@ internal sealed class RehearsedLog(
     /// <summary>Completes when the last large command has had its turn.</summary>
     private Task _lastTurn = Task.CompletedTask;
 
-    /// <inheritdoc cref="ICommandLog.ApplyAsync"/>
     /// <exception cref="ApiRefusedException">400: it exceeds a limit. 503: it lacks memory. 429: its turn did not come.</exception>
-    public ValueTask<ApplyOutcome> ApplyAsync(StateCommand command)
+    public ValueTask<RehearsedWrite> RehearseAsync(StateCommand command, WriteOrigin origin)
     {
         if (command is ChangeCommand change && change.IsBoundedBySize(store.Current))
         {
-            return log.ApplyAsync(command);
+            return new(new RehearsedWrite { Entry = command is KvCommand ? null : command.Encode() });
         }
 
         if (!WriteLimits.TryEncode(command, out byte[]? entry, out string? problem))
@@ -53,17 +51,16 @@ internal sealed class RehearsedLog(
             throw NotStorable(problem);
         }
 
-        // The leader's own work, such as the expiry of a session or a node, is refused only if it cannot be read.
-        if (BudgetedLog.IsLeaderWork)
+        // The leader only copies names, such as those of the primary datacenter's config entries, so ambiguous ones pass too.
+        if (origin == WriteOrigin.Leader)
         {
-            Rehearse(entry, SmallBytesMax, SmallStepsMax);
-            return log.ApplyAsync(command, entry, keptBytes: 0, enlargementBytes: 0);
+            string? unreadable = Rehearsal.Run(store.Current, entry, SmallBytesMax, SmallStepsMax).Unreadable;
+            return unreadable is null ? new(new RehearsedWrite { Entry = entry }) : throw NotStorable(unreadable);
         }
 
         // A retention rule multiplies the cost of a deletion, so it must not overtake one that is being rehearsed.
-        return entry.Length > SmallEntryBytesMax || command is KvRetentionCommand
-            ? ApplyLargeAsync(command, entry)
-            : ApplyIfSmallAsync(command, entry);
+        bool needsTurn = entry.Length > SmallEntryBytesMax || command is KvRetentionCommand;
+        return needsTurn ? RehearseInTurnAsync(entry) : RehearseIfSmallAsync(entry);
     }
 
     /// <summary>Returns the refusal that a small command would get on a state. Null if it gets none, or if it is not small.</summary>
@@ -72,7 +69,7 @@ internal sealed class RehearsedLog(
             ? Rehearsal.Run(state, entry, SmallBytesMax, SmallStepsMax).Refusal
             : null;
 
-    private async ValueTask<ApplyOutcome> ApplyIfSmallAsync(StateCommand command, byte[] entry)
+    private async ValueTask<RehearsedWrite> RehearseIfSmallAsync(byte[] entry)
     {
         RehearsalResult result = Rehearse(entry, SmallBytesMax, SmallStepsMax);
 
@@ -85,17 +82,19 @@ internal sealed class RehearsedLog(
         }
 
         return result is { End: RehearsalEnd.Complete, Cost.Release23Bytes: <= SmallBytesMax }
-            ? await ProposeUnlessRefusedAsync(command, entry, result, keptBytes: 0, index).ConfigureAwait(false)
-            : await ApplyLargeAsync(command, entry).ConfigureAwait(false);
+            ? Conclude(entry, result, index)
+            : await RehearseInTurnAsync(entry).ConfigureAwait(false);
     }
 
     /// <param name="barrierIndex">The state was current at this index, so a refusal there is the command's result.</param>
-    private ValueTask<ApplyOutcome> ProposeUnlessRefusedAsync(
-        StateCommand command, byte[] entry, RehearsalResult result, long keptBytes, ulong barrierIndex) => result.Refusal is { } refusal
-        ? ValueTask.FromResult(new ApplyOutcome(barrierIndex, refusal) { IsWithheld = true })
-        : log.ApplyAsync(command, entry, keptBytes, result.EnlargementBytes);
+    private static RehearsedWrite Conclude(byte[] entry, RehearsalResult result, ulong barrierIndex) => new()
+    {
+        Entry = entry,
+        EnlargementBytes = result.EnlargementBytes,
+        Withheld = result.Refusal is { } refusal ? new ApplyOutcome(barrierIndex, refusal) { IsWithheld = true } : null,
+    };
 
-    private async ValueTask<ApplyOutcome> ApplyLargeAsync(StateCommand command, byte[] entry)
+    private async ValueTask<RehearsedWrite> RehearseInTurnAsync(byte[] entry)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task former = Interlocked.Exchange(ref _lastTurn, done.Task);
@@ -114,11 +113,12 @@ internal sealed class RehearsedLog(
         {
             ulong index = await barrier().ConfigureAwait(false);
             RehearsalResult result = await RehearseLargeAsync(entry).ConfigureAwait(false);
-            return await ProposeUnlessRefusedAsync(command, entry, result, result.Cost.Bytes, index).ConfigureAwait(false);
+            return Conclude(entry, result, index) with { KeptBytes = result.Cost.Bytes, Turn = done };
         }
-        finally
+        catch
         {
             done.SetResult();
+            throw;
         }
     }
 
@@ -166,9 +166,7 @@ internal sealed class RehearsedLog(
     private RehearsalResult Rehearse(byte[] entry, long bytesMax, long stepsMax)
     {
         RehearsalResult result = Rehearsal.Run(store.Current, entry, bytesMax, stepsMax);
-
-        // The leader's own work only copies names, such as those of the primary datacenter's config entries.
-        string? problem = result.Unreadable ?? (BudgetedLog.IsLeaderWork ? null : result.AmbiguousName);
+        string? problem = result.Unreadable ?? result.AmbiguousName;
         return problem is null ? result : throw NotStorable(problem);
     }
 
