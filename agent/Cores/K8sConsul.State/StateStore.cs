@@ -38,6 +38,12 @@ public sealed partial class StateStore
     /// <summary>What the last command would have cost release 2.3. See <see cref="Limits.ApplyCost.Release23Bytes"/>.</summary>
     public long LastRelease23Bytes { get; private set; }
 
+    /// <summary>
+    /// An estimate of all records that published changes have replaced or removed. It never decreases. Its growth since a reader took its
+    /// version is about the most that this reader keeps alive. Only the writer may read it.
+    /// </summary>
+    public long SupersededBytes { get; private set; }
+
     /// <summary>The index of the latest version whose changes have fired all their watches.</summary>
     internal ulong NotifiedIndex => Volatile.Read(ref _notifiedIndex);
 
@@ -102,6 +108,7 @@ public sealed partial class StateStore
         };
         foreach (StateTransaction transaction in _unpublished)
         {
+            SupersededBytes += transaction.Meter.SupersededBytes;
             transaction.Notify();
         }
 

@@ -293,6 +293,11 @@ internal class TableEdits(Tables tables)
     private void Derive<T>(Table<T> table, T? before, T? after)
         where T : class
     {
+        if (before is not null)
+        {
+            Meter.Supersede(before);
+        }
+
         foreach (Derivation<T> derive in table.Derivations)
         {
             derive(this, before, after);
