@@ -103,6 +103,20 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     /// <summary>Drops all entries. Readers that wait for one fetch it anew.</summary>
     public void Clear() => Evict(() => [.. _entries]);
 
+    /// <summary>What <see cref="DropUnread"/> would free.</summary>
+    public long UnreadBytes()
+    {
+        lock (_gate)
+        {
+            return CacheSize.Unread(_entries)
+                .DistinctBy(static one => one.Value.Answer!.BodyIdentity)
+                .Sum(static one => (long)one.Value.SizeBytes);
+        }
+    }
+
+    /// <summary>Gives memory back. An entry that a caller waits on stays, because that caller would fetch it again at once.</summary>
+    public void DropUnread() => Evict(() => [.. CacheSize.Unread(_entries)]);
+
     public ValueTask<ApiResponse> InvokeAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         if (request.Method != "GET" || !request.Query.Has("cached"))

@@ -15,6 +15,10 @@ internal static class CacheSize
                 .FirstOrDefault(answer.HasSameBody)
             : null;
 
+    /// <summary>The entries that have a result, and no caller that waits for the next one.</summary>
+    public static IEnumerable<KeyValuePair<string, CacheEntry>> Unread(IReadOnlyDictionary<string, CacheEntry> entries) =>
+        entries.Where(static one => one.Value is { SizeBytes: > 0, HasReaders: false });
+
     /// <param name="grown">The entry that has just got a larger result. It stays.</param>
     /// <returns>The least recently read entries, as many as must go for the others to fit.</returns>
     public static KeyValuePair<string, CacheEntry>[] Surplus(

@@ -23,6 +23,9 @@ public interface IAgentProcess
     /// <summary>Also runs the loops that the command adds, such as the watch of the configuration files.</summary>
     LoopOwner Loops { get; }
 
+    /// <summary>Frees memory when the heap fills up, until it is cancelled. The command runs it, because a process has one heap.</summary>
+    Task WatchMemoryAsync(CancellationToken cancellationToken);
+
     /// <summary>Ends when everything listens. A cancelled start leaves nothing listening.</summary>
     /// <exception cref="AgentFailedException">The reason in Consul's words; the log shows it.</exception>
     Task StartAsync(CancellationToken stop);

@@ -222,6 +222,11 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
             // The client has disconnected in the middle of its body. Kestrel may not have marked the request as aborted yet.
             mustAbort = true;
         }
+        catch (ReaderStalledException ended) when (ended.GaveWay)
+        {
+            // The owner of the memory pressure logs one line for all that it ends together.
+            mustAbort = true;
+        }
         catch (ReaderStalledException)
         {
             LogStalled(SafePath(context), context.ClientAddress);

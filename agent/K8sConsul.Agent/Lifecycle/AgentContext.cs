@@ -40,6 +40,7 @@ internal sealed partial class AgentContext
         Telemetry = new AgentTelemetry(_config.Telemetry, Loops, Time, Logs.CreateLogger("agent.telemetry"));
         Memory = MemoryBudget.OfProcess(Time);
         MemoryMetrics.Register(Telemetry.Registry, Memory);
+        PressureReporter.Attach(Memory.Pressure, Telemetry.Registry, Jobs, Logger);
         Telemetry.Registry.Gauge("log.dropped_lines", () => Logs.LostLines is > 0 and long lost ? lost : null);
         ProtectDataDirectory(_config.Identity.DataDirectory);
         NodeId = NodeIdentity.LoadOrCreate(_config.Identity, Restart.NodeIdSeed);

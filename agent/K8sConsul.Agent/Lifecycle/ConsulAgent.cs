@@ -54,6 +54,8 @@ public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
         return failure is null ? Task.CompletedTask : Task.FromException(failure);
     }
 
+    public Task WatchMemoryAsync(CancellationToken cancellationToken) => _agent.Memory.Pressure.RunAsync(cancellationToken);
+
     public Task LeaveAsync() => Parts.Role.Departure.LeaveAsync();
 
     public bool DrainsOnTerminate => _agent.Restart.Drains;

@@ -25,6 +25,7 @@ internal sealed class CoreParts
         {
             Loops = agent.Loops,
         };
+        agent.Memory.Pressure.AddCache(Cache.UnreadBytes, Cache.DropUnread);
         Cached = agent.Config.Http.UseCache ? Cache : cluster;
     }
 

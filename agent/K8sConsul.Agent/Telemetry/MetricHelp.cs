@@ -72,6 +72,7 @@ internal static class MetricHelp
         "memberlist.udp.received" => "Bytes of gossip received over UDP.",
         "memberlist.udp.sent" => "Bytes of gossip sent over UDP.",
         "memory.capacity_bytes" => "The size of a share of the memory budget.",
+        "memory.gave_way" => "Caches that were dropped, and responses that were ended, for lack of memory.",
         "memory.heap_limit_bytes" => "The size of the memory budget.",
         "memory.refused" => "Requests that a share of the memory budget refused.",
         "memory.used_bytes" => "The used part of a share of the memory budget.",

@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using K8sConsul.Api.Memory;
 using K8sConsul.Raft;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -29,9 +28,6 @@ public sealed partial class RaftHost
 
     /// <summary>Called for each key whose holder was invalidated; the leader keeps it from being acquired for a while.</summary>
     public Action<LockDelay>? OnLockDelay { get; set; }
-
-    /// <summary>They give way while a restore or the leader's snapshot builds a second state.</summary>
-    public SubscriptionMemory? Subscriptions { get; set; }
 
     /// <summary>What readers can see, and where in the log that is.</summary>
     public AppliedPoint Applied => _applied;
@@ -124,7 +120,9 @@ public sealed partial class RaftHost
                     }
                     else
                     {
+                        await MakeRoomAsync(work.Entries.Span).ConfigureAwait(false);
                         Apply(work);
+                        NoteSuperseded();
                     }
                 }
                 catch
@@ -245,15 +243,16 @@ public sealed partial class RaftHost
         return result;
     }
 
+    /// <summary>Subscriptions give way while a restore or the leader's snapshot builds a second state.</summary>
     private void NoteSecondState(bool exists)
     {
         if (exists && !_hasSecondState)
         {
-            Subscriptions?.BeginRestore();
+            Memory?.Subscriptions.BeginRestore();
         }
         else if (!exists && _hasSecondState)
         {
-            Subscriptions?.EndRestore();
+            Memory?.Subscriptions.EndRestore();
         }
 
         _hasSecondState = exists;

@@ -64,7 +64,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         Raft = new RaftHost(raftOptions, storage, store, _transport, time, loggers.CreateLogger<RaftHost>(), metrics)
         {
             Saves = options.Jobs.Job(JobKinds.RaftLog),
-            Subscriptions = options.Memory.Subscriptions,
+            Memory = options.Memory,
         };
 
         Storage = storage;

@@ -132,20 +132,29 @@ internal sealed class RehearsalGate(
             return result;
         }
 
-        // The gauge counts garbage, so a command is refused only after a full collection.
+        // The gauge counts garbage and what readers keep alive, so a command is refused only when neither is left.
         long confirmedRoom = await data.ConfirmRoomForEntryAsync().ConfigureAwait(false);
-        if (result.End == RehearsalEnd.OutOfMemory && confirmedRoom > room)
+        for (int round = 0; ; round++)
         {
-            result = await RehearseAsideAsync(entry, confirmedRoom).ConfigureAwait(false);
-        }
+            if (result.End == RehearsalEnd.OutOfMemory && confirmedRoom > room)
+            {
+                result = await RehearseAsideAsync(entry, confirmedRoom).ConfigureAwait(false);
+            }
 
-        if (FindShortage(result, confirmedRoom) is not { } shortage)
-        {
-            return result;
-        }
+            if (FindShortage(result, confirmedRoom) is not { } shortage)
+            {
+                return result;
+            }
 
-        data.CountRefusal();
-        throw new ApiRefusedException(503, $"Not enough memory: {shortage}. Nothing was changed");
+            if (round == DataGauge.FreeingRoundsMax || !await data.TryFreeMoreAsync().ConfigureAwait(false))
+            {
+                data.CountRefusal();
+                throw new ApiRefusedException(503, $"Not enough memory: {shortage}. Nothing was changed");
+            }
+
+            room = confirmedRoom;
+            confirmedRoom = data.RoomForEntry();
+        }
     }
 
     private Task<RehearsalResult> RehearseAsideAsync(byte[] entry, long bytesMax) => LongWork.RunAsync(

@@ -27,6 +27,8 @@ internal sealed class FakeAgent : IAgentProcess, IAgentProcessFactory
 
     public LoopOwner Loops { get; } = LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System);
 
+    public Task WatchMemoryAsync(CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
+
     public bool TryCreate(AgentSetup setup, out IAgentProcess? process, out string error)
     {
         Setup = setup;

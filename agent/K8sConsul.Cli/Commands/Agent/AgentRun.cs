@@ -85,6 +85,7 @@ internal sealed class AgentRun
             Loop[] loops =
             [
                 new("configuration watch", _reloader.WatchAsync) { MayFinish = true },
+                new("memory pressure", _process.WatchMemoryAsync),
                 new("heap trimmer", static stop => HeapTrimmer.RunAsync(new RuntimeHeap(), TimeProvider.System, stop)) { MayFinish = true },
             ];
             Task watching = _process.Loops.RunAsync(loops, stopWatching.Token);

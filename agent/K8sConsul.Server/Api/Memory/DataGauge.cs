@@ -13,23 +13,27 @@ public sealed class DataGauge
     /// <summary>What a refusal asks for, besides a higher limit.</summary>
     public const string UsualRemedy = "delete data";
 
+    /// <summary>How often a write waits for holders to give way. Each round ends half of them.</summary>
+    public const int FreeingRoundsMax = 10;
+
     /// <summary>The heap that an agent keeps, as measured: 27 KiB for its connection, 5 for TLS, and 16 for its stream.</summary>
     private const int ConnectionBytes = 48 * 1024;
 
     /// <summary>The least time between two full collections that writes ask for.</summary>
-    private static readonly TimeSpan CollectionPauseMin = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan _collectionPauseMin = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The pause is also this many times the duration of a collection, which bounds their share of the CPU.</summary>
     private const int PausePerDuration = 3;
 
     /// <summary>The least time between a full collection and one that <see cref="Report"/> starts.</summary>
-    private static readonly TimeSpan ReportPauseMin = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan _reportPauseMin = TimeSpan.FromSeconds(20);
 
     /// <summary>For how long <see cref="Confirm"/> relies on a full collection.</summary>
     private static readonly TimeSpan _confirmedPeriod = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
     private readonly IHeap _heap;
+    private readonly MemoryPressure _pressure;
     private readonly Func<long> _requestBytes;
     private readonly TimeProvider _time;
 
@@ -45,6 +49,9 @@ public sealed class DataGauge
     /// <summary>The value of <see cref="IHeap.AllocatedBytes"/> after the last full collection that was asked for.</summary>
     private long _allocatedAfterFull;
 
+    /// <summary>The value of <see cref="MemoryPressure.Releases"/> before the last full collection that was asked for.</summary>
+    private int _releasesBeforeFull;
+
     private long _confirmedBytes;
     private int _connections;
 
@@ -54,9 +61,10 @@ public sealed class DataGauge
     private (long Count, DateTimeOffset? Last) _refusals;
 
     /// <param name="requestBytes">Returns the part of the heap that requests hold.</param>
-    internal DataGauge(IHeap heap, Func<long> requestBytes, TimeProvider time)
+    internal DataGauge(IHeap heap, MemoryPressure pressure, Func<long> requestBytes, TimeProvider time)
     {
         _heap = heap;
+        _pressure = pressure;
         _requestBytes = requestBytes;
         _time = time;
     }
@@ -105,7 +113,7 @@ public sealed class DataGauge
         lock (_lock)
         {
             bool isMeasured = _full is { IsCompletedSuccessfully: true, Result: var last }
-                && _time.GetElapsedTime(last.Ended) < ReportPauseMin;
+                && _time.GetElapsedTime(last.Ended) < _reportPauseMin;
             var usage = new MemoryUsage(
                 MemoryShares.ContainerForHeap(Shares.HeapBytes), bytes, Shares.DataBytesMax, _refusals.Count, _refusals.Last)
             {
@@ -206,7 +214,8 @@ public sealed class DataGauge
         if (!await TryGrowAsync(bytes, Shares.ReplacementBytesMax).ConfigureAwait(false))
         {
             CountRefusal();
-            throw new ApiRefusedException(429, "Not enough memory: a snapshot or a reader still uses the values that were replaced; try again");
+            throw new ApiRefusedException(
+                429, "Not enough memory: a snapshot or a reader still uses the values that were replaced; try again");
         }
     }
 
@@ -223,22 +232,37 @@ public sealed class DataGauge
         return isCollectionDue ? CollectAsync() : Task.CompletedTask;
     }
 
+    /// <summary>Whether a second state of this size fits beside the present one.</summary>
+    public async ValueTask<bool> HasRoomForStateAsync(long stateBytes)
+    {
+        if (Refresh() + stateBytes <= Shares.RestoreBytesMax)
+        {
+            return true;
+        }
+
+        await CollectAsync().ConfigureAwait(false);
+        for (int round = 0; ConfirmedBytes + stateBytes > Shares.RestoreBytesMax; round++)
+        {
+            if (round == FreeingRoundsMax || !await TryFreeMoreAsync().ConfigureAwait(false))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     /// <summary>Checks that a second state of this size fits beside the present one.</summary>
     /// <exception cref="ApiRefusedException">503: it does not fit. The text states the memory limit with which it would.</exception>
     public async ValueTask RequireRoomForRestoreAsync(long stateBytes)
     {
-        if (Refresh() + stateBytes <= Shares.RestoreBytesMax)
-        {
-            return;
-        }
-
-        long present = (await CollectAsync().ConfigureAwait(false)).DataBytes;
-        if (present + stateBytes <= Shares.RestoreBytesMax)
+        if (await HasRoomForStateAsync(stateBytes).ConfigureAwait(false))
         {
             return;
         }
 
         CountRefusal();
+        long present = ConfirmedBytes;
         long needed = MemoryShares.ContainerForHeap(MemoryShares.HeapForRestore(present + stateBytes));
         throw new ApiRefusedException(
             503,
@@ -255,6 +279,28 @@ public sealed class DataGauge
     {
         await CollectAsync().ConfigureAwait(false);
         return RoomForEntry();
+    }
+
+    /// <summary>
+    /// Call it before a refusal. Caches and the readers of old versions count as data, so some of them give way, and the data is measured
+    /// again.
+    /// </summary>
+    /// <returns>False if nothing has given way or ended since the last measurement.</returns>
+    public async Task<bool> TryFreeMoreAsync()
+    {
+        int measured = Volatile.Read(ref _releasesBeforeFull);
+        if (_pressure.Releases == measured)
+        {
+            await _pressure.GiveWayToWriteAsync().ConfigureAwait(false);
+        }
+
+        if (_pressure.Releases == measured)
+        {
+            return false;
+        }
+
+        await CollectAsync().ConfigureAwait(false);
+        return true;
     }
 
     public void CountRefusal()
@@ -287,12 +333,24 @@ public sealed class DataGauge
         }
 
         // While the data is known to fill its share, writes are refused at once and do not wait for the next collection.
-        if (RecentCollection() is { } recent && recent.DataBytes + bytes > limit)
+        if (RecentCollection() is not { } recent || recent.DataBytes + bytes <= limit)
         {
-            return false;
+            await CollectAsync().ConfigureAwait(false);
         }
 
-        await CollectAsync().ConfigureAwait(false);
+        for (int round = 0; round < FreeingRoundsMax; round++)
+        {
+            if (TryGrow(bytes, limit))
+            {
+                return true;
+            }
+
+            if (!await TryFreeMoreAsync().ConfigureAwait(false))
+            {
+                break;
+            }
+        }
+
         return TryGrow(bytes, limit);
     }
 
@@ -340,18 +398,20 @@ public sealed class DataGauge
         // Yielding keeps the collection outside of the caller's lock.
         await Task.Delay(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, _time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         long started = _time.GetTimestamp();
+        int releases = _pressure.Releases;
         await _heap.CollectAsync().ConfigureAwait(false);
         Volatile.Write(ref _collections, _heap.Collections);
         Volatile.Write(ref _allocatedAfterFull, _heap.AllocatedBytes);
         long dataBytes = Measure(_heap.SurvivedBytes);
         Volatile.Write(ref _confirmedBytes, dataBytes);
+        Volatile.Write(ref _releasesBeforeFull, releases);
         return new FullCollection(dataBytes, _time.GetTimestamp(), _time.GetElapsedTime(started));
     }
 
     private TimeSpan PauseLeft(FullCollection last)
     {
         TimeSpan pause = last.Duration * PausePerDuration;
-        return (pause > CollectionPauseMin ? pause : CollectionPauseMin) - _time.GetElapsedTime(last.Ended);
+        return (pause > _collectionPauseMin ? pause : _collectionPauseMin) - _time.GetElapsedTime(last.Ended);
     }
 
     private sealed record FullCollection(long DataBytes, long Ended, TimeSpan Duration);

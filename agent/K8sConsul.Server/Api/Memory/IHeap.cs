@@ -6,6 +6,9 @@ public interface IHeap
     /// <summary>It can change at any time, so read it at each use, and keep nothing that is derived from it.</summary>
     long LimitBytes { get; }
 
+    /// <summary>The limit at which allocations fail. It exceeds <see cref="LimitBytes"/> while the data is above a lowered limit.</summary>
+    long HardLimitBytes { get; }
+
     /// <summary>The memory limit of the whole process if that has changed since the start, and otherwise zero.</summary>
     long ChangedLimitBytes { get; }
 
@@ -14,6 +17,9 @@ public interface IHeap
 
     /// <summary>What the last collection left. Unless that was a full one, this includes old objects that are garbage.</summary>
     long SurvivedBytes { get; }
+
+    /// <summary>Completes after the next collection, of any generation. It starts none.</summary>
+    Task NextCollectionAsync();
 
     /// <summary>Runs a full collection, and completes when it has ended.</summary>
     Task CollectAsync();

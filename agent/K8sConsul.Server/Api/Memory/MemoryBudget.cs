@@ -26,12 +26,13 @@ public sealed class MemoryBudget
     public MemoryBudget(IHeap heap, TimeProvider time)
     {
         _heap = heap;
-        Data = new DataGauge(heap, BytesOfRequests, time);
+        Pressure = new MemoryPressure(heap, time);
+        Data = new DataGauge(heap, Pressure, BytesOfRequests, time);
         Subscriptions = new SubscriptionMemory(heap, Data);
-        Reads = new RequestPool("large responses", RequestBytesMax, time);
+        Reads = new RequestPool("large responses", RequestBytesMax, time) { Pressure = Pressure };
         Borrowed = new BorrowedBodies(Reads);
         Heads = new HeadMemory(() => Shares.HeadBytesMax(Data.Bytes), time);
-        Writes = new RequestPool("large request bodies", RequestBytesMax, time);
+        Writes = new RequestPool("large request bodies", RequestBytesMax, time) { Pressure = Pressure };
         ProxyWatches = new RequestPool("watches of proxies", () => Shares.ProxyWatchBytesMax, time);
         OtherWatches = new RequestPool("watches without the token of a service", () => Shares.OtherWatchBytesMax, time);
         _essentialWrites = new RequestPool("essential writes", () => Shares.EssentialWriteBytesMax, time);
@@ -39,6 +40,9 @@ public sealed class MemoryBudget
 
     /// <summary>The shares of the present limit. The limit can change, so read them at each use.</summary>
     public MemoryShares Shares => new(_heap.LimitBytes);
+
+    /// <summary>The second defence: what has been admitted gives way if the heap fills up all the same.</summary>
+    public MemoryPressure Pressure { get; }
 
     public DataGauge Data { get; }
 

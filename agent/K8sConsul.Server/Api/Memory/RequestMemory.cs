@@ -58,6 +58,7 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
             return false;
         }
 
+        budget.Pressure.RequireRoom();
         _isBlocking = true;
         Add((long)request.Body.Length * BytesPerBodyByte);
         return true;

@@ -58,6 +58,9 @@ public sealed class RequestPool
 
     internal TimeProvider Time { get; }
 
+    /// <summary>Refuses claims while the heap is nearly full. Null for a pool whose requests must go on then.</summary>
+    internal MemoryPressure? Pressure { get; init; }
+
     /// <summary>Takes memory, and waits for it for at most <see cref="WaitMax"/>.</summary>
     /// <param name="heldBytes">What the request holds while it waits.</param>
     /// <exception cref="ApiRefusedException">429: other requests hold the memory. 503: the request is too large for this agent.</exception>
@@ -68,6 +71,7 @@ public sealed class RequestPool
     internal async ValueTask<MemoryLease> AcquireAsync(
         long bytes, long heldBytes, Func<long, long>? limit, CancellationToken cancellationToken)
     {
+        Pressure?.RequireRoom();
         var claim = new Waiter(bytes, heldBytes) { Limit = limit };
         ClaimState state = Request(claim);
         if (state == ClaimState.Waiting)
@@ -84,6 +88,7 @@ public sealed class RequestPool
     /// <exception cref="ApiRefusedException">429: other requests hold the memory. 503: the request is too large for this agent.</exception>
     public MemoryLease Acquire(long bytes, Func<long, long>? limit = null)
     {
+        Pressure?.RequireRoom();
         var claim = new Waiter(bytes, heldBytes: 0) { Limit = limit };
         return Conclude(claim, Request(claim), CancellationToken.None);
     }

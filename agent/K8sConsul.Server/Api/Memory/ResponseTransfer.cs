@@ -28,6 +28,7 @@ public sealed class ResponseTransfer : IDisposable
     private readonly ApiResponse _response;
     private readonly RequestPool _pool;
     private readonly MemoryLease _lease;
+    private readonly MemoryHold _hold;
     private readonly BorrowedBodies _borrowedBodies;
     private readonly bool _compresses;
 
@@ -37,8 +38,10 @@ public sealed class ResponseTransfer : IDisposable
     /// <summary>Null if this transfer encodes and compresses the body itself.</summary>
     private SharedBody? _shared;
 
-    private ResponseTransfer(ApiResponse response, MemoryBudget budget, MemoryLease lease, bool compresses, SharedBody? shared)
+    private ResponseTransfer(
+        ApiResponse response, MemoryBudget budget, MemoryLease lease, MemoryHold hold, bool compresses, SharedBody? shared)
     {
+        _hold = hold;
         _shared = shared;
         _response = response;
         _pool = budget.Reads;
@@ -63,6 +66,9 @@ public sealed class ResponseTransfer : IDisposable
         budget.Data.Refresh();
         SharedBody? shared = response.Shared is { } equal ? await equal.TryJoinAsync(budget.Reads, compresses).ConfigureAwait(false) : null;
         byte[][] joined = [];
+
+        // A response with a resource is read from that, as a forwarded one is, and not from the state.
+        MemoryHold hold = budget.Pressure.Hold(keepsState: response is { IsComplete: false, Resource: null });
         try
         {
             Func<long, long>? limit = null;
@@ -76,15 +82,29 @@ public sealed class ResponseTransfer : IDisposable
             long bytes = shared is null ? BytesFor(response, compresses) : TransportBytes;
             long heldBytes = shared is null ? response.HeldBytes : 0;
             MemoryLease lease = IsRead(method)
-                ? await budget.Reads.AcquireAsync(bytes, heldBytes, limit, cancellationToken).ConfigureAwait(false)
+                ? await AcquireAsync(bytes, heldBytes, limit).ConfigureAwait(false)
                 : budget.Reads.Charge(bytes);
-            return new ResponseTransfer(response, budget, lease, compresses, shared) { _borrowed = joined };
+            return new ResponseTransfer(response, budget, lease, hold, compresses, shared) { _borrowed = joined };
         }
         catch
         {
             budget.Borrowed.Leave(joined);
             shared?.Leave();
+            hold.Dispose();
             throw;
+        }
+
+        async ValueTask<MemoryLease> AcquireAsync(long bytes, long heldBytes, Func<long, long>? limit)
+        {
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, hold.Token);
+            try
+            {
+                return await budget.Reads.AcquireAsync(bytes, heldBytes, limit, waiting.Token).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                throw new ApiRefusedException(429, "Not enough memory: the response had to give way; try again");
+            }
         }
     }
 
@@ -144,10 +164,11 @@ public sealed class ResponseTransfer : IDisposable
         }
     }
 
-    /// <exception cref="ReaderStalledException">The reader stopped taking pieces. The caller must abort the response.</exception>
+    /// <exception cref="ReaderStalledException">The reader stopped, or was too slow for the memory. The caller must abort it.</exception>
     public async Task SendAsync(PieceWriter write, CancellationToken cancellationToken)
     {
-        using var watch = new StallWatch(_pool, StallWatch.ReaderTimeout, cancellationToken);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _hold.Token);
+        using var watch = new StallWatch(_pool, StallWatch.ReaderTimeout, ended.Token);
         var sink = new PieceSink((bytes, _) => SendPiecesAsync(bytes, write, watch));
         try
         {
@@ -168,9 +189,9 @@ public sealed class ResponseTransfer : IDisposable
                 await _response.WriteBodyAsync(sink, watch.Token).ConfigureAwait(false);
             }
         }
-        catch (Exception failure) when (watch.HasStalled)
+        catch (Exception failure) when (watch.HasStalled || _hold.Token.IsCancellationRequested)
         {
-            throw new ReaderStalledException(failure);
+            throw new ReaderStalledException(gaveWay: !watch.HasStalled, failure);
         }
     }
 
@@ -185,6 +206,7 @@ public sealed class ResponseTransfer : IDisposable
         }
 
         _lease.Dispose();
+        _hold.Dispose();
     }
 
     private static bool IsRead(string method) => method is "GET" or "HEAD";
@@ -210,5 +232,10 @@ public sealed class ResponseTransfer : IDisposable
     }
 }
 
-/// <summary>The reader of a response has stopped taking it.</summary>
-public sealed class ReaderStalledException(Exception cause) : Exception("the reader has stopped reading the response", cause);
+/// <summary>The reader of a response has stopped taking it, or had not finished when its memory was needed.</summary>
+public sealed class ReaderStalledException(bool gaveWay, Exception cause)
+    : Exception(gaveWay ? "the response was ended for lack of memory" : "the reader has stopped reading the response", cause)
+{
+    /// <summary>Whether <see cref="MemoryPressure"/> has ended the response.</summary>
+    public bool GaveWay => gaveWay;
+}

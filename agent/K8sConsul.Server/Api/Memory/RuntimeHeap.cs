@@ -4,13 +4,15 @@ namespace K8sConsul.Api.Memory;
 public sealed class RuntimeHeap : IHeap
 {
     /// <summary>The runtime does not signal the end of a background collection.</summary>
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(10);
 
     // A process has one heap, so all instances share its limits.
     private static long _limitBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
     private static long _changedLimitBytes;
 
     public long LimitBytes => Volatile.Read(ref _limitBytes);
+
+    public long HardLimitBytes => Math.Max(LimitBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     public long ChangedLimitBytes => Volatile.Read(ref _changedLimitBytes);
 
@@ -39,6 +41,13 @@ public sealed class RuntimeHeap : IHeap
         Volatile.Write(ref _changedLimitBytes, processBytes);
     }
 
+    public Task NextCollectionAsync()
+    {
+        var collected = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = new CollectionMarker(collected);
+        return collected.Task;
+    }
+
     public void CollectYoung() => GC.Collect(0);
 
     public void Compact() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
@@ -51,7 +60,15 @@ public sealed class RuntimeHeap : IHeap
         {
             // The runtime ignores the call while a background collection runs.
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
-            await Task.Delay(PollInterval, TimeProvider.System).ConfigureAwait(false);
+            await Task.Delay(_pollInterval, TimeProvider.System).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>The runtime has no event for a collection. But nothing refers to this object, so the next one finalizes it.</summary>
+    private sealed class CollectionMarker(TaskCompletionSource collected)
+    {
+#pragma warning disable MA0055 // The finalizer is the purpose of this class.
+        ~CollectionMarker() => collected.SetResult();
+#pragma warning restore MA0055
     }
 }

@@ -75,6 +75,20 @@ public static class JobKinds
         "Check that server's disk, and what else uses it.")
     { PatienceSeconds = 2, PastSummary = "A server saved its log too slowly." };
 
+    public static readonly JobKind HeapFull = new(
+        "heap-full",
+        "memory",
+        "An agent has too little memory for its data and its callers.",
+        "Raise that agent's memory limit, or reduce the number of its callers' connections.")
+    { IsLasting = true };
+
+    public static readonly JobKind MemoryPressure = new(
+        "memory-pressure",
+        "memory",
+        "An agent is short of memory, so it drops its cache and ends slow responses.",
+        "Raise that agent's memory limit, or let its callers read less at once.")
+    { IsMinor = true, PastSummary = "An agent was short of memory, so it dropped its cache or ended slow responses." };
+
     public static readonly JobKind Commit = new(
         "commit",
         "quorum",
@@ -512,7 +526,8 @@ public static class JobKinds
     /// <summary>Causes come before their effects. Findings have the same order.</summary>
     public static readonly IReadOnlyList<JobKind> All =
     [
-        TlsFiles, CertificateExpiry, AgentCertificate, DataDirectory, Disk, Snapshot, RaftLog, Commit, Read, Accept, ApiPort, GrpcPort,
+        TlsFiles, CertificateExpiry, AgentCertificate, DataDirectory, Disk, Snapshot, RaftLog,
+        HeapFull, MemoryPressure, Commit, Read, Accept, ApiPort, GrpcPort,
         Rejoin, DuplicateAgent, OwnCluster, Configuration, PendingSecuritySettings, PendingSettings, Reload, BootstrapEntry, Rpc, CaUpkeep,
         CaSigning, Leaf, LeaderDuty, RateLimit, Token, DeletedManagementToken, SecondaryManagementToken, InvalidAclRule, UnknownAclRule,
         Sync, Views, Report, Http, AgentTask, Watch, WatchProgram, WatchHandler, Check, ExternalChecks, Login, Audit, AuditLoss,

@@ -170,10 +170,11 @@ public sealed class RaftHostTests
     [Fact]
     public async Task Subscriptions_give_way_during_a_restore_and_before_a_snapshot_is_loaded()
     {
-        SubscriptionMemory memory = new MemoryBudget(new FakeHeap(1024 * 1024), TimeProvider.System).Subscriptions;
+        var budget = new MemoryBudget(new FakeHeap(1024 * 1024), TimeProvider.System);
+        SubscriptionMemory memory = budget.Subscriptions;
         long capacity = memory.CapacityBytes;
         await using TestPeer peer = await TestPeer.AloneAsync();
-        peer.Host.Subscriptions = memory;
+        peer.Host.Memory = budget;
         await peer.Host.ApplyAsync(new RestoreCommand("r1", RestoreStep.Begin, []));
         Assert.InRange(memory.CapacityBytes, 0, capacity / 4);
         await peer.Host.ApplyAsync(new RestoreCommand("r1", RestoreStep.Piece, Archive("restored", "yes")));

@@ -1,11 +1,16 @@
 using K8sConsul.Api.Memory;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Tests.Support;
 
 /// <summary>A heap whose content the test sets.</summary>
 internal sealed class FakeHeap(long limitBytes) : IHeap
 {
+    private readonly ChangeSignal _collected = new();
+
     public long LimitBytes { get; set; } = limitBytes;
+
+    public long HardLimitBytes => LimitBytes;
 
     public long ChangedLimitBytes { get; set; }
 
@@ -26,6 +31,9 @@ internal sealed class FakeHeap(long limitBytes) : IHeap
 
     public int Compactions { get; private set; }
 
+    /// <summary>Adds to <see cref="LiveBytes"/> what holders keep at the time of a full collection.</summary>
+    public Func<long> HeldBytes { get; set; } = static () => 0;
+
     /// <summary>A full collection waits for it.</summary>
     public Task Collection { get; set; } = Task.CompletedTask;
 
@@ -35,7 +43,10 @@ internal sealed class FakeHeap(long limitBytes) : IHeap
         LiveBytes = liveBytes;
         SurvivedBytes = liveBytes + garbageBytes;
         Collections++;
+        _collected.Set();
     }
+
+    public Task NextCollectionAsync() => _collected.Next;
 
     public void CollectYoung() => YoungCollections++;
 
@@ -44,7 +55,7 @@ internal sealed class FakeHeap(long limitBytes) : IHeap
     public async Task CollectAsync()
     {
         await Collection;
-        Set(LiveBytes);
+        Set(LiveBytes, HeldBytes());
         FullCollections++;
     }
 }

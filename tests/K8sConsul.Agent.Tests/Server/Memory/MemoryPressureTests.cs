@@ -1,0 +1,157 @@
+using K8sConsul.Api;
+using K8sConsul.Api.Memory;
+using K8sConsul.Server.Tests.Support;
+
+namespace K8sConsul.Server.Tests.Memory;
+
+/// <summary>A heap of 100 MB with 50 MB of data, and holders whose true size only a collection shows.</summary>
+public sealed class MemoryPressureTests
+{
+    private const long MB = 1_000_000;
+
+    private readonly FakeHeap _heap = new(100 * MB);
+    private readonly ManualTime _time = new();
+    private readonly MemoryBudget _budget;
+    private readonly List<(Task Released, long Bytes)> _readers = [];
+    private readonly List<string> _rounds = [];
+    private long _cacheBytes;
+
+    public MemoryPressureTests()
+    {
+        _budget = new MemoryBudget(_heap, _time);
+        _heap.Set(liveBytes: 50 * MB);
+        _heap.HeldBytes = () => _cacheBytes + _readers.Where(reader => !reader.Released.IsCompleted).Sum(reader => reader.Bytes);
+        Pressure.AddCache(() => _cacheBytes, () => _cacheBytes = 0);
+        Pressure.OnGaveWay = (kind, count, shortage) => _rounds.Add($"{shortage}: {count} {kind}");
+    }
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    private MemoryPressure Pressure => _budget.Pressure;
+
+    [Fact]
+    public async Task Caches_and_then_the_oldest_readers_give_way_until_the_log_has_room()
+    {
+        _cacheBytes = 2 * MB;
+        Task oldest = await StartReaderAsync(keptBytes: 20 * MB);
+        Pressure.NoteSuperseded(20 * MB);
+        Task younger = await StartReaderAsync(keptBytes: 20 * MB);
+        Pressure.NoteSuperseded(20 * MB);
+        Task current = await StartReaderAsync(keptBytes: 0);
+
+        Assert.True(await MakeRoomAsync());
+
+        Assert.Equal(["Heap: 1 Cache", "Heap: 1 OldVersion"], _rounds);
+        Assert.True((await Assert.ThrowsAsync<ReaderStalledException>(oldest.InTimeAsync)).GaveWay);
+        Assert.Equal((false, false), (younger.IsCompleted, current.IsCompleted));
+    }
+
+    [Fact]
+    public async Task A_holder_whose_estimate_is_zero_gives_way_too()
+    {
+        Task reader = await StartReaderAsync(keptBytes: 45 * MB);
+
+        Assert.True(await MakeRoomAsync());
+
+        Assert.Equal(["Heap: 1 Response"], _rounds);
+        await Assert.ThrowsAsync<ReaderStalledException>(reader.InTimeAsync);
+    }
+
+    [Fact]
+    public async Task Garbage_ends_no_reader()
+    {
+        Task reader = await StartReaderAsync(keptBytes: 25 * MB);
+        Pressure.NoteSuperseded(500 * MB);
+
+        Assert.True(await MakeRoomAsync(garbageBytes: 20 * MB));
+
+        Assert.Equal((1, false), (_heap.FullCollections, reader.IsCompleted));
+    }
+
+    [Fact]
+    public async Task The_log_does_not_wait_while_the_heap_has_room()
+    {
+        _heap.AllocatedBytes = 80 * MB;
+
+        ValueTask<bool> room = Pressure.MakeRoomAsync(2 * MB);
+
+        Assert.True(room.IsCompleted && await room);
+        Assert.Equal((0, 0), (_heap.YoungCollections, _heap.FullCollections));
+    }
+
+    [Fact]
+    public async Task A_reader_of_an_old_version_is_ended_before_a_write_is_refused()
+    {
+        Task reader = await StartReaderAsync(keptBytes: 28 * MB);
+        Pressure.NoteSuperseded(28 * MB);
+        _heap.Set(liveBytes: 50 * MB, garbageBytes: 28 * MB);
+
+        Task write = _budget.Data.ReplaceAsync(MB).AsTask();
+        await Assert.ThrowsAsync<ReaderStalledException>(reader.InTimeAsync);
+        await _time.AdvanceWhenArmedAsync(TimeSpan.FromMilliseconds(500));
+
+        await write.InTimeAsync();
+        Assert.Equal(["Write: 1 OldVersion"], _rounds);
+    }
+
+    [Fact]
+    public async Task A_full_server_refuses_writes_and_lets_its_data_be_exported()
+    {
+        _heap.Set(liveBytes: 73 * MB);
+        Task export = await StartReaderAsync(keptBytes: 0);
+
+        await Assert.ThrowsAsync<ApiRefusedException>(() => _budget.Data.GrowAsync(1000).InTimeAsync());
+
+        Assert.False(export.IsCompleted);
+    }
+
+    [Fact]
+    public async Task New_requests_are_refused_while_nothing_else_helps()
+    {
+        using var stop = new CancellationTokenSource();
+        Task running = Pressure.RunAsync(stop.Token);
+        _heap.Set(liveBytes: 95 * MB);
+        await Eventually.TrueAsync(() => Pressure.IsRefusing, "requests are refused");
+
+        Assert.Equal(429, Assert.Throws<ApiRefusedException>(() => _budget.Reads.Acquire(1000)).Status);
+        Assert.Equal(429, Assert.Throws<ApiRefusedException>(() => _budget.Writes.Acquire(1000)).Status);
+        using MemoryLease? checkResult = _budget.TryAdmitEssentialWrite("/v1/agent/check/update/web", 1000);
+        Assert.NotNull(checkResult);
+
+        _heap.Set(liveBytes: 50 * MB);
+        await _time.AdvanceWhenArmedAsync(TimeSpan.FromMilliseconds(500));
+        await Eventually.TrueAsync(() => !Pressure.IsRefusing, "requests are accepted");
+        await stop.EndAsync(running);
+    }
+
+    private Task<bool> MakeRoomAsync(long garbageBytes = 0)
+    {
+        _heap.Set(_heap.LiveBytes, _heap.HeldBytes() + garbageBytes);
+        _heap.AllocatedBytes = _heap.SurvivedBytes;
+        return Pressure.MakeRoomAsync(2 * MB).InTimeAsync();
+    }
+
+    /// <returns>The task that sends a response to a reader which takes nothing.</returns>
+    private async Task<Task> StartReaderAsync(long keptBytes)
+    {
+        var response = new ApiResponse { Stream = static (output, stop) => output.WriteAsync(new byte[1], stop).AsTask() };
+        ResponseTransfer transfer = await ResponseTransfer.AdmitAsync(_budget, response, "GET", compresses: false, Stop);
+        var released = new TaskCompletionSource();
+        _readers.Add((released.Task, keptBytes));
+        return SendAsync();
+
+        async Task SendAsync()
+        {
+            try
+            {
+                await transfer.SendAsync(static (_, stop) => new ValueTask(Task.Delay(Timeout.Infinite, stop)), Stop);
+            }
+            finally
+            {
+                released.SetResult();
+                transfer.Dispose();
+                response.Dispose();
+            }
+        }
+    }
+}

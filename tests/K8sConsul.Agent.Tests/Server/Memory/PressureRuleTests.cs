@@ -1,0 +1,43 @@
+using K8sConsul.Api.Memory;
+
+namespace K8sConsul.Server.Tests.Memory;
+
+public sealed class PressureRuleTests
+{
+    private const long HeapBytes = 10_000;
+
+    /// <param name="holders">A <c>c</c> for a cache or an <c>r</c> for a response, and its estimate. The oldest comes first.</param>
+    [Theory]
+    [InlineData("", Shortage.Heap, "")]
+    [InlineData("r5000 c100 r0", Shortage.Heap, "Cache 1")]
+    [InlineData("r5000 c100 r0", Shortage.Write, "Cache 1")]
+    [InlineData("c99 r100 r0 r300 r200", Shortage.Heap, "OldVersion 3 4")]
+    [InlineData("r100 r100", Shortage.Write, "OldVersion 0")]
+    [InlineData("c99 r0 r0 r0", Shortage.Heap, "Response 1 2")]
+    [InlineData("r0 r99", Shortage.Heap, "Response 1")]
+    [InlineData("c99 r0 r99", Shortage.Write, "")]
+    [InlineData("c99", Shortage.Heap, "")]
+    public void The_larger_half_of_the_first_kind_gives_way(string holders, Shortage shortage, string expected)
+    {
+        HolderState[] states =
+        [
+            .. holders.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                .Select(text => new HolderState(text[0] == 'c', long.Parse(text[1..]))),
+        ];
+
+        (HolderKind kind, int[] chosen) = PressureRule.Choose(states, shortage, HeapBytes);
+
+        Assert.Equal(expected, chosen.Length == 0 ? string.Empty : $"{kind} {string.Join(' ', chosen)}");
+    }
+
+    [Theory]
+    [InlineData(0, 8200)]
+    [InlineData(8300, 8700)]
+    [InlineData(9900, 9000)]
+    public void Data_above_the_threshold_leaves_holders_some_room(long floorBytes, long expected) =>
+        Assert.Equal(expected, PressureRule.Threshold(HeapBytes, floorBytes));
+
+    [Fact]
+    public void Data_that_was_admitted_is_no_pressure() =>
+        Assert.True(new MemoryShares(HeapBytes).RestoreBytesMax < PressureRule.Threshold(HeapBytes, floorBytes: 0));
+}
