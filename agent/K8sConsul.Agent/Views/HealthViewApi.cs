@@ -116,16 +116,16 @@ internal sealed class HealthViewApi(
     private ApiResponse Respond(
         ApiRequest request, HealthRead read, ViewSnapshot<HealthRecord> snapshot, ViewFreshness freshness, bool isHit)
     {
-        byte[] body = snapshot.Bodies.GetOrRender(
-            request, views.Bodies, () => InstanceFilter.Render(request, read.Filter.Apply(snapshot.Records)));
+        Func<ApiResponse> render = () => InstanceFilter.Render(request, read.Filter.Apply(snapshot.Records));
+        ApiResponse response = snapshot.Bodies.GetOrRender(request, views.Bodies, render) is { } body
+            ? new ApiResponse { ContentType = ApiResponse.JsonType, FixedBody = body }
+            : render();
         string consistency = read.Options.Consistency == Consistency.Stale ? "stale" : "leader";
         var meta = new ReadMeta(snapshot.Index, freshness.KnownLeader, freshness.LastContact, consistency)
         {
             IsFilteredByAcls = snapshot.IsFilteredByAcls,
         };
-        ApiResponse response = new ApiResponse { ContentType = ApiResponse.JsonType, FixedBody = body }
-            .WithMeta(meta)
-            .WithHeader("X-Consul-Query-Backend", "streaming");
+        response.WithMeta(meta).WithHeader("X-Consul-Query-Backend", "streaming");
         if (!read.IsCached)
         {
             return response;

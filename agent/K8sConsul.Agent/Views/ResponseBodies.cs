@@ -27,7 +27,8 @@ internal sealed class ResponseBodies
     /// <summary>What it has taken from the allowance, or <see cref="Released"/>.</summary>
     private long _heldBytes;
 
-    public byte[] GetOrRender(ApiRequest request, BodyAllowance allowance, Func<ApiResponse> render)
+    /// <returns>Null if the body cannot be shared. It is then better encoded while it is sent.</returns>
+    public byte[]? GetOrRender(ApiRequest request, BodyAllowance allowance, Func<ApiResponse> render)
     {
         string key = CacheKey.OfQuestion(request);
         Dictionary<string, Body> bodies = LazyInitializer.EnsureInitialized(ref _bodies, static () => new(StringComparer.Ordinal));
@@ -46,7 +47,7 @@ internal sealed class ResponseBodies
             }
         }
 
-        return BodyOf(render);
+        return null;
     }
 
     /// <summary>The snapshot was replaced, so its bodies end with their last reader. This does not wait for a rendering.</summary>
