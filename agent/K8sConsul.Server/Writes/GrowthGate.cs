@@ -18,6 +18,12 @@ internal sealed class GrowthGate(StateStore store, DataGauge data)
     /// <summary>A text takes twice its encoded size, and a name is in the keys of indexes too.</summary>
     private const int BytesPerTextByte = 3;
 
+    /// <summary>A tombstone's record and its place in the tree.</summary>
+    private const int TombstoneBytes = 150;
+
+    /// <summary>A refusal names the tombstones if they take at least this fraction of the data.</summary>
+    private const int NamedFraction = 20;
+
     /// <exception cref="ApiRefusedException">503 or 429: the data has filled its share of the memory.</exception>
     public ValueTask AdmitAsync(StateCommand command, in RehearsedWrite write, WriteOrigin origin)
     {
@@ -55,8 +61,29 @@ internal sealed class GrowthGate(StateStore store, DataGauge data)
         return command.Entry.Value.Length + keyBytes + messageBytes + (records * (KeyHistoryBytes + keyBytes));
     }
 
-    /// <summary>Deleting a key with history frees nothing, so the refusal must say what does.</summary>
-    private static string RemedyFor(StateSnapshot state) => state.KvHistoryBytes() is > 0 and var bytes
-        ? $"delete data, purge the history of keys (it keeps {MemoryText.Mebibytes(bytes)} of replaced and deleted values)"
-        : DataGauge.UsualRemedy;
+    /// <summary>A deleted key leaves a tombstone, and perhaps its history. So the refusal must say what else frees memory.</summary>
+    private string RemedyFor(StateSnapshot state)
+    {
+        string remedy = DataGauge.UsualRemedy;
+        if (state.KvHistoryBytes() is > 0 and var bytes)
+        {
+            remedy += $", purge the history of keys (it keeps {MemoryText.Mebibytes(bytes)} of replaced and deleted values)";
+        }
+
+        if (BytesOfTombstones(state) >= data.Bytes / NamedFraction)
+        {
+            remedy += FormattableString.Invariant(
+                $", wait up to 16 minutes until the tombstones of {state.KvTombstoneCount} deleted keys expire");
+        }
+
+        return remedy;
+    }
+
+    /// <summary>Estimated from the first ones, because every refusal asks.</summary>
+    private static long BytesOfTombstones(StateSnapshot state)
+    {
+        const int SampleSize = 32;
+        double keyLength = state.KvTombstones(string.Empty).Take(SampleSize).Average(static one => (int?)one.Key.Length) ?? 0;
+        return (long)(state.KvTombstoneCount * (TombstoneBytes + (BytesPerTextByte * keyLength)));
+    }
 }

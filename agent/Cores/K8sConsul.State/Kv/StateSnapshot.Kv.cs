@@ -46,6 +46,8 @@ public sealed partial class StateSnapshot
 
     public int KvCount => _tables.Tree(Schema.Kv).Count;
 
+    public int KvTombstoneCount => _tables.Tree(Schema.Tombstones).Count;
+
     public ulong KvTableIndex() => Math.Max(IndexOf(Schema.Kv), IndexOf(Schema.Tombstones));
 
     /// <summary>The highest tombstone, for the collector; 0 when there is none.</summary>

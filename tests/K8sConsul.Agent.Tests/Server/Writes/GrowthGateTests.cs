@@ -134,6 +134,21 @@ public sealed class GrowthGateTests
         Assert.Contains("purge the history of keys", refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(2000, true)]
+    public async Task The_refusal_names_the_tombstones_if_they_take_much(int keyLength, bool areNamed)
+    {
+        foreach (string verb in (string[])[KvVerb.Set, KvVerb.Delete])
+        {
+            _store.Apply(Txn([.. Enumerable.Range(0, 1000).Select(number => Kv(verb, $"jobs/{number}/".PadRight(keyLength, 'x'), 0))]));
+        }
+
+        var refused = await Assert.ThrowsAsync<ApiRefusedException>(() => AdmitAsync(Kv(KvVerb.Set, "new", 1)));
+
+        Assert.Equal(areNamed, refused.Message.Contains("the tombstones of 1000 deleted keys", StringComparison.Ordinal));
+    }
+
     private static KvCommand Kv(string verb, string key, int bytes) => new(verb, new KvRecord { Key = key, Value = new byte[bytes] });
 
     private static TxnCommand Txn(params KvCommand[] steps) => new([.. steps.Select(step => new TxnKvOperation(step.Verb, step.Entry))]);
