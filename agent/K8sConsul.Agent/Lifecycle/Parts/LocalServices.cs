@@ -47,7 +47,11 @@ internal sealed partial class LocalServices : IAgentPart
         };
         ProxyReadiness = new ProxyReadiness(() => _state.Current, _scheduler.RunNow, agent.Time);
         _scheduler.Veto = ProxyReadiness.WhyCheckFails;
-        var catalog = new CatalogSync(cluster, () => agent.Source, _logger) { FindRefusalAsync = gossip.Lan.FindIdentityRefusalAsync };
+        var catalog = new CatalogSync(cluster, () => agent.Source, _logger)
+        {
+            FindRefusalAsync = gossip.Lan.FindIdentityRefusalAsync,
+            Local = () => _state.Current,
+        };
         Sync = new AntiEntropy(_state, catalog, agent.Tokens, AgentContext.Stagger, agent.Time, _logger)
         {
             Job = agent.Jobs.Job(JobKinds.Sync),

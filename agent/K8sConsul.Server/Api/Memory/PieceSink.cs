@@ -4,7 +4,7 @@ namespace K8sConsul.Api.Memory;
 public delegate ValueTask PieceWriter(ReadOnlyMemory<byte> piece, CancellationToken cancellationToken);
 
 /// <summary>A stream that hands what is written to it to a <see cref="PieceWriter"/>.</summary>
-internal sealed class PieceSink(PieceWriter write) : Stream
+public sealed class PieceSink(PieceWriter write) : Stream
 {
     public override bool CanRead => false;
 
