@@ -3,6 +3,7 @@ using K8sConsul.Agent.Local;
 using K8sConsul.Api;
 using K8sConsul.Api.Filtering;
 using K8sConsul.Api.Json;
+using K8sConsul.Api.Memory;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
@@ -11,7 +12,7 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Agent.Api;
 
 /// <summary>The agent's own services and checks: <c>/v1/agent/service…</c>, <c>/v1/agent/check…</c>, <c>/v1/agent/health…</c>.</summary>
-internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy sync, string nodeName)
+internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy sync, DataGauge data, string nodeName)
 {
     public IEnumerable<ApiRoute> Routes()
     {
@@ -19,7 +20,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy 
         yield return Route("/v1/agent/checks", "GET", Permission.Filtered(AclResource.Service, AclResource.Node), Checks);
         yield return Route("/v1/agent/health/service/id/", "GET", Permission.CheckedByHandler(AclAccess.Read, AclResource.Service), HealthById, HasService);
         yield return Route("/v1/agent/health/service/name/", "GET", Permission.To(AclAccess.Read, AclResource.Service, static r => r.Argument), HealthByName);
-        foreach (ApiRoute route in new LocalWriteEndpoints(registry, sync, nodeName).Routes())
+        foreach (ApiRoute route in new LocalWriteEndpoints(registry, sync, data, nodeName).Routes())
         {
             yield return route;
         }

@@ -3,6 +3,7 @@ using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
+using K8sConsul.Api.Memory;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
@@ -12,8 +13,14 @@ using K8sConsul.State.Records;
 namespace K8sConsul.Agent.Api;
 
 /// <summary>The writes to the agent's own services and checks: registration, TTL updates and maintenance mode.</summary>
-internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sync, string nodeName)
+internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sync, DataGauge data, string nodeName)
 {
+    /// <summary>The objects of a service or a check, with its timer or its probe.</summary>
+    private const int RecordBytes = 2048;
+
+    /// <summary>A text takes twice its encoded size, and a short one has a header that is larger than itself.</summary>
+    private const int BytesPerBodyByte = 3;
+
     // Held from authorization to change, so that no other request gives the ID a new owner in between.
     private readonly Lock _lock = new();
 
@@ -21,11 +28,11 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
     {
         var writesService = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service);
         var writesCheck = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service, AclResource.Node);
-        yield return Route("/v1/agent/service/register", writesService, RegisterService);
+        yield return SyncedRoute("/v1/agent/service/register", writesService, hasName: null, RegisterServiceAsync);
         yield return Route("/v1/agent/service/deregister/", writesService, DeregisterService, HasService);
-        yield return Route("/v1/agent/service/maintenance/", writesService, ServiceMaintenance, HasService);
+        yield return SyncedRoute("/v1/agent/service/maintenance/", writesService, HasService, ServiceMaintenanceAsync);
         yield return Route("/v1/agent/maintenance", Permission.To(AclAccess.Write, AclResource.Node, _ => nodeName), NodeMaintenance);
-        yield return Route("/v1/agent/check/register", writesCheck, RegisterCheck);
+        yield return SyncedRoute("/v1/agent/check/register", writesCheck, hasName: null, RegisterCheckAsync);
         yield return Route("/v1/agent/check/deregister/", writesCheck, DeregisterCheck, HasCheck);
         yield return ReportRoute("/v1/agent/check/pass/", writesCheck, r => Update(r, CheckStatus.Passing));
         yield return ReportRoute("/v1/agent/check/warn/", writesCheck, r => Update(r, CheckStatus.Warning));
@@ -70,7 +77,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
 
     private bool HasCheck(string id) => registry.State.Current.Checks.ContainsKey(id);
 
-    private ApiResponse RegisterService(ApiRequest request)
+    private async Task<ApiResponse> RegisterServiceAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         ServiceDefinition definition = Decode(request, ServiceDefinitionBody.GoType, static body => ServiceDefinitionBody.Decode(body));
 
@@ -80,22 +87,39 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
             throw ApiRefusedException.BadRequest(wrong);
         }
 
+        // Only a caller with rights may make others give way.
+        Authorize(request, definition);
+        bool replaces = HasService(definition.Id) && Enumerable.Range(0, definition.Checks.Length).Select(definition.CheckId).All(HasCheck);
+        await AdmitAsync(request.Body.Length, records: 1 + definition.Checks.Length, replaces).ConfigureAwait(false);
+        return await registry.ChangeAsync(() => RegisterService(request, definition), cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <exception cref="ApiRefusedException">503: the agent's data is full.</exception>
+    private ValueTask AdmitAsync(int textBytes, int records, bool replaces) =>
+        data.GrowForRegistrationAsync(((long)textBytes * BytesPerBodyByte) + ((long)records * RecordBytes), replaces);
+
+    private ApiResponse RegisterService(ApiRequest request, ServiceDefinition definition)
+    {
         bool replace = request.Query.Has("replace-existing-checks") && request.Query["replace-existing-checks"] is "" or "true";
         lock (_lock)
         {
-            if (CatalogAuthorizerOf(request) is { } authorizer)
-            {
-                Authorize(authorizer, definition);
-                if (Sidecars.Preview(definition) is { } sidecar)
-                {
-                    Authorize(authorizer, sidecar);
-                }
-            }
-
+            Authorize(request, definition);
             return Answer(registry.RegisterService(
                 definition with { Token = definition.Token.Length > 0 ? definition.Token : request.Token },
                 RegistrationSource.Api,
                 replace));
+        }
+    }
+
+    private void Authorize(ApiRequest request, ServiceDefinition definition)
+    {
+        if (CatalogAuthorizerOf(request) is { } authorizer)
+        {
+            Authorize(authorizer, definition);
+            if (Sidecars.Preview(definition) is { } sidecar)
+            {
+                Authorize(authorizer, sidecar);
+            }
         }
     }
 
@@ -128,7 +152,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         }
     }
 
-    private ApiResponse RegisterCheck(ApiRequest request)
+    private async Task<ApiResponse> RegisterCheckAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         CheckDefinition definition = Decode(request, CheckDefinitionBody.GoType, static body => CheckDefinitionBody.Decode(body));
         if (ServiceRules.Check(definition.Record) is { } wrong)
@@ -137,14 +161,26 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         }
 
         CheckRecord check = definition.Record with { Node = nodeName, CheckId = definition.Id.Length > 0 ? definition.Id : definition.Name };
+        Authorize(request, check);
+        await AdmitAsync(request.Body.Length, records: 1, replaces: HasCheck(check.CheckId)).ConfigureAwait(false);
+        return await registry.ChangeAsync(() => RegisterCheck(request, definition, check), cancellationToken).ConfigureAwait(false);
+    }
+
+    private void Authorize(ApiRequest request, CheckRecord check)
+    {
+        if (check.ServiceId.Length > 0 && !HasService(check.ServiceId))
+        {
+            throw new ApiRefusedException(404, $"ServiceID {GoText.Quote(check.ServiceId)} does not exist");
+        }
+
+        CatalogAuthorizerOf(request)?.SetCheck(check);
+    }
+
+    private ApiResponse RegisterCheck(ApiRequest request, CheckDefinition definition, CheckRecord check)
+    {
         lock (_lock)
         {
-            if (check.ServiceId.Length > 0 && !registry.State.Current.Services.ContainsKey(check.ServiceId))
-            {
-                return ApiResponse.Text(404, $"ServiceID {GoText.Quote(check.ServiceId)} does not exist");
-            }
-
-            CatalogAuthorizerOf(request)?.SetCheck(check);
+            Authorize(request, check);
             return Answer(registry.RegisterCheck(
                 definition with { Token = definition.Token.Length > 0 ? definition.Token : request.Token },
                 RegistrationSource.Api));
@@ -212,6 +248,19 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         return CheckStatus.IsKnown(status)
             ? Update(request, status, output)
             : ApiResponse.Text(400, $"Invalid check status: '{status}'");
+    }
+
+    /// <summary>A service can always be taken out of service, unless the reason is long.</summary>
+    private async Task<ApiResponse> ServiceMaintenanceAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        int reasonLength = request.Query["reason"].Length;
+        if (reasonLength > RecordBytes && HasService(request.Argument))
+        {
+            CatalogAuthorizerOf(request)?.ChangeService(nodeName, request.Argument);
+            await AdmitAsync(reasonLength, records: 1, replaces: false).ConfigureAwait(false);
+        }
+
+        return await registry.ChangeAsync(() => ServiceMaintenance(request), cancellationToken).ConfigureAwait(false);
     }
 
     private ApiResponse ServiceMaintenance(ApiRequest request)

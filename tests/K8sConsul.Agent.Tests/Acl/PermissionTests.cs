@@ -98,7 +98,7 @@ public sealed class PermissionTests
             .Concat(new EventEndpoints(null!, null!, null!, null!).Routes())
             .Concat(new MetricsEndpoint(null!, null!, "n1").Routes())
             .Concat(new AgentTokenEndpoints(null!, "n1", null!).Routes())
-            .Concat(new LocalServiceEndpoints(null!, null!, "n1").Routes())
+            .Concat(new LocalServiceEndpoints(null!, null!, null!, "n1").Routes())
             .Concat(new ServiceConfigEndpoints(null!, null!, null!, null!, null!, null!).Routes())
             .Concat(new ProxyHealthEndpoint(null!, null!, null!, null!).Routes())
             .Concat(new AuthorizeEndpoint(null!, null!).Routes())

@@ -46,7 +46,7 @@ internal sealed partial class HttpPort : IAgentPart
             .. poolRoutes,
             .. new MetricsEndpoint(agent.Telemetry.Registry, new ProcessFigures(), node).Routes(),
             .. new AgentTokenEndpoints(agent.Tokens, node, TokensChanged).Routes(),
-            .. new LocalServiceEndpoints(local.Registry, local.Sync, node).Routes(),
+            .. new LocalServiceEndpoints(local.Registry, local.Sync, agent.Memory.Data, node).Routes(),
             .. clusterRoutes.Where(static route => !route.IsInternal),
         ]);
         _server = new HttpApiServer(

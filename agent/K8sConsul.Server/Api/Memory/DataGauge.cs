@@ -186,6 +186,30 @@ public sealed class DataGauge
     public ValueTask EnlargeAsync(long bytes) =>
         GrowAsync(bytes, Shares.EnlargedDataBytesMax, "shorten the outputs of checks, or delete data");
 
+    /// <summary>Counts a service or a check that is registered at this agent.</summary>
+    /// <param name="replaces">Whether it only replaces what is registered, which programs do again and again.</param>
+    /// <exception cref="ApiRefusedException">503: it does not fit.</exception>
+    public async ValueTask GrowForRegistrationAsync(long bytes, bool replaces)
+    {
+        long limit = Shares.DataBytesMaxForRegistration(bytes, replaces);
+        if (!await TryGrowAsync(bytes, limit).ConfigureAwait(false))
+        {
+            CountRefusal();
+            throw new ApiRefusedException(503, $"{DescribeLimit(limit)}; deregister services or checks, or raise the limit of this agent");
+        }
+    }
+
+    /// <summary>Whether the heap holds at most this much without its garbage. It may stop all threads, so it is only for a start.</summary>
+    public bool IsHeapWithin(long bytes)
+    {
+        if (_heap.AllocatedBytes > bytes)
+        {
+            _heap.Compact();
+        }
+
+        return _heap.AllocatedBytes <= bytes;
+    }
+
     private async ValueTask GrowAsync(long bytes, long limit, string remedy)
     {
         if (await TryGrowAsync(bytes, limit).ConfigureAwait(false))
@@ -197,11 +221,13 @@ public sealed class DataGauge
         throw new ApiRefusedException(503, DescribeFull(limit, remedy));
     }
 
+    private string DescribeLimit(long limit) =>
+        $"Not enough memory: the data has reached the {MemoryText.Mebibytes(limit)} that it may take with a memory limit of "
+        + MemoryText.Mebibytes(MemoryShares.ContainerForHeap(Shares.HeapBytes));
+
     private string DescribeFull(long limit, string remedy)
     {
-        string container = MemoryText.Mebibytes(MemoryShares.ContainerForHeap(Shares.HeapBytes));
-        string text = $"Not enough memory: the data has reached the {MemoryText.Mebibytes(limit)} that it may take with a memory limit of "
-            + $"{container}; {remedy}, or raise the limit of all servers";
+        string text = $"{DescribeLimit(limit)}; {remedy}, or raise the limit of all servers";
         return ConnectionsBytes < Shares.ConnectionBytesMin
             ? text
             : $"{text}. About {MemoryText.Mebibytes(ConnectionsBytes)} of the data are the connections of agents";

@@ -25,6 +25,8 @@ public readonly record struct MemoryShares(long HeapBytes)
     private const int DataPercent = 72;
     private const int LargeGrowthPercent = 68;
     private const int ConnectionPercent = 70;
+    private const int RegistrationPercent = 74;
+    private const int RepeatedRegistrationPercent = 75;
     private const int ReplacementPercent = 76;
     private const int GarbagePercent = 76;
 
@@ -89,6 +91,18 @@ public readonly record struct MemoryShares(long HeapBytes)
 
     /// <summary>Large writes stop earlier than small ones, so that a burst of them leaves room for registrations and small keys.</summary>
     public long DataBytesMaxFor(long growthBytes) => growthBytes <= SmallGrowthBytesMax ? DataBytesMax : Percent(LargeGrowthPercent);
+
+    /// <summary>The same for an agent's own registrations. A server whose state is full still takes small ones.</summary>
+    /// <param name="replaces">Whether its IDs are registered already. It may have grown, so it still stops before sessions do.</param>
+    public long DataBytesMaxForRegistration(long growthBytes, bool replaces)
+    {
+        if (replaces)
+        {
+            return Percent(RepeatedRegistrationPercent);
+        }
+
+        return Percent(growthBytes <= SmallGrowthBytesMax ? RegistrationPercent : LargeGrowthPercent);
+    }
 
     /// <summary>What applying one log entry may take for a moment. A full server keeps enough to delete any amount of data.</summary>
     /// <param name="usedBytes">What the data and the requests take.</param>

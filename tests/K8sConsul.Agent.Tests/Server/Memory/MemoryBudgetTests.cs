@@ -111,6 +111,22 @@ public sealed class MemoryBudgetTests
         await _budget.Data.GrowAsync(MiB).InTimeAsync();
     }
 
+    [Theory]
+    [InlineData(68, 100_000, false, true)]
+    [InlineData(72, 1000, false, false)]
+    [InlineData(74, 1000, false, true)]
+    [InlineData(74, 100_000, true, false)]
+    [InlineData(75, 1000, true, true)]
+    public async Task Registrations_stop_after_new_data_and_before_sessions(int liveMiB, int bytes, bool replaces, bool isRefused)
+    {
+        _heap.Set(liveMiB * MiB);
+
+        Exception? failure = await Record.ExceptionAsync(() => _budget.Data.GrowForRegistrationAsync(bytes, replaces).InTimeAsync());
+
+        Assert.Equal(isRefused ? 503 : null, failure is null ? (int?)null : Assert.IsType<ApiRefusedException>(failure).Status);
+        await _budget.Data.GrowEssentialAsync(1000).InTimeAsync();
+    }
+
     [Fact]
     public void A_small_write_allocates_nothing()
     {
