@@ -46,6 +46,9 @@ public sealed partial class LocalRegistry
     [LoggerMessage(EventId = 6012, Level = LogLevel.Warning, Message = "Failed to restore: id={Id} error=\"{Error}\"")]
     private static partial void LogNotRestored(ILogger logger, string id, string error);
 
+    [LoggerMessage(6015, LogLevel.Warning, "Not enough memory to restore a service; its files are kept: service={Service}")]
+    private static partial void LogNoRoom(ILogger logger, string service);
+
     [LoggerMessage(
         EventId = 6013,
         Level = LogLevel.Warning,

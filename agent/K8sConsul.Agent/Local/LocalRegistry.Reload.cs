@@ -1,6 +1,5 @@
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Clustering.Sync;
-using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Local;
 
@@ -69,77 +68,6 @@ public sealed partial class LocalRegistry
         }
 
         return refused;
-    }
-
-    /// <summary>
-    /// Registers what the API had registered before the last stop. Call after the services from files: those win. A
-    /// service or check that was written by something else, or is damaged, is logged and left out.
-    /// </summary>
-    public void Restore()
-    {
-        if (_store is null)
-        {
-            return;
-        }
-
-        lock (_lock)
-        {
-            _gate.Pause();
-            try
-            {
-                foreach (ServiceDefinition service in _store.LoadServices())
-                {
-                    if (_state.Current.Services.ContainsKey(service.Id))
-                    {
-                        LogServiceExists(_logger, service.Id);
-                        _store.RemoveService(service.Id);
-                    }
-                    else if (RegisterServicesLocked([service], RegistrationSource.Api, replaceExistingChecks: false, restored: true) is { } refusal)
-                    {
-                        LogNotRestored(_logger, service.Id, refusal.Text);
-                    }
-                }
-
-                foreach (LocalCheck check in _store.LoadChecks())
-                {
-                    RestoreCheck(check);
-                }
-            }
-            finally
-            {
-                _gate.Resume();
-            }
-        }
-    }
-
-    private void RestoreCheck(LocalCheck check)
-    {
-        if (_state.Current.Checks.ContainsKey(check.Id))
-        {
-            LogCheckExists(_logger, check.Id);
-            _store!.RemoveCheck(check.Id);
-            return;
-        }
-
-        Refusal? refusal;
-        if (check.Definition is { } definition)
-        {
-            // Its initial status is critical: what was true before the stop need not be now. TTL checks have their own memory.
-            CheckRecord record = check.Record with { Status = "", Definition = definition };
-            refusal = RegisterCheckLocked(new CheckDefinition(record) { Token = check.Token }, RegistrationSource.Api, restored: true);
-        }
-        else
-        {
-            CheckRecord record = Maintenance(check.Id, check.Record.Name, check.Record.Notes) with { ServiceId = check.ServiceId };
-            refusal = _state.PutCheck(check with { Record = record }) ? null : NoSuchService(check.ServiceId);
-        }
-
-        if (refusal is not null)
-        {
-            // Its service's file is damaged, or scripts were switched off meanwhile. The file stays: once the cause is
-            // mended the next start restores the check (Consul deletes it here).
-            LogNotRestored(_logger, check.Id, refusal.Text);
-        }
     }
 
     /// <summary>What <see cref="ReplaceConfigured"/> would refuse at the start of an agent, without doing anything.</summary>

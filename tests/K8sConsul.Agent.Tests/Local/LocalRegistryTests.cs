@@ -290,6 +290,30 @@ public sealed class LocalRegistryTests : IDisposable
     }
 
     [Theory]
+    [InlineData(2, 3, 2)]
+    [InlineData(3, 1, 1)]
+    [InlineData(0, 0, 0)]
+    public void What_does_not_fit_at_the_start_keeps_its_file_and_no_service_runs_without_its_check(int services, int checks, int restored)
+    {
+        foreach (string name in (string[])["a", "b", "c"])
+        {
+            Register(new ServiceDefinition(Record(name, name)) { Checks = [Ttl()] });
+        }
+
+        (_state, _registry) = Restart();
+        int unfit = _registry.Restore(hasRoomForService: () => services-- > 0, hasRoomForCheck: () => checks-- > 0);
+
+        Assert.Equal(3 - restored, unfit);
+        Assert.Equal(restored, _state.Current.Services.Count);
+        Assert.Equal(_state.Current.Services.Keys, _state.Current.Checks.Values.Select(check => check.ServiceId));
+        Assert.Equal(_state.Current.Checks.Keys, _runner.Running.Order());
+
+        (_state, _registry) = Restart();
+        Assert.Equal(0, _registry.Restore());
+        Assert.Equal((3, 3), (_state.Current.Services.Count, _state.Current.Checks.Count));
+    }
+
+    [Theory]
     [InlineData("", AggregatedStatus.Passing, 200)]
     [InlineData("PP", AggregatedStatus.Passing, 200)]
     [InlineData("PW", AggregatedStatus.Warning, 429)]

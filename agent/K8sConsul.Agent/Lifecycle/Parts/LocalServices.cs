@@ -7,6 +7,7 @@ using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Local;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.Outcomes;
 using Microsoft.Extensions.Logging;
@@ -82,7 +83,7 @@ internal sealed partial class LocalServices : IAgentPart
         }
 
         // What a file defines wins over what the API had registered under the same name.
-        Registry.Restore();
+        Restore();
         foreach (string checkId in _state.KeepHealthOfMesh())
         {
             _scheduler.RunNow(checkId);
@@ -118,6 +119,19 @@ internal sealed partial class LocalServices : IAgentPart
         await _reaper.StopAsync().ConfigureAwait(false);
         await Registry.FlushAsync().ConfigureAwait(false);
         _state.Dispose();
+    }
+
+    /// <summary>Both limits are above all at which a registration is admitted, so whatever this release has accepted fits.</summary>
+    private void Restore()
+    {
+        MemoryBudget memory = _agent.Memory;
+        int unfit = Registry.Restore(
+            hasRoomForService: () => memory.Data.IsHeapWithin(memory.Shares.RestoreBytesMax),
+            hasRoomForCheck: () => memory.Data.IsHeapWithin(memory.Shares.RestoredChecksBytesMax));
+        if (unfit > 0)
+        {
+            _agent.Jobs.Job(JobKinds.SavedRegistrations).Failed(FormattableString.Invariant($"services left out: {unfit}"));
+        }
     }
 
     private IReadOnlyList<Refusal> ReplaceConfigured(RuntimeConfig config) => Registry.ReplaceConfigured(config.ServiceDefinitions, config.CheckDefinitions);

@@ -107,13 +107,13 @@ public sealed partial class RegistrationStore
         return state;
     }
 
-    private List<T> LoadAll<T>(string kind, string directory, Func<GoJsonValue, T?> read)
+    /// <summary>Reads each file when its item is asked for, so that the caller can drop what does not fit.</summary>
+    private IEnumerable<T> LoadAll<T>(string kind, string directory, Func<GoJsonValue, T?> read)
         where T : class
     {
-        List<T> result = [];
         if (!Directory.Exists(directory))
         {
-            return result;
+            yield break;
         }
 
         foreach (string path in Directory.EnumerateFiles(directory).Order(StringComparer.Ordinal))
@@ -125,11 +125,9 @@ public sealed partial class RegistrationStore
             }
             else if (Load(kind, path, read) is { } item)
             {
-                result.Add(item);
+                yield return item;
             }
         }
-
-        return result;
     }
 
     private T? Load<T>(string kind, string path, Func<GoJsonValue, T?> read)

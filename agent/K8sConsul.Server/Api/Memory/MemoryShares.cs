@@ -62,6 +62,9 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <summary>The limit for the present state and a restored one together. Both exist only until the restore is committed.</summary>
     public long RestoreBytesMax => Percent(RestorePercent);
 
+    /// <summary>At the start, saved services are restored up to <see cref="RestoreBytesMax"/>, and then their checks up to this.</summary>
+    public long RestoredChecksBytesMax => Percent(ApplyPercent);
+
     /// <summary>The limit for Raft's log cache, and for the entries on their way to one follower. Both are part of the reserve.</summary>
     public long RaftBufferBytesMax => HeapBytes / 32;
 

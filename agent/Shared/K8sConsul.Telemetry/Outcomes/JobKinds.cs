@@ -82,6 +82,13 @@ public static class JobKinds
         "Raise that agent's memory limit, or reduce the number of its callers' connections.")
     { IsLasting = true };
 
+    public static readonly JobKind SavedRegistrations = new(
+        "saved-registrations",
+        "memory",
+        "An agent has started without some of its saved services, because they do not fit into its memory.",
+        "Raise that agent's memory limit, and restart it. Its log names what it has left out.")
+    { IsLasting = true, HasNoGrace = true };
+
     public static readonly JobKind MemoryPressure = new(
         "memory-pressure",
         "memory",
@@ -527,7 +534,7 @@ public static class JobKinds
     public static readonly IReadOnlyList<JobKind> All =
     [
         TlsFiles, CertificateExpiry, AgentCertificate, DataDirectory, Disk, Snapshot, RaftLog,
-        HeapFull, MemoryPressure, Commit, Read, Accept, ApiPort, GrpcPort,
+        HeapFull, SavedRegistrations, MemoryPressure, Commit, Read, Accept, ApiPort, GrpcPort,
         Rejoin, DuplicateAgent, OwnCluster, Configuration, PendingSecuritySettings, PendingSettings, Reload, BootstrapEntry, Rpc, CaUpkeep,
         CaSigning, Leaf, LeaderDuty, RateLimit, Token, DeletedManagementToken, SecondaryManagementToken, InvalidAclRule, UnknownAclRule,
         Sync, Views, Report, Http, AgentTask, Watch, WatchProgram, WatchHandler, Check, ExternalChecks, Login, Audit, AuditLoss,

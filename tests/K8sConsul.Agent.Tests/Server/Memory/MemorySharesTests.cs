@@ -43,7 +43,8 @@ public sealed class MemorySharesTests
             ["RaftBuffer", "EssentialWrite", "SubscriptionSend", "Subscription", "Request", "Head", "View", "ProxyWatch", "OtherWatch"];
 
         // Applying an entry takes what the data and the requests leave.
-        string[] ofData = ["Data", "EssentialData", "EnlargedData", "Replacement", "Allocated", "Restore", "KeyHistory", "Entry"];
+        string[] ofData =
+            ["Data", "EssentialData", "EnlargedData", "Replacement", "Allocated", "Restore", "RestoredChecks", "KeyHistory", "Entry"];
         IEnumerable<string> shares = typeof(MemoryShares).GetMembers(BindingFlags.Public | BindingFlags.Instance)
             .Select(member => member.Name)
             .Where(name => name.EndsWith("BytesMax", StringComparison.Ordinal) && !name.StartsWith("get_", StringComparison.Ordinal));

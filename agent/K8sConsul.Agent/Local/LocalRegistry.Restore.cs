@@ -1,0 +1,120 @@
+using K8sConsul.Agent.Configuration.Definitions;
+using K8sConsul.Agent.Local.Storage;
+using K8sConsul.Clustering.Sync;
+using K8sConsul.State.Records;
+
+namespace K8sConsul.Agent.Local;
+
+/// <summary>At the start, registers again what the data directory has.</summary>
+public sealed partial class LocalRegistry
+{
+    /// <summary>
+    /// Registers what the API had registered before the last stop. Call after the services from files: those win. A service or check that
+    /// was written by something else, is damaged or does not fit is logged and left out, and its file stays.
+    /// </summary>
+    /// <param name="hasRoomForService">Whether the memory suffices for a service that was just read. Null if it always does.</param>
+    /// <param name="hasRoomForCheck">The same for a check. It should last longer, because the services need their checks.</param>
+    /// <returns>The number of services that did not fit.</returns>
+    public int Restore(Func<bool>? hasRoomForService = null, Func<bool>? hasRoomForCheck = null)
+    {
+        if (_store is null)
+        {
+            return 0;
+        }
+
+        lock (_lock)
+        {
+            _gate.Pause();
+            try
+            {
+                return RestoreServices(_store, hasRoomForService) + RestoreChecks(_store, hasRoomForCheck);
+            }
+            finally
+            {
+                _gate.Resume();
+            }
+        }
+    }
+
+    /// <returns>How many services were left out.</returns>
+    private int RestoreServices(RegistrationStore store, Func<bool>? hasRoom)
+    {
+        int unfit = 0;
+        foreach (ServiceDefinition service in store.LoadServices())
+        {
+            if (_state.Current.Services.ContainsKey(service.Id))
+            {
+                LogServiceExists(_logger, service.Id);
+                store.RemoveService(service.Id);
+            }
+            else if (unfit > 0 || hasRoom?.Invoke() == false)
+            {
+                unfit++;
+                LogNoRoom(_logger, service.Id);
+            }
+            else if (RegisterServicesLocked([service], RegistrationSource.Api, replaceExistingChecks: false, restored: true) is { } refusal)
+            {
+                LogNotRestored(_logger, service.Id, refusal.Text);
+            }
+        }
+
+        return unfit;
+    }
+
+    /// <returns>How many services were left out.</returns>
+    private int RestoreChecks(RegistrationStore store, Func<bool>? hasRoom)
+    {
+        int unfit = 0;
+        foreach (LocalCheck check in store.LoadChecks())
+        {
+            // Without one of its checks, a service could look healthy. So a check is left out only together with its service, which is
+            // not possible for a check of the node or of a service from a file. A maintenance is too small to be worth that.
+            LocalService? service = _state.Current.Services.GetValueOrDefault(check.ServiceId);
+            bool mayBeLeftOut = check.Definition is not null && service is { Source: RegistrationSource.Api };
+            if (!mayBeLeftOut || (unfit == 0 && hasRoom?.Invoke() != false))
+            {
+                RestoreCheck(check);
+                continue;
+            }
+
+            unfit++;
+            LogNoRoom(_logger, check.ServiceId);
+            foreach (string other in _state.RemoveService(check.ServiceId) ?? [])
+            {
+                StopCheck(other);
+            }
+        }
+
+        return unfit;
+    }
+
+    private void RestoreCheck(LocalCheck check)
+    {
+        if (_state.Current.Checks.ContainsKey(check.Id))
+        {
+            LogCheckExists(_logger, check.Id);
+            _store!.RemoveCheck(check.Id);
+            return;
+        }
+
+        Refusal? refusal;
+        if (check.Definition is { } definition)
+        {
+            // Its initial status is critical: what was true before the stop need not be now. TTL checks have their own memory.
+            CheckRecord record = check.Record with { Status = "", Definition = definition };
+            refusal = RegisterCheckLocked(new CheckDefinition(record) { Token = check.Token }, RegistrationSource.Api, restored: true);
+        }
+        else
+        {
+            CheckRecord record = Maintenance(check.Id, check.Record.Name, check.Record.Notes) with { ServiceId = check.ServiceId };
+            refusal = _state.PutCheck(check with { Record = record }) ? null : NoSuchService(check.ServiceId);
+        }
+
+        if (refusal is not null)
+        {
+            // Its service's file is damaged, or scripts were switched off meanwhile. The file stays: once the cause is
+            // mended the next start restores the check (Consul deletes it here).
+            LogNotRestored(_logger, check.Id, refusal.Text);
+        }
+    }
+}
