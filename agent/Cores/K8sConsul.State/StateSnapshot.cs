@@ -29,6 +29,9 @@ public sealed partial class StateSnapshot
     /// <summary>The log index at which a restore or a loaded snapshot last replaced the whole state; 0 if none has.</summary>
     public ulong ReplacedAt => CurrentEpoch.BeganAt;
 
+    /// <summary>Whether this is the empty version after <see cref="StateStore.Unload"/>. No response may be made from it.</summary>
+    public bool IsUnloaded { get; internal init; }
+
     internal Tables Tables => _tables;
 
     internal Epoch CurrentEpoch { get; }

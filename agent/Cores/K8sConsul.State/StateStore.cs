@@ -125,6 +125,20 @@ public sealed partial class StateStore
     /// </remarks>
     public void Replace(StateSnapshot restored, ulong appliedIndex) => Replace(restored, appliedIndex, isRestore: false);
 
+    /// <summary>Drops all records to make room for a snapshot. Only <see cref="Replace(StateSnapshot, ulong)"/> may follow.</summary>
+    public void Unload()
+    {
+        StateSnapshot.Epoch abandoned = _current.CurrentEpoch;
+        _open = null;
+        _unpublished.Clear();
+        _restoring = null;
+        _tables = Tables.CreateEmpty();
+        var epoch = new StateSnapshot.Epoch(abandoned.Restores + 1) { BeganAt = abandoned.BeganAt };
+        _current = new StateSnapshot(_tables, _current.AppliedIndex, epoch) { Migration = _migration, IsUnloaded = true };
+        KvJournal.Restart(_current.AppliedIndex);
+        abandoned.Abandon();
+    }
+
     /// <summary>Whether the whole state was replaced since <paramref name="state"/> was taken.</summary>
     public bool IsAbandoned(StateSnapshot state) => !ReferenceEquals(state.CurrentEpoch, _current.CurrentEpoch);
 

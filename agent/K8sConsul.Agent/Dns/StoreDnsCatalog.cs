@@ -58,6 +58,11 @@ internal sealed class StoreDnsCatalog(
     {
         TimeSpan age = freshness().LastContact;
         StateSnapshot state = store.Current;
+        if (state.IsUnloaded)
+        {
+            return DnsLookup<T>.Without(DnsLookupStatus.Failed);
+        }
+
         Authorizer authorizer = await rights.GetAsync(cancellation).ConfigureAwait(false);
         return read(new StateView(state, authorizer)) is { } found
             ? DnsLookup<T>.Found(found, new StoreVersion(this, state.Restores, state.CatalogIndex, authorizer), age)

@@ -83,18 +83,42 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
     }
 
     /// <summary>The refusal of a token that does not resolve. Before the ACL bootstrap it says why none does.</summary>
-    public ApiRefusedException UnknownToken() =>
-        options.HasPrimaryElsewhere || UsesSource || store.Current.AclBootstrapIndex > 0
-            ? AclDenial.UnknownToken
-            : AclDenial.NotBootstrapped;
+    public ApiRefusedException UnknownToken()
+    {
+        StateSnapshot state = store.Current;
+        if (state.IsUnloaded)
+        {
+            return Unloaded;
+        }
+
+        bool isBootstrapped = options.HasPrimaryElsewhere || UsesSource || state.AclBootstrapIndex > 0;
+        return isBootstrapped ? AclDenial.UnknownToken : AclDenial.NotBootstrapped;
+    }
+
+    /// <summary>The refusal of a request that has found the state dropped after it had passed the gate.</summary>
+    internal static ApiRefusedException Unloaded => ApiRefusedException.Failed("this server is loading a snapshot; try again");
 
     /// <summary>The time until a token that has just resolved expires; null for never.</summary>
     public TimeSpan? ExpiresIn(string secret) =>
         store.Current.AclTokenBySecret(secret) is { } token ? token.ExpirationTime - time.GetUtcNow() : Remote?.ExpiresIn(secret);
 
     /// <summary>Whether the token is local to this datacenter. Requests to other datacenters are then forwarded without a token.</summary>
-    public bool IsLocal(string secret) =>
-        options.IsEnabled && secret.Length > 0 && store.Current.AclTokenBySecret(secret) is { Local: true };
+    /// <exception cref="ApiRefusedException">500: the state is dropped, and a local secret must not leave the datacenter.</exception>
+    public bool IsLocal(string secret)
+    {
+        if (!options.IsEnabled || secret.Length == 0)
+        {
+            return false;
+        }
+
+        StateSnapshot state = store.Current;
+        if (state.IsUnloaded)
+        {
+            throw Unloaded;
+        }
+
+        return state.AclTokenBySecret(secret) is { Local: true };
+    }
 
     /// <summary>The token of a secret, unless it has expired.</summary>
     public TokenRecord? FindToken(StateSnapshot state, string secret, WatchSet? watches = null)
@@ -137,6 +161,11 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
         }
 
         StateSnapshot state = store.Current;
+        if (state.IsUnloaded)
+        {
+            return null;
+        }
+
         if (FindToken(state, secret) is { } token)
         {
             return AuthorizerOf(state, token);

@@ -12,6 +12,13 @@ internal sealed class CaStateCache(StateStore store)
     public CaState In(StateSnapshot state)
     {
         CaState? ca = _last;
+
+        // While the state is dropped, the RPC port must still accept the certificates of client agents.
+        if (ca is not null && state.IsUnloaded)
+        {
+            return ca;
+        }
+
         if (ca is null || (ca.Index, ca.Restores) != (state.CaIndex(), state.Restores))
         {
             _last = ca = new CaState(state.Ca(), state.CaIndex(), state.Restores);

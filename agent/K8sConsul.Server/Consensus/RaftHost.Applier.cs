@@ -3,7 +3,6 @@ using K8sConsul.Raft;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Transactions;
-using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Consensus;
 
@@ -116,7 +115,7 @@ public sealed partial class RaftHost
                 {
                     if (work.Snapshot is { } snapshot)
                     {
-                        await LongWork.RunAsync(() => LoadSnapshot(snapshot), CancellationToken.None).ConfigureAwait(false);
+                        await InstallSnapshotAsync(snapshot).ConfigureAwait(false);
                     }
                     else
                     {

@@ -83,7 +83,18 @@ public sealed partial class RaftHost
     }
 
     /// <summary>The part of <see cref="Condition"/> that needs no clock.</summary>
-    public StateFault Fault => Quarantine.IsActive ? StateFault.Quarantined : _lag;
+    public StateFault Fault
+    {
+        get
+        {
+            if (_isUnloaded)
+            {
+                return StateFault.Unloaded;
+            }
+
+            return Quarantine.IsActive ? StateFault.Quarantined : _lag;
+        }
+    }
 
     /// <summary>
     /// Cancelled the next time that this server falls behind its leader, and at intervals while its state is very old. A wait for a change

@@ -178,7 +178,7 @@ public sealed partial class RaftHost
             if (request.IsLast)
             {
                 // A published snapshot that cannot be loaded would stop this server now, and at each later start. The check builds no
-                // state: if the new one does not fit beside the present one, the next start must find the snapshot and load it alone.
+                // state, because the new one may not fit beside the present one.
                 _incoming.Publish(SnapshotLoading.Check);
                 _incoming.Dispose();
                 _incoming = null;

@@ -51,12 +51,14 @@ public sealed class ConsistencyGate(
     }
 
     /// <summary>Resolves the token of a request to this server's agent endpoints, as <see cref="ResolveAsync"/> does.</summary>
-    /// <exception cref="ApiRefusedException">500: this server is quarantined.</exception>
+    /// <exception cref="ApiRefusedException">500: this server is quarantined, or loads a snapshot.</exception>
     public ValueTask<Authorizer?> FindAuthorizerAsync(string token, CancellationToken cancellationToken)
     {
         if (!MayUseState(new Demand(Need.AnyServer)))
         {
-            throw ApiRefusedException.Failed("this server is quarantined, because its data differs from that of most servers");
+            throw raft.Fault == StateFault.Quarantined
+                ? ApiRefusedException.Failed("this server is quarantined, because its data differs from that of most servers")
+                : TokenAuthorizers.Unloaded;
         }
 
         return ResolveAsync(token, cancellationToken);

@@ -46,7 +46,8 @@ public sealed class OperationRunner(
         LeaderHold? hold = demand.NeedsLeader ? gate.NewHold() : null;
         while (true)
         {
-            // Both are taken before the gate decides, so that no change is missed.
+            // These are taken before the gate decides, so that no change is missed.
+            int unloads = raft.Unloads;
             Task changed = raft.NextViewAsync();
             CancellationToken outdated = raft.Outdated;
             Verdict verdict = await EnterAsync(request, demand, hold, cancellationToken).ConfigureAwait(false);
@@ -61,14 +62,22 @@ public sealed class OperationRunner(
             }
             else if (!demand.IsRead)
             {
-                if (await TryServeAsync(request, operation, route, demand, cancellationToken).ConfigureAwait(false) is { } served)
+                try
                 {
-                    return served;
+                    if (await TryServeAsync(request, operation, route, demand, cancellationToken).ConfigureAwait(false) is { } served)
+                    {
+                        return served;
+                    }
+                }
+                catch (ApiRefusedException) when (request.Method == "GET" && raft.Unloads != unloads)
+                {
+                    // Its token has vanished with the state, as that of a waiting read of a peer does.
+                    continue;
                 }
             }
             else
             {
-                ReadAttempt read = await ReadAsync(request, operation, demand, outdated, cancellationToken).ConfigureAwait(false);
+                ReadAttempt read = await ReadAsync(request, operation, demand, unloads, outdated, cancellationToken).ConfigureAwait(false);
                 if (read.Response is { } response)
                 {
                     return response;
@@ -139,7 +148,12 @@ public sealed class OperationRunner(
 
     /// <summary>Runs a read. A blocking query stops waiting when the local state stops following the cluster.</summary>
     private async ValueTask<ReadAttempt> ReadAsync(
-        ApiRequest request, ApiOperation operation, Demand demand, CancellationToken outdated, CancellationToken cancellationToken)
+        ApiRequest request,
+        ApiOperation operation,
+        Demand demand,
+        int unloads,
+        CancellationToken outdated,
+        CancellationToken cancellationToken)
     {
         bool blocks = IsBlocking(request, operation);
         using CancellationTokenSource? wait = blocks ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, outdated) : null;
@@ -157,9 +171,13 @@ public sealed class OperationRunner(
             // The handler has called BecomeFreshAsync.
             return new ReadAttempt(Response: null, NeedsCurrentState: true);
         }
+        catch (ApiRefusedException) when (raft.Unloads != unloads)
+        {
+            return new ReadAttempt(Response: null, NeedsCurrentState: false);
+        }
 
         bool isTooOld = operation.Scope == ApiScope.Read && !ReadOptions.Parse(request).Allows(response.LastContact);
-        if (!isTooOld && gate.MayUseState(demand))
+        if (!isTooOld && gate.MayUseState(demand) && raft.Unloads == unloads)
         {
             return new ReadAttempt(response, NeedsCurrentState: false);
         }

@@ -41,6 +41,11 @@ internal sealed class SnapshotEndpoints(
     {
         ReadFreshness now = IsStale(request) ? raft.Freshness : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
         AppliedPoint point = raft.Applied;
+        if (point.State.IsUnloaded)
+        {
+            throw ConsensusException.Of(ConsensusFailure.Behind);
+        }
+
         SnapshotMeta meta = await LongWork.RunAsync(() => Describe(point), cancellationToken).ConfigureAwait(false);
         return new ApiResponse
         {

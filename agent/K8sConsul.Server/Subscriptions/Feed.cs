@@ -88,8 +88,14 @@ internal sealed class Feed(StateStore store, Topic topic, string subject, Subscr
     private FeedVersion? Refresh()
     {
         FeedVersion? previous = _last?.Version;
-        var watches = new WatchSet(WakeSubscribers);
         StateSnapshot state = store.Current;
+        if (state.IsUnloaded)
+        {
+            // The subscribers are woken, and their streams end.
+            return null;
+        }
+
+        var watches = new WatchSet(WakeSubscribers);
         state.WatchRestore(watches);
         (ulong index, List<FeedEntry> entries, List<FeedChange> changes) = topic.Diff(state, subject, previous?.Entries ?? [], watches);
         FeedVersion version = previous?.Next(Math.Max(index, 1), entries, changes) ?? FeedVersion.First(Math.Max(index, 1), entries);

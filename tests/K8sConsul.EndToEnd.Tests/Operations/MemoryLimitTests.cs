@@ -120,7 +120,7 @@ public sealed class MemoryLimitTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_follower_that_cannot_hold_the_leaders_snapshot_beside_its_state_catches_up_after_a_restart()
+    public async Task A_follower_that_cannot_hold_the_leaders_snapshot_beside_its_state_drops_the_state_and_catches_up()
     {
         AgentProcess leader = Start(
             "leader", 1024, "-server", "-bootstrap", """-hcl=raft_snapshot_interval = "1s" raft_snapshot_threshold = 20 raft_trailing_logs = 10""");
@@ -139,11 +139,9 @@ public sealed class MemoryLimitTests : IAsyncDisposable
             return Snapshots() >= snapshots + 2;
         });
         follower.Start();
-        Assert.NotEqual(0, await follower.EndAsync());
-        Assert.Contains("Consensus has run out of memory", follower.Log, StringComparison.Ordinal);
-        follower.Start();
 
         await WaitUntilCaughtUpAsync(leader, follower, "restarted");
+        Assert.Contains("does not fit beside the present state", follower.Log, StringComparison.Ordinal);
         Assert.Equal(800, await CountAsync(follower, "/v1/kv/many/?keys&stale"));
 
         int Snapshots() => leader.Log.AsSpan().Count("snapshot complete");

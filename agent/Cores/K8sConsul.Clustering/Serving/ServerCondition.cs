@@ -25,6 +25,9 @@ public enum StateFault
 
     /// <summary>The state is known to differ from that of the majority.</summary>
     Quarantined,
+
+    /// <summary>The state has been dropped, because the leader's snapshot does not fit into memory beside it.</summary>
+    Unloaded,
 }
 
 /// <summary>All that <see cref="ServingRule"/> knows about a server, at one moment.</summary>

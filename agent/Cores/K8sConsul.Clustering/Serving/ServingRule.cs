@@ -65,6 +65,7 @@ public static class ServingRule
             Need.Inspection or Need.StaleSnapshot or Need.LeaderRepair or Need.LeaderTransfer => true,
             _ => false,
         },
+        StateFault.Unloaded => demand is { Need: Need.Nothing, ChecksToken: false },
         _ => throw new UnreachableException(),
     };
 
@@ -105,7 +106,7 @@ public static class ServingRule
             return Verdict.Refuse;
         }
 
-        // A leader gets here only if it is quarantined. It is about to hand over, so the request waits for its successor.
+        // A leader gets here if it is quarantined and about to hand over, or if it was elected while it loads a snapshot.
         return server.KnowsLeader && !server.IsLeader ? Verdict.Forward : Verdict.AwaitChange;
     }
 }

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using K8sConsul.Api.Memory;
+using K8sConsul.Clustering.Serving;
 using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -188,6 +189,36 @@ public sealed class RaftHostTests
         ((IRaftShell)peer.Host).Load(peer.Storage.Snapshots.List()[0]);
         await Eventually.TrueAsync(() => peer.Store.IsAbandoned(present) && memory.CapacityBytes == capacity, "the snapshot is loaded");
         Assert.Same(present, whenTold);
+    }
+
+    [Theory]
+    [InlineData(10_000_000, 0)]
+    [InlineData(79_999_999, 1)]
+    public async Task The_state_is_dropped_before_a_snapshot_is_loaded_only_if_both_do_not_fit(long liveBytes, int unloads)
+    {
+        var heap = new FakeHeap(100_000_000);
+        await using TestPeer peer = await TestPeer.AloneAsync();
+        peer.Host.Memory = new MemoryBudget(heap, TimeProvider.System);
+        await peer.Host.ApplyAsync(TestPeer.Put("key"));
+        await peer.Host.TakeSnapshotAsync(default).InTimeAsync();
+        heap.Set(liveBytes);
+        List<StateFault> faultsWithoutState = [];
+        heap.HeldBytes = () =>
+        {
+            if (peer.Store.Current.IsUnloaded)
+            {
+                faultsWithoutState.Add(peer.Host.Fault);
+            }
+
+            return 0;
+        };
+
+        ((IRaftShell)peer.Host).Load(peer.Storage.Snapshots.List()[0]);
+
+        await Eventually.TrueAsync(
+            () => peer.Store.Current.Restores == 1 + unloads && peer.Host.Fault == StateFault.None, "the snapshot is loaded");
+        Assert.Equal(Enumerable.Repeat(StateFault.Unloaded, unloads), faultsWithoutState);
+        Assert.Equal((unloads, "v"), (peer.Host.Unloads, peer.Value("key")));
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-using K8sConsul.Server.Snapshots;
+using K8sConsul.Server.Consensus;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;

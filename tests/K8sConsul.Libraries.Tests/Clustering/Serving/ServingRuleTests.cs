@@ -79,6 +79,11 @@ public sealed class ServingRuleTests
     }
 
     [Fact]
+    public void A_server_without_a_state_serves_only_what_needs_none() => Assert.All(
+        Combinations(Verdict.Serve).Where(static row => row.Server.Fault == StateFault.Unloaded),
+        static row => Assert.True(row.Demand is { Need: Need.Nothing, ChecksToken: false }));
+
+    [Fact]
     public void A_server_that_is_behind_checks_no_token() =>
         Assert.DoesNotContain(Combinations(Verdict.Serve), static row => row.Server.Fault == StateFault.Behind && row.Demand.ChecksToken);
 

@@ -1,6 +1,6 @@
 using K8sConsul.MessagePack;
 
-namespace K8sConsul.Server.Snapshots;
+namespace K8sConsul.Server.Consensus;
 
 /// <content>The parts that a snapshot repeats, and that the loaded state holds only once.</content>
 internal static partial class StateFootprint

@@ -2,10 +2,10 @@ using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Snapshots;
 
-namespace K8sConsul.Server.Snapshots;
+namespace K8sConsul.Server.Consensus;
 
 /// <summary>Estimates how much memory the state in a snapshot will take, without building it.</summary>
-/// <remarks>The constants are measured. <c>StateFootprintTests</c> compares the estimate with the heap, for several kinds of data.</remarks>
+/// <remarks>The constants are measured. <c>StateFootprintTests</c> compares the estimate with the heap for several kinds of data.</remarks>
 internal static partial class StateFootprint
 {
     /// <summary>A key's record and its place in the tree.</summary>
@@ -14,7 +14,7 @@ internal static partial class StateFootprint
     /// <summary>A version or a deadline of a key has a second lookup, and further objects for its time and author.</summary>
     private const int KeyHistoryBytes = 300;
 
-    /// <summary>Any other record takes this and its encoded length, which grows with the number of its fields and so of its indexes.</summary>
+    /// <summary>Any other record takes this and its encoded length, which grows with the number of its fields and indexes.</summary>
     private const int RecordBytes = 190;
 
     /// <summary>Each name of a service has a record of its index, and tallies that the snapshot does not contain.</summary>
