@@ -12,8 +12,8 @@ namespace K8sConsul.Api.Memory;
 /// depend on what makes it grow, and requests and subscriptions may borrow what it leaves.
 /// </para>
 /// <para>
-/// So no single kind of load exhausts the heap, but all kinds at their limits together can. A leader's sum is highest without data. A
-/// client's is highest with full views, watches and cache, and falls with a higher limit, because the cache has a fixed size.
+/// If all kinds of load fill the heap together, <see cref="MemoryPressure"/> frees it. A leader's sum is highest without data. A client's
+/// is highest with full views, watches and cache, and falls with a higher limit, because the cache has a fixed size.
 /// </para>
 /// </remarks>
 /// <param name="HeapBytes">The runtime's limit for the heap. In a container, that is three quarters of the container's limit.</param>
