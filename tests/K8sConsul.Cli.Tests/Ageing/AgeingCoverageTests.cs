@@ -14,7 +14,8 @@ public sealed class AgeingCoverageTests(ITestOutputHelper output)
     private static readonly string[] _withoutTimer =
     [
         "CaWatch", "ClusterSearch", "ClusterTag", "DatacenterWatch", "FormerLeaderWatch", "Http2ClientConnection", "Http2ServerConnection",
-        "InitialManagementWatch", "LeaderLoop", "LeaderWatch", "ProxyHost", "QuarantineKeeper", "ServiceWatcher", "SilentServerWatch",
+        "InitialManagementWatch", "LeaderLoop", "LeaderWatch", "MemoryPressure", "ProxyHost", "QuarantineKeeper", "ServiceWatcher",
+        "SilentServerWatch",
     ];
 
     /// <summary>These loops end after the start, or wait only with something that <see cref="AgeingDatacenter"/> lacks.</summary>
