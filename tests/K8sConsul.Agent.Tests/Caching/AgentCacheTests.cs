@@ -602,6 +602,9 @@ public sealed class AgentCacheTests : IAsyncDisposable
         Task<string> first = Ask("/v1/health/service/web?cached");
         (await _cluster.NextAsync()).Reply(index, body);
         Assert.StartsWith($"200 {body} MISS", await first, StringComparison.Ordinal);
+
+        // The reader has its answer before the cache decides to refresh, which depends on the time.
+        await _cluster.CalledAsync();
     }
 
     /// <returns>The blocking query that keeps the service's entry fresh.</returns>
@@ -610,30 +613,15 @@ public sealed class AgentCacheTests : IAsyncDisposable
         Task<string> first = Ask($"/v1/health/service/{service}?cached");
         (await _cluster.NextAsync()).Reply(7, body);
         await first;
+        ScriptedCluster.Call refresh = await _cluster.NextAsync();
         _time.Advance(TimeSpan.FromMilliseconds(1));
-        return await _cluster.NextAsync();
+        return refresh;
     }
 
-    private async Task ArmedAsync()
-    {
-        using var timeout = new CancellationTokenSource(_timeout);
-        while (_time.Armed == 0)
-        {
-            timeout.Token.ThrowIfCancellationRequested();
-            await Task.Yield();
-        }
-    }
+    private Task ArmedAsync() => Eventually.TrueAsync(() => _time.Armed > 0, "a timer is armed");
 
     /// <summary>The refreshing has ended by itself: the next who asks begins anew.</summary>
-    private async Task ForgottenAsync()
-    {
-        using var timeout = new CancellationTokenSource(_timeout);
-        while (_cache!.Count > 0)
-        {
-            timeout.Token.ThrowIfCancellationRequested();
-            await Task.Yield();
-        }
-    }
+    private Task ForgottenAsync() => Eventually.TrueAsync(() => _cache!.Count == 0, "the cache is empty");
 
     /// <summary>Status, body and the headers that matter; a token may follow a hash sign.</summary>
     private async Task<string> Ask(string call, string control = "", CancellationToken stop = default)

@@ -20,11 +20,10 @@ internal sealed class ScriptedCluster : IClusterApi
     }
 
     /// <summary>The next call that has no answer yet.</summary>
-    public async Task<Call> NextAsync()
-    {
-        using var timeout = new CancellationTokenSource(Eventually.Timeout);
-        return await _calls.Reader.ReadAsync(timeout.Token);
-    }
+    public Task<Call> NextAsync() => _calls.Reader.ReadAsync().InTimeAsync();
+
+    /// <summary>Waits until there is a next call, and leaves it to <see cref="NextAsync"/>.</summary>
+    public Task CalledAsync() => _calls.Reader.WaitToReadAsync().InTimeAsync();
 
     public sealed class Call(ApiRequest request)
     {
