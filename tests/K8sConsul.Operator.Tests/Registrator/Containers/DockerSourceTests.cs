@@ -125,8 +125,9 @@ public sealed class DockerSourceTests : IAsyncDisposable
         _engine.Tell(new ContainerEvent("c1", LinuxSignal.Terminate, _time.GetUtcNow()));
         await AnnouncesAsync("web critical, db passing");
 
+        // The log is read first, because until that line the timer may be the retry of an inspection.
         _engine.Stop();
-        await Eventually.TrueAsync(() => _time.NextDue < _options.Resync && Logged("ended its events"), "the source waits to reconnect");
+        await Eventually.TrueAsync(() => Logged("ended its events") && _time.NextDue < _options.Resync, "the source waits to reconnect");
         _time.Advance(TimeSpan.FromHours(1));
         Assert.Equal("web critical, db passing", Describe(_source.Read(_time.GetUtcNow())));
         await Eventually.TrueAsync(() => _source.Failure == "down", "the next attempt fails");
