@@ -85,8 +85,13 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
         FakeRun run = await _probe.NextRun();
         _scheduler.Stop("c");
         await run.Cancelled;
-        run.End(CheckResult.Passing("too late"));
         _scheduler.Start("d", Tcp, token: "");
+        await Settled();
+
+        // The end of a run wakes the loop, and the clock must stand still until that has armed its timer again.
+        long armed = _time.TimesArmed;
+        run.End(CheckResult.Passing("too late"));
+        await Eventually.TrueAsync(() => _time.TimesArmed > armed, "the loop has seen the end of the run");
         await Settled();
         _time.Advance(TimeSpan.FromSeconds(4));
         (await _probe.NextRun()).End(CheckResult.Passing("in time"));
@@ -212,7 +217,11 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
         Assert.Equal("hello ... (captured 5 of 6 bytes)", _scheduler.ReportTtl("ttl", CheckStatus.Warning, "hello!"));
         Assert.Equal(("ttl", CheckStatus.Warning, "hello ... (captured 5 of 6 bytes)"), await NextResult());
         await Settled();
-        _time.Advance(TimeSpan.FromSeconds(29));
+
+        // The loop wakes at the former deadline, and the clock must stand still until it has armed its timer for the new one.
+        await _time.AdvanceWhenArmedAsync(TimeSpan.FromSeconds(10));
+        await Settled();
+        _time.Advance(TimeSpan.FromSeconds(19));
         await Settled();
         Assert.False(_results.Reader.TryRead(out _), "it expired too early");
         _time.Advance(TimeSpan.FromSeconds(1));

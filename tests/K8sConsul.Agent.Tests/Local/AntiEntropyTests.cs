@@ -301,13 +301,15 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         _catalog.Interfere = static _ => null;
         _state.UpdateCheck("disk", CheckStatus.Passing, "fine");
         await Settled();
-        _time.Advance(TimeSpan.FromSeconds(1));
+
+        // Exactly to the retry: a clock that moved on while the loop arms its next timer would put that off.
+        await _time.AdvanceWhenArmedAsync(TimeSpan.FromSeconds(0.75));
         await Settled();
         Assert.Equal(CheckStatus.Passing, _catalog.Node.Checks["disk"].Status);
 
         CheckRecord late = Check("disk").Record with { Status = CheckStatus.Critical };
         _catalog.Node = _catalog.Node with { Checks = _catalog.Node.Checks.SetItem("disk", late) };
-        _time.Advance(TimeSpan.FromSeconds(14));
+        _time.Advance(TimeSpan.FromSeconds(14.25));
         await Settled();
 
         Assert.Equal(CheckStatus.Passing, _catalog.Node.Checks["disk"].Status);
