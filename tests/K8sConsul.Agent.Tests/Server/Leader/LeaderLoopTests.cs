@@ -105,6 +105,7 @@ public sealed class LeaderLoopTests
         using var stop = new CancellationTokenSource();
         Task running = Loop(peer).RunAsync(stop.Token);
         await Eventually.TrueAsync(() => peer.Store.Current.Node("s1") is not null, "the first round is over");
+        await FirstWriteNotedAsync();
         See(_self, Members.Client("c1", "10.0.1.1"));
         await Eventually.TrueAsync(() => peer.Store.Current.Node("c1") is not null, "the change is reconciled");
 
@@ -141,6 +142,7 @@ public sealed class LeaderLoopTests
         _members = Members.List(client);
         Task running = Loop(peer).RunAsync(stop.Token);
         await Eventually.TrueAsync(() => Health() == "passing", "the first round is over");
+        await FirstWriteNotedAsync();
 
         TimeSpan grace = TimeSpan.FromSeconds(30);
         See(client with { Status = status, Tags = RestartTags.Announce(client, grace, _time.GetUtcNow()) });
@@ -237,6 +239,9 @@ public sealed class LeaderLoopTests
             LoopOwner.Standalone(_log, _time),
             NullLogger<LeaderLoop>.Instance);
     }
+
+    /// <summary>A write is in the store before its end wakes the reconciler, which then replaces its timer.</summary>
+    private Task FirstWriteNotedAsync() => Eventually.TrueAsync(() => _time.TimesArmed >= 2, "the reconciler has planned again");
 
     private void See(params Member[] members)
     {

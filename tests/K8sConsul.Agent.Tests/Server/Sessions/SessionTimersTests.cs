@@ -174,7 +174,7 @@ public sealed class SessionTimersTests : IAsyncLifetime
             Renew(Get("a"));
         }
 
-        await Eventually.TrueAsync(() => _timers.IsSettled && _time.Armed == 1, "the duty waits");
+        await SettledAsync();
         Assert.InRange(ContinuationsOnNextChange(), 0, 2);
     }
 
@@ -327,11 +327,18 @@ public sealed class SessionTimersTests : IAsyncLifetime
         _running = Task.CompletedTask;
     }
 
-    /// <summary>The duty waits for its timer again when the clock has moved past it.</summary>
+    /// <summary>Stops at each timer. If the clock moved on while the duty computes its next wait, that wait would end late.</summary>
     private async Task AdvanceAsync(TimeSpan by)
     {
-        await Eventually.TrueAsync(() => _timers.IsSettled && _time.Armed == 1, "the duty waits");
-        _time.Advance(by);
-        await Eventually.TrueAsync(() => _time.Armed == 1, "the duty waits again");
+        await SettledAsync();
+        while (by > TimeSpan.Zero)
+        {
+            TimeSpan step = TimeSpan.FromTicks(Math.Min(by.Ticks, _time.NextDue!.Value.Ticks));
+            _time.Advance(step);
+            by -= step;
+            await SettledAsync();
+        }
     }
+
+    private Task SettledAsync() => Eventually.TrueAsync(() => _timers.IsSettled && _time.Armed == 1, "the duty waits");
 }

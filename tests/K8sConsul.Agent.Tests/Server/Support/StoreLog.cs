@@ -56,8 +56,10 @@ internal sealed class StoreLog : ICommandLog
             throw ConsensusException.Of(failure);
         }
 
+        // A test may replace the gate as soon as it sees this command waiting.
+        Task gate = Gate;
         Interlocked.Increment(ref _waiting);
-        await Gate;
+        await gate;
         Interlocked.Decrement(ref _waiting);
         return Apply(command);
     }
