@@ -66,6 +66,26 @@ public sealed class CachedDocumentTests
         Assert.Equal(2, _failures);
     }
 
+    [Fact]
+    public async Task A_fetch_whose_outcome_is_recorded_is_not_joined_as_a_running_one()
+    {
+        var second = new TaskCompletionSource<Task<string>>();
+        CachedDocument<string>? document = null;
+        document = new CachedDocument<string>(FetchAsync, _schedule, _time, AskAgainAfterThePause);
+        Queue(null, "one");
+
+        await Assert.ThrowsAsync<OutsideException>(() => document.GetAsync(default).InTimeAsync());
+
+        Assert.Equal("one", await second.Task.Unwrap().InTimeAsync());
+
+        // The task of the failed fetch has not completed yet.
+        void AskAgainAfterThePause(Exception failure)
+        {
+            _time.Advance(_schedule.PauseWithoutCopy);
+            second.SetResult(document!.GetAsync(default));
+        }
+    }
+
     [Theory]
     [InlineData(10, false)]
     [InlineData(59, false)]

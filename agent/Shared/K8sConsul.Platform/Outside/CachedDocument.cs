@@ -21,6 +21,9 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
     private Task<T>? _fetch;
     private long _startedAt;
 
+    /// <summary>It ends together with the recording of the outcome. The task completes later, outside the lock.</summary>
+    private bool _isFetching;
+
     /// <summary>Null unless the last fetch that has ended has failed.</summary>
     private long? _failedAt;
 
@@ -118,9 +121,9 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
                 return _copy;
             }
 
-            if (_fetch is { IsCompleted: false })
+            if (_isFetching)
             {
-                next = _fetch;
+                next = _fetch!;
             }
             else if (_refreshes.TryTake(1 / schedule.RefreshInterval.TotalSeconds, schedule.RefreshBurst))
             {
@@ -137,17 +140,14 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
 
     private Task<T> JoinOrStart(TimeSpan pauseAfterFailure)
     {
-        if (_fetch is null || _fetch.IsCompletedSuccessfully)
-        {
-            return Start();
-        }
-
-        return _fetch.IsCompleted && _failedAt is { } failedAt && time.GetElapsedTime(failedAt) >= pauseAfterFailure ? Start() : _fetch;
+        bool hasJustFailed = _failedAt is { } failedAt && time.GetElapsedTime(failedAt) < pauseAfterFailure;
+        return _fetch is not null && (_isFetching || hasJustFailed) ? _fetch : Start();
     }
 
     private Task<T> Start()
     {
         _startedAt = time.GetTimestamp();
+        _isFetching = true;
         _fetch = Task.Run(FetchAsync, CancellationToken.None);
         return _fetch;
     }
@@ -162,6 +162,7 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
                 _copy = document;
                 _fetchedAt = time.GetTimestamp();
                 _failedAt = null;
+                _isFetching = false;
             }
 
             return document;
@@ -171,6 +172,7 @@ public sealed class CachedDocument<T>(Func<Task<T>> fetch, DocumentSchedule sche
             lock (_gate)
             {
                 _failedAt = time.GetTimestamp();
+                _isFetching = false;
             }
 
             onFailure(failure);
