@@ -29,10 +29,15 @@ public enum Part
     Size,
 }
 
-internal static class CurrentTest
+/// <summary>A class fixture has the tier of its class. A fixture of a collection or an assembly serves several, and has none.</summary>
+public static class CurrentTest
 {
-    /// <summary>False while a fixture starts or stops, because no test runs then.</summary>
-    public static bool IsOfFirstTier => TestContext.Current.Test is { } test && !test.Traits.ContainsKey(nameof(Tier));
+    public static bool IsOfFirstTier => NamesTier is false;
+
+    public static bool IsOfLaterTier => NamesTier is true;
+
+    private static bool? NamesTier =>
+        (TestContext.Current.Test?.Traits ?? TestContext.Current.TestClass?.Traits)?.ContainsKey(nameof(Tier));
 }
 
 /// <summary>Puts tests into <see cref="Tier.Ci"/>.</summary>

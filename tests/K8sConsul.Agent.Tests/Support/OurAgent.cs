@@ -127,13 +127,8 @@ internal sealed class OurAgent : IAsyncDisposable
         _log.Dispose();
     }
 
-    /// <summary>A test of a later tier may wait for a real timeout. A fixture has no test, so its class tells the tier.</summary>
-    private static TimeProvider RealTime()
-    {
-        ITestContext context = TestContext.Current;
-        bool isOfLaterTier = (context.Test?.Traits ?? context.TestClass?.Traits)?.ContainsKey(nameof(Tier)) ?? false;
-        return isOfLaterTier ? TimeProvider.System : PatientTime.ForLongDeadlines;
-    }
+    /// <summary>A test of a later tier may wait for a real timeout.</summary>
+    private static TimeProvider RealTime() => CurrentTest.IsOfLaterTier ? TimeProvider.System : PatientTime.ForLongDeadlines;
 
     /// <remarks>
     /// Development mode declares a silent member failed within a second, which a pause of the process would cause. So on the real clock
