@@ -1,3 +1,5 @@
+using System.Reflection;
+using Xunit.Sdk;
 using Xunit.v3;
 
 namespace K8sConsul.Testing;
@@ -45,6 +47,16 @@ public static class CurrentTest
 public sealed class CiTierAttribute : Attribute, ITraitAttribute
 {
     public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new(nameof(Tier), nameof(Tier.Ci))];
+}
+
+/// <summary>A row of a theory that runs in <see cref="Tier.Ci"/>. It stands in place of <c>[InlineData]</c>, for further seeds.</summary>
+[AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
+public sealed class CiTierDataAttribute(params object[] arguments) : DataAttribute
+{
+    public override bool SupportsDiscoveryEnumeration() => true;
+
+    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker) =>
+        new([new TheoryDataRow(arguments).WithTrait(nameof(Tier), nameof(Tier.Ci))]);
 }
 
 /// <summary>Puts tests into <see cref="Tier.Full"/>, and into the part that runs them.</summary>

@@ -18,9 +18,9 @@ public sealed class MeshDirectoryPropertyTests
 
     [Theory]
     [SearchedData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
+    [CiTierData(2)]
+    [CiTierData(3)]
+    [CiTierData(4)]
     public async Task The_directory_gives_the_feed_of_the_list_and_changes_give_the_whole_feed(int seed)
     {
         using var rig = new FeedRig();

@@ -27,6 +27,10 @@ public sealed class DatacenterTests
     ];
 
     [Fact]
+    public void No_promise_is_broken_with_the_first_seeds() => Assert.Equal(20, Run(first: 1, count: 20).Runs);
+
+    [Fact]
+    [CiTier]
     public void No_promise_is_broken_and_every_fault_was_met()
     {
         SeedRunner runner = Run(first: 1, FixedSeeds);

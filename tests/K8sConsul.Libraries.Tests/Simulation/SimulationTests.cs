@@ -6,7 +6,7 @@ using K8sConsul.Simulation.Running;
 namespace K8sConsul.Simulation.Tests;
 
 /// <summary>
-/// A fixed set of seeds in every build. A failure names its seed and the command that runs it again.
+/// A fixed set of seeds in every check. A failure names its seed and the command that runs it again.
 /// </summary>
 public sealed class SimulationTests
 {
@@ -53,6 +53,15 @@ public sealed class SimulationTests
     ];
 
     [Fact]
+    public void No_promise_is_broken_with_the_first_seeds()
+    {
+        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
+        IReadOnlyList<SeedResult> violations = runner.Run(first: 1, count: 40, seed => new SimulationOptions(seed), stopAtFirst: true);
+        Assert.True(violations.Count == 0, Told(violations));
+    }
+
+    [Fact]
+    [CiTier]
     public void No_promise_is_broken_and_every_fault_was_met()
     {
         var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
@@ -86,6 +95,7 @@ public sealed class SimulationTests
     [InlineData(3)]
     [InlineData(5)]
     [Searched]
+    [CiTier]
     public void A_cluster_that_one_server_has_founded_keeps_every_promise(int servers)
     {
         const int Seeds = 100;
@@ -98,6 +108,7 @@ public sealed class SimulationTests
 
     [Fact]
     [Searched]
+    [CiTier]
     public void Two_clusters_that_meet_both_keep_every_promise()
     {
         const int Seeds = 60;

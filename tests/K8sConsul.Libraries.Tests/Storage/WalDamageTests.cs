@@ -14,6 +14,7 @@ public sealed class WalDamageTests
     private static readonly WriteAheadLogOptions s_options = new() { SegmentBytes = 4096, NewSalt = () => 7, PreparesAhead = false };
 
     [Fact]
+    [CiTier]
     public async Task No_flip_in_a_log_that_was_closed_loses_anything()
     {
         (SimulatedFileSystem files, List<string> states) = await WriteAsync(close: true);
@@ -38,6 +39,7 @@ public sealed class WalDamageTests
     }
 
     [Fact]
+    [CiTier]
     public async Task After_a_crash_a_flip_costs_at_most_the_last_write()
     {
         (SimulatedFileSystem files, List<string> states) = await WriteAsync(close: false);

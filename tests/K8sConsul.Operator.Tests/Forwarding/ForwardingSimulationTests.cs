@@ -6,19 +6,19 @@ namespace K8sConsul.Operator.Tests.Forwarding;
 /// <summary>The plan against one to three simulated pods. Nodes reboot, CoreDNS crashes, Consul stops, and the operator restarts.</summary>
 public sealed class ForwardingSimulationTests
 {
-    private const int Seeds = 150;
-
     private static readonly TimeSpan _faultTime = TimeSpan.FromHours(1);
 
     /// <summary>The longest fault, a back-off, and the wait for a pod that does not recover.</summary>
     private static readonly TimeSpan _settlingTime = TimeSpan.FromMinutes(30);
 
-    [Fact]
+    [Theory]
+    [InlineData(15, 1)]
+    [CiTierData(150, 10)]
     [Searched]
-    public void A_good_block_stays_once_it_is_served_and_every_wrong_rollback_ends()
+    public void A_good_block_stays_once_it_is_served_and_every_wrong_rollback_ends(int seeds, int rollbacksMin)
     {
         int rollbacks = 0;
-        foreach (ulong seed in FreshSeed.RangeOr(0, count: Seeds))
+        foreach (ulong seed in FreshSeed.RangeOr(0, count: seeds))
         {
             var world = new World(seed, isBlockBad: false);
             world.Run(_faultTime, hasFaults: true, () => world.Check(world.HasBlock || !world.WasServed, "a served block was removed"));
@@ -27,15 +27,17 @@ public sealed class ForwardingSimulationTests
             rollbacks += world.Rollbacks;
         }
 
-        Assert.True(rollbacks >= 10, $"only {rollbacks} wrong rollbacks were tested");
+        Assert.True(rollbacks >= rollbacksMin, $"only {rollbacks} wrong rollbacks were tested");
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(5, 1)]
+    [CiTierData(50, 10)]
     [Searched]
-    public void A_bad_block_is_taken_back_and_its_retries_leave_the_cluster_DNS_up()
+    public void A_bad_block_is_taken_back_and_its_retries_leave_the_cluster_DNS_up(int seeds, int retriesMin)
     {
         int calmRetries = 0;
-        foreach (ulong seed in FreshSeed.RangeOr(0, count: Seeds / 3))
+        foreach (ulong seed in FreshSeed.RangeOr(0, count: seeds))
         {
             var world = new World(seed, isBlockBad: true);
             world.Run(_faultTime, hasFaults: true, world.CheckBadBlock);
@@ -51,7 +53,7 @@ public sealed class ForwardingSimulationTests
             calmRetries += world.Retries - retries;
         }
 
-        Assert.True(calmRetries >= 10, $"only {calmRetries} retries were tested");
+        Assert.True(calmRetries >= retriesMin, $"only {calmRetries} retries were tested");
     }
 
     private sealed class World

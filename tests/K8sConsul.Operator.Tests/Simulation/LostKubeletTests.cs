@@ -11,7 +11,7 @@ public sealed class LostKubeletTests
 
     [Theory]
     [InlineData(3)]
-    [InlineData(5)]
+    [CiTierData(5)]
     public async Task The_stages_of_TLS_wait_for_the_server(int servers)
     {
         await using World world = await StartAsync(servers);

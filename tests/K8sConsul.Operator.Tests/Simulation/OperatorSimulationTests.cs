@@ -10,19 +10,19 @@ public sealed class OperatorSimulationTests
     [SearchedData(1, Count = 20)]
     [InlineData(2)]
     [InlineData(3)]
-    [InlineData(5)]
-    [InlineData(13)]
-    [InlineData(17)]
-    [InlineData(105)]
-    [InlineData(109)]
-    [InlineData(7310158)]
-    [InlineData(7310208)]
-    [InlineData(9530020)]
-    [InlineData(9540423)]
-    [InlineData(9540493)]
-    [InlineData(9540502)]
-    [InlineData(9540505)]
-    [InlineData(9541136)]
+    [CiTierData(5)]
+    [CiTierData(13)]
+    [CiTierData(17)]
+    [CiTierData(105)]
+    [CiTierData(109)]
+    [CiTierData(7310158)]
+    [CiTierData(7310208)]
+    [CiTierData(9530020)]
+    [CiTierData(9540423)]
+    [CiTierData(9540493)]
+    [CiTierData(9540502)]
+    [CiTierData(9540505)]
+    [CiTierData(9541136)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]
@@ -37,6 +37,7 @@ public sealed class OperatorSimulationTests
     }
 
     [Fact]
+    [CiTier]
     public async Task It_finds_that_one_absent_agent_stops_a_rollout_that_is_left_to_Kubernetes()
     {
         await using var scenario = new Scenario(seed: 5);

@@ -101,6 +101,7 @@ public sealed class MeshCostTests : MeshTest
     }
 
     [Fact]
+    [CiTier]
     public void The_heap_stops_growing_while_callers_come_and_go()
     {
         long afterHalf = HeapAfter(0);

@@ -39,17 +39,21 @@ public sealed class GeneratedWriteTests
         await RunAsync(await StartingState.OfFirstFormatAsync(), Unseeded(_all.SelectMany(RequestGenerator.AtEachDepth)));
 
     [Fact]
+    [CiTier]
     public async Task A_large_state_takes_the_examples_that_use_its_data() =>
         await RunAsync(await _large.Value, Unseeded(_usingData.Select(Unchanged)), mustBeStored: true);
 
     [Fact]
+    [CiTier]
     public async Task The_longest_transactions_on_a_large_state_are_refused_or_harmless() =>
         await RunAsync(await _large.Value, Unseeded(_usingData.SelectMany(declared => RequestGenerator.WithListsOf(declared, 128))));
 
-    [Fact]
+    [Theory]
+    [InlineData(1, 200)]
+    [CiTierData(201, 800)]
     [Searched]
-    public async Task Seeded_writes_are_refused_or_harmless() =>
-        await RunAsync(await _small.Value, Seeded(_all, FreshSeed.Or(1), count: 1000));
+    public async Task Seeded_writes_are_refused_or_harmless(int first, int count) =>
+        await RunAsync(await _small.Value, Seeded(_all, FreshSeed.Or(0) + first, count));
 
     [Fact]
     [FullTier(Part.Faults)]
