@@ -55,18 +55,16 @@ public sealed class SimulationTests
     [Fact]
     public void No_promise_is_broken_with_the_first_seeds()
     {
-        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
-        IReadOnlyList<SeedResult> violations = runner.Run(first: 1, count: 40, seed => new SimulationOptions(seed), stopAtFirst: true);
-        Assert.True(violations.Count == 0, Told(violations));
+        Run(first: 1, count: 40, seed => new SimulationOptions(seed));
+        Run(first: 1, count: 5, seed => new SimulationOptions(seed, Servers: 3, IsFoundedByOne: true));
+        Run(first: 1, count: 5, seed => new SimulationOptions(seed, MeetsAnother: true));
     }
 
     [Fact]
     [CiTier]
     public void No_promise_is_broken_and_every_fault_was_met()
     {
-        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
-        IReadOnlyList<SeedResult> violations = runner.Run(first: 1, FixedSeeds, seed => new SimulationOptions(seed), stopAtFirst: true);
-        Assert.True(violations.Count == 0, Told(violations));
+        SeedRunner runner = Run(first: 1, FixedSeeds, seed => new SimulationOptions(seed));
 
         IEnumerable<string> expected = s_branches.Concat(Enum.GetNames<Fault>().Select(fault => "fault: " + fault));
         string[] missed = [.. expected.Where(what => runner.Coverage.Hits.GetValueOrDefault(what) == 0)];
@@ -99,10 +97,7 @@ public sealed class SimulationTests
     public void A_cluster_that_one_server_has_founded_keeps_every_promise(int servers)
     {
         const int Seeds = 100;
-        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
-        IReadOnlyList<SeedResult> violations = runner.Run(
-            (ulong)FreshSeed.Or(1), Seeds, seed => new SimulationOptions(seed, Servers: servers, IsFoundedByOne: true), stopAtFirst: true);
-        Assert.True(violations.Count == 0, Told(violations));
+        SeedRunner runner = Run((ulong)FreshSeed.Or(1), Seeds, seed => new SimulationOptions(seed, Servers: servers, IsFoundedByOne: true));
         Assert.True(runner.Coverage.Hits["calls answered"] > Seeds * 50L, "too few calls were answered for the run to mean anything");
     }
 
@@ -112,10 +107,7 @@ public sealed class SimulationTests
     public void Two_clusters_that_meet_both_keep_every_promise()
     {
         const int Seeds = 60;
-        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
-        IReadOnlyList<SeedResult> violations = runner.Run(
-            (ulong)FreshSeed.Or(1), Seeds, seed => new SimulationOptions(seed, MeetsAnother: true), stopAtFirst: true);
-        Assert.True(violations.Count == 0, Told(violations));
+        SeedRunner runner = Run((ulong)FreshSeed.Or(1), Seeds, seed => new SimulationOptions(seed, MeetsAnother: true));
         Assert.True(runner.Coverage.Hits["stranger refused: OtherCluster"] > Seeds);
         Assert.True(runner.Coverage.Hits["stranger refused: UnknownSender"] > Seeds);
         Assert.True(runner.Coverage.Hits["cluster ID taken from a leader's message"] > 0);
@@ -152,6 +144,14 @@ public sealed class SimulationTests
         Assert.True(smaller.Faults.Count <= failed.Faults.Count);
         SeedResult again = SeedResult.Of(smaller.Options);
         Assert.Equal(smaller.Violation.Message, again.Violation?.Message);
+    }
+
+    private static SeedRunner Run(ulong first, int count, Func<ulong, SimulationOptions> optionsOf)
+    {
+        var runner = new SeedRunner(LimitedParallelismAttribute.Threads);
+        IReadOnlyList<SeedResult> violations = runner.Run(first, count, optionsOf, stopAtFirst: true);
+        Assert.True(violations.Count == 0, Told(violations));
+        return runner;
     }
 
     private static string TraceOf(ulong seed)

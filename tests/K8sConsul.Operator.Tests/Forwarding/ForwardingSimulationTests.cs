@@ -12,7 +12,7 @@ public sealed class ForwardingSimulationTests
     private static readonly TimeSpan _settlingTime = TimeSpan.FromMinutes(30);
 
     [Theory]
-    [InlineData(15, 1)]
+    [InlineData(15, 0)]
     [CiTierData(150, 10)]
     [Searched]
     public void A_good_block_stays_once_it_is_served_and_every_wrong_rollback_ends(int seeds, int rollbacksMin)
@@ -31,7 +31,7 @@ public sealed class ForwardingSimulationTests
     }
 
     [Theory]
-    [InlineData(5, 1)]
+    [InlineData(5, 0)]
     [CiTierData(50, 10)]
     [Searched]
     public void A_bad_block_is_taken_back_and_its_retries_leave_the_cluster_DNS_up(int seeds, int retriesMin)

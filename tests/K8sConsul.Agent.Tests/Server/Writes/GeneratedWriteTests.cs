@@ -49,11 +49,11 @@ public sealed class GeneratedWriteTests
         await RunAsync(await _large.Value, Unseeded(_usingData.SelectMany(declared => RequestGenerator.WithListsOf(declared, 128))));
 
     [Theory]
-    [InlineData(1, 200)]
-    [CiTierData(201, 800)]
+    [InlineData(0, 200)]
+    [CiTierData(200, 800)]
     [Searched]
-    public async Task Seeded_writes_are_refused_or_harmless(int first, int count) =>
-        await RunAsync(await _small.Value, Seeded(_all, FreshSeed.Or(0) + first, count));
+    public async Task Seeded_writes_are_refused_or_harmless(int offset, int count) =>
+        await RunAsync(await _small.Value, Seeded(_all, FreshSeed.Or(1) + offset, count));
 
     [Fact]
     [FullTier(Part.Faults)]
