@@ -105,9 +105,11 @@ public sealed class LeaderLoopTests
         using var stop = new CancellationTokenSource();
         Task running = Loop(peer).RunAsync(stop.Token);
         await Eventually.TrueAsync(() => peer.Store.Current.Node("s1") is not null, "the first round is over");
-        await FirstWriteNotedAsync();
+        await WriteNotedAsync(armedBefore: 0);
+        long armed = _time.TimesArmed;
         See(_self, Members.Client("c1", "10.0.1.1"));
         await Eventually.TrueAsync(() => peer.Store.Current.Node("c1") is not null, "the change is reconciled");
+        await WriteNotedAsync(armed);
 
         await peer.Host.ApplyAsync(new DeregisterCommand("c1", string.Empty, string.Empty));
         await Eventually.TrueAsync(() => _time.Armed == 1, "the reconciler waits");
@@ -142,7 +144,7 @@ public sealed class LeaderLoopTests
         _members = Members.List(client);
         Task running = Loop(peer).RunAsync(stop.Token);
         await Eventually.TrueAsync(() => Health() == "passing", "the first round is over");
-        await FirstWriteNotedAsync();
+        await WriteNotedAsync(armedBefore: 0);
 
         TimeSpan grace = TimeSpan.FromSeconds(30);
         See(client with { Status = status, Tags = RestartTags.Announce(client, grace, _time.GetUtcNow()) });
@@ -241,7 +243,8 @@ public sealed class LeaderLoopTests
     }
 
     /// <summary>A write is in the store before its end wakes the reconciler, which then replaces its timer.</summary>
-    private Task FirstWriteNotedAsync() => Eventually.TrueAsync(() => _time.TimesArmed >= 2, "the reconciler has planned again");
+    private Task WriteNotedAsync(long armedBefore) =>
+        Eventually.TrueAsync(() => _time.TimesArmed >= armedBefore + 2, "the reconciler has planned again");
 
     private void See(params Member[] members)
     {
