@@ -274,26 +274,13 @@ public sealed class CheckSchedulerTests : IAsyncDisposable
         _time,
         NullLogger.Instance);
 
-    private async Task<(string Id, string Status, string Output)> NextResult()
-    {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
-        return await _results.Reader.ReadAsync(limit.Token);
-    }
+    private Task<(string Id, string Status, string Output)> NextResult() => _results.Reader.ReadAsync().InTimeAsync();
 
     /// <summary>The loop has seen everything and has armed its timer again.</summary>
-    private Task Settled(CheckScheduler? scheduler = null) => Until(() => _time.Armed > 0 && (scheduler ?? _scheduler).IsIdle, "the loop waits for its timer");
+    private Task Settled(CheckScheduler? scheduler = null) =>
+        Eventually.TrueAsync(() => _time.Armed > 0 && (scheduler ?? _scheduler).IsIdle, "the loop waits for its timer");
 
-    private Task Idle() => Until(() => _scheduler.IsIdle, "the loop waits");
-
-    private static async Task Until(Func<bool> condition, string what)
-    {
-        System.Diagnostics.Stopwatch watch = System.Diagnostics.Stopwatch.StartNew();
-        while (!condition())
-        {
-            Assert.True(watch.Elapsed < Eventually.Timeout, $"has not happened: {what}");
-            await Task.Yield();
-        }
-    }
+    private Task Idle() => Eventually.TrueAsync(() => _scheduler.IsIdle, "the loop waits");
 }
 
 /// <summary>A probe whose runs are ended by the test.</summary>
@@ -325,11 +312,7 @@ internal sealed class FakeProbe : IProbe
         }
     }
 
-    public async Task<FakeRun> NextRun()
-    {
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
-        return await _runs.Reader.ReadAsync(limit.Token);
-    }
+    public Task<FakeRun> NextRun() => _runs.Reader.ReadAsync().InTimeAsync();
 
     public void EndAll()
     {

@@ -463,13 +463,5 @@ public sealed class AntiEntropyTests : IAsyncDisposable
         return Settled();
     }
 
-    private async Task Settled()
-    {
-        System.Diagnostics.Stopwatch watch = System.Diagnostics.Stopwatch.StartNew();
-        while (!_sync.IsIdle)
-        {
-            Assert.True(watch.Elapsed < Eventually.Timeout, "anti-entropy did not come to rest");
-            await Task.Yield();
-        }
-    }
+    private Task Settled() => Eventually.TrueAsync(() => _sync.IsIdle, "anti-entropy has come to rest");
 }
