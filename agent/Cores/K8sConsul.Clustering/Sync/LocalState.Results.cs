@@ -13,7 +13,7 @@ public sealed partial class LocalState
 
     /// <summary>
     /// Takes a result. The first result and a change of status are synced at once. A change of output alone waits, so that a chatty
-    /// check does not write to the catalog with each run.
+    /// check does not write to the catalog with each run. The reports of gateways and of proxies that are not ready do not wait.
     /// </summary>
     /// <returns>False when there is no such check.</returns>
     public bool UpdateCheck(string id, string status, string output)
