@@ -17,7 +17,8 @@ public sealed class TlsOrPlainTests : IDisposable
     {
         using var authority = new TestAuthority();
         authority.Issue("server.dc1.consul").Dispose();
-        _certificate = X509Certificate2.CreateFromPemFile(authority.PathOf("server.dc1.consul.pem"), authority.PathOf("server.dc1.consul-key.pem"));
+        _certificate = X509Certificate2.CreateFromPemFile(
+            authority.PathOf("server.dc1.consul.pem"), authority.PathOf("server.dc1.consul-key.pem"));
     }
 
     public void Dispose() => _certificate.Dispose();
@@ -29,7 +30,8 @@ public sealed class TlsOrPlainTests : IDisposable
     [InlineData(true, false, true, false)]
     [InlineData(true, true, false, true)]
     [InlineData(true, true, true, true)]
-    public async Task One_port_takes_whom_its_rules_allow(bool clientSpeaksTls, bool clientHasCertificate, bool serverVerifies, bool accepted)
+    public async Task One_port_takes_whom_its_rules_allow(
+        bool clientSpeaksTls, bool clientHasCertificate, bool serverVerifies, bool accepted)
     {
         var server = new Rules { Certificate = _certificate, VerifiesRpcClients = serverVerifies };
         var client = new Rules { Certificate = clientHasCertificate ? _certificate : null, VerifiesRpcServers = clientSpeaksTls };
@@ -46,15 +48,17 @@ public sealed class TlsOrPlainTests : IDisposable
     [InlineData(true)]
     public async Task A_direct_call_above_the_limit_of_connections_uses_the_open_connection(bool clientSpeaksTls)
     {
+        int limit = 0;
         RpcHostOptions options = FakePeers.Options with
         {
             Tls = new Rules { Certificate = _certificate },
-            ConnectionsPerClientMax = static () => 1,
+            ConnectionsPerClientMax = () => limit,
         };
         await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), options);
         using var pool = new RpcPool(StoppedClock.Instance, new Rules { VerifiesRpcServers = clientSpeaksTls }, "dc1");
         Internal.InternalClient peer = pool.Client(host.EndPoint.ToString());
-        await peer.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+        await OpenConnectionAsync(peer);
+        limit = 1;
         await OpenDirectCallAsync(peer);
     }
 
@@ -64,7 +68,7 @@ public sealed class TlsOrPlainTests : IDisposable
         var server = new Rules { Certificate = _certificate };
         await using RpcHost host = await FakePeers.StartAsync(new FakePeers.Healthy(), FakePeers.Options with { Tls = server });
         using var before = new RpcPool(StoppedClock.Instance);
-        await AskAsync(before);
+        await OpenConnectionAsync(before.Client(host.EndPoint.ToString()));
         server.VerifiesRpcClients = true;
         await AskAsync(before);
         using var after = new RpcPool(StoppedClock.Instance);
@@ -89,6 +93,16 @@ public sealed class TlsOrPlainTests : IDisposable
         await verifying.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
     }
 
+    /// <summary>
+    /// .NET gives a new connection to its first call before it adds it to the pool. If that thread pauses in between, the next call opens
+    /// another connection. So the second call is made while that is still allowed.
+    /// </summary>
+    private static async Task OpenConnectionAsync(Internal.InternalClient peer)
+    {
+        await peer.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+        await peer.StatsAsync(new StatsRequest()).ResponseAsync.InTimeAsync();
+    }
+
     private static async Task OpenDirectCallAsync(Internal.InternalClient peer)
     {
         CancellationToken token = TestContext.Current.CancellationToken;
@@ -111,7 +125,8 @@ public sealed class TlsOrPlainTests : IDisposable
         {
             ServerCertificate = Certificate,
             ClientCertificateRequired = VerifiesRpcClients,
-            RemoteCertificateValidationCallback = (_, shown, _, _) => !VerifiesRpcClients || shown?.GetCertHashString() == Certificate!.GetCertHashString(),
+            RemoteCertificateValidationCallback = (_, shown, _, _) =>
+                !VerifiesRpcClients || shown?.GetCertHashString() == Certificate!.GetCertHashString(),
         };
 
         public SslClientAuthenticationOptions? VerifyingRpcClient(string datacenter) => VerifiesRpcServers ? RpcClient(datacenter) : null;
