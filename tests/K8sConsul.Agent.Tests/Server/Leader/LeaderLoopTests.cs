@@ -114,7 +114,10 @@ public sealed class LeaderLoopTests
         await peer.Host.ApplyAsync(new DeregisterCommand("c1", string.Empty, string.Empty));
         await Eventually.TrueAsync(() => _time.Armed == 1, "the reconciler waits");
         _time.Advance(MemberReconciliation.RoundInterval);
-        await Eventually.TrueAsync(() => peer.Store.Current.Node("c1") is not null, "the next round finds the missing node");
+
+        // A late plan may have replaced its timer just after the clock has advanced.
+        await _time.SkipPausesAsync(
+            MemberReconciliation.RoundInterval, () => peer.Store.Current.Node("c1") is not null, "the next round finds the missing node");
         await stop.EndAsync(running);
     }
 
