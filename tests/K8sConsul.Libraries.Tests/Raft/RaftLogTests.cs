@@ -14,7 +14,7 @@ public sealed class RaftLogTests
     {
         RaftRandom random = new((ulong)seed);
         SimulatedDisk disk = new();
-        RaftOptions options = new() { CacheEntries = random.Next(10), CacheBytes = 400 };
+        RaftOptions options = new() { CacheEntries = random.Next(10), CacheBytes = 400, ApplyBytesMax = 200 };
         RaftLog log = new(disk, options, new RaftInitialState(default));
         List<RaftEntry> model = [];
         ulong term = 1;
@@ -46,7 +46,7 @@ public sealed class RaftLogTests
                 case 5:
                     RaftEntry[] committed = log.TakeCommitted();
                     Assert.All(committed, applied => Assert.Equal(model.Single(old => old.Index == applied.Index).Id, applied.Id));
-                    log.AppliedTo(log.Applying);
+                    log.AppliedTo(random.Next(3) == 0 ? log.Applying : log.Applied);
                     break;
                 case 6 when random.Next(10) == 0 && log.Applied > log.Start.Index:
                     EntryId start = log.CompactTo(new LogIndex(log.Start.Index.Value + 1 + (ulong)random.Next((int)(log.Applied - log.Start.Index))));
@@ -62,6 +62,41 @@ public sealed class RaftLogTests
         }
 
         Assert.True(bound > 10 && disk.ReadCount > 100, "storage was hardly used");
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(1000)]
+    [InlineData(50_000)]
+    public void Entries_that_wait_for_a_stalled_applier_stay_on_disk_and_are_applied_later(int entryBytes)
+    {
+        const int BufferBytes = 10_000;
+        const int Count = 2000;
+        SimulatedDisk disk = new();
+        RaftLog log = new(disk, new RaftOptions(), new RaftInitialState(default));
+        log.LimitBuffers(BufferBytes);
+        byte[] data = new byte[entryBytes];
+        List<RaftEntry> handed = [];
+        for (ulong index = 1; index <= Count; index++)
+        {
+            log.Append(new RaftEntry(new Term(1), new LogIndex(index), EntryType.Command, data));
+            log.CommitTo(log.Last.Index);
+            disk.Enqueue(new Ready { Number = index, Entries = log.TakeUnsaved(long.MaxValue) });
+            disk.CompleteNext();
+            log.StableTo(log.Handed);
+            handed.AddRange(log.TakeCommitted());
+        }
+
+        int size = handed[0].SizeBytes;
+        Assert.InRange(handed.Count * size, BufferBytes, BufferBytes + size);
+        Assert.InRange(log.CachedCount * size, 0, BufferBytes);
+        while (log.Applied < log.Applying)
+        {
+            log.AppliedTo(log.Applying);
+            handed.AddRange(log.TakeCommitted());
+        }
+
+        Assert.Equal(Enumerable.Range(1, Count), handed.Select(entry => (int)entry.Index.Value));
     }
 
     private static void Compare(RaftLog log, List<RaftEntry> model, RaftRandom random)

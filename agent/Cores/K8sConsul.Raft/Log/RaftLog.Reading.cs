@@ -2,6 +2,9 @@ namespace K8sConsul.Raft;
 
 internal sealed partial class RaftLog
 {
+    /// <summary>Whether further committed entries must wait until the host has applied some.</summary>
+    private bool IsApplierBehind => _applyWindow.IsFull || Applying - Applied >= (ulong)_options.ApplyingEntriesMax;
+
     /// <summary>
     /// The entries from <paramref name="from"/> up to at most <paramref name="last"/> that stay below the bounds; at least one, however large.
     /// Precondition: Start &lt; from ≤ last ≤ Last.
@@ -13,7 +16,7 @@ internal sealed partial class RaftLog
         return from >= _tail.First ? ReadTail(from, last, bytesMax) : ReadStorage(from, LogIndex.Min(last, _tail.First.Previous), bytesMax);
     }
 
-    /// <summary>Of an entry that is not yet applied and arrived in this run, and so is in memory.</summary>
+    /// <summary>Of an entry that is not yet committed and arrived in this run, and so is in memory.</summary>
     public int SizeAt(LogIndex index) => _tail[index].SizeBytes;
 
     /// <summary>The configuration entry at <paramref name="index"/>, at start.</summary>
@@ -36,14 +39,14 @@ internal sealed partial class RaftLog
     public RaftEntry[] TakeCommitted()
     {
         LogIndex last = LogIndex.Min(Committed, Stable);
-        ulong applying = Applying - Applied;
-        if (last <= Applying || applying >= (ulong)_options.ApplyingEntriesMax)
+        if (last <= Applying || IsApplierBehind)
         {
             return [];
         }
 
-        int window = _options.ApplyingEntriesMax - (int)applying;
-        RaftEntry[] entries = Read(Applying.Next, last, window, _options.ApplyBytesMax);
+        int countMax = _options.ApplyingEntriesMax - (int)(Applying - Applied);
+        RaftEntry[] entries = Read(Applying.Next, last, countMax, _applyWindow.RunBytesMax);
+        _applyWindow.Add(entries);
         Applying = entries[^1].Index;
         return entries;
     }
@@ -99,15 +102,25 @@ internal sealed partial class RaftLog
         return entries;
     }
 
-    /// <summary>Keeps the cache below this size too. It shrinks when the next entry is saved or applied.</summary>
-    public void LimitCache(long bytesMax) => _cacheBytesMax = Math.Min(_options.CacheBytes, bytesMax);
+    /// <summary>Limits the cache and the apply window to this size too. The cache shrinks at the next save or applied entry.</summary>
+    public void LimitBuffers(long bytesMax)
+    {
+        _cacheBytesMax = Math.Min(_options.CacheBytes, bytesMax);
+        _applyWindow.Limit(bytesMax);
+    }
 
     /// <summary>Bounds the memory: entries that are saved and applied stay only within the cache options.</summary>
     private void Evict()
     {
-        LogIndex evictable = LogIndex.Min(Stable, Applied);
-        while (_tail.Count > 0 && _tail.First <= evictable
-            && ((evictable - _tail.First) + 1 > (ulong)_options.CacheEntries || _tail.SizeBytes > _cacheBytesMax))
+        LogIndex applied = LogIndex.Min(Stable, Applied);
+        while (_tail.Count > 0 && _tail.First <= applied && (applied - _tail.First) + 1 > (ulong)_options.CacheEntries)
+        {
+            _tail.DropFirst();
+        }
+
+        // A follower saves and acknowledges entries however slowly it applies them. Those that must wait are read from storage again.
+        LogIndex evictable = IsApplierBehind ? LogIndex.Min(Stable, Committed) : applied;
+        while (_tail.Count > 0 && _tail.First <= evictable && _tail.SizeBytes > _cacheBytesMax)
         {
             _tail.DropFirst();
         }

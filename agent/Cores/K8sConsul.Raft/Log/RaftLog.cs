@@ -10,11 +10,12 @@ internal sealed partial class RaftLog
     private readonly RaftOptions _options;
 
     /// <summary>
-    /// Holds at least every entry above min(<see cref="Stable"/>, <see cref="Applied"/>) that arrived in this run, so that storage is asked only
+    /// Holds at least every entry above min(<see cref="Stable"/>, <see cref="Committed"/>) that arrived in this run, so that storage is asked only
     /// for what it has reported.
     /// </summary>
     private readonly EntryRing _tail = new();
     private readonly List<RaftEntry> _scratch = [];
+    private readonly ApplyWindow _applyWindow;
     private long _cacheBytesMax;
 
     public RaftLog(IRaftLogReader reader, RaftOptions options, RaftInitialState state)
@@ -22,6 +23,7 @@ internal sealed partial class RaftLog
         _reader = reader;
         _options = options;
         _cacheBytesMax = options.CacheBytes;
+        _applyWindow = new ApplyWindow(options.ApplyBytesMax);
         Start = reader.Start;
         Last = reader.Last;
         Stable = Handed = Last.Index;
@@ -160,6 +162,7 @@ internal sealed partial class RaftLog
     {
         Invariant.Require(index <= Applying, $"applied {index} was not given out to be applied (only up to {Applying})");
         Applied = LogIndex.Max(Applied, index);
+        _applyWindow.RemoveUpTo(Applied);
         Evict();
     }
 

@@ -64,7 +64,7 @@ public sealed record RaftOptions
     /// <summary>Proposed and not yet committed entries; beyond it proposals are refused as QueueFull. Default 65536.</summary>
     public int UncommittedEntriesMax { get; init; } = 65536;
 
-    /// <summary>Entry bytes handed to the state machine in one Ready. Default 4 MiB.</summary>
+    /// <summary>Entry bytes handed to the state machine in one Ready. Default 4 MiB. See <see cref="ApplyWindow"/>.</summary>
     public long ApplyBytesMax { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>Entries handed out and not yet reported as applied; more wait in the log. Default 8192.</summary>

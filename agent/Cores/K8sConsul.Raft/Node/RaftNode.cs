@@ -199,12 +199,12 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// Limits the log cache and the window of each current follower to this size, where the options allow more. Call it in every round,
-    /// because the limit can change, and because the window of a new follower starts with the size in the options.
+    /// Limits the log cache, the entries that are being applied, and the window of each current follower to this size, where the options
+    /// allow more. Call it in every round, because the limit can change, and a new follower's window starts with the size in the options.
     /// </summary>
     public void LimitBuffers(long bytesMax)
     {
-        _log.LimitCache(bytesMax);
+        _log.LimitBuffers(bytesMax);
         foreach (PeerProgress peer in _peers)
         {
             peer.Inflights.BytesMax = Math.Clamp(bytesMax, 1, _options.InflightBytesMax);

@@ -2,8 +2,8 @@ namespace K8sConsul.Api.Memory;
 
 /// <summary>
 /// How an agent divides its heap: 72 % for data, 7 % each for writes and reads in progress, and a reserve of 14 %. The shares are limits,
-/// not reservations. If all are full at once, they add up to 116 % of the heap on a leader with two followers, and to 112 % on a client
-/// agent with 256 MiB. Requests that wait in the queues of the shares raise these sums to 148 % and 121 %.
+/// not reservations. If all are full at once, they add up to 119 % of the heap on a leader with two followers, and to 112 % on a client
+/// agent with 256 MiB. Requests that wait in the queues of the shares raise these sums to 151 % and 121 %.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -65,7 +65,7 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <summary>At the start, saved services are restored up to <see cref="RestoreBytesMax"/>, and then their checks up to this.</summary>
     public long RestoredChecksBytesMax => Percent(ApplyPercent);
 
-    /// <summary>The limit for Raft's log cache, and for the entries on their way to one follower. Both are part of the reserve.</summary>
+    /// <summary>The limit for each buffer of Raft: its cache, the entries being applied, and those on their way to one follower.</summary>
     public long RaftBufferBytesMax => HeapBytes / 32;
 
     /// <summary>The part of the reserve for the large bodies of check results, deregistrations, sessions and logins.</summary>

@@ -11,12 +11,12 @@ public sealed class MemorySharesTests
     private static readonly MemoryShares _shares = new(192 * 1024 * 1024);
 
     [Theory]
-    [InlineData(false, 116)]
-    [InlineData(true, 148)]
+    [InlineData(false, 119)]
+    [InlineData(true, 151)]
     public void The_worst_sum_of_a_leader_with_two_followers_is_as_stated(bool withQueues, int percent)
     {
-        // The log's cache, and the entries on their way to each follower.
-        long raft = 3 * _shares.RaftBufferBytesMax;
+        // The log's cache, the entries that are being applied, and those on their way to each follower.
+        long raft = 4 * _shares.RaftBufferBytesMax;
         long worst = Enumerable.Range(0, 101).Select(part => _shares.RestoreBytesMax * part / 100).Max(data =>
             data + Requests(data, withQueues) + raft + _shares.SubscriptionBytesMax(data) + _shares.SubscriptionSendBytesMax);
 
