@@ -108,6 +108,7 @@ internal sealed class ClusterParts : IAsyncDisposable
         };
 
         options.Memory.Data.ReservedBytes = () => store.Current.ReservedBytes;
+        options.Memory.Data.BytesAtOtherServers = new RegistrationReserve(store, options.NodeName).Bytes;
         Locks = new LockGate(store, Gate.BecomeFreshAsync, time);
         Raft.OnLockDelay = Locks.AddDelay;
         var clocks = new ClockFetcher(Raft, options.Raft.Self, Pool, RpcAddressOf);

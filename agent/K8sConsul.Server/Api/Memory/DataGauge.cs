@@ -46,6 +46,9 @@ public sealed class DataGauge
     /// <summary>The value of <see cref="IHeap.SurvivedBytes"/> at that measurement.</summary>
     private long _survivedBytes;
 
+    /// <summary>The value of <see cref="BytesAtOtherServers"/> at that measurement.</summary>
+    private long _bytesAtOthers;
+
     /// <summary>The value of <see cref="IHeap.AllocatedBytes"/> after the last full collection that was asked for.</summary>
     private long _allocatedAfterFull;
 
@@ -74,6 +77,9 @@ public sealed class DataGauge
 
     /// <summary>Returns the memory that the data does not take now, but will need. It counts as a part of the data.</summary>
     public Func<long> ReservedBytes { get; set; } = static () => 0;
+
+    /// <summary>Returns what the fullest server holds beyond this one. It counts as a part of the data.</summary>
+    public Func<long> BytesAtOtherServers { get; set; } = static () => 0;
 
     /// <summary>The size as last known. See <see cref="Refresh"/>.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
@@ -258,16 +264,19 @@ public sealed class DataGauge
         return isCollectionDue ? CollectAsync() : Task.CompletedTask;
     }
 
-    /// <summary>Whether a second state of this size fits beside the present one.</summary>
-    public async ValueTask<bool> HasRoomForStateAsync(long stateBytes)
+    /// <summary>Whether a second state of this size fits beside the present one at this server, whatever the others hold.</summary>
+    public ValueTask<bool> HasRoomForStateAsync(long stateBytes) => HasRoomAsync(() => stateBytes - Volatile.Read(ref _bytesAtOthers));
+
+    /// <param name="neededBytes">It is called after each measurement.</param>
+    private async ValueTask<bool> HasRoomAsync(Func<long> neededBytes)
     {
-        if (Refresh() + stateBytes <= Shares.RestoreBytesMax)
+        if (Refresh() + neededBytes() <= Shares.RestoreBytesMax)
         {
             return true;
         }
 
         await CollectAsync().ConfigureAwait(false);
-        for (int round = 0; ConfirmedBytes + stateBytes > Shares.RestoreBytesMax; round++)
+        for (int round = 0; ConfirmedBytes + neededBytes() > Shares.RestoreBytesMax; round++)
         {
             if (round == FreeingRoundsMax || !await TryFreeMoreAsync().ConfigureAwait(false))
             {
@@ -282,7 +291,7 @@ public sealed class DataGauge
     /// <exception cref="ApiRefusedException">503: it does not fit. The text states the memory limit with which it would.</exception>
     public async ValueTask RequireRoomForRestoreAsync(long stateBytes)
     {
-        if (await HasRoomForStateAsync(stateBytes).ConfigureAwait(false))
+        if (await HasRoomAsync(() => stateBytes).ConfigureAwait(false))
         {
             return;
         }
@@ -383,7 +392,9 @@ public sealed class DataGauge
     private long Measure(long survived)
     {
         Volatile.Write(ref _survivedBytes, survived);
-        long bytes = Math.Max(survived - _requestBytes(), 0) + ReservedBytes();
+        long bytesAtOthers = BytesAtOtherServers();
+        Volatile.Write(ref _bytesAtOthers, bytesAtOthers);
+        long bytes = Math.Max(survived - _requestBytes(), 0) + ReservedBytes() + bytesAtOthers;
         Volatile.Write(ref _bytes, bytes);
         return bytes;
     }
