@@ -129,16 +129,12 @@ internal sealed class AgentEndpoints(IAgentControl agent, LogHub logs, ApiHandle
                 return;
             }
 
-            json.BeginArray();
-            foreach (Member member in members.All.Where(member => authorizer.May(AclAccess.Read, AclResource.Node, member.Name)))
-            {
-                if (matches?.Invoke(member) != false)
-                {
-                    MemberJson.Write(json, member);
-                }
-            }
-
-            json.EndArray();
+            List<Member> shown =
+            [
+                .. members.All.Where(member => authorizer.May(AclAccess.Read, AclResource.Node, member.Name))
+                    .Where(member => matches?.Invoke(member) != false),
+            ];
+            RecordJson.WriteList(json, shown, MemberJson.Write);
         });
     }
 

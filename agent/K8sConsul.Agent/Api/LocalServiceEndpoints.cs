@@ -39,20 +39,19 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy 
     {
         Predicate<ServiceRecord>? keep = FilterSchemas.Bind(FilterSchemas.Service, request);
         Authorizer authorizer = request.Authorizer;
-        LocalSnapshot snapshot = registry.State.Current;
+        List<ServiceRecord> shown =
+        [
+            .. registry.State.Current.Services.Values.Select(static service => service.Record)
+                .Where(service => authorizer.May(AclAccess.Read, AclResource.Service, service.Service) && (keep is null || keep(service))),
+        ];
         return ApiResponse.Json(request, json =>
         {
             json.BeginObject();
-            foreach ((string id, LocalService service) in snapshot.Services)
+            json.Items(shown, (json, service) =>
             {
-                if (authorizer.May(AclAccess.Read, AclResource.Service, service.Record.Service)
-                    && (keep is null || keep(service.Record)))
-                {
-                    json.Name(id);
-                    LocalJson.WriteService(json, service.Record, request.Source.Datacenter);
-                }
-            }
-
+                json.Name(service.Id);
+                LocalJson.WriteService(json, service, request.Source.Datacenter);
+            });
             json.EndObject();
         });
     }
@@ -62,19 +61,19 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy 
         Authorizer authorizer = request.Authorizer;
         LocalSnapshot snapshot = registry.State.Current;
         Predicate<CheckRecord>? keep = BindChecks(request, snapshot);
+        List<CheckRecord> shown =
+        [
+            .. snapshot.Checks.Values.Select(static check => check.Record)
+                .Where(check => MayRead(authorizer, check) && (keep is null || keep(check))),
+        ];
         return ApiResponse.Json(request, json =>
         {
             json.BeginObject();
-            foreach ((string id, LocalCheck check) in snapshot.Checks)
+            json.Items(shown, static (json, check) =>
             {
-                CheckRecord record = check.Record;
-                if (MayRead(authorizer, record) && (keep is null || keep(record)))
-                {
-                    json.Name(id);
-                    RecordJson.WriteCheck(json, record);
-                }
-            }
-
+                json.Name(check.CheckId);
+                RecordJson.WriteCheck(json, check);
+            });
             json.EndObject();
         });
     }
@@ -146,15 +145,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy 
             ? (404, $"ServiceName {name} Not Found")
             : (worst.HttpStatus(), worst.Text());
         return WithReason(request, status, reason, json =>
-        {
-            json.BeginArray();
-            foreach (ServiceHealth instance in instances)
-            {
-                WriteHealth(json, request, instance);
-            }
-
-            json.EndArray();
-        });
+            RecordJson.WriteList(json, instances, (json, instance) => WriteHealth(json, request, instance)));
     }
 
     /// <summary>A check of no service is one of the node.</summary>
@@ -170,13 +161,7 @@ internal sealed class LocalServiceEndpoints(LocalRegistry registry, AntiEntropy 
         json.Name("Service"u8);
         LocalJson.WriteService(json, health.Service.Record, request.Source.Datacenter);
         json.Name("Checks"u8);
-        json.BeginArray();
-        foreach (LocalCheck check in health.Checks)
-        {
-            LocalJson.WriteHealthCheck(json, check.Record);
-        }
-
-        json.EndArray();
+        RecordJson.WriteList(json, health.Checks, static (json, check) => LocalJson.WriteHealthCheck(json, check.Record));
         json.EndObject();
     }
 

@@ -143,12 +143,11 @@ public sealed class CatalogEndpoints(
         ApiResponse.Json(request, json =>
         {
             json.BeginObject();
-            foreach ((string name, IReadOnlyList<string> tags) in services)
+            json.Items(services, static (json, service) =>
             {
-                json.Name(name);
-                RecordJson.WriteTexts(json, tags);
-            }
-
+                json.Name(service.Name);
+                RecordJson.WriteTexts(json, service.Tags);
+            });
             json.EndObject();
         });
 
@@ -262,12 +261,12 @@ public sealed class CatalogEndpoints(
                 RecordJson.WriteNode(json, node);
                 json.Name("Services"u8);
                 json.BeginObject();
-                foreach (ServiceRecord service in (services ?? []).OrderBy(s => s.Id, StringComparer.Ordinal))
+                ServiceRecord[] sorted = [.. (services ?? []).OrderBy(static service => service.Id, StringComparer.Ordinal)];
+                json.Items(sorted, static (json, service) =>
                 {
                     json.Name(service.Id);
                     RecordJson.WriteNodeService(json, service);
-                }
-
+                });
                 json.EndObject();
                 json.EndObject();
             },

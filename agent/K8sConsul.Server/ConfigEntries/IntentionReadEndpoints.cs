@@ -1,6 +1,8 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Filtering;
+using K8sConsul.Api.Json;
+using K8sConsul.Contracts.GoJson;
 using K8sConsul.Filter;
 using K8sConsul.Go;
 using K8sConsul.Mesh;
@@ -74,10 +76,29 @@ internal sealed class IntentionReadEndpoints(StateReader reader, bool allowsByDe
             request,
             (state, watches) => (state.Whole.ConfigEntriesIndex, Array.ConvertAll(services, service =>
                 (bySource ? state.Whole.IntentionsFrom(service, watches) : state.Whole.IntentionsTo(service, watches)).Intentions)),
-            matches => MeshResponses.Of(request, names.Zip(matches).ToDictionary(
-                static pair => pair.First, static object? (pair) => pair.Second.Count > 0 ? pair.Second : null, StringComparer.Ordinal)),
+            matches => ApiResponse.Json(request, json => WriteMatches(json, names, matches)),
             tellConsistency: false,
             cancellationToken);
+    }
+
+    private static void WriteMatches(GoJsonWriter json, string[] names, IReadOnlyList<Intention>[] matches)
+    {
+        json.BeginObject();
+        json.Items(names.Zip(matches), WriteMatch, matches.Sum(static intentions => intentions.Count * MeshResponses.ItemBytes));
+        json.EndObject();
+    }
+
+    private static void WriteMatch(GoJsonWriter json, (string Name, IReadOnlyList<Intention> Intentions) match)
+    {
+        json.Name(match.Name);
+        if (match.Intentions.Count == 0)
+        {
+            json.Null();
+        }
+        else
+        {
+            RecordJson.WriteList(json, match.Intentions, MeshResponses.WriteRecord);
+        }
     }
 
     /// <summary>Needs no right for intentions: it tells only what a connection attempt would.</summary>

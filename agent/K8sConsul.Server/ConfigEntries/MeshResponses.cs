@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Mesh;
 using K8sConsul.Mesh.Reviews;
@@ -8,15 +9,16 @@ namespace K8sConsul.Server.ConfigEntries;
 /// <summary>Writes the mesh's records with Go's escapes and indentation, like all other responses.</summary>
 internal static class MeshResponses
 {
+    /// <summary>An estimate for an intention, or for an element of an encoded list. Both are made for the response.</summary>
+    public const long ItemBytes = 400;
+
     /// <summary>More would not fit into the header.</summary>
     private const int WarningsMax = 32;
 
     public static IEnumerable<string> TextsOf(IEnumerable<RuleWarning> warnings) =>
         warnings.Take(WarningsMax).Select(static warning => warning.ToString());
 
-    /// <param name="value">A record, or a list or map of records.</param>
-    public static ApiResponse Of(ApiRequest request, object value) =>
-        ApiResponse.Json(request, json => Write(json, MeshTree.Encode(value)));
+    public static ApiResponse Of(ApiRequest request, object record) => ApiResponse.Json(request, json => WriteRecord(json, record));
 
     /// <remarks>ACLs apply before the filter, or the header would reveal whether a hidden record matches.</remarks>
     public static ApiResponse ListOf<T>(ApiRequest request, IEnumerable<T> records, Func<T, bool> mayRead, Predicate<T>? filter)
@@ -24,8 +26,18 @@ internal static class MeshResponses
     {
         List<T> visible = [.. records];
         bool hasHidden = visible.RemoveAll(record => !mayRead(record)) > 0;
-        ApiResponse response = Of(request, filter is null ? visible : visible.FindAll(filter));
+        List<T> shown = filter is null ? visible : visible.FindAll(filter);
+        ApiResponse response = ApiResponse.Json(request, json => WriteList(json, shown, WriteRecord));
         return hasHidden ? response.WithHeader(ApiResponse.FilteredByAclsHeader, "true") : response;
+    }
+
+    public static void WriteRecord(GoJsonWriter json, object record) => Write(json, MeshTree.Encode(record));
+
+    private static void WriteList<T>(GoJsonWriter json, IReadOnlyList<T> items, Action<GoJsonWriter, T> write)
+    {
+        json.BeginArray();
+        json.Items(items, write, items.Count * ItemBytes);
+        json.EndArray();
     }
 
     private static void Write(GoJsonWriter json, object? tree)
@@ -43,13 +55,7 @@ internal static class MeshResponses
                 json.EndObject();
                 break;
             case IReadOnlyList<object?> list:
-                json.BeginArray();
-                foreach (object? item in list)
-                {
-                    Write(json, item);
-                }
-
-                json.EndArray();
+                WriteList(json, list, Write);
                 break;
             case bool flag:
                 json.Bool(flag);

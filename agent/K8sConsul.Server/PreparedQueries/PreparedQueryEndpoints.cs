@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.PreparedQueries.Interpolation;
@@ -21,15 +22,7 @@ public sealed class PreparedQueryEndpoints(StateReader reader, ICommandLog log, 
         request,
         static (state, watches) => state.PreparedQueries(watches),
         (RadixRange<PreparedQueryRecord> queries) => ApiResponse.Json(request, json =>
-        {
-            json.BeginArray();
-            foreach (PreparedQueryRecord query in queries)
-            {
-                PreparedQueryJson.Write(json, query, SeesTokens(request));
-            }
-
-            json.EndArray();
-        }),
+            RecordJson.WriteList(json, queries, (json, query) => PreparedQueryJson.Write(json, query, SeesTokens(request)))),
         tellConsistency: true,
         cancellationToken);
 

@@ -23,16 +23,8 @@ public sealed class AuthMethodEndpoints(StateReader reader, ICommandLog log, Acl
     internal ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken) => reader.ReadAsync(
         request,
         static (state, watches) => state.Whole.AclAuthMethods(watches),
-        (RadixRange<AuthMethodRecord> methods) => ApiResponse.Json(request, json =>
-        {
-            json.BeginArray();
-            foreach (AuthMethodRecord method in methods)
-            {
-                Write(json, method, config: null);
-            }
-
-            json.EndArray();
-        }),
+        (RadixRange<AuthMethodRecord> methods) => ApiResponse.Json(
+            request, json => RecordJson.WriteList(json, methods, static (json, method) => Write(json, method, config: null))),
         tellConsistency: false,
         cancellationToken);
 

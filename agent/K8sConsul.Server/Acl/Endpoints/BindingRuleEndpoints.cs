@@ -21,16 +21,10 @@ public sealed class BindingRuleEndpoints(StateReader reader, ICommandLog log, Ti
         return reader.ReadAsync(
             request,
             static (state, watches) => state.Whole.AclBindingRules(watches),
-            (RadixRange<BindingRuleRecord> rules) => ApiResponse.Json(request, json =>
-            {
-                json.BeginArray();
-                foreach (BindingRuleRecord rule in rules.Where(rule => method.Length == 0 || string.Equals(rule.AuthMethod, method, StringComparison.OrdinalIgnoreCase)))
-                {
-                    Write(json, rule);
-                }
-
-                json.EndArray();
-            }),
+            (RadixRange<BindingRuleRecord> rules) => ApiResponse.Json(request, json => RecordJson.WriteList(
+                json,
+                rules.Where(rule => method.Length == 0 || string.Equals(rule.AuthMethod, method, StringComparison.OrdinalIgnoreCase)),
+                Write)),
             tellConsistency: false,
             cancellationToken);
     }

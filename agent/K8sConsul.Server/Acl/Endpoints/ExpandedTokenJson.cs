@@ -1,4 +1,5 @@
 using K8sConsul.Acl;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Authorization;
 using K8sConsul.State;
@@ -15,21 +16,12 @@ internal static class ExpandedTokenJson
         IEnumerable<PolicyRecord> synthetic = SyntheticPolicies(token).Concat(roles.SelectMany(SyntheticPolicies));
         json.BeginObject();
         json.Name("ExpandedPolicies"u8);
-        json.BeginArray();
-        foreach (PolicyRecord policy in policies.Concat(synthetic).DistinctBy(static policy => policy.Id, StringComparer.Ordinal))
-        {
-            AclJson.WritePolicy(json, policy, withRules: true);
-        }
-
-        json.EndArray();
+        RecordJson.WriteList(
+            json,
+            policies.Concat(synthetic).DistinctBy(static policy => policy.Id, StringComparer.Ordinal),
+            static (json, policy) => AclJson.WritePolicy(json, policy, withRules: true));
         json.Name("ExpandedRoles"u8);
-        json.BeginArray();
-        foreach (RoleRecord role in roles)
-        {
-            AclJson.WriteRole(json, AclNames.Present(state, role));
-        }
-
-        json.EndArray();
+        RecordJson.WriteList(json, roles, (json, role) => AclJson.WriteRole(json, AclNames.Present(state, role)));
         json.Name("AgentACLDefaultPolicy"u8);
         json.String(options.AllowsByDefault ? "allow" : "deny");
         json.Name("AgentACLDownPolicy"u8);

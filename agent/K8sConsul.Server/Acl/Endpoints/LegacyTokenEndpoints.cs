@@ -1,6 +1,7 @@
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
@@ -142,16 +143,8 @@ public sealed class LegacyTokenEndpoints(StateReader reader, ICommandLog log, To
 
     private bool IsShown(TokenRecord token) => token.LegacyType.Length > 0 && !token.IsExpiredAt(time.GetUtcNow());
 
-    private static ApiResponse Render(ApiRequest request, IReadOnlyList<TokenRecord> tokens) => ApiResponse.Json(request, json =>
-    {
-        json.BeginArray();
-        foreach (TokenRecord token in tokens)
-        {
-            AclJson.WriteLegacyToken(json, token);
-        }
-
-        json.EndArray();
-    });
+    private static ApiResponse Render(ApiRequest request, IReadOnlyList<TokenRecord> tokens) =>
+        ApiResponse.Json(request, json => RecordJson.WriteList(json, tokens, AclJson.WriteLegacyToken));
 
     private static string RequireId(ApiRequest request) => request.Argument.Length > 0 ? request.Argument : throw ApiRefusedException.BadRequest("Missing ACL");
 

@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Api.Json;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Reading;
 using K8sConsul.State;
@@ -21,16 +22,7 @@ public sealed class RoleEndpoints(StateReader reader, ICommandLog log)
                 (ulong index, RadixRange<RoleRecord> roles) = state.Whole.AclRoles(watches);
                 return (index, roles.Where(role => Has(role.Policies, policy)).Select(role => AclNames.Present(state.Whole, role)).ToList());
             },
-            roles => ApiResponse.Json(request, json =>
-            {
-                json.BeginArray();
-                foreach (RoleRecord role in roles)
-                {
-                    AclJson.WriteRole(json, role);
-                }
-
-                json.EndArray();
-            }),
+            roles => ApiResponse.Json(request, json => RecordJson.WriteList(json, roles, AclJson.WriteRole)),
             tellConsistency: false,
             cancellationToken);
     }

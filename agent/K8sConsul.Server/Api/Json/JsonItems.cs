@@ -15,7 +15,8 @@ public static class JsonItems
     /// <paramref name="items"/> and <paramref name="write"/> must not depend on anything that changes, nor on the request's body.
     /// </summary>
     /// <param name="write">Writes one value, or one name and its value.</param>
-    public static void Items<T>(this GoJsonWriter json, IEnumerable<T> items, Action<GoJsonWriter, T> write)
+    /// <param name="heldBytes">What the items keep alive beside the state. The default suits a list of small ones.</param>
+    public static void Items<T>(this GoJsonWriter json, IEnumerable<T> items, Action<GoJsonWriter, T> write, long? heldBytes = null)
     {
         JsonBody? body = json.Output is JsonBody { CanDefer: true } deferring ? deferring : null;
         int start = body?.Length ?? 0;
@@ -25,7 +26,7 @@ public static class JsonItems
             write(json, rest.Current);
             if (body is not null && body.Length - start > JsonBody.PieceBytes)
             {
-                body.Defer(Continuation(json.Fork(), rest, write), BytesOf(items));
+                body.Defer(Continuation(json.Fork(), rest, write), heldBytes ?? BytesOf(items));
                 return;
             }
         }

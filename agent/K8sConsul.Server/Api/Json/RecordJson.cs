@@ -175,7 +175,7 @@ public static class RecordJson
     public static string Time(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
 
-    public static void WriteList<T>(GoJsonWriter json, IReadOnlyList<T> rows, Action<GoJsonWriter, T> write)
+    public static void WriteList<T>(GoJsonWriter json, IEnumerable<T> rows, Action<GoJsonWriter, T> write)
     {
         json.BeginArray();
         json.Items(rows, write);

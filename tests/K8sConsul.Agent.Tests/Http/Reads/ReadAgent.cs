@@ -74,6 +74,13 @@ internal sealed class ReadAgent : IAsyncDisposable
         return new Reply((int)response.StatusCode, string.Empty);
     }
 
+    /// <returns>The length that the response announces, which a streamed one does not know.</returns>
+    public async Task<long?> GetLengthAsync(string target)
+    {
+        using HttpResponseMessage response = await _http.GetAsync(UriOf(target), HttpCompletionOption.ResponseHeadersRead, Stop);
+        return response.EnsureSuccessStatusCode().Content.Headers.ContentLength;
+    }
+
     /// <returns>The body of the response, which must be a success.</returns>
     public async Task<string> WriteAsync(string path, string body, string method = "PUT")
     {
