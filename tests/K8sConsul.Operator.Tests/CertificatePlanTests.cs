@@ -87,6 +87,10 @@ public sealed class CertificatePlanTests
         }
     }
 
+    /// <summary>Without the bound on the delay, a pod of this seed keeps its old certificate until it has expired.</summary>
+    [Fact]
+    public void A_slow_pod_keeps_a_valid_certificate() => Run(new Random(267485119), 267485119);
+
     private static void Run(Random random, int seed)
     {
         CaCertificate? authority = null;
@@ -120,10 +124,16 @@ public sealed class CertificatePlanTests
             }
 
             // A cluster begins when its first certificates are there. Later some pods are faster than others.
-            pods = [.. pods.Select(pod => stored is not null && (pod is null || random.Next(3) > 0) ? stored : pod)];
+            // No plan helps a pod that reads nothing for the last third of its certificate's time, so the delay has a bound.
+            bool isLate = s_start.AddDays(day - 15) > stored?.Validity.From;
+            pods = [.. pods.Select(pod => stored is not null && (pod is null || random.Next(3) > 0 || isLate) ? stored : pod)];
+            Certificate[] running = [.. pods.OfType<Certificate>()];
             Assert.True(
-                pods.All(pod => pods.All(other => pod is null || other is null || (pod.Trusted.Contains(other.Issuer) && s_start.AddDays(day) < other.Validity.To))),
+                running.All(pod => running.All(other => pod.Trusted.Contains(other.Issuer))),
                 $"seed {seed}, day {day}: a pod does not trust another, after {step}");
+            Assert.True(
+                running.All(pod => s_start.AddDays(day) < pod.Validity.To),
+                $"seed {seed}, day {day}: a pod's certificate has expired; the stored one is valid for {stored?.Validity}");
         }
 
         Assert.True(authorities > 10, $"seed {seed}: there were {authorities} authorities");
