@@ -27,18 +27,11 @@ internal static class MeshResponses
         List<T> visible = [.. records];
         bool hasHidden = visible.RemoveAll(record => !mayRead(record)) > 0;
         List<T> shown = filter is null ? visible : visible.FindAll(filter);
-        ApiResponse response = ApiResponse.Json(request, json => WriteList(json, shown, WriteRecord));
+        ApiResponse response = ApiResponse.Json(request, json => RecordJson.WriteList(json, shown, WriteRecord, shown.Count * ItemBytes));
         return hasHidden ? response.WithHeader(ApiResponse.FilteredByAclsHeader, "true") : response;
     }
 
     public static void WriteRecord(GoJsonWriter json, object record) => Write(json, MeshTree.Encode(record));
-
-    private static void WriteList<T>(GoJsonWriter json, IReadOnlyList<T> items, Action<GoJsonWriter, T> write)
-    {
-        json.BeginArray();
-        json.Items(items, write, items.Count * ItemBytes);
-        json.EndArray();
-    }
 
     private static void Write(GoJsonWriter json, object? tree)
     {
@@ -55,7 +48,7 @@ internal static class MeshResponses
                 json.EndObject();
                 break;
             case IReadOnlyList<object?> list:
-                WriteList(json, list, Write);
+                RecordJson.WriteList(json, list, Write, list.Count * ItemBytes);
                 break;
             case bool flag:
                 json.Bool(flag);

@@ -175,10 +175,11 @@ public static class RecordJson
     public static string Time(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
 
-    public static void WriteList<T>(GoJsonWriter json, IEnumerable<T> rows, Action<GoJsonWriter, T> write)
+    /// <param name="heldBytes">See <see cref="JsonItems.Items"/>.</param>
+    public static void WriteList<T>(GoJsonWriter json, IEnumerable<T> rows, Action<GoJsonWriter, T> write, long? heldBytes = null)
     {
         json.BeginArray();
-        json.Items(rows, write);
+        json.Items(rows, write, heldBytes);
         json.EndArray();
     }
 
