@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Text;
 using K8sConsul.Agent.Tests.Requests;
+using K8sConsul.EndToEnd.Tests.Size;
 
 namespace K8sConsul.EndToEnd.Tests.Pressure;
 
@@ -102,7 +103,7 @@ internal sealed class Caller(AgentProcess agent, ConcurrentQueue<string> faults)
 
     private void Judge(string target, Reply reply)
     {
-        if (reply.Status == 500 && PressureSite.OutOfMemory.IsMatch(reply.Text))
+        if (reply.Status == 500 && LimitedProgram.OutOfMemory.IsMatch(reply.Text))
         {
             faults.Enqueue($"{agent.Name} answers {Reply.Shorten(target)} with {reply}");
         }

@@ -1,14 +1,13 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using K8sConsul.EndToEnd.Tests.Operations;
 using K8sConsul.EndToEnd.Tests.Size;
 
 namespace K8sConsul.EndToEnd.Tests.Pressure;
 
 /// <summary>Three servers and a client agent, each in a cgroup with a memory limit, and the data that every episode assumes.</summary>
-internal sealed partial class PressureSite : IAsyncDisposable
+internal sealed class PressureSite : IAsyncDisposable
 {
     public const string Token = "7b0e5c52-1f4d-4a86-b3c9-60d2e8a7f415";
     public const string LargeService = "large";
@@ -26,9 +25,6 @@ internal sealed partial class PressureSite : IAsyncDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-pressure-").FullName;
     private readonly List<MemoryCgroup> _cgroups = [];
     private readonly List<AgentProcess> _agents = [];
-
-    [GeneratedRegex("out ?of ?memory|insufficient memory", RegexOptions.IgnoreCase)]
-    public static partial Regex OutOfMemory { get; }
 
     public required int LimitMebibytes { get; init; }
 
@@ -114,8 +110,9 @@ internal sealed partial class PressureSite : IAsyncDisposable
     public void AssertNoFault()
     {
         _agents.ForEach(agent => ProgramOf(agent).AssertRuns());
-        IEnumerable<string> logged = _agents.SelectMany(
-            agent => agent.Log.Split('\n').Where(line => OutOfMemory.IsMatch(line)).Select(line => $"{agent.Name} logs: {line}"));
+        IEnumerable<string> logged = _agents.SelectMany(agent => agent.Log.Split('\n')
+            .Where(line => LimitedProgram.OutOfMemory.IsMatch(line))
+            .Select(line => $"{agent.Name} logs: {line}"));
         string[] faults = [.. Faults.Concat(logged).Distinct().Take(10)];
         Assert.True(faults.Length == 0, string.Join('\n', faults));
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text.RegularExpressions;
 
 namespace K8sConsul.EndToEnd.Tests.Size;
 
@@ -7,6 +8,9 @@ namespace K8sConsul.EndToEnd.Tests.Size;
 /// <param name="findProcessId">Returns null while it does not run.</param>
 internal sealed partial class LimitedProgram(string name, int limitMebibytes, Func<int?> findProcessId, Func<string> readLog)
 {
+    [GeneratedRegex("out ?of ?memory|insufficient memory", RegexOptions.IgnoreCase)]
+    public static partial Regex OutOfMemory { get; }
+
     public string Name => name;
 
     public int LimitMebibytes => limitMebibytes;
@@ -45,7 +49,7 @@ internal sealed partial class LimitedProgram(string name, int limitMebibytes, Fu
     /// <summary>A program may survive a failed allocation, so its log counts too.</summary>
     public void AssertHasRoom()
     {
-        Assert.DoesNotMatch("(?i)out ?of ?memory|insufficient memory", readLog());
+        Assert.DoesNotMatch(OutOfMemory, readLog());
         Assert.InRange(PrivateMebibytes, 0, 0.9 * limitMebibytes);
     }
 
