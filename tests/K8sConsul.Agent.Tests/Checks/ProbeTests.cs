@@ -224,15 +224,19 @@ public sealed class ProbeTests
     public async Task A_script_that_takes_too_long_is_killed_with_its_children()
     {
         string mark = $"987{Environment.ProcessId}.5";
-        string script = $"echo started; sleep {mark} & sleep {mark}";
+
+        // No pipe holds so much, so the children start only after the probe has taken over the process and reads from it.
+        string script = $"head -c 2000000 /dev/zero; echo started; sleep {mark} & sleep {mark}";
         var check = new CheckDefinitionRecord { ScriptArgs = ["/bin/sh", "-c", script], Timeout = Half };
         var time = new ManualTime();
-        Task<CheckResult> running = new ScriptProbe(time).RunAsync(check, 4096, default);
+        Task<CheckResult> running = new ScriptProbe(time).RunAsync(check, 8, default);
         await UntilAsync(
             "the script has started a child",
             () => time.Armed == 1 && CommandLines().Any(line => line.StartsWith("sleep\0" + mark, StringComparison.Ordinal)));
         time.Advance(Half);
-        Assert.Equal(CheckResult.Critical("Timed out (500ms) running check\n\nstarted\n"), await running.InTimeAsync());
+        Assert.Equal(
+            CheckResult.Critical("Timed out (500ms) running check\n\nCaptured 8 of 2000008 bytes\n...\nstarted\n"),
+            await running.InTimeAsync());
 
         // Killed; the kernel may still be taking them down.
         await UntilAsync("the children of the script are gone", () => !IsRunning(mark));

@@ -49,7 +49,8 @@ public sealed class HeadAdmissionTests
 
         using (await server.SendAsync($"GET /v1/kv/{new string('a', urlLength)} HTTP/1.1\r\n{lines}"))
         {
-            await Eventually.TrueAsync(() => heads.UsedBytes >= 2_000_000, "the head is counted");
+            // How much more than this is admitted depends on the pieces in which the head arrives.
+            await Eventually.TrueAsync(() => heads.UsedBytes >= 2_000_000 - HeadMemory.FreeBytes, "the head is counted");
         }
 
         await Eventually.TrueAsync(() => heads.UsedBytes == 0, "the memory is given back");
