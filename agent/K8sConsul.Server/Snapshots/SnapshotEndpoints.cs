@@ -25,8 +25,14 @@ internal sealed class SnapshotEndpoints(
     /// <summary>The maximum size of an uploaded archive, and of the state that it unpacks to.</summary>
     internal const long StateBytesMax = 16L * 1024 * 1024 * 1024;
 
+    /// <summary>What a download holds beside the state: its compressor, and its buffers for encoding and copying.</summary>
+    private const int DownloadBytes = ResponseTransfer.GzipBytes + (3 * ResponseTransfer.PieceBytes);
+
     private readonly SemaphoreSlim _restoreLock = new(1, 1);
     private readonly LongWork _disk = new();
+
+    /// <summary>Downloads take turns for their pass over the state. One that waits holds neither a thread nor a version of it.</summary>
+    private readonly LongWork _passes = new();
 
     /// <inheritdoc cref="Membership.ServerReleases.FindRelease23"/>
     public Func<string?> FindRelease23 { get; init; } = static () => null;
@@ -37,7 +43,10 @@ internal sealed class SnapshotEndpoints(
     /// GET: an archive that includes every write acknowledged before the request. With <c>?stale</c>, an archive of this server's current
     /// state, even if that is quarantined.
     /// </summary>
-    internal async ValueTask<ApiResponse> SaveAsync(ApiRequest request, CancellationToken cancellationToken)
+    internal ValueTask<ApiResponse> SaveAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        new(_passes.QueueAsync(() => Save(request), cancellationToken));
+
+    private ApiResponse Save(ApiRequest request)
     {
         ReadFreshness now = IsStale(request) ? raft.Freshness : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
         AppliedPoint point = raft.Applied;
@@ -46,10 +55,11 @@ internal sealed class SnapshotEndpoints(
             throw ConsensusException.Of(ConsensusFailure.Behind);
         }
 
-        SnapshotMeta meta = await LongWork.RunAsync(() => Describe(point), cancellationToken).ConfigureAwait(false);
+        SnapshotMeta meta = Describe(point);
         return new ApiResponse
         {
             ContentType = "application/x-gzip",
+            SourceBytes = DownloadBytes,
             Stream = async (output, stop) =>
             {
                 await using var state = new EnumeratedStream(SnapshotWriter.Write(point.State));
@@ -120,15 +130,16 @@ internal sealed class SnapshotEndpoints(
             await using FileStream archive = await CreateAsync(directory, "archive", cancellationToken).ConfigureAwait(false);
             await ReceiveAsync(request.BodyStream!, archive, cancellationToken).ConfigureAwait(false);
             await using FileStream state = await CreateAsync(directory, "state", cancellationToken).ConfigureAwait(false);
-            if (await LongWork.RunAsync(() => Unpack(archive, state), cancellationToken).ConfigureAwait(false) is { } error)
-            {
-                return ApiResponse.Text(500, error);
-            }
 
             // The check of the memory holds only if no other restore builds a state meanwhile.
             await _restoreLock.WaitAsync(cancellationToken).ConfigureAwait(false);
             try
             {
+                if (await LongWork.RunAsync(() => Unpack(archive, state), cancellationToken).ConfigureAwait(false) is { } error)
+                {
+                    return ApiResponse.Text(500, error);
+                }
+
                 return await ReplaceStateIfItFitsAsync(state, archive, cancellationToken).ConfigureAwait(false);
             }
             catch (MsgPackFormatException failure)
