@@ -507,9 +507,9 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
                 ClaimAllowance(context, apiRequest.Token);
             }
 
-            ApiResponse response = operation.Scope == ApiScope.Agent
-                ? await InvokeLocalAsync(route, operation, apiRequest, stop.Token).ConfigureAwait(false)
-                : await _cluster.InvokeAsync(apiRequest, stop.Token).ConfigureAwait(false);
+            ApiResponse response = memory.IsBlocking
+                ? await InvokeBlockingAsync(route, operation, apiRequest, memory, stop.Token).ConfigureAwait(false)
+                : await InvokeAsync(route, operation, apiRequest, stop.Token).ConfigureAwait(false);
             audited?.NoteResponse(response);
             if (route.AddedInRelease is { } release && response is { Status: 404, Body.IsEmpty: true })
             {
@@ -579,6 +579,16 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
             ? ApiResponse.EmptyWithStatus(417).WithHeader("Connection", "close")
             : null;
     }
+
+    private ValueTask<ApiResponse> InvokeBlockingAsync(
+        ApiRoute route, ApiOperation operation, ApiRequest apiRequest, RequestMemory memory, CancellationToken cancellationToken) =>
+        memory.RunBlockingAsync(apiRequest, stop => InvokeAsync(route, operation, apiRequest, stop), cancellationToken);
+
+    private ValueTask<ApiResponse> InvokeAsync(
+        ApiRoute route, ApiOperation operation, ApiRequest apiRequest, CancellationToken cancellationToken) =>
+        operation.Scope == ApiScope.Agent
+            ? InvokeLocalAsync(route, operation, apiRequest, cancellationToken)
+            : _cluster.InvokeAsync(apiRequest, cancellationToken);
 
     private async ValueTask<ApiResponse> InvokeLocalAsync(
         ApiRoute route, ApiOperation operation, ApiRequest apiRequest, CancellationToken cancellationToken)

@@ -14,6 +14,9 @@ internal sealed class RequestBody(MemoryBudget budget, string path, long announc
     private MemoryLease? _lease;
     private CancellationTokenRegistration _onStall;
 
+    /// <summary>Lets a large body give way while it arrives.</summary>
+    private MemoryHold? _hold;
+
     /// <summary>The length up to which the body may be read without asking the budget.</summary>
     private long _admittedBytes = MemoryBudget.SmallBytesMax;
 
@@ -60,6 +63,11 @@ internal sealed class RequestBody(MemoryBudget budget, string path, long announc
                     throw new ApiRefusedException(408, "The request body arrived too slowly while other requests needed its memory");
                 }
 
+                if (_hold is { HasGivenWay: true } && !read.IsCompleted)
+                {
+                    throw MemoryHold.Refusal();
+                }
+
                 if (fits && _buffer.Length > _admittedBytes)
                 {
                     watch?.EndPiece();
@@ -77,6 +85,7 @@ internal sealed class RequestBody(MemoryBudget budget, string path, long announc
         {
             await _onStall.DisposeAsync().ConfigureAwait(false);
             watch?.Dispose();
+            _hold?.Dispose();
         }
     }
 
@@ -93,7 +102,8 @@ internal sealed class RequestBody(MemoryBudget budget, string path, long announc
     private StallWatch Watch(PipeReader input)
     {
         // After a read that was cancelled by its token, Kestrel could not discard the rest of the body, and the response would be lost.
-        var watch = new StallWatch(budget.Writes, TimeSpan.MaxValue, CancellationToken.None);
+        _hold = budget.Pressure.Hold(HolderKind.Transfer, keepsState: false, CancellationToken.None);
+        var watch = new StallWatch(budget.Writes, TimeSpan.MaxValue, _hold.Token);
         _onStall = watch.Token.Register(input.CancelPendingRead);
         return watch;
     }

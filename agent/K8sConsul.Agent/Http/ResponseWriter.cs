@@ -173,7 +173,7 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
             headers.ContentLength = transfer.Length;
             IHttpResponseBodyFeature body = context.ResponseBody;
             await body.StartAsync(gone).ConfigureAwait(false);
-            await transfer.SendAsync(body.Stream.WriteAsync, gone).ConfigureAwait(false);
+            await transfer.SendAsync(body.Stream.WriteAsync).ConfigureAwait(false);
             return response.Status;
         }
     }

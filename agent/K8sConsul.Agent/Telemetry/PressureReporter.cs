@@ -41,7 +41,9 @@ internal static partial class PressureReporter
     {
         HolderKind.Cache => "cache",
         HolderKind.OldVersion => "old_version",
-        HolderKind.Response => "response",
+        HolderKind.Transfer => "transfer",
+        HolderKind.BlockingQuery => "blocking_query",
+        HolderKind.KeyWatch => "key_watch",
         _ => throw new UnreachableException(),
     };
 
@@ -49,11 +51,13 @@ internal static partial class PressureReporter
     {
         HolderKind.Cache => "Cached responses were dropped",
         HolderKind.OldVersion => "Slow responses that kept replaced or deleted data in memory were ended",
-        HolderKind.Response => "Large responses were ended",
+        HolderKind.Transfer => "Large responses or uploads were ended",
+        HolderKind.BlockingQuery => "Blocking queries were ended",
+        HolderKind.KeyWatch => "Blocking queries for keys were ended",
         _ => throw new UnreachableException(),
     };
 
-    [LoggerMessage(2451, LogLevel.Warning, "ended responses or dropped the cache: holder={Holder} count={Count} reason=\"{Reason}\"")]
+    [LoggerMessage(2451, LogLevel.Warning, "ended requests or dropped a cache: holder={Holder} count={Count} reason=\"{Reason}\"")]
     private static partial void LogGaveWay(ILogger logger, string holder, int count, string reason);
 
     [LoggerMessage(2452, LogLevel.Warning, "the heap is nearly full; refusing large requests and new blocking queries")]

@@ -39,6 +39,14 @@ public sealed class ResponseCache
         _entries = new(_idleTime, time) { Forgotten = (_, entry) => Interlocked.Add(ref _bytes, -(entry.Body?.Length ?? 0)) };
     }
 
+    public long Bytes => Volatile.Read(ref _bytes);
+
+    public void Clear()
+    {
+        _entries.Clear();
+        Volatile.Write(ref _bytes, 0);
+    }
+
     /// <returns>Null when the state has to be read.</returns>
     public ApiResponse? Find(ApiRequest request)
     {
@@ -94,8 +102,8 @@ public sealed class ResponseCache
         long bytes = Interlocked.Add(ref _bytes, (body?.Length ?? 0) - (former?.Body?.Length ?? 0));
         if (bytes > BytesMax || _entries.Count >= EntriesMax)
         {
-            _entries.Clear();
-            Interlocked.Exchange(ref _bytes, body?.Length ?? 0);
+            Clear();
+            Interlocked.Add(ref _bytes, body?.Length ?? 0);
         }
 
         _entries.Set(key, new CacheEntry(meta.Index, meta.Restores, meta.IsFilteredByAcls, body, isTooLong));

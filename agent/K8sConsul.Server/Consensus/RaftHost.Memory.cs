@@ -40,7 +40,7 @@ public sealed partial class RaftHost
             bytes += entry.SizeBytes;
         }
 
-        return AwaitRoomAsync(Memory.Pressure.MakeRoomAsync(bytes * BytesPerEntryByte));
+        return AwaitRoomAsync(Memory.Pressure.MakeRoomAsync(bytes * BytesPerEntryByte, CancellationToken.None));
     }
 
     private async ValueTask AwaitRoomAsync(ValueTask<bool> room)

@@ -116,6 +116,7 @@ public sealed class StateReader(
         try
         {
             bool knownAbsent = false;
+            await MakeRoomAsync(request, cancellationToken).ConfigureAwait(false);
             Evaluation<T>? result = query.Current(request, read.Query);
             while (true)
             {
@@ -135,6 +136,7 @@ public sealed class StateReader(
                 Task changed = watches.Signalled;
                 await changed.WaitAsync(left, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellationToken.ThrowIfCancellationRequested();
+                await MakeRoomAsync(request, cancellationToken).ConfigureAwait(false);
 
                 // A restore may have lowered the index. The client must learn that, so a restore ends the wait.
                 if (store.Current.Restores != restores)
@@ -154,6 +156,10 @@ public sealed class StateReader(
             }
         }
     }
+
+    /// <summary>One change can wake thousands of queries, and each keeps its result.</summary>
+    private static ValueTask<bool> MakeRoomAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        request.Memory?.MakeRoomAsync(cancellationToken) ?? new(true);
 
     private BlockingQuery<T> NewQuery<T>() => new(store, freshness, time);
 

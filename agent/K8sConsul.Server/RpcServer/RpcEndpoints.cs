@@ -234,21 +234,27 @@ public sealed partial class RpcEndpoints(
             return refusal;
         }
 
-        return await InvokeAuditedAsync(request, call, context).ConfigureAwait(false);
+        return memory.IsBlocking
+            ? await InvokeBlockingAsync(request, call, memory, context).ConfigureAwait(false)
+            : await InvokeAuditedAsync(request, call, context, context.CancellationToken).ConfigureAwait(false);
     }
 
+    private ValueTask<ApiResponse> InvokeBlockingAsync(ApiRequest request, ApiCall call, RequestMemory memory, ServerCallContext context) =>
+        memory.RunBlockingAsync(request, stop => InvokeAuditedAsync(request, call, context, stop), context.CancellationToken);
+
     /// <summary>In each datacenter, the first server on a request's way whose audit log takes the request writes it.</summary>
-    private ValueTask<ApiResponse> InvokeAuditedAsync(ApiRequest request, ApiCall call, ServerCallContext context)
+    private ValueTask<ApiResponse> InvokeAuditedAsync(
+        ApiRequest request, ApiCall call, ServerCallContext context, CancellationToken cancellationToken)
     {
         if (Audit is not { } audit || !audit.Takes(request))
         {
-            return api.InvokeAsync(request, context.CancellationToken);
+            return api.InvokeAsync(request, cancellationToken);
         }
 
         request.IsAudited = true;
         return call.Audited && IsFromServer(context.GetHttpContext().Connection)
-            ? api.InvokeAsync(request, context.CancellationToken)
-            : audit.InvokeAsync(api, request, SenderOf(context), context.CancellationToken);
+            ? api.InvokeAsync(request, cancellationToken)
+            : audit.InvokeAsync(api, request, SenderOf(context), cancellationToken);
     }
 
     private static IPEndPoint SenderOf(ServerCallContext context)

@@ -73,13 +73,11 @@ internal sealed class RpcResponses(MemoryBudget budget)
                 await output.WriteAsync(headOf(head), cancellationToken).ConfigureAwait(false);
             }
 
-            await transfer.SendAsync(
-                (piece, stop) =>
-                {
-                    ByteString bytes = UnsafeByteOperations.UnsafeWrap(piece);
-                    return new ValueTask(output.WriteAsync(isOnePiece ? headOf(ApiWire.ToReply(response, bytes)) : pieceOf(bytes), stop));
-                },
-                cancellationToken).ConfigureAwait(false);
+            await transfer.SendAsync((piece, stop) =>
+            {
+                ByteString bytes = UnsafeByteOperations.UnsafeWrap(piece);
+                return new ValueTask(output.WriteAsync(isOnePiece ? headOf(ApiWire.ToReply(response, bytes)) : pieceOf(bytes), stop));
+            }).ConfigureAwait(false);
         }
         catch (ReaderStalledException stalled)
         {

@@ -6,7 +6,7 @@ namespace K8sConsul.Api.Memory;
 /// </summary>
 public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 {
-    /// <summary>The heap is looked at whenever the log may have added this fraction of it.</summary>
+    /// <summary>The heap is looked at whenever the process has allocated this fraction of it.</summary>
     private const int GrowthFraction = 64;
 
     /// <summary>Bounds one relief while new holders keep arriving. It suffices for thousands of each kind.</summary>
@@ -24,17 +24,25 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     /// <summary>The oldest comes first. One that was told to give way is removed at once.</summary>
     private readonly LinkedList<MemoryHold> _holds = new();
 
-    /// <summary>The relief and the round for a write that run now, or that ran last. All callers share them.</summary>
-    private Task<long> _relief = Task.FromResult(0L);
+    /// <summary>The relief that runs now. All callers share it.</summary>
+    private Task<long>? _relief;
+
+    /// <summary>The round for a write that runs now, or that ran last. All callers share it.</summary>
     private Task _roundForWrite = Task.CompletedTask;
 
     private long _supersededBytes;
-    private long _grownBytes;
+
+    /// <summary>The value of <see cref="IHeap.TotalAllocatedBytes"/> when <see cref="MakeRoomAsync"/> last looked at the heap.</summary>
+    private long _lookedAtBytes;
 
     /// <summary>See <see cref="PressureRule.Threshold"/>. It follows every lower measurement.</summary>
     private long _floorBytes;
 
     private int _releases;
+
+    /// <summary>Whether work waits for a relief. All further work then waits too, because it would outrun the collection.</summary>
+    private volatile bool _isCritical;
+
     private volatile bool _isRefusing;
 
     /// <summary>Called after each round with the kind and the number of the holders, and the cause.</summary>
@@ -45,6 +53,9 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
     /// <summary>Whether the heap is nearly full although all holders have given way.</summary>
     public bool IsRefusing => _isRefusing;
+
+    /// <summary>The sum of all that <see cref="NoteSuperseded"/> has counted.</summary>
+    public long SupersededBytes => Volatile.Read(ref _supersededBytes);
 
     /// <summary>Changes whenever much memory may have become garbage, so that an earlier measurement is too high.</summary>
     internal int Releases => Volatile.Read(ref _releases);
@@ -60,10 +71,11 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         }
     }
 
-    /// <param name="keepsState">Whether the response is still being encoded from the version of the state that is current now.</param>
-    public MemoryHold Hold(bool keepsState)
+    /// <param name="keepsState">Whether a response is still being encoded from the version of the state that is current now.</param>
+    /// <param name="cancellationToken">Of the request. It cancels <see cref="MemoryHold.Token"/> too.</param>
+    public MemoryHold Hold(HolderKind kind, bool keepsState, CancellationToken cancellationToken)
     {
-        var hold = new MemoryHold(this, keepsState ? Volatile.Read(ref _supersededBytes) : null);
+        var hold = new MemoryHold(this, kind, keepsState ? SupersededBytes : null, cancellationToken);
         lock (_lock)
         {
             _holds.AddLast(hold.Node);
@@ -86,29 +98,14 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     }
 
     /// <summary>
-    /// For work that cannot be refused, such as applying the log. The runtime may run no collection until the heap is full, so this looks
-    /// at the heap in between. It completes at once unless the heap is nearly full, and otherwise when holders have given way.
+    /// Call it before each step of work that has been admitted and may allocate much: applying entries, evaluating a blocking query, or
+    /// encoding a piece of a response. The runtime may run no collection until the heap is full, so this looks at the heap in between.
+    /// It completes at once unless the heap is nearly full, and otherwise when holders have given way.
     /// </summary>
-    /// <param name="bytes">About how much the work will allocate.</param>
+    /// <param name="bytes">About how much the step will allocate, if that is known.</param>
     /// <returns>False if the heap is still nearly full.</returns>
-    public ValueTask<bool> MakeRoomAsync(long bytes)
-    {
-        if (Interlocked.Add(ref _grownBytes, bytes) < heap.LimitBytes / GrowthFraction)
-        {
-            return new(true);
-        }
-
-        Volatile.Write(ref _grownBytes, 0);
-        long critical = PressureRule.CriticalThreshold(heap.HardLimitBytes);
-        if (heap.AllocatedBytes + bytes <= critical)
-        {
-            return new(true);
-        }
-
-        // Young garbage is cheap to remove, and no reason to wait for a full collection.
-        heap.CollectYoung();
-        return heap.SurvivedBytes + bytes <= critical ? new(true) : IsAtMostAfterReliefAsync(critical - bytes);
-    }
+    public ValueTask<bool> MakeRoomAsync(long bytes, CancellationToken cancellationToken) =>
+        !_isCritical && HasRoom(bytes) ? new(true) : HasRoomAfterReliefAsync(bytes, cancellationToken);
 
     /// <summary>Looks at the heap after each collection. It runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -126,7 +123,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
             if (_isRefusing || survived > PressureRule.Threshold(heap.HardLimitBytes, FloorBytes))
             {
                 long started = time.GetTimestamp();
-                await RelieveAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+                await RelieveAsync(isCritical: false).WaitAsync(cancellationToken).ConfigureAwait(false);
 
                 // The pause bounds the share of the CPU that these collections take.
                 await Task.Delay(_pauseMin + time.GetElapsedTime(started), time, cancellationToken).ConfigureAwait(false);
@@ -168,18 +165,54 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         }
     }
 
-    private async ValueTask<bool> IsAtMostAfterReliefAsync(long bytes) => await RelieveAsync().ConfigureAwait(false) <= bytes;
+    private bool HasRoom(long bytes)
+    {
+        long allocated = heap.TotalAllocatedBytes;
+        if (allocated + bytes - Volatile.Read(ref _lookedAtBytes) < heap.LimitBytes / GrowthFraction)
+        {
+            return true;
+        }
 
-    private Task<long> RelieveAsync()
+        Volatile.Write(ref _lookedAtBytes, allocated);
+        long critical = PressureRule.CriticalThreshold(heap.HardLimitBytes);
+        if (heap.AllocatedBytes + bytes <= critical)
+        {
+            return true;
+        }
+
+        // Young garbage is cheap to remove, and no reason to wait for a full collection.
+        heap.CollectYoung();
+        return heap.SurvivedBytes + bytes <= critical;
+    }
+
+    private async ValueTask<bool> HasRoomAfterReliefAsync(long bytes, CancellationToken cancellationToken)
+    {
+        long liveBytes = await RelieveAsync(isCritical: true).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return liveBytes + bytes <= PressureRule.CriticalThreshold(heap.HardLimitBytes);
+    }
+
+    private Task<long> RelieveAsync(bool isCritical)
     {
         lock (_lock)
         {
-            if (_relief.IsCompleted)
-            {
-                _relief = Task.Run(RunRoundsAsync, CancellationToken.None);
-            }
+            _isCritical |= isCritical;
+            return _relief ??= Task.Run(RunReliefAsync, CancellationToken.None);
+        }
+    }
 
-            return _relief;
+    private async Task<long> RunReliefAsync()
+    {
+        try
+        {
+            return await RunRoundsAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _relief = null;
+                _isCritical = false;
+            }
         }
     }
 
@@ -218,7 +251,8 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
             holds = [.. _holds];
         }
 
-        HolderState[] states = [.. caches.Select(static cache => new HolderState(IsCache: true, cache.Bytes())), .. holds.Select(StateOf)];
+        HolderState[] states =
+            [.. caches.Select(static cache => new HolderState(HolderKind.Cache, cache.Bytes())), .. holds.Select(StateOf)];
         (HolderKind kind, int[] chosen) = PressureRule.Choose(states, shortage, heap.LimitBytes);
         if (chosen.Length == 0)
         {
@@ -253,7 +287,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     }
 
     private HolderState StateOf(MemoryHold hold) =>
-        new(IsCache: false, hold.SupersededAtStart is { } start ? Volatile.Read(ref _supersededBytes) - start : 0);
+        new(hold.Kind, hold.SupersededAtStart is { } start ? SupersededBytes - start : 0);
 
     private void LowerFloor(long measuredBytes)
     {

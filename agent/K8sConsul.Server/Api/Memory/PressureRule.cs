@@ -8,8 +8,14 @@ public enum HolderKind
     /// <summary>A response that keeps a version of the state alive, of which much has been replaced or deleted since.</summary>
     OldVersion,
 
-    /// <summary>Any other response that is being sent, or that waits for its turn.</summary>
-    Response,
+    /// <summary>Any other large response that is being sent or waits for its turn, and a large request body that is arriving.</summary>
+    Transfer,
+
+    /// <summary>A blocking query that waits for a change.</summary>
+    BlockingQuery,
+
+    /// <summary>The same for keys. It holds little, and a program whose watch of a lock fails may give up the lock.</summary>
+    KeyWatch,
 }
 
 /// <summary>Why memory is wanted back.</summary>
@@ -28,7 +34,7 @@ internal static class PressureRule
     /// <summary>Holders give way above this. It is more than the data may take, and leaves the garbage collector room to work.</summary>
     private const int PressurePercent = 82;
 
-    /// <summary>Above this, the log is not applied until the heap has been measured and holders have given way.</summary>
+    /// <summary>Above this, work that allocates much waits until the heap has been measured and holders have given way.</summary>
     private const int CriticalPercent = 86;
 
     /// <summary>If so much remains after all holders have given way, new requests that would hold memory are refused.</summary>
@@ -42,7 +48,7 @@ internal static class PressureRule
     public static long Threshold(long heapBytes, long floorBytes) =>
         Math.Clamp(floorBytes + Percent(heapBytes, LeewayPercent), Percent(heapBytes, PressurePercent), RefusalThreshold(heapBytes));
 
-    /// <summary>The use of the heap above which the log waits.</summary>
+    /// <summary>The use of the heap above which work waits.</summary>
     public static long CriticalThreshold(long heapBytes) => Percent(heapBytes, CriticalPercent);
 
     /// <summary>The use of the heap above which new requests are refused, once no holder is left.</summary>
@@ -79,9 +85,10 @@ internal static class PressureRule
     /// <returns>Null if the holder does not give way for this shortage.</returns>
     private static HolderKind? KindOf(HolderState holder, Shortage shortage, long heapBytes)
     {
+        bool isCache = holder.Kind == HolderKind.Cache;
         if (IsMuch(holder.Bytes, heapBytes))
         {
-            return holder.IsCache ? HolderKind.Cache : HolderKind.OldVersion;
+            return isCache ? HolderKind.Cache : HolderKind.OldVersion;
         }
 
         if (shortage == Shortage.Write)
@@ -90,7 +97,7 @@ internal static class PressureRule
         }
 
         // A cache stays registered and fills again, so a small one would keep the responses from ever having their turn.
-        return holder.IsCache ? null : HolderKind.Response;
+        return isCache ? null : holder.Kind;
     }
 
     private static long Percent(long heapBytes, int percent) => heapBytes / 100 * percent;
@@ -98,4 +105,4 @@ internal static class PressureRule
 
 /// <summary>One holder, as <see cref="PressureRule"/> sees it.</summary>
 /// <param name="Bytes">An estimate of what a cache can drop, or of the superseded data that a response keeps alive.</param>
-internal readonly record struct HolderState(bool IsCache, long Bytes);
+internal readonly record struct HolderState(HolderKind Kind, long Bytes);

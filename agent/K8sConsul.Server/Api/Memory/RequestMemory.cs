@@ -19,6 +19,8 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
     /// <summary>The only route on which a POST is a read.</summary>
     private const string DiscoveryChainPath = "/v1/discovery-chain/";
 
+    private const string KeysPath = "/v1/kv/";
+
     /// <summary>The filters that are counted. A request may compile the same one several times, but keeps it once.</summary>
     private HashSet<(string Path, string Text)>? _filters;
 
@@ -27,7 +29,9 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
 
     private List<MemoryLease>? _leases;
     private long _leasedBytes;
-    private bool _isBlocking;
+
+    /// <summary>Whether <see cref="AdmitIfBlocking"/> has found a blocking query.</summary>
+    public bool IsBlocking { get; private set; }
 
     /// <summary>The estimate of what the request holds, including <see cref="HeadMemory.FreeBytes"/>.</summary>
     public long Bytes { get; private set; }
@@ -59,10 +63,30 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
         }
 
         budget.Pressure.RequireRoom();
-        _isBlocking = true;
+        IsBlocking = true;
         Add((long)request.Body.Length * BytesPerBodyByte);
         return true;
     }
+
+    /// <summary>Runs a blocking query, which gives way with 429 if the heap is nearly full while it waits.</summary>
+    public async ValueTask<ApiResponse> RunBlockingAsync(
+        ApiRequest request, Func<CancellationToken, ValueTask<ApiResponse>> run, CancellationToken cancellationToken)
+    {
+        bool isForKeys = request.Path.StartsWith(KeysPath, StringComparison.Ordinal);
+        HolderKind kind = isForKeys ? HolderKind.KeyWatch : HolderKind.BlockingQuery;
+        using MemoryHold hold = budget.Pressure.Hold(kind, keepsState: false, cancellationToken);
+        try
+        {
+            return await run(hold.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (hold.HasGivenWay)
+        {
+            return MemoryHold.Refusal().ToResponse();
+        }
+    }
+
+    /// <summary>Waits while the heap is nearly full. See <see cref="MemoryPressure.MakeRoomAsync"/>.</summary>
+    public ValueTask<bool> MakeRoomAsync(CancellationToken cancellationToken) => budget.Pressure.MakeRoomAsync(bytes: 0, cancellationToken);
 
     /// <summary>Admits a filter that has been compiled for the request, or for one of the reads that it consists of.</summary>
     /// <param name="path">The path of that read.</param>
@@ -99,7 +123,7 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
         Bytes = 0;
     }
 
-    private Func<long, long>? LimitFor(long bytes) => _pool is null ? HeadMemory.LimitFor(bytes, _isBlocking) : null;
+    private Func<long, long>? LimitFor(long bytes) => _pool is null ? HeadMemory.LimitFor(bytes, IsBlocking) : null;
 
     private async ValueTask LeaseAsync(long bytes, CancellationToken cancellationToken)
     {

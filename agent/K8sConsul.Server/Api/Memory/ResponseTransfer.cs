@@ -26,13 +26,12 @@ public sealed class ResponseTransfer : IDisposable
     private const int BytesPerCollectedByte = 3;
 
     private readonly ApiResponse _response;
-    private readonly RequestPool _pool;
+    private readonly MemoryBudget _budget;
     private readonly MemoryLease _lease;
     private readonly MemoryHold _hold;
-    private readonly BorrowedBodies _borrowedBodies;
     private readonly bool _compresses;
 
-    /// <summary>The arrays that this transfer has joined in <see cref="_borrowedBodies"/>.</summary>
+    /// <summary>The arrays that this transfer has joined in <see cref="MemoryBudget.Borrowed"/>.</summary>
     private byte[][] _borrowed = [];
 
     /// <summary>Null if this transfer encodes and compresses the body itself.</summary>
@@ -44,8 +43,7 @@ public sealed class ResponseTransfer : IDisposable
         _hold = hold;
         _shared = shared;
         _response = response;
-        _pool = budget.Reads;
-        _borrowedBodies = budget.Borrowed;
+        _budget = budget;
         _lease = lease;
         _compresses = compresses;
     }
@@ -59,18 +57,25 @@ public sealed class ResponseTransfer : IDisposable
     /// <summary>Takes the memory for sending a response. The response to a write is only counted, because the write has happened.</summary>
     /// <param name="method">Of the request.</param>
     /// <param name="compresses">Whether the body is sent in gzip's format.</param>
+    /// <param name="cancellationToken">Also ends the sending.</param>
     /// <exception cref="ApiRefusedException">429 or 503: there is no memory for it.</exception>
     public static async ValueTask<ResponseTransfer> AdmitAsync(
         MemoryBudget budget, ApiResponse response, string method, bool compresses, CancellationToken cancellationToken)
     {
         budget.Data.Refresh();
-        SharedBody? shared = response.Shared is { } equal ? await equal.TryJoinAsync(budget.Reads, compresses).ConfigureAwait(false) : null;
+        SharedBody? shared = null;
         byte[][] joined = [];
 
         // A response with a resource is read from that, as a forwarded one is, and not from the state.
-        MemoryHold hold = budget.Pressure.Hold(keepsState: response is { IsComplete: false, Resource: null });
+        bool keepsState = response is { IsComplete: false, Resource: null };
+        MemoryHold hold = budget.Pressure.Hold(HolderKind.Transfer, keepsState, cancellationToken);
         try
         {
+            if (response.Shared is { } equal)
+            {
+                shared = await equal.TryJoinAsync(budget.Reads, compresses).ConfigureAwait(false);
+            }
+
             Func<long, long>? limit = null;
             if (BorrowedBodies.Of(response) is { Length: > 0 } borrowed)
             {
@@ -96,14 +101,13 @@ public sealed class ResponseTransfer : IDisposable
 
         async ValueTask<MemoryLease> AcquireAsync(long bytes, long heldBytes, Func<long, long>? limit)
         {
-            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, hold.Token);
             try
             {
-                return await budget.Reads.AcquireAsync(bytes, heldBytes, limit, waiting.Token).ConfigureAwait(false);
+                return await budget.Reads.AcquireAsync(bytes, heldBytes, limit, hold.Token).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            catch (OperationCanceledException) when (hold.HasGivenWay)
             {
-                throw new ApiRefusedException(429, "Not enough memory: the response had to give way; try again");
+                throw MemoryHold.Refusal();
             }
         }
     }
@@ -165,10 +169,9 @@ public sealed class ResponseTransfer : IDisposable
     }
 
     /// <exception cref="ReaderStalledException">The reader stopped, or was too slow for the memory. The caller must abort it.</exception>
-    public async Task SendAsync(PieceWriter write, CancellationToken cancellationToken)
+    public async Task SendAsync(PieceWriter write)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _hold.Token);
-        using var watch = new StallWatch(_pool, StallWatch.ReaderTimeout, ended.Token);
+        using var watch = new StallWatch(_budget.Reads, StallWatch.ReaderTimeout, _hold.Token);
         var sink = new PieceSink((bytes, _) => SendPiecesAsync(bytes, write, watch));
         try
         {
@@ -189,7 +192,7 @@ public sealed class ResponseTransfer : IDisposable
                 await _response.WriteBodyAsync(sink, watch.Token).ConfigureAwait(false);
             }
         }
-        catch (Exception failure) when (watch.HasStalled || _hold.Token.IsCancellationRequested)
+        catch (Exception failure) when (watch.HasStalled || _hold.HasGivenWay)
         {
             throw new ReaderStalledException(gaveWay: !watch.HasStalled, failure);
         }
@@ -201,7 +204,7 @@ public sealed class ResponseTransfer : IDisposable
         _shared = null;
         if (_borrowed.Length > 0)
         {
-            _borrowedBodies.Leave(_borrowed);
+            _budget.Borrowed.Leave(_borrowed);
             _borrowed = [];
         }
 
@@ -229,6 +232,8 @@ public sealed class ResponseTransfer : IDisposable
             await write(bytes.Slice(start, Math.Min(pieceBytes, bytes.Length - start)), watch.Token).ConfigureAwait(false);
             watch.EndPiece();
         }
+
+        await _budget.Pressure.MakeRoomAsync(bytes: 0, watch.Token).ConfigureAwait(false);
     }
 }
 

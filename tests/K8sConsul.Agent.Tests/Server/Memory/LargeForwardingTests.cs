@@ -34,14 +34,12 @@ public sealed class LargeForwardingTests
         using ApiResponse response = await there.Forwarder.SendAsync(here.Address, request, toLeader: false, streamed: false, Stop);
         using ResponseTransfer transfer = await ResponseTransfer.AdmitAsync(here.Memory, response, "GET", compresses: false, Stop);
         long received = 0;
-        await transfer.SendAsync(
-            (piece, _) =>
-            {
-                received += piece.Length;
-                Assert.InRange(here.Memory.Reads.UsedBytes + there.Memory.Reads.UsedBytes, 1, 5_000_000);
-                return ValueTask.CompletedTask;
-            },
-            Stop);
+        await transfer.SendAsync((piece, _) =>
+        {
+            received += piece.Length;
+            Assert.InRange(here.Memory.Reads.UsedBytes + there.Memory.Reads.UsedBytes, 1, 5_000_000);
+            return ValueTask.CompletedTask;
+        });
 
         Assert.Equal((200, (400L * ItemBytes) + 1), (response.Status, received));
     }

@@ -154,7 +154,7 @@ public sealed class MemoryBudgetTests
         using ApiResponse response = ApiResponse.Bytes(200, contentType: null, new byte[MiB]);
         using ResponseTransfer transfer = await ResponseTransfer.AdmitAsync(_budget, response, "GET", compresses: false, Stop);
         CancellationToken blocked = default;
-        Task sending = transfer.SendAsync((_, stop) => new ValueTask(Task.Delay(Timeout.Infinite, blocked = stop)), Stop);
+        Task sending = transfer.SendAsync((_, stop) => new ValueTask(Task.Delay(Timeout.Infinite, blocked = stop)));
         if (isScarce)
         {
             Assert.Throws<ApiRefusedException>(() => _budget.Reads.Acquire(25 * MiB));

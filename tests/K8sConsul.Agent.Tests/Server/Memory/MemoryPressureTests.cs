@@ -53,7 +53,50 @@ public sealed class MemoryPressureTests
 
         Assert.True(await MakeRoomAsync());
 
-        Assert.Equal(["Heap: 1 Response"], _rounds);
+        Assert.Equal(["Heap: 1 Transfer"], _rounds);
+        await Assert.ThrowsAsync<ReaderStalledException>(reader.InTimeAsync);
+    }
+
+    [Fact]
+    public async Task A_blocking_query_gives_way_after_the_responses_and_before_the_watch_of_a_key()
+    {
+        Task<ApiResponse> key = StartBlockingQueryAsync("/v1/kv/lock", keptBytes: MB);
+        Task<ApiResponse> service = StartBlockingQueryAsync("/v1/health/service/web", keptBytes: 40 * MB);
+        Task reader = await StartReaderAsync(keptBytes: MB);
+
+        Assert.True(await MakeRoomAsync());
+
+        Assert.Equal(["Heap: 1 Transfer", "Heap: 1 BlockingQuery"], _rounds);
+        await Assert.ThrowsAsync<ReaderStalledException>(reader.InTimeAsync);
+        using ApiResponse ended = await service.InTimeAsync();
+        Assert.Equal((429, false), (ended.Status, key.IsCompleted));
+    }
+
+    [Fact]
+    public async Task All_work_waits_while_a_nearly_full_heap_is_measured()
+    {
+        var collection = new TaskCompletionSource();
+        _heap.Collection = collection.Task;
+        Task<bool> first = MakeRoomAsync(garbageBytes: 40 * MB);
+
+        Task<bool> second = Pressure.MakeRoomAsync(bytes: 0, Stop).AsTask();
+
+        Assert.False(second.IsCompleted);
+        collection.SetResult();
+        Assert.True(await first && await second.InTimeAsync());
+        Assert.True(Pressure.MakeRoomAsync(bytes: 0, Stop).AsTask().IsCompleted);
+    }
+
+    [Fact]
+    public async Task Work_without_an_estimate_looks_at_the_heap_when_the_process_has_allocated_much()
+    {
+        Task reader = await StartReaderAsync(keptBytes: 45 * MB);
+        _heap.Set(liveBytes: 50 * MB, garbageBytes: 45 * MB);
+        _heap.AllocatedBytes = 95 * MB;
+        _heap.TotalAllocatedBytes += 2 * MB;
+
+        Assert.True(await Pressure.MakeRoomAsync(bytes: 0, Stop).InTimeAsync());
+
         await Assert.ThrowsAsync<ReaderStalledException>(reader.InTimeAsync);
     }
 
@@ -73,7 +116,7 @@ public sealed class MemoryPressureTests
     {
         _heap.AllocatedBytes = 80 * MB;
 
-        ValueTask<bool> room = Pressure.MakeRoomAsync(2 * MB);
+        ValueTask<bool> room = Pressure.MakeRoomAsync(2 * MB, Stop);
 
         Assert.True(room.IsCompleted && await room);
         Assert.Equal((0, 0), (_heap.YoungCollections, _heap.FullCollections));
@@ -128,7 +171,20 @@ public sealed class MemoryPressureTests
     {
         _heap.Set(_heap.LiveBytes, _heap.HeldBytes() + garbageBytes);
         _heap.AllocatedBytes = _heap.SurvivedBytes;
-        return Pressure.MakeRoomAsync(2 * MB).InTimeAsync();
+        return Pressure.MakeRoomAsync(2 * MB, Stop).InTimeAsync();
+    }
+
+    private async Task<ApiResponse> StartBlockingQueryAsync(string path, long keptBytes)
+    {
+        using var memory = new RequestMemory(_budget);
+        return await memory.RunBlockingAsync(new ApiRequest { Method = "GET", Path = path }, WaitAsync, Stop);
+
+        ValueTask<ApiResponse> WaitAsync(CancellationToken stop)
+        {
+            Task<ApiResponse> waiting = new TaskCompletionSource<ApiResponse>().Task.WaitAsync(stop);
+            _readers.Add((waiting, keptBytes));
+            return new(waiting);
+        }
     }
 
     /// <returns>The task that sends a response to a reader which takes nothing.</returns>
@@ -144,7 +200,7 @@ public sealed class MemoryPressureTests
         {
             try
             {
-                await transfer.SendAsync(static (_, stop) => new ValueTask(Task.Delay(Timeout.Infinite, stop)), Stop);
+                await transfer.SendAsync(static (_, stop) => new ValueTask(Task.Delay(Timeout.Infinite, stop)));
             }
             finally
             {

@@ -6,23 +6,34 @@ public sealed class PressureRuleTests
 {
     private const long HeapBytes = 10_000;
 
-    /// <param name="holders">A <c>c</c> for a cache or an <c>r</c> for a response, and its estimate. The oldest comes first.</param>
+    private static readonly Dictionary<char, HolderKind> _kinds = new()
+    {
+        ['c'] = HolderKind.Cache,
+        ['r'] = HolderKind.Transfer,
+        ['b'] = HolderKind.BlockingQuery,
+        ['k'] = HolderKind.KeyWatch,
+    };
+
+    /// <param name="holders">The letter of each holder's kind, and its estimate. The oldest comes first.</param>
     [Theory]
     [InlineData("", Shortage.Heap, "")]
     [InlineData("r5000 c100 r0", Shortage.Heap, "Cache 1")]
     [InlineData("r5000 c100 r0", Shortage.Write, "Cache 1")]
     [InlineData("c99 r100 r0 r300 r200", Shortage.Heap, "OldVersion 3 4")]
     [InlineData("r100 r100", Shortage.Write, "OldVersion 0")]
-    [InlineData("c99 r0 r0 r0", Shortage.Heap, "Response 1 2")]
-    [InlineData("r0 r99", Shortage.Heap, "Response 1")]
-    [InlineData("c99 r0 r99", Shortage.Write, "")]
+    [InlineData("c99 r0 r0 r0", Shortage.Heap, "Transfer 1 2")]
+    [InlineData("r0 r99", Shortage.Heap, "Transfer 1")]
+    [InlineData("k0 b0 r0", Shortage.Heap, "Transfer 2")]
+    [InlineData("k0 b0 b0 k0", Shortage.Heap, "BlockingQuery 1")]
+    [InlineData("k0 c99", Shortage.Heap, "KeyWatch 0")]
+    [InlineData("c99 r0 r99 b0 k0", Shortage.Write, "")]
     [InlineData("c99", Shortage.Heap, "")]
     public void The_larger_half_of_the_first_kind_gives_way(string holders, Shortage shortage, string expected)
     {
         HolderState[] states =
         [
             .. holders.Split(' ', StringSplitOptions.RemoveEmptyEntries)
-                .Select(text => new HolderState(text[0] == 'c', long.Parse(text[1..]))),
+                .Select(text => new HolderState(_kinds[text[0]], long.Parse(text[1..]))),
         ];
 
         (HolderKind kind, int[] chosen) = PressureRule.Choose(states, shortage, HeapBytes);

@@ -94,7 +94,7 @@ public sealed class SharedResponseTests
         using var sent = new MemoryStream();
         using (transfer)
         {
-            await transfer.SendAsync(sent.WriteAsync, Stop).InTimeAsync();
+            await transfer.SendAsync(sent.WriteAsync).InTimeAsync();
         }
 
         if (!compresses)
