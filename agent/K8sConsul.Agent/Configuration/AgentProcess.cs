@@ -26,6 +26,9 @@ public interface IAgentProcess
     /// <summary>Frees memory when the heap fills up, until it is cancelled. The command runs it, because a process has one heap.</summary>
     Task WatchMemoryAsync(CancellationToken cancellationToken);
 
+    /// <summary>Gives memory back to the system after each load, until it is cancelled.</summary>
+    Task TrimHeapAsync(CancellationToken cancellationToken);
+
     /// <summary>Ends when everything listens. A cancelled start leaves nothing listening.</summary>
     /// <exception cref="AgentFailedException">The reason in Consul's words; the log shows it.</exception>
     Task StartAsync(CancellationToken stop);

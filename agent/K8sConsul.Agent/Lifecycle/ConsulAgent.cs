@@ -56,6 +56,8 @@ public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
 
     public Task WatchMemoryAsync(CancellationToken cancellationToken) => _agent.Memory.Pressure.RunAsync(cancellationToken);
 
+    public Task TrimHeapAsync(CancellationToken cancellationToken) => _agent.Memory.TrimHeapAsync(cancellationToken);
+
     public Task LeaveAsync() => Parts.Role.Departure.LeaveAsync();
 
     public bool DrainsOnTerminate => _agent.Restart.Drains;

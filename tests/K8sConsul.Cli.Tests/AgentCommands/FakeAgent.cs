@@ -29,6 +29,8 @@ internal sealed class FakeAgent : IAgentProcess, IAgentProcessFactory
 
     public Task WatchMemoryAsync(CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
 
+    public Task TrimHeapAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     public bool TryCreate(AgentSetup setup, out IAgentProcess? process, out string error)
     {
         Setup = setup;

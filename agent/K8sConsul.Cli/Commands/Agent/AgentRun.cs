@@ -1,7 +1,6 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tls;
-using K8sConsul.Api.Memory;
 using K8sConsul.Cli.Memory;
 using K8sConsul.Go;
 using K8sConsul.Logging;
@@ -86,7 +85,7 @@ internal sealed class AgentRun
             [
                 new("configuration watch", _reloader.WatchAsync) { MayFinish = true },
                 new("memory pressure", _process.WatchMemoryAsync),
-                new("heap trimmer", static stop => HeapTrimmer.RunAsync(new RuntimeHeap(), TimeProvider.System, stop)) { MayFinish = true },
+                new("heap trimmer", _process.TrimHeapAsync) { MayFinish = true },
             ];
             Task watching = _process.Loops.RunAsync(loops, stopWatching.Token);
             Task reloading = ReloadOnHangupsAsync(stopWatching.Token);

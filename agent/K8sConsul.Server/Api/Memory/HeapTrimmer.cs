@@ -10,7 +10,7 @@ namespace K8sConsul.Api.Memory;
 /// </remarks>
 public static class HeapTrimmer
 {
-    /// <summary>An agent that allocates more than this in one <see cref="Period"/> is under load.</summary>
+    /// <summary>An agent that allocates or deletes more than this in one <see cref="Period"/> is under load.</summary>
     private const long LoadBytes = 32 * 1024 * 1024;
 
     /// <summary>Without load, the young generation is collected when it has reached this size.</summary>
@@ -27,10 +27,12 @@ public static class HeapTrimmer
     private static readonly TimeSpan AgeingInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Runs until it is cancelled, and then completes normally.</summary>
-    public static async Task RunAsync(IHeap heap, TimeProvider time, CancellationToken cancellationToken)
+    /// <param name="supersededBytes">Returns the sum of all data that was replaced or deleted. A large deletion allocates little.</param>
+    public static async Task RunAsync(IHeap heap, Func<long> supersededBytes, TimeProvider time, CancellationToken cancellationToken)
     {
         bool hadLoad = false;
         long collectedAt = heap.TotalAllocatedBytes;
+        long supersededBefore = supersededBytes();
         try
         {
             while (true)
@@ -38,7 +40,9 @@ public static class HeapTrimmer
                 long before = heap.TotalAllocatedBytes;
                 await Task.Delay(Period, time, cancellationToken).ConfigureAwait(false);
                 long allocated = heap.TotalAllocatedBytes;
-                bool hasLoad = allocated - before > LoadBytes;
+                long superseded = supersededBytes();
+                bool hasLoad = allocated - before > LoadBytes || superseded - supersededBefore > LoadBytes;
+                supersededBefore = superseded;
                 if (hadLoad && !hasLoad)
                 {
                     await TrimAsync(heap, time, cancellationToken).ConfigureAwait(false);

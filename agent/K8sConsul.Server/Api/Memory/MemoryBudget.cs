@@ -21,11 +21,13 @@ public sealed class MemoryBudget
         ["/v1/agent/check/update/", "/v1/catalog/register", "/v1/catalog/deregister", "/v1/session/", "/v1/acl/login"];
 
     private readonly IHeap _heap;
+    private readonly TimeProvider _time;
     private readonly RequestPool _essentialWrites;
 
     public MemoryBudget(IHeap heap, TimeProvider time)
     {
         _heap = heap;
+        _time = time;
         Pressure = new MemoryPressure(heap, time);
         Data = new DataGauge(heap, Pressure, BytesOfRequests, time);
         Subscriptions = new SubscriptionMemory(heap, Data);
@@ -68,6 +70,10 @@ public sealed class MemoryBudget
 
     /// <summary>A budget for the heap of this process.</summary>
     public static MemoryBudget OfProcess(TimeProvider time) => new(new RuntimeHeap(), time);
+
+    /// <inheritdoc cref="HeapTrimmer" path="/summary"/>
+    public Task TrimHeapAsync(CancellationToken cancellationToken) =>
+        HeapTrimmer.RunAsync(_heap, () => Pressure.SupersededBytes, _time, cancellationToken);
 
     /// <summary>Gives the large body of an essential write memory that other writes cannot take.</summary>
     /// <returns>Null if the write is not essential, or that memory is in use. The body is then admitted to <see cref="Writes"/>.</returns>

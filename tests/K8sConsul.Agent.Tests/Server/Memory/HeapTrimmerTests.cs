@@ -10,6 +10,7 @@ public sealed class HeapTrimmerTests : IDisposable
     private readonly ManualTime _time = new();
     private readonly FakeHeap _heap = new(1024 * Mebibyte);
     private readonly CancellationTokenSource _stop = new();
+    private long _supersededBytes;
 
     private (int Young, int Full, int Compactions) Collections => (_heap.YoungCollections, _heap.FullCollections, _heap.Compactions);
 
@@ -18,7 +19,7 @@ public sealed class HeapTrimmerTests : IDisposable
     [Fact]
     public async Task Without_load_a_little_garbage_is_collected()
     {
-        Task trimming = HeapTrimmer.RunAsync(_heap, _time, _stop.Token);
+        Task trimming = HeapTrimmer.RunAsync(_heap, () => _supersededBytes, _time, _stop.Token);
 
         await PassPeriodAsync(allocatedBytes: Mebibyte);
         Assert.Equal((0, 0, 0), Collections);
@@ -32,7 +33,7 @@ public sealed class HeapTrimmerTests : IDisposable
     [Fact]
     public async Task The_heap_is_compacted_once_when_a_load_has_ended()
     {
-        Task trimming = HeapTrimmer.RunAsync(_heap, _time, _stop.Token);
+        Task trimming = HeapTrimmer.RunAsync(_heap, () => _supersededBytes, _time, _stop.Token);
 
         await PassPeriodAsync(allocatedBytes: 100 * Mebibyte);
         Assert.Equal((0, 0, 0), Collections);
@@ -44,10 +45,23 @@ public sealed class HeapTrimmerTests : IDisposable
     }
 
     [Fact]
+    public async Task The_heap_is_compacted_after_a_large_deletion()
+    {
+        Task trimming = HeapTrimmer.RunAsync(_heap, () => _supersededBytes, _time, _stop.Token);
+
+        _supersededBytes += 100 * Mebibyte;
+        await PassPeriodAsync(allocatedBytes: 0);
+        await PassPeriodAsync(allocatedBytes: 0);
+
+        Assert.Equal((0, 1, 1), Collections);
+        await _stop.EndAsync(trimming);
+    }
+
+    [Fact]
     [CiTier]
     public Task Without_load_the_runtime_collects_a_little_garbage() => OwnProcess.RunAsync(async process =>
     {
-        Task trimming = HeapTrimmer.RunAsync(new RuntimeHeap(), _time, _stop.Token);
+        Task trimming = HeapTrimmer.RunAsync(new RuntimeHeap(), () => 0, _time, _stop.Token);
         for (int i = 0; i < 2048; i++)
         {
             GC.KeepAlive(new byte[1024]);
