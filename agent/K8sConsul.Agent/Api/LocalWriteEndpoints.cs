@@ -28,38 +28,46 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
     {
         var writesService = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service);
         var writesCheck = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service, AclResource.Node);
-        yield return SyncedRoute("/v1/agent/service/register", writesService, hasName: null, RegisterServiceAsync);
-        yield return Route("/v1/agent/service/deregister/", writesService, DeregisterService, HasService);
-        yield return SyncedRoute("/v1/agent/service/maintenance/", writesService, HasService, ServiceMaintenanceAsync);
-        yield return Route("/v1/agent/maintenance", Permission.To(AclAccess.Write, AclResource.Node, _ => nodeName), NodeMaintenance);
-        yield return SyncedRoute("/v1/agent/check/register", writesCheck, hasName: null, RegisterCheckAsync);
-        yield return Route("/v1/agent/check/deregister/", writesCheck, DeregisterCheck, HasCheck);
-        yield return ReportRoute("/v1/agent/check/pass/", writesCheck, r => Update(r, CheckStatus.Passing));
-        yield return ReportRoute("/v1/agent/check/warn/", writesCheck, r => Update(r, CheckStatus.Warning));
-        yield return ReportRoute("/v1/agent/check/fail/", writesCheck, r => Update(r, CheckStatus.Critical));
-        yield return ReportRoute("/v1/agent/check/update/", writesCheck, UpdateFromBody);
+        var writesNode = Permission.To(AclAccess.Write, AclResource.Node, _ => nodeName);
+        return
+        [
+            new("/v1/agent/service/register", Put(writesService, RegisterServiceAsync).WithExamples(LocalWriteExamples.RegisterService)),
+            OfService("/v1/agent/service/deregister/", Change(writesService, DeregisterService), LocalWriteExamples.DeregisterService),
+            OfService("/v1/agent/service/maintenance/", Put(writesService, ServiceMaintenanceAsync), LocalWriteExamples.ServiceMaintenance),
+            new("/v1/agent/maintenance", Change(writesNode, NodeMaintenance).WithExamples(LocalWriteExamples.NodeMaintenance)),
+            new("/v1/agent/check/register", Put(writesCheck, RegisterCheckAsync).WithExamples(LocalWriteExamples.RegisterCheck)),
+            OfCheck("/v1/agent/check/deregister/", Change(writesCheck, DeregisterCheck), LocalWriteExamples.DeregisterCheck),
+            OfCheck("/v1/agent/check/pass/", Report(writesCheck, r => Update(r, CheckStatus.Passing)), LocalWriteExamples.Report),
+            OfCheck("/v1/agent/check/warn/", Report(writesCheck, r => Update(r, CheckStatus.Warning)), LocalWriteExamples.Report),
+            OfCheck("/v1/agent/check/fail/", Report(writesCheck, r => Update(r, CheckStatus.Critical)), LocalWriteExamples.Report),
+            OfCheck("/v1/agent/check/update/", Report(writesCheck, UpdateFromBody), LocalWriteExamples.Update),
+        ];
     }
 
-    private ApiRoute Route(string path, Permission permission, Func<ApiRequest, ApiResponse> handler, Func<string, bool>? hasName = null) =>
-        SyncedRoute(path, permission, hasName, (request, cancellationToken) => registry.ChangeAsync(() => handler(request), cancellationToken));
+    private ApiRoute OfService(string path, ApiOperation operation, RequestExample[] examples) =>
+        new(path, operation.WithExamples(examples)) { HasName = HasService };
+
+    private ApiRoute OfCheck(string path, ApiOperation operation, RequestExample[] examples) =>
+        new(path, operation.WithExamples(examples)) { HasName = HasCheck };
+
+    private ApiOperation Change(Permission permission, Func<ApiRequest, ApiResponse> handler) =>
+        Put(permission, (request, cancellationToken) => registry.ChangeAsync(() => handler(request), cancellationToken));
 
     /// <summary>The report of a TTL check takes effect without waiting behind the changes.</summary>
-    private ApiRoute ReportRoute(string path, Permission permission, Func<ApiRequest, ApiResponse> handler) =>
-        SyncedRoute(path, permission, HasCheck, async (request, _) =>
+    private ApiOperation Report(Permission permission, Func<ApiRequest, ApiResponse> handler) => Put(permission, async (request, _) =>
+    {
+        ApiResponse response = handler(request);
+        if (response.Status == 200)
         {
-            ApiResponse response = handler(request);
-            if (response.Status == 200)
-            {
-                await registry.SaveReportsAsync().ConfigureAwait(false);
-            }
+            await registry.SaveReportsAsync().ConfigureAwait(false);
+        }
 
-            return response;
-        });
+        return response;
+    });
 
     /// <summary>A change is sent to the servers before the response, so that a read of the catalog that follows finds it.</summary>
-    private ApiRoute SyncedRoute(
-        string path, Permission permission, Func<string, bool>? hasName, Func<ApiRequest, CancellationToken, Task<ApiResponse>> handler) =>
-        new(path, new ApiOperation("PUT", ApiScope.Agent, permission, async (request, cancellationToken) =>
+    private ApiOperation Put(Permission permission, Func<ApiRequest, CancellationToken, Task<ApiResponse>> handler) =>
+        new("PUT", ApiScope.Agent, permission, async (request, cancellationToken) =>
         {
             ApiResponse response = await handler(request, cancellationToken).ConfigureAwait(false);
             if (response.Status == 200)
@@ -68,10 +76,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
             }
 
             return response;
-        }))
-        {
-            HasName = hasName,
-        };
+        });
 
     private bool HasService(string id) => registry.State.Current.Services.ContainsKey(id);
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using K8sConsul.Gossip;
 
 namespace K8sConsul.Agent.Tests.Requests;
@@ -17,26 +18,25 @@ internal static class RequestGenerator
     /// <summary>Two lists of this length pass a bound on each list, and their union exceeds the bound of a stored list.</summary>
     private const int HalfOfList = 33_000;
 
-    private static readonly Dictionary<DeclaredExample, IReadOnlyList<RequestField>> _fields =
-        DeclaredExample.OfWrites.ToDictionary(declared => declared, RequestFields.Of);
+    private static readonly ConcurrentDictionary<DeclaredExample, IReadOnlyList<RequestField>> _fields = new();
 
     /// <summary>Each depth in each free-form field. A fault may show at only one of them, which chance would seldom find.</summary>
     public static IEnumerable<RequestCase> AtEachDepth(DeclaredExample declared) =>
-        from field in _fields[declared]
+        from field in FieldsOf(declared)
         where field.Kind == FieldKind.Nested
         from depth in BoundaryValues.Depths
         select new RequestCase(declared, [Variation.Nesting(field, depth)]);
 
     /// <summary>Each extreme value in each field.</summary>
     public static IEnumerable<RequestCase> WithEachExtreme(DeclaredExample declared) =>
-        _fields[declared].SelectMany(BoundaryValues.ExtremesOf).Select(variation => new RequestCase(declared, [variation]));
+        FieldsOf(declared).SelectMany(BoundaryValues.ExtremesOf).Select(variation => new RequestCase(declared, [variation]));
 
     /// <summary>Each pair of the example's lists of strings.</summary>
     public static IEnumerable<RequestCase> WithTwoLongLists(DeclaredExample declared)
     {
         Variation[] halves =
         [
-            .. from field in _fields[declared]
+            .. from field in FieldsOf(declared)
                where field is { Kind: FieldKind.List, HoldsTexts: true, IsInExample: true }
                select Variation.ListOf(field, HalfOfList),
         ];
@@ -45,7 +45,7 @@ internal static class RequestGenerator
 
     /// <summary>Each list of objects in the example, with this many elements.</summary>
     public static IEnumerable<RequestCase> WithListsOf(DeclaredExample declared, int count) =>
-        from field in _fields[declared]
+        from field in FieldsOf(declared)
         where field is { Kind: FieldKind.List, HoldsTexts: false, IsInExample: true }
         select new RequestCase(declared, [Variation.ListOf(field, count)]);
 
@@ -56,17 +56,19 @@ internal static class RequestGenerator
 
         // Of two examples, the one with more fields is taken, because it has more to find.
         DeclaredExample declared = new[] { examples[random.Next(examples.Count)], examples[random.Next(examples.Count)] }
-            .MaxBy(example => _fields[example].Count)!;
+            .MaxBy(example => FieldsOf(example).Count)!;
         var values = new BoundaryValues(random);
         int count = random.Next(2) == 0 ? 1 : 1 + random.Next(VariationsMax);
         List<Variation> variations = [];
-        while (variations.Count < Math.Min(count, _fields[declared].Count))
+        while (variations.Count < Math.Min(count, FieldsOf(declared).Count))
         {
-            variations.Add(values.For(PickField(_fields[declared], random)));
+            variations.Add(values.For(PickField(FieldsOf(declared), random)));
         }
 
         return new RequestCase(declared, variations, random.Next(20) == 0 ? RepetitionsOfGrowth : 1);
     }
+
+    private static IReadOnlyList<RequestField> FieldsOf(DeclaredExample declared) => _fields.GetOrAdd(declared, RequestFields.Of);
 
     private static RequestField PickField(IReadOnlyList<RequestField> fields, SeededRandom random)
     {

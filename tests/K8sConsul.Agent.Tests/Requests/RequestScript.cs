@@ -51,7 +51,7 @@ internal sealed partial class RequestScript(long number, string holder, Func<Req
     private async Task<Exchange> SendAsync(RequestCase generated, int repetition)
     {
         (ApiRoute route, ApiOperation operation, RequestExample example) = generated.Declared;
-        await SendReferencedAsync(example);
+        await SendReferencedAsync(generated.Declared);
         object parts = JsonTree.MapTexts(RequestTemplate.Parse(example.Target, example.Body), text => Fill(text, repetition, own: null));
 
         // Inner fields come first, so that a list is filled with copies of its changed element.
@@ -68,14 +68,15 @@ internal sealed partial class RequestScript(long number, string holder, Func<Req
         return new Exchange(parts, await send(example, request));
     }
 
-    private async Task SendReferencedAsync(RequestExample example)
+    private async Task SendReferencedAsync(DeclaredExample declared)
     {
+        RequestExample example = declared.Example;
         IEnumerable<string> referenced = Placeholder.Matches($"{example.Target} {example.Body} {example.Token}")
             .Where(match => match.Groups["step"].Success)
             .Select(match => match.Groups["name"].Value);
         foreach (string name in referenced.Concat(example.After).Where(name => !_named.ContainsKey(name)))
         {
-            _named[name] = await SendAsync(new RequestCase(DeclaredExample.Named(name), []), repetition: 0);
+            _named[name] = await SendAsync(new RequestCase(declared.Named(name), []), repetition: 0);
         }
     }
 

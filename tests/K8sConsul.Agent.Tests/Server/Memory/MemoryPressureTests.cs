@@ -177,7 +177,8 @@ public sealed class MemoryPressureTests
     private async Task<ApiResponse> StartBlockingQueryAsync(string path, long keptBytes)
     {
         using var memory = new RequestMemory(_budget);
-        return await memory.RunBlockingAsync(new ApiRequest { Method = "GET", Path = path }, WaitAsync, Stop);
+        var request = new ApiRequest { Method = "GET", Path = path, Source = new ApiSource("n1", "dc1", string.Empty) };
+        return await memory.RunBlockingAsync(request, WaitAsync, Stop);
 
         ValueTask<ApiResponse> WaitAsync(CancellationToken stop)
         {

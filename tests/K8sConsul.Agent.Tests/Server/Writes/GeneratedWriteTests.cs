@@ -1,11 +1,13 @@
 using K8sConsul.Agent.Tests.Requests;
+using K8sConsul.Api;
 using K8sConsul.Mesh;
 
 namespace K8sConsul.Server.Tests.Writes;
 
 /// <summary>
 /// Goal: no write that a server accepts can stop it, spoil its backups or leave a record that cannot be read or deleted. Method: requests
-/// are generated from the examples that the routes declare, and <see cref="WriteTrial"/> checks each on a server of its own.
+/// are generated from the examples that the routes declare, and <see cref="WriteTrial"/> checks each on a server of its own. For the
+/// routes of an agent, <see cref="RegistrationTrial"/> does.
 /// </summary>
 public sealed class GeneratedWriteTests
 {
@@ -14,12 +16,13 @@ public sealed class GeneratedWriteTests
     private static readonly Lazy<Task<StartingState>> _small = new(StartingState.SmallAsync);
     private static readonly Lazy<Task<StartingState>> _large = new(StartingState.LargeAsync);
     private static readonly IReadOnlyList<DeclaredExample> _all = DeclaredExample.OfWrites;
+    private static readonly IReadOnlyList<DeclaredExample> _ofAgent = RegistrationTrial.Examples;
     private static readonly DeclaredExample[] _usingData = [.. _all.Where(declared => declared.UsesExistingData)];
 
     /// <summary>Fails for a new write route until it declares an example that works, or a reason for having none.</summary>
     [Fact]
     public async Task Every_write_route_stores_its_examples() =>
-        await RunAsync(await _small.Value, Unseeded(_all.Select(Unchanged)), mustBeStored: true);
+        await RunAsync(await _small.Value, Unseeded(_all.Concat(_ofAgent).Select(Unchanged)), mustBeStored: true);
 
     [Fact]
     public void Every_kind_of_config_entry_has_an_example() => Assert.All(
@@ -32,7 +35,7 @@ public sealed class GeneratedWriteTests
 
     [Fact]
     public async Task Deep_records_are_refused_or_harmless() =>
-        await RunAsync(await _small.Value, Unseeded(_all.SelectMany(RequestGenerator.AtEachDepth)));
+        await RunAsync(await _small.Value, Unseeded(_all.Concat(_ofAgent).SelectMany(RequestGenerator.AtEachDepth)));
 
     [Fact]
     public async Task Deep_records_are_refused_or_harmless_in_a_state_that_a_restore_converts() =>
@@ -55,10 +58,17 @@ public sealed class GeneratedWriteTests
     public async Task Seeded_writes_are_refused_or_harmless(int offset, int count) =>
         await RunAsync(await _small.Value, Seeded(_all, FreshSeed.Or(1) + offset, count));
 
+    [Theory]
+    [InlineData(0, 40)]
+    [CiTierData(40, 200)]
+    [Searched]
+    public async Task Seeded_writes_at_an_agent_are_refused_or_harmless(int offset, int count) =>
+        await RunAsync(await _small.Value, Seeded(_ofAgent, FreshSeed.Or(1) + offset, count));
+
     [Fact]
     [FullTier(Part.Faults)]
     public async Task Extreme_values_in_each_field_are_refused_or_harmless() =>
-        await RunAsync(await _small.Value, Unseeded(_all.SelectMany(RequestGenerator.WithEachExtreme)));
+        await RunAsync(await _small.Value, Unseeded(_all.Concat(_ofAgent).SelectMany(RequestGenerator.WithEachExtreme)));
 
     [Fact]
     [FullTier(Part.Faults)]
@@ -96,7 +106,9 @@ public sealed class GeneratedWriteTests
             sent++;
             Exception? failure = await Record.ExceptionAsync(async () =>
             {
-                Reply? refusal = await WriteTrial.RunAsync(start, generated);
+                Reply? refusal = generated.Declared.Operation.Scope == ApiScope.Agent
+                    ? await RegistrationTrial.RunAsync(start, generated)
+                    : await WriteTrial.RunAsync(start, generated);
                 Assert.False(mustBeStored && refusal is not null, $"nothing was stored: {refusal}");
                 stored += refusal is null ? 1 : 0;
             });

@@ -60,6 +60,8 @@ internal sealed class LoneServer : IAsyncDisposable
 
     public RaftHost Raft => _cluster.Raft;
 
+    public IClusterApi Api => _api;
+
     /// <param name="state">Many servers may start from the same one.</param>
     public static async Task<LoneServer> StartAsync(StateSnapshot state)
     {
@@ -83,19 +85,31 @@ internal sealed class LoneServer : IAsyncDisposable
 
     public byte[][] CommandsAfter(ulong index) => _log.CommandsAfter(index);
 
-    /// <summary>Checks what the HTTP port would check, and runs the request.</summary>
-    public async Task<Reply> SendAsync(GeneratedRequest generated)
+    public static ApiRequest ToRequest(GeneratedRequest generated, ApiSource source)
     {
         string[] target = generated.Target.Split('?');
-        var request = new ApiRequest
+        return new ApiRequest
         {
             Method = generated.Method,
             Path = PercentCoding.Decode(target[0], plusIsSpace: false)!,
             Query = ApiQuery.Parse(target.ElementAtOrDefault(1))!,
             Body = generated.Body,
             Token = generated.Token ?? ManagementToken,
-            Source = _cluster.Context.Source,
+            Source = source,
         };
+    }
+
+    public static async Task<Reply> ToReplyAsync(ApiResponse response)
+    {
+        using var body = new MemoryStream();
+        await response.WriteBodyAsync(body, TestContext.Current.CancellationToken);
+        return new Reply(response.Status, Encoding.UTF8.GetString(body.GetBuffer(), 0, (int)body.Length));
+    }
+
+    /// <summary>Checks what the HTTP port would check, and runs the request.</summary>
+    public async Task<Reply> SendAsync(GeneratedRequest generated)
+    {
+        ApiRequest request = ToRequest(generated, _cluster.Context.Source);
         ApiRoute? route = _api.Router.Find(request.Path, out string argument);
         if (route?.Find(request.Method)?.ValidateArgument?.Invoke(argument) is { } mistake)
         {
@@ -105,9 +119,7 @@ internal sealed class LoneServer : IAsyncDisposable
         using ApiResponse response = generated.Body.Length > route?.BodyBytesMax
             ? route.RefuseBody(generated.Body.Length)
             : await _api.InvokeAsync(request, TestContext.Current.CancellationToken).InTimeAsync();
-        using var body = new MemoryStream();
-        await response.WriteBodyAsync(body, TestContext.Current.CancellationToken);
-        return new Reply(response.Status, Encoding.UTF8.GetString(body.GetBuffer(), 0, (int)body.Length));
+        return await ToReplyAsync(response);
     }
 
     public async ValueTask DisposeAsync()
