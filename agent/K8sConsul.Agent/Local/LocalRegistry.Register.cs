@@ -11,6 +11,7 @@ public sealed partial class LocalRegistry
     private Refusal? RegisterServicesLocked(
         ServiceDefinition[] definitions, RegistrationSource source, bool replaceExistingChecks, bool restored)
     {
+        bool isJudged = source == RegistrationSource.Api && !restored;
         List<(LocalService Service, List<LocalCheck> Checks)> registrations = [];
         foreach (ServiceDefinition definition in definitions)
         {
@@ -29,11 +30,13 @@ public sealed partial class LocalRegistry
                 Token = definition.Token,
                 Source = source,
                 IsSidecar = definition.IsSidecar,
+                IsJudged = isJudged,
             };
-            registrations.Add((service, [.. checks.Select(check => ToCheck(check, service, source, _state.Current))]));
+            registrations.Add(
+                (service, [.. checks.Select(check => ToCheck(check, service, source, _state.Current) with { IsJudged = isJudged })]));
         }
 
-        if (source == RegistrationSource.Api && !restored)
+        if (isJudged)
         {
             foreach ((LocalService service, List<LocalCheck> checks) in registrations)
             {
@@ -113,6 +116,7 @@ public sealed partial class LocalRegistry
                 return unstorable;
             }
 
+            check = check with { IsJudged = true };
             _store?.SaveCheck(check);
         }
 

@@ -88,6 +88,9 @@ public sealed record CatalogRegistration
 
     public required string Token { get; init; }
 
+    /// <summary>Whether the service and each check are <see cref="LocalService.IsJudged"/>. Together they may still be too large.</summary>
+    public bool IsJudged { get; init; }
+
     public RegisterRequest ToRequest(string datacenter) => new()
     {
         Datacenter = datacenter,

@@ -50,6 +50,9 @@ public sealed record LocalService
 
     public required RegistrationSource Source { get; init; }
 
+    /// <summary>The agent has found at the registration that the servers can store it, so a sync need not judge it again.</summary>
+    public bool IsJudged { get; init; }
+
     /// <summary>It was registered as the <c>sidecar_service</c> of another service, and is removed with that one.</summary>
     public bool IsSidecar { get; init; }
 
@@ -108,6 +111,9 @@ public sealed record LocalCheck
     public string Token { get; init; } = "";
 
     public required RegistrationSource Source { get; init; }
+
+    /// <inheritdoc cref="LocalService.IsJudged"/>
+    public bool IsJudged { get; init; }
 
     public StatusOrigin Origin { get; init; }
 

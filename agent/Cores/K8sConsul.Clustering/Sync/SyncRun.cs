@@ -259,7 +259,9 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
                 .Where(check => !check.InSync && string.Equals(CheckToken(now, check.Id), token, StringComparison.Ordinal)),
         ];
         ImmutableArray<LocalCheck> sent = checks;
-        CatalogAnswer answer = await RegisterAsync(service.Record, sent.Select(static c => c.Record), token, stop).ConfigureAwait(false);
+        bool isJudged = service.IsJudged && checks.All(static check => check.IsJudged);
+        CatalogAnswer answer =
+            await RegisterAsync(service.Record, sent.Select(static c => c.Record), token, stop, isJudged).ConfigureAwait(false);
         bool isSplit = answer.Outcome == CatalogOutcome.Refused;
         if (isSplit && sent.Length > 1)
         {
@@ -311,9 +313,10 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
         // The catalog gives a check the tags of its service. It may have an earlier form of a refused service, which needs its health.
         CheckRecord alone = check.Record with { ServiceTags = [] };
         bool isAlone = state.Refusals.Contains(SyncWrite.Service, check.ServiceId);
+        bool isJudged = check.IsJudged && service is null or { IsJudged: true };
         CatalogAnswer answer = isAlone
             ? await RegisterAsync(service: null, [alone], token, stop).ConfigureAwait(false)
-            : await RegisterAsync(riding, [check.Record], token, stop).ConfigureAwait(false);
+            : await RegisterAsync(riding, [check.Record], token, stop, isJudged).ConfigureAwait(false);
         if (answer.Outcome == CatalogOutcome.Refused && !isAlone && service is not null)
         {
             answer = await RegisterAsync(service: null, [alone], token, stop).ConfigureAwait(false);
@@ -330,7 +333,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
     }
 
     private async Task<CatalogAnswer> RegisterAsync(
-        ServiceRecord? service, IEnumerable<CheckRecord> checks, string token, CancellationToken stop)
+        ServiceRecord? service, IEnumerable<CheckRecord> checks, string token, CancellationToken stop, bool isJudged = false)
     {
         NodeInfo node = state.Node!;
         bool isNodeRefused = state.Refusals.Contains(SyncWrite.Node, node.Id);
@@ -341,6 +344,7 @@ public sealed class SyncRun(LocalState state, ICatalogSync catalog, ISyncTokens 
             Service = service,
             Checks = [.. checks],
             Token = token,
+            IsJudged = isJudged,
         };
         CatalogAnswer answer = await catalog.RegisterAsync(registration, stop).ConfigureAwait(false);
         if (answer.Outcome == CatalogOutcome.Done && !isNodeRefused)
