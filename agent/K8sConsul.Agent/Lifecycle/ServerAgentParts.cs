@@ -98,6 +98,7 @@ internal sealed class ServerAgentParts : IRoleParts
     public IEnumerable<IAgentPart?> Background() =>
     [
         _agent.FiniteLoop("cluster search", new ClusterSearch(_agent, _gossip, Server.Founder).RunAsync),
+        _agent.Loop("registration tag", new RegistrationTag(Core.Local.Registry, _gossip.Lan, _agent.Time, _agent.Logger).RunAsync),
         _flood is null ? null : _agent.Loop("flood joins", _flood.RunAsync),
     ];
 

@@ -25,11 +25,18 @@ public sealed partial class LocalRegistry
     /// <param name="cancellationToken">Drops the change if it still has not begun some seconds later.</param>
     public async Task<T> ChangeAsync<T>(Func<T> change, CancellationToken cancellationToken)
     {
-        if (_store is null)
+        try
         {
-            return change();
+            return _store is null ? change() : await ChangeOnDiskAsync(change, cancellationToken).ConfigureAwait(false);
         }
+        finally
+        {
+            _changed.Set();
+        }
+    }
 
+    private async Task<T> ChangeOnDiskAsync<T>(Func<T> change, CancellationToken cancellationToken)
+    {
         using var abandoned = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
         await using (cancellationToken.Register(() => abandoned.CancelAfter(_abandonedChangeGrace)).ConfigureAwait(false))
         {

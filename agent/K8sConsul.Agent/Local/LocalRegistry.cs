@@ -2,6 +2,7 @@ using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.Clustering.Sync;
 using K8sConsul.State.Records;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Local;
@@ -23,6 +24,7 @@ public sealed partial class LocalRegistry
     private readonly RegistrationStore? _store;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly ChangeSignal _changed = new();
 
     // Held for the whole of a change, file writes included, so that state and files never disagree about the last writer.
     private readonly Lock _lock = new();
@@ -44,6 +46,9 @@ public sealed partial class LocalRegistry
     }
 
     public LocalState State => _state;
+
+    /// <summary>Completes after the next call of <see cref="ChangeAsync"/>.</summary>
+    internal Task NextChange => _changed.Next;
 
     public void Reconfigure(RegistryOptions options) => _options = options;
 

@@ -3,7 +3,7 @@ using K8sConsul.MessagePack;
 namespace K8sConsul.Server.Consensus;
 
 /// <content>The parts that a snapshot repeats, and that the loaded state holds only once.</content>
-internal static partial class StateFootprint
+public static partial class StateFootprint
 {
     /// <summary>Shorter parts of a registration are counted each time, which spares ordinary records the search for them.</summary>
     private const int SharedPartBytesMin = 768;

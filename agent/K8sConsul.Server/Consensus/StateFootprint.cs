@@ -6,7 +6,7 @@ namespace K8sConsul.Server.Consensus;
 
 /// <summary>Estimates how much memory the state in a snapshot will take, without building it.</summary>
 /// <remarks>The constants are measured. <c>StateFootprintTests</c> compares the estimate with the heap for several kinds of data.</remarks>
-internal static partial class StateFootprint
+public static partial class StateFootprint
 {
     /// <summary>A key's record and its place in the tree.</summary>
     private const int KeyBytes = 200;
@@ -69,6 +69,21 @@ internal static partial class StateFootprint
         }
 
         return total;
+    }
+
+    /// <summary>What the records of one registration take. Zero if they cannot be encoded, which only a configuration file allows.</summary>
+    public static long Estimate(RegisterCommand registration)
+    {
+        try
+        {
+            // An entry begins with the byte of its type, as a record of a snapshot does.
+            byte[] entry = registration.EncodeWithoutVersion();
+            return RecordBytes + BytesOf(entry.AsSpan(1));
+        }
+        catch (MsgPackFormatException)
+        {
+            return 0;
+        }
     }
 
     /// <param name="type">Null for the header.</param>

@@ -16,8 +16,7 @@ public sealed class GossipServerDirectory(Func<MemberList> members, string datac
             View view = _view;
             if (view.List.Version != list.Version || !ReferenceEquals(view.List, list))
             {
-                _view = view = new View(list, [.. Parts(list).Select(parts =>
-                    new ServerInfo(parts.Id, parts.Name, parts.RpcAddress.ToString(), parts.Status == MemberStatus.Alive))]);
+                _view = view = new View(list, [.. Parts(list).Select(InfoOf)]);
             }
 
             return view.Servers;
@@ -41,6 +40,12 @@ public sealed class GossipServerDirectory(Func<MemberList> members, string datac
 
         return found;
     }
+
+    private static ServerInfo InfoOf(ServerParts parts) =>
+        new(parts.Id, parts.Name, parts.RpcAddress.ToString(), parts.Status == MemberStatus.Alive)
+        {
+            RegisteredBytes = parts.RegisteredMebibytes * 1024L * 1024,
+        };
 
     private IEnumerable<ServerParts> Parts(MemberList list)
     {

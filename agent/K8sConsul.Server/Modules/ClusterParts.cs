@@ -108,7 +108,8 @@ internal sealed class ClusterParts : IAsyncDisposable
         };
 
         options.Memory.Data.ReservedBytes = () => store.Current.ReservedBytes;
-        options.Memory.Data.BytesAtOtherServers = new RegistrationReserve(store, options.NodeName).Bytes;
+        options.Memory.Data.BytesAtOtherServers =
+            () => RegistrationReserve.BytesOf(Directory.Servers, Raft.View.Configuration, options.Raft.Self);
         Locks = new LockGate(store, Gate.BecomeFreshAsync, time);
         Raft.OnLockDelay = Locks.AddDelay;
         var clocks = new ClockFetcher(Raft, options.Raft.Self, Pool, RpcAddressOf);

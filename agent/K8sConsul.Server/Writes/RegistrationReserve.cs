@@ -1,39 +1,32 @@
-using K8sConsul.Clustering.Members;
-using K8sConsul.State;
+using K8sConsul.Raft;
+using K8sConsul.Server.Membership;
 
 namespace K8sConsul.Server.Writes;
 
 /// <summary>
-/// A server holds its own registrations twice: in its agent, and in the state. The leader measures only its own heap, and a follower can
-/// refuse no entry. So each server counts as data what the server with the most registrations holds beyond itself. Thread-safe.
+/// A server holds its own registrations in its agent, beside the state. The leader measures only its own heap, and a follower can refuse
+/// no entry. So each server counts as data what the server with the most registrations holds beyond itself, as gossip reports it.
 /// </summary>
-internal sealed class RegistrationReserve(StateStore store, string nodeName)
+internal static class RegistrationReserve
 {
-    private volatile Result _last = new(CatalogIndex: 0, Restores: 0, Bytes: 0);
-
-    public long Bytes()
+    /// <param name="servers">One that is down counts too, because it restores its registrations when it returns.</param>
+    public static long BytesOf(IReadOnlyList<ServerInfo> servers, RaftConfiguration configuration, ServerId self)
     {
-        StateSnapshot state = store.Current;
-        Result last = _last;
-        if (last.CatalogIndex != state.CatalogIndex || last.Restores != state.Restores)
+        long most = 0;
+        long own = 0;
+        foreach (ServerInfo server in servers.Where(static server => server.RegisteredBytes > 0))
         {
-            last = new Result(state.CatalogIndex, state.Restores, BytesOf(state));
-            _last = last;
+            var id = new ServerId(server.Id);
+            if (id == self)
+            {
+                own = server.RegisteredBytes;
+            }
+            else if (configuration.Servers.Any(member => member.Id == id))
+            {
+                most = Math.Max(most, server.RegisteredBytes);
+            }
         }
 
-        return last.Bytes;
+        return Math.Max(most - own, 0);
     }
-
-    private long BytesOf(StateSnapshot state)
-    {
-        long most = state.ServiceInstances(MemberRecords.ConsulServiceId).Services
-            .Where(server => server.Id == MemberRecords.ConsulServiceId)
-            .Where(server => !server.Node.Equals(nodeName, StringComparison.OrdinalIgnoreCase))
-            .Select(server => state.RegisteredBytesOf(server.Node))
-            .DefaultIfEmpty()
-            .Max();
-        return most == 0 ? 0 : Math.Max(most - state.RegisteredBytesOf(nodeName), 0);
-    }
-
-    private sealed record Result(ulong CatalogIndex, int Restores, long Bytes);
 }

@@ -91,11 +91,18 @@ internal sealed class Loads(Caller caller, int seed, CancellationToken stop)
     private async Task RegisterAsync()
     {
         string text = new('x', _random.Pick(4000, 40_000, 400_000));
-        string kind = _random.Pick("check", "service", "service");
+        string place = _random.Pick("notes", "definition", "tag", "proxy");
+        string kind = place is "notes" or "definition" ? "check" : "service";
         for (int number = 0, refused = 0; number < RequestsMax && refused < 20; number++)
         {
             string id = $"{RegisteredPrefix}{seed}-{number}";
-            object body = kind == "check" ? new { Name = id, TTL = "1h", Notes = text } : new { Name = id, Tags = new[] { id + text } };
+            object body = place switch
+            {
+                "notes" => new { Name = id, TTL = "1h", Notes = text },
+                "definition" => new { Name = id, TTL = "1h", Body = id + text },
+                "tag" => new { Name = id, Tags = new[] { id + text } },
+                _ => new { Name = id, Kind = "connect-proxy", Port = 1, Proxy = new { DestinationServiceName = id, Config = new { text } } },
+            };
             Reply reply = await caller.PutAsync($"agent/{kind}/register", JsonSerializer.Serialize(body), stop);
             refused += reply.IsAccepted ? 0 : 1;
         }

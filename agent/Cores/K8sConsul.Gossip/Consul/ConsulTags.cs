@@ -31,6 +31,9 @@ public sealed record ConsulTags
     /// <summary>The tag of a server that has <c>migration.source</c>, and so shares its pool with HashiCorp's servers.</summary>
     public const string MigrationTag = "migration";
 
+    /// <summary>The tag of the whole mebibytes that a server's own registrations take. Without it, they take less than one.</summary>
+    public const string RegisteredTag = "registered_mib";
+
     private const string ReconnectTimeoutTag = "rc_tm";
 
     public required string Datacenter { get; init; }

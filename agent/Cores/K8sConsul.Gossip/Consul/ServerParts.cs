@@ -32,6 +32,9 @@ public sealed record ServerParts
     /// <summary>See <see cref="ConsulTags.ClusterTag"/>; empty without that tag.</summary>
     public string Cluster { get; init; } = string.Empty;
 
+    /// <summary>See <see cref="ConsulTags.RegisteredTag"/>; 0 without that tag.</summary>
+    public int RegisteredMebibytes { get; init; }
+
     public int RaftVersion { get; init; }
 
     /// <summary><c>bootstrap_expect</c>, 0 when unset.</summary>
@@ -97,6 +100,7 @@ public sealed record ServerParts
             BuildText = member.Tag("build"),
             Release = member.Tag(ConsulTags.ReleaseTag),
             Cluster = member.Tag(ConsulTags.ClusterTag),
+            RegisteredMebibytes = TryInt(member, ConsulTags.RegisteredTag, required: false, out int registered) ? registered : 0,
             RaftVersion = raftVersion,
             Expect = expect,
             Bootstrap = member.Tags.ContainsKey(ConsulTags.BootstrapTag),

@@ -37,10 +37,10 @@ internal sealed class ApplyMeter
     /// <summary>What release 2.3 holds for the same changes. It frees no node until it publishes, and copies every list of rows.</summary>
     public long Release23Bytes => TreeBytes + OtherBytes + _release23OnlyBytes;
 
-    /// <summary>The sum of <see cref="RecordSize"/> over the records that were replaced or removed.</summary>
+    /// <summary>The sum of <see cref="SupersededSize"/> over the records that were replaced or removed.</summary>
     public long SupersededBytes { get; private set; }
 
-    public void Supersede(object record) => SupersededBytes += RecordSize.Of(record);
+    public void Supersede(object record) => SupersededBytes += SupersededSize.Of(record);
 
     public void Step(long steps = 1)
     {

@@ -2,12 +2,10 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.State.Limits;
 
-/// <summary>Estimates what a record takes where that cannot be measured: in an older version of the state, or at another server.</summary>
-internal static class RecordSize
+/// <summary>Estimates what a replaced or removed record takes, for as long as a reader uses an older version of the state.</summary>
+/// <remarks>It only ranks readers. The heap is measured, so an estimate that is too low merely ends a reader later.</remarks>
+internal static class SupersededSize
 {
-    /// <summary>What an agent keeps beside the record of a service or a check, such as its timer or its probe.</summary>
-    public const int AtAgentBytes = 1024;
-
     /// <summary>The record's object and its entries in the indexes.</summary>
     private const int RecordBytes = 256;
 
