@@ -31,6 +31,9 @@ public sealed class ResponseTransfer : IDisposable
     private readonly MemoryHold _hold;
     private readonly bool _compresses;
 
+    /// <summary>Whether the body is encoded or received while it is sent. Sending any other body only frees memory.</summary>
+    private bool _isProduced;
+
     /// <summary>The arrays that this transfer has joined in <see cref="MemoryBudget.Borrowed"/>.</summary>
     private byte[][] _borrowed = [];
 
@@ -171,6 +174,7 @@ public sealed class ResponseTransfer : IDisposable
     /// <exception cref="ReaderStalledException">The reader stopped, or was too slow for the memory. The caller must abort it.</exception>
     public async Task SendAsync(PieceWriter write)
     {
+        _isProduced = _shared is null && !_response.IsComplete;
         using var watch = new StallWatch(_budget.Reads, StallWatch.ReaderTimeout, _hold.Token);
         var sink = new PieceSink((bytes, _) => SendPiecesAsync(bytes, write, watch));
         try
@@ -224,6 +228,11 @@ public sealed class ResponseTransfer : IDisposable
             _lease.RaiseTo(BytesFor(_response, _compresses));
         }
 
+        if (_isProduced)
+        {
+            await _budget.Pressure.MakeRoomAsync(bytes: 0, watch.Token).ConfigureAwait(false);
+        }
+
         int pieceBytes = bytes.Length <= OnePieceBytesMax ? OnePieceBytesMax : PieceBytes;
         for (int start = 0; start < bytes.Length; start += pieceBytes)
         {
@@ -232,8 +241,6 @@ public sealed class ResponseTransfer : IDisposable
             await write(bytes.Slice(start, Math.Min(pieceBytes, bytes.Length - start)), watch.Token).ConfigureAwait(false);
             watch.EndPiece();
         }
-
-        await _budget.Pressure.MakeRoomAsync(bytes: 0, watch.Token).ConfigureAwait(false);
     }
 }
 
