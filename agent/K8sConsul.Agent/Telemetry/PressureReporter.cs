@@ -23,6 +23,7 @@ internal static partial class PressureReporter
             job.Failed($"{Describe(kind)}, because {cause}.");
             counters[kind].Add(count);
         };
+        pressure.OnFailed = failure => LogFailed(logger, failure);
         pressure.OnRefusing = isRefusing =>
         {
             if (isRefusing)
@@ -65,4 +66,7 @@ internal static partial class PressureReporter
 
     [LoggerMessage(2453, LogLevel.Information, "the heap has room again; accepting all requests")]
     private static partial void LogRecovered(ILogger logger);
+
+    [LoggerMessage(2455, LogLevel.Error, "failed to free memory")]
+    private static partial void LogFailed(ILogger logger, Exception failure);
 }

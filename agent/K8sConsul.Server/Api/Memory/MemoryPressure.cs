@@ -43,6 +43,9 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     /// <summary>Whether work waits for a relief. All further work then waits too, because it would outrun the collection.</summary>
     private volatile bool _isCritical;
 
+    /// <summary>The most that a piece of the waiting work will allocate.</summary>
+    private long _wantedBytes;
+
     private volatile bool _isRefusing;
 
     /// <summary>Called after each round with the kind and the number of the holders, and the cause.</summary>
@@ -50,6 +53,9 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
     /// <summary>Called when <see cref="IsRefusing"/> has changed.</summary>
     public Action<bool>? OnRefusing { get; set; }
+
+    /// <summary>Called when a holder has thrown while it gave way.</summary>
+    public Action<Exception>? OnFailed { get; set; }
 
     /// <summary>Whether the heap is nearly full although all holders have given way.</summary>
     public bool IsRefusing => _isRefusing;
@@ -123,7 +129,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
             if (_isRefusing || survived > PressureRule.Threshold(heap.HardLimitBytes, FloorBytes))
             {
                 long started = time.GetTimestamp();
-                await RelieveAsync(isCritical: false).WaitAsync(cancellationToken).ConfigureAwait(false);
+                await RelieveAsync(wantedBytes: null).WaitAsync(cancellationToken).ConfigureAwait(false);
 
                 // The pause bounds the share of the CPU that these collections take.
                 await Task.Delay(_pauseMin + time.GetElapsedTime(started), time, cancellationToken).ConfigureAwait(false);
@@ -174,7 +180,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         }
 
         Volatile.Write(ref _lookedAtBytes, allocated);
-        long critical = PressureRule.CriticalThreshold(heap.HardLimitBytes);
+        long critical = PressureRule.CriticalThreshold(heap.HardLimitBytes, FloorBytes);
         if (heap.AllocatedBytes + bytes <= critical)
         {
             return true;
@@ -187,15 +193,19 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
     private async ValueTask<bool> HasRoomAfterReliefAsync(long bytes, CancellationToken cancellationToken)
     {
-        long liveBytes = await RelieveAsync(isCritical: true).WaitAsync(cancellationToken).ConfigureAwait(false);
-        return liveBytes + bytes <= PressureRule.CriticalThreshold(heap.HardLimitBytes);
+        long liveBytes = await RelieveAsync(bytes).WaitAsync(cancellationToken).ConfigureAwait(false);
+
+        // The floor may include what a snapshot keeps alive, for which the caller can wait.
+        return liveBytes + bytes <= PressureRule.CriticalThreshold(heap.HardLimitBytes, floorBytes: 0);
     }
 
-    private Task<long> RelieveAsync(bool isCritical)
+    /// <param name="wantedBytes">Null if no work waits for the relief.</param>
+    private Task<long> RelieveAsync(long? wantedBytes)
     {
         lock (_lock)
         {
-            _isCritical |= isCritical;
+            _isCritical |= wantedBytes is not null;
+            Volatile.Write(ref _wantedBytes, Math.Max(_wantedBytes, wantedBytes ?? 0));
             return _relief ??= Task.Run(RunReliefAsync, CancellationToken.None);
         }
     }
@@ -206,11 +216,18 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         {
             return await RunRoundsAsync().ConfigureAwait(false);
         }
+        catch (Exception failure) when (OnFailed is { } report)
+        {
+            // The log waits for this task, and a holder's fault must not stop it.
+            report(failure);
+            return heap.SurvivedBytes;
+        }
         finally
         {
             lock (_lock)
             {
                 _relief = null;
+                _wantedBytes = 0;
                 _isCritical = false;
             }
         }
@@ -225,7 +242,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
             long liveBytes = heap.SurvivedBytes;
             long heapBytes = heap.HardLimitBytes;
             LowerFloor(liveBytes);
-            if (liveBytes <= PressureRule.Threshold(heapBytes, FloorBytes))
+            if (liveBytes <= PressureRule.Target(heapBytes, FloorBytes, Volatile.Read(ref _wantedBytes)))
             {
                 SetRefusing(isRefusing: false);
                 return liveBytes;

@@ -49,7 +49,14 @@ internal static class PressureRule
         Math.Clamp(floorBytes + Percent(heapBytes, LeewayPercent), Percent(heapBytes, PressurePercent), RefusalThreshold(heapBytes));
 
     /// <summary>The use of the heap above which work waits.</summary>
-    public static long CriticalThreshold(long heapBytes) => Percent(heapBytes, CriticalPercent);
+    /// <remarks>It is never below <see cref="Threshold"/>, because work would wait again and again while nothing gives way.</remarks>
+    public static long CriticalThreshold(long heapBytes, long floorBytes) =>
+        Math.Max(Percent(heapBytes, CriticalPercent), Threshold(heapBytes, floorBytes));
+
+    /// <summary>The use of the heap down to which holders give way.</summary>
+    /// <param name="wantedBytes">The most that a waiting piece of work will allocate.</param>
+    public static long Target(long heapBytes, long floorBytes, long wantedBytes) =>
+        Math.Min(Threshold(heapBytes, floorBytes), CriticalThreshold(heapBytes, floorBytes) - wantedBytes);
 
     /// <summary>The use of the heap above which new requests are refused, once no holder is left.</summary>
     public static long RefusalThreshold(long heapBytes) => Percent(heapBytes, RefusalPercent);

@@ -101,6 +101,29 @@ public sealed class MemoryPressureTests
     }
 
     [Fact]
+    public async Task A_reader_gives_way_to_a_large_entry_although_the_heap_is_below_the_threshold()
+    {
+        Task reader = await StartReaderAsync(keptBytes: 30 * MB);
+
+        Assert.True(await MakeRoomAsync(wantedBytes: 30 * MB));
+
+        await Assert.ThrowsAsync<ReaderStalledException>(reader.InTimeAsync);
+    }
+
+    [Fact]
+    public async Task A_holder_that_throws_is_reported_and_does_not_stop_the_log()
+    {
+        Exception? reported = null;
+        Pressure.OnFailed = failure => reported = failure;
+        Pressure.AddCache(static () => 45 * MB, static () => throw new InvalidOperationException());
+        _heap.Set(liveBytes: 95 * MB);
+
+        Assert.False(await MakeRoomAsync());
+
+        Assert.IsType<InvalidOperationException>(reported);
+    }
+
+    [Fact]
     public async Task Garbage_ends_no_reader()
     {
         Task reader = await StartReaderAsync(keptBytes: 25 * MB);
@@ -167,11 +190,11 @@ public sealed class MemoryPressureTests
         await stop.EndAsync(running);
     }
 
-    private Task<bool> MakeRoomAsync(long garbageBytes = 0)
+    private Task<bool> MakeRoomAsync(long garbageBytes = 0, long wantedBytes = 2 * MB)
     {
         _heap.Set(_heap.LiveBytes, _heap.HeldBytes() + garbageBytes);
         _heap.AllocatedBytes = _heap.SurvivedBytes;
-        return Pressure.MakeRoomAsync(2 * MB, Stop).InTimeAsync();
+        return Pressure.MakeRoomAsync(wantedBytes, Stop).InTimeAsync();
     }
 
     private async Task<ApiResponse> StartBlockingQueryAsync(string path, long keptBytes)

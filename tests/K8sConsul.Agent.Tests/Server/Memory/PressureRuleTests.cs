@@ -48,6 +48,15 @@ public sealed class PressureRuleTests
     public void Data_above_the_threshold_leaves_holders_some_room(long floorBytes, long expected) =>
         Assert.Equal(expected, PressureRule.Threshold(HeapBytes, floorBytes));
 
+    [Theory]
+    [InlineData(0, 0, 8600, 8200)]
+    [InlineData(0, 3000, 8600, 5600)]
+    [InlineData(8500, 0, 8900, 8900)]
+    [InlineData(9900, 100, 9000, 8900)]
+    public void Work_waits_only_where_holders_give_way_for_it(long floorBytes, long wantedBytes, long critical, long target) => Assert.Equal(
+        (critical, target),
+        (PressureRule.CriticalThreshold(HeapBytes, floorBytes), PressureRule.Target(HeapBytes, floorBytes, wantedBytes)));
+
     [Fact]
     public void Data_that_was_admitted_is_no_pressure() =>
         Assert.True(new MemoryShares(HeapBytes).RestoreBytesMax < PressureRule.Threshold(HeapBytes, floorBytes: 0));
