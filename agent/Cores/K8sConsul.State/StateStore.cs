@@ -33,6 +33,9 @@ public sealed partial class StateStore
     /// <summary>Set it before the first command is applied.</summary>
     public IInstanceObserver? Observer { get; set; }
 
+    /// <summary>Called within a command, whenever its transaction has allocated about another mebibyte. It may pause the writer.</summary>
+    public Action? OnGrowth { get; set; }
+
     public KvJournalWriter KvJournal { get; } = new();
 
     /// <summary>What the last command would have cost release 2.3. See <see cref="Limits.ApplyCost.Release23Bytes"/>.</summary>
@@ -65,6 +68,7 @@ public sealed partial class StateStore
 
         StateTransaction transaction = _open ?? new StateTransaction(_tables) { NotesInstances = Observer is not null };
         transaction.ChangedKvNames = KvJournal.Pending;
+        transaction.Meter.OnGrowth = OnGrowth;
         transaction.Begin(index + _indexLead);
         long bytesBefore = transaction.Meter.Release23Bytes;
         CommandResult result = change.ApplyTo(transaction);

@@ -25,7 +25,22 @@ public sealed partial class RaftHost
     public int Unloads => Volatile.Read(ref _unloads);
 
     /// <summary>Null for a host whose memory nobody watches.</summary>
-    public MemoryBudget? Memory { get; set; }
+    public MemoryBudget? Memory
+    {
+        get;
+        set
+        {
+            field = value;
+            _store.OnGrowth = value is null ? null : () => MakeRoomWithinEntry(value.Pressure);
+        }
+    }
+
+    /// <summary>A small entry, such as the deletion of a tree, can allocate much. Only the leader knows that from its rehearsal.</summary>
+    private static void MakeRoomWithinEntry(MemoryPressure pressure)
+    {
+        // Applying cannot await. This blocks only while the heap is nearly full, and the pool adds a thread for a blocked task at once.
+        _ = pressure.MakeRoomAsync(bytes: 0, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+    }
 
     private ValueTask MakeRoomAsync(ReadOnlySpan<RaftEntry> entries)
     {

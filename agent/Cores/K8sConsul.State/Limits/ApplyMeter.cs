@@ -18,12 +18,18 @@ internal sealed class ApplyMeter
     /// <summary>A key is built from texts of two bytes for each character, in a buffer that grows by doubling.</summary>
     private const int BytesPerKeyByte = 8;
 
+    private const int GrowthStepBytes = 1024 * 1024;
+
+    private long _nextGrowthBytes = GrowthStepBytes;
     private long _release23OnlyBytes;
     private long _visits;
     private int _longestKey;
 
     /// <summary>Called after each step. A <see cref="Rehearsal"/> throws from it to end a command that exceeds a limit.</summary>
     public Action? OnStep { get; set; }
+
+    /// <inheritdoc cref="StateStore.OnGrowth"/>
+    public Action? OnGrowth { get; set; }
 
     /// <summary>A step is one change of a tree, or other work of about that duration.</summary>
     public long Steps { get; private set; }
@@ -46,6 +52,11 @@ internal sealed class ApplyMeter
     {
         Steps += steps;
         OnStep?.Invoke();
+        if (TreeBytes + OtherBytes >= _nextGrowthBytes)
+        {
+            _nextGrowthBytes = TreeBytes + OtherBytes + GrowthStepBytes;
+            OnGrowth?.Invoke();
+        }
     }
 
     /// <summary>Counts records that a loop looks at without changing them.</summary>
