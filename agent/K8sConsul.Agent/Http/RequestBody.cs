@@ -14,8 +14,9 @@ internal sealed class RequestBody(MemoryBudget budget, string path, long announc
     private MemoryLease? _lease;
     private CancellationTokenRegistration _onStall;
 
-    /// <summary>Lets a large body give way while it arrives.</summary>
+    /// <summary>Lets a large body give way while it arrives, unless it has the memory of essential writes.</summary>
     private MemoryHold? _hold;
+    private bool _isEssential;
 
     /// <summary>The length up to which the body may be read without asking the budget.</summary>
     private long _admittedBytes = MemoryBudget.SmallBytesMax;
@@ -102,8 +103,8 @@ internal sealed class RequestBody(MemoryBudget budget, string path, long announc
     private StallWatch Watch(PipeReader input)
     {
         // After a read that was cancelled by its token, Kestrel could not discard the rest of the body, and the response would be lost.
-        _hold = budget.Pressure.Hold(HolderKind.Transfer, keepsState: false, CancellationToken.None);
-        var watch = new StallWatch(budget.Writes, TimeSpan.MaxValue, _hold.Token);
+        _hold = _isEssential ? null : budget.Pressure.Hold(HolderKind.Transfer, keepsState: false, CancellationToken.None);
+        var watch = new StallWatch(budget.Writes, TimeSpan.MaxValue, _hold?.Token ?? CancellationToken.None);
         _onStall = watch.Token.Register(input.CancelPendingRead);
         return watch;
     }
@@ -124,10 +125,11 @@ internal sealed class RequestBody(MemoryBudget budget, string path, long announc
         _lease?.Dispose();
         long needed = bytes * MemoryBudget.BytesPerBodyByte;
         _lease = budget.TryAdmitEssentialWrite(path, needed);
+        _isEssential = _lease is not null;
         if (_lease is null)
         {
             _lease = await budget.Writes.AcquireAsync(needed, held, cancellationToken).ConfigureAwait(false);
-            await budget.Data.MakeRoomAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            await budget.Data.CollectGarbageIfDueAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
         _admittedBytes = bytes;

@@ -35,7 +35,12 @@ internal sealed class ProxyHealthEndpoint(Func<RuntimeConfig> config, IClusterAp
     public IEnumerable<ApiRoute> Routes() =>
         [new("/v1/agent/connect/proxy-health", new ApiOperation("GET", ApiScope.Agent, Permission.AnyToken, ReadAsync))];
 
-    private async ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken)
+    /// <summary>The indexes are in the targets, so the port does not know that the request is a blocking query.</summary>
+    private ValueTask<ApiResponse> ReadAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        request.Memory?.RunBlockingAsync(request, stop => WatchAllAsync(request, stop), cancellationToken)
+        ?? WatchAllAsync(request, cancellationToken);
+
+    private async ValueTask<ApiResponse> WatchAllAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         ApiQuery[] targets = [.. request.Query.All("target").Take(TargetsMax + 1).Select(Parse)];
         if (targets.Length is 0 or > TargetsMax)

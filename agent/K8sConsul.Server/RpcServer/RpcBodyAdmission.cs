@@ -78,7 +78,7 @@ internal sealed class RpcBodyAdmission(MemoryBudget budget)
     private MemoryLease Acquire(long bytes)
     {
         // One body at a time passes during the collection, because an agent of release 2.0 does not repeat a refused request.
-        if (!budget.Data.MakeRoomAsync().IsCompleted && budget.Writes.UsedBytes > 0)
+        if (!budget.Data.CollectGarbageIfDueAsync().IsCompleted && budget.Writes.UsedBytes > 0)
         {
             budget.Writes.OnRefused?.Invoke();
             throw new ApiRefusedException(429, "Not enough memory: the garbage of other large request bodies is being collected; try again");

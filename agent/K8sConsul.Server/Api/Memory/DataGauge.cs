@@ -257,7 +257,7 @@ public sealed class DataGauge
     /// runtime would compact it with all threads stopped, which takes longer than followers wait for a heartbeat.
     /// </remarks>
     /// <returns>A completed task if there is room.</returns>
-    public Task MakeRoomAsync()
+    public Task CollectGarbageIfDueAsync()
     {
         long allocated = _heap.AllocatedBytes;
         bool isCollectionDue = allocated > Shares.AllocatedBytesMax && allocated > Volatile.Read(ref _allocatedAfterFull) + GarbageBytesMin;

@@ -65,15 +65,15 @@ public sealed class MemoryBudgetTests
     public async Task Large_bodies_wait_for_a_collection_only_while_garbage_nearly_fills_the_heap()
     {
         _heap.AllocatedBytes = 70 * MiB;
-        await _budget.Data.MakeRoomAsync().InTimeAsync();
+        await _budget.Data.CollectGarbageIfDueAsync().InTimeAsync();
         Assert.Equal(0, _heap.FullCollections);
 
         _heap.AllocatedBytes = 80 * MiB;
-        await _budget.Data.MakeRoomAsync().InTimeAsync();
+        await _budget.Data.CollectGarbageIfDueAsync().InTimeAsync();
         Assert.Equal(1, _heap.FullCollections);
 
         // The collection freed nothing, so another would not either.
-        Assert.True(_budget.Data.MakeRoomAsync().IsCompleted);
+        Assert.True(_budget.Data.CollectGarbageIfDueAsync().IsCompleted);
     }
 
     [Fact]
