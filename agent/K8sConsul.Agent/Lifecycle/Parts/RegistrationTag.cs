@@ -18,20 +18,20 @@ internal sealed partial class RegistrationTag(LocalRegistry registry, GossipPool
     private static readonly TimeSpan _idleInterval = TimeSpan.FromMinutes(1);
 
     private readonly RegistrationMeter _meter = new();
+    private long _announcedMebibytes;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        long announced = 0;
         while (true)
         {
             Task changed = registry.NextChange;
             long bytes = _meter.Measure(registry.State.Current);
 
             // A size that hovers around a whole mebibyte is not announced again and again.
-            if (Math.Abs(bytes - (announced * Mebibyte)) >= Mebibyte)
+            if (bytes / Mebibyte > _announcedMebibytes || (bytes + (Mebibyte / 2)) / Mebibyte < _announcedMebibytes)
             {
-                announced = bytes / Mebibyte;
-                await AnnounceAsync(announced, cancellationToken).ConfigureAwait(false);
+                _announcedMebibytes = bytes / Mebibyte;
+                await AnnounceAsync(_announcedMebibytes, cancellationToken).ConfigureAwait(false);
             }
 
             await changed.WaitAsync(_idleInterval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
