@@ -121,10 +121,21 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         if (CatalogAuthorizerOf(request) is { } authorizer)
         {
             Authorize(authorizer, definition);
+            AuthorizeLeftOut(request, definition.Id);
             if (Sidecars.Preview(definition) is { } sidecar)
             {
                 Authorize(authorizer, sidecar);
+                AuthorizeLeftOut(request, sidecar.Id);
             }
+        }
+    }
+
+    /// <summary>A saved service that did not fit at the start still belongs to its owner.</summary>
+    private void AuthorizeLeftOut(ApiRequest request, string id)
+    {
+        if (registry.FindLeftOut(id) is { } name)
+        {
+            CatalogAuthorizerOf(request)?.SetService(new ServiceRecord { Node = nodeName, Id = id, Service = name });
         }
     }
 
@@ -147,6 +158,7 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
         lock (_lock)
         {
             CatalogAuthorizerOf(request)?.ChangeService(nodeName, request.Argument);
+            AuthorizeLeftOut(request, request.Argument);
             if (registry.State.Current.SidecarOf(request.Argument) is { } sidecar)
             {
                 CatalogAuthorizerOf(request)?.ChangeService(nodeName, sidecar.Id);

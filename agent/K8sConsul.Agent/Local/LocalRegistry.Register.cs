@@ -62,6 +62,7 @@ public sealed partial class LocalRegistry
 
     private void PutService(LocalService service, List<LocalCheck> checks, bool replaceExistingChecks)
     {
+        _leftOut.TryRemove(service.Id, out _);
         List<LocalCheck> replaced = [];
         if (replaceExistingChecks)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Local.Storage;
 using K8sConsul.Clustering.Sync;
@@ -8,6 +9,12 @@ namespace K8sConsul.Agent.Local;
 /// <summary>At the start, registers again what the data directory has.</summary>
 public sealed partial class LocalRegistry
 {
+    /// <summary>By ID, the saved services that did not fit, until they are registered or deregistered.</summary>
+    private readonly ConcurrentDictionary<string, LeftOutService> _leftOut = new(StringComparer.Ordinal);
+
+    /// <returns>The name of a saved service that did not fit at the start, or null.</returns>
+    public string? FindLeftOut(string id) => _leftOut.GetValueOrDefault(id)?.Name;
+
     /// <summary>
     /// Registers what the API had registered before the last stop. Call after the services from files: those win. A service or check that
     /// was written by something else, is damaged or does not fit is logged and left out, and its file stays.
@@ -50,7 +57,7 @@ public sealed partial class LocalRegistry
             else if (unfit > 0 || hasRoom?.Invoke() == false)
             {
                 unfit++;
-                LogNoRoom(_logger, service.Id);
+                LeaveOut(service.Id, service.Name, []);
             }
             else if (RegisterServicesLocked([service], RegistrationSource.Api, replaceExistingChecks: false, restored: true) is { } refusal)
             {
@@ -67,6 +74,12 @@ public sealed partial class LocalRegistry
         int unfit = 0;
         foreach (LocalCheck check in store.LoadChecks())
         {
+            if (_leftOut.TryGetValue(check.ServiceId, out LeftOutService? leftOut))
+            {
+                leftOut.CheckIds.Add(check.Id);
+                continue;
+            }
+
             // Without one of its checks, a service could look healthy. So a check is left out only together with its service, which is
             // not possible for a check of the node or of a service from a file. A maintenance is too small to be worth that.
             LocalService? service = _state.Current.Services.GetValueOrDefault(check.ServiceId);
@@ -78,14 +91,37 @@ public sealed partial class LocalRegistry
             }
 
             unfit++;
-            LogNoRoom(_logger, check.ServiceId);
-            foreach (string other in _state.RemoveService(check.ServiceId) ?? [])
-            {
-                StopCheck(other);
-            }
+            List<string> restored = [.. _state.RemoveService(check.ServiceId) ?? []];
+            restored.ForEach(StopCheck);
+            LeaveOut(check.ServiceId, service!.Record.Service, [.. restored, check.Id]);
         }
 
         return unfit;
+    }
+
+    private void LeaveOut(string id, string name, List<string> checkIds)
+    {
+        _leftOut[id] = new LeftOutService(name, checkIds);
+        LogNoRoom(_logger, id);
+    }
+
+    /// <summary>Removes its files, so that it does not return with a higher limit.</summary>
+    private bool DeregisterLeftOut(string id)
+    {
+        if (!_leftOut.TryGetValue(id, out LeftOutService? service))
+        {
+            return false;
+        }
+
+        _store!.RemoveService(id);
+        _leftOut.TryRemove(id, out _);
+        foreach (string check in service.CheckIds.Where(check => !_state.Current.Checks.ContainsKey(check)))
+        {
+            _store.CleanUpCheck(check);
+        }
+
+        LogServiceRemoved(_logger, id);
+        return true;
     }
 
     private void RestoreCheck(LocalCheck check)
@@ -117,4 +153,6 @@ public sealed partial class LocalRegistry
             LogNotRestored(_logger, check.Id, refusal.Text);
         }
     }
+
+    private sealed record LeftOutService(string Name, List<string> CheckIds);
 }

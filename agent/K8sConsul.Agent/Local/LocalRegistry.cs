@@ -245,6 +245,11 @@ public sealed partial class LocalRegistry
             DeregisterServiceLocked(sidecar.Id, removalToken);
         }
 
+        if (DeregisterLeftOut(id))
+        {
+            return true;
+        }
+
         if (!_state.Current.Services.ContainsKey(id))
         {
             LogServiceUnknown(_logger, id);

@@ -314,6 +314,22 @@ public sealed class LocalRegistryTests : IDisposable
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_service_that_did_not_fit_can_be_deregistered_and_does_not_return(bool hasRoomForService)
+    {
+        Register(new ServiceDefinition(Record("a", "web")) { Checks = [Ttl()] });
+        (_state, _registry) = Restart();
+        _registry.Restore(() => hasRoomForService, hasRoomForCheck: () => false);
+        Assert.Equal("web", _registry.FindLeftOut("a"));
+
+        Assert.True(_registry.DeregisterService("a"));
+
+        Assert.Null(_registry.FindLeftOut("a"));
+        Assert.Empty(Directory.GetFiles(_data, "*", SearchOption.AllDirectories));
+    }
+
+    [Theory]
     [InlineData("", AggregatedStatus.Passing, 200)]
     [InlineData("PP", AggregatedStatus.Passing, 200)]
     [InlineData("PW", AggregatedStatus.Warning, 429)]
