@@ -39,7 +39,7 @@ public sealed partial class RaftHost
     private static void MakeRoomWithinEntry(MemoryPressure pressure)
     {
         // Applying cannot await. This blocks only while the heap is nearly full, and the pool adds a thread for a blocked task at once.
-        _ = pressure.MakeRoomAsync(bytes: 0, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+        _ = pressure.MakeRoomAsync(bytes: 0).AsTask().GetAwaiter().GetResult();
     }
 
     private ValueTask MakeRoomAsync(ReadOnlySpan<RaftEntry> entries)
@@ -55,7 +55,7 @@ public sealed partial class RaftHost
             bytes += entry.SizeBytes;
         }
 
-        return AwaitRoomAsync(Memory.Pressure.MakeRoomAsync(bytes * BytesPerEntryByte, CancellationToken.None));
+        return AwaitRoomAsync(Memory.Pressure.MakeRoomAsync(bytes * BytesPerEntryByte));
     }
 
     private async ValueTask AwaitRoomAsync(ValueTask<bool> room)

@@ -116,7 +116,7 @@ public sealed class StateReader(
         try
         {
             bool knownAbsent = false;
-            await MakeRoomAsync(request, cancellationToken).ConfigureAwait(false);
+            await WaitForRoomAsync(request, cancellationToken).ConfigureAwait(false);
             Evaluation<T>? result = query.Current(request, read.Query);
             while (true)
             {
@@ -136,7 +136,7 @@ public sealed class StateReader(
                 Task changed = watches.Signalled;
                 await changed.WaitAsync(left, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellationToken.ThrowIfCancellationRequested();
-                await MakeRoomAsync(request, cancellationToken).ConfigureAwait(false);
+                await WaitForRoomAsync(request, cancellationToken).ConfigureAwait(false);
 
                 // A restore may have lowered the index. The client must learn that, so a restore ends the wait.
                 if (store.Current.Restores != restores)
@@ -158,8 +158,8 @@ public sealed class StateReader(
     }
 
     /// <summary>One change can wake thousands of queries, and each keeps its result.</summary>
-    private static ValueTask<bool> MakeRoomAsync(ApiRequest request, CancellationToken cancellationToken) =>
-        request.Memory?.MakeRoomAsync(cancellationToken) ?? new(true);
+    private static ValueTask WaitForRoomAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        request.Memory?.WaitForRoomAsync(cancellationToken) ?? ValueTask.CompletedTask;
 
     private BlockingQuery<T> NewQuery<T>() => new(store, freshness, time);
 

@@ -25,6 +25,9 @@ internal enum LoadKind
 
     /// <summary>The requests of <c>GeneratedWriteTests</c>.</summary>
     GeneratedWrites,
+
+    /// <summary>Very many watchers of a large service arrive at once, as after the failure of another agent.</summary>
+    Reconnections,
 }
 
 /// <summary>What happens to one follower while the values are rewritten.</summary>

@@ -44,6 +44,7 @@ internal sealed class Loads(Caller caller, int seed, CancellationToken stop)
         LoadKind.OddReads => ArriveAsync(count: 150, TimeSpan.FromMilliseconds(50), _ => ReadOddlyAsync()),
         LoadKind.FilteredReads => ArriveAsync(count: 70, TimeSpan.FromMilliseconds(1), ReadFilteredAsync),
         LoadKind.BlockingQueries => ArriveAsync(count: 400, TimeSpan.FromMilliseconds(5), BlockAsync),
+        LoadKind.Reconnections => Task.WhenAll(Enumerable.Range(0, 1500).Select(WatchAloneAsync)),
         LoadKind.BrokenUploads => ArriveAsync(count: 100, TimeSpan.FromMilliseconds(50), _ => UploadAsync()),
         LoadKind.Registrations => RegisterAsync(),
         LoadKind.Tombstones => LeaveTombstonesAsync(),
@@ -84,6 +85,13 @@ internal sealed class Loads(Caller caller, int seed, CancellationToken stop)
     {
         string target = _random.Pick(_largeReads) + _random.Pick("&stale", "&cached", "&" + FilterWithout(number));
         return caller.ReadSlowlyAsync($"{target}&index=999999999&wait={_random.Pick("3s", "5m")}", 1, stalls: false, stop);
+    }
+
+    /// <summary>The unknown parameter keeps the queries from sharing one result.</summary>
+    private Task WatchAloneAsync(int number)
+    {
+        string target = $"/v1/{_random.Pick("health", "catalog")}/service/{PressureSite.LargeService}?stale&caller={number}";
+        return caller.ReadSlowlyAsync($"{target}&index=999999999&wait=5m", 1, stalls: false, stop);
     }
 
     private Task UploadAsync() => caller.UploadInPartAsync(new byte[_random.Pick(60_000, 500_000)], stalls: _random.Next(2) == 0, stop);

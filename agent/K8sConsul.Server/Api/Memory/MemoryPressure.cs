@@ -32,7 +32,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
     private long _supersededBytes;
 
-    /// <summary>The value of <see cref="IHeap.TotalAllocatedBytes"/> when <see cref="MakeRoomAsync"/> last looked at the heap.</summary>
+    /// <summary>The value of <see cref="IHeap.TotalAllocatedBytes"/> when <see cref="HasRoom"/> last looked at the heap.</summary>
     private long _lookedAtBytes;
 
     /// <summary>See <see cref="PressureRule.Threshold"/>. It follows every lower measurement.</summary>
@@ -104,14 +104,23 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     }
 
     /// <summary>
-    /// Call it before each step of work that has been admitted and may allocate much: applying entries, evaluating a blocking query, or
-    /// encoding a piece of a response. The runtime may run no collection until the heap is full, so this looks at the heap in between.
-    /// It completes at once unless the heap is nearly full, and otherwise when holders have given way.
+    /// Call it before a step of applying the log. The runtime may run no collection until the heap is full, so this looks at the heap in
+    /// between. It completes at once unless the heap is nearly full, and otherwise when holders have given way.
     /// </summary>
     /// <param name="bytes">About how much the step will allocate, if that is known.</param>
     /// <returns>False if the heap is still nearly full.</returns>
-    public ValueTask<bool> MakeRoomAsync(long bytes, CancellationToken cancellationToken) =>
-        !_isCritical && HasRoom(bytes) ? new(true) : HasRoomAfterReliefAsync(bytes, cancellationToken);
+    public ValueTask<bool> MakeRoomAsync(long bytes) => HasRoom(bytes) ? new(true) : HasRoomAfterReliefAsync(bytes, CancellationToken.None);
+
+    /// <summary>The same before a request evaluates a blocking query, or produces a piece of a response.</summary>
+    public async ValueTask WaitForRoomAsync(CancellationToken cancellationToken)
+    {
+        // Thousands of requests may wait for one relief. Each looks again, because those before it may have used up the room.
+        bool isFreed = true;
+        while (isFreed && !HasRoom(bytes: 0))
+        {
+            isFreed = await HasRoomAfterReliefAsync(bytes: 0, cancellationToken).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Looks at the heap after each collection. It runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -173,6 +182,11 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
     private bool HasRoom(long bytes)
     {
+        if (_isCritical)
+        {
+            return false;
+        }
+
         long allocated = heap.TotalAllocatedBytes;
         if (allocated + bytes - Volatile.Read(ref _lookedAtBytes) < heap.LimitBytes / GrowthFraction)
         {

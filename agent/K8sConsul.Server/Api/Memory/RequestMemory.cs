@@ -85,8 +85,8 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
         }
     }
 
-    /// <summary>Waits while the heap is nearly full. See <see cref="MemoryPressure.MakeRoomAsync"/>.</summary>
-    public ValueTask<bool> MakeRoomAsync(CancellationToken cancellationToken) => budget.Pressure.MakeRoomAsync(bytes: 0, cancellationToken);
+    /// <summary>Waits while the heap is nearly full. See <see cref="MemoryPressure.WaitForRoomAsync"/>.</summary>
+    public ValueTask WaitForRoomAsync(CancellationToken cancellationToken) => budget.Pressure.WaitForRoomAsync(cancellationToken);
 
     /// <summary>Admits a filter that has been compiled for the request, or for one of the reads that it consists of.</summary>
     /// <param name="path">The path of that read.</param>

@@ -230,7 +230,7 @@ public sealed class ResponseTransfer : IDisposable
 
         if (_isProduced)
         {
-            await _budget.Pressure.MakeRoomAsync(bytes: 0, watch.Token).ConfigureAwait(false);
+            await _budget.Pressure.WaitForRoomAsync(watch.Token).ConfigureAwait(false);
         }
 
         int pieceBytes = bytes.Length <= OnePieceBytesMax ? OnePieceBytesMax : PieceBytes;

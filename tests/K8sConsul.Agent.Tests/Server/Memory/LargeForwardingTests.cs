@@ -100,6 +100,19 @@ public sealed class LargeForwardingTests
     }
 
     [Fact]
+    public async Task A_response_that_the_server_ends_for_its_memory_is_a_refusal_and_no_failure()
+    {
+        await using TestServer server = await TestServer.AloneAsync("dc1");
+        var ended = new ApiResponse { Stream = static (_, _) => throw new ReaderStalledException(gaveWay: true, new IOException()) };
+        server.Serve(new([new("/v1/kv/", new ApiOperation("GET", ApiScope.Read, Permission.Open, (_, _) => new(ended)))]));
+        ApiRequest request = TestServer.Request("GET", "/v1/kv/", "recurse");
+
+        using ApiResponse response = await server.Forwarder.SendAsync(server.Address, request, toLeader: false, streamed: false, Stop);
+
+        Assert.Equal(429, response.Status);
+    }
+
+    [Fact]
     public async Task A_reader_that_leaves_frees_the_memory_of_the_server()
     {
         await using TestServer server = await ListingAsync(items: 400);

@@ -79,12 +79,27 @@ public sealed class MemoryPressureTests
         _heap.Collection = collection.Task;
         Task<bool> first = MakeRoomAsync(garbageBytes: 40 * MB);
 
-        Task<bool> second = Pressure.MakeRoomAsync(bytes: 0, Stop).AsTask();
+        Task<bool> second = Pressure.MakeRoomAsync(bytes: 0).AsTask();
 
         Assert.False(second.IsCompleted);
         collection.SetResult();
         Assert.True(await first && await second.InTimeAsync());
-        Assert.True(Pressure.MakeRoomAsync(bytes: 0, Stop).AsTask().IsCompleted);
+        Assert.True(Pressure.MakeRoomAsync(bytes: 0).AsTask().IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_request_that_has_waited_looks_again_whether_others_have_used_up_the_room()
+    {
+        var collection = new TaskCompletionSource();
+        _heap.Collection = collection.Task;
+        Task<bool> log = MakeRoomAsync(garbageBytes: 40 * MB);
+        Task request = Pressure.WaitForRoomAsync(Stop).AsTask();
+
+        _heap.TotalAllocatedBytes += 2 * MB;
+        collection.SetResult();
+        await Task.WhenAll(log, request).InTimeAsync();
+
+        Assert.Equal(2, _heap.YoungCollections);
     }
 
     [Fact]
@@ -95,7 +110,7 @@ public sealed class MemoryPressureTests
         _heap.AllocatedBytes = 95 * MB;
         _heap.TotalAllocatedBytes += 2 * MB;
 
-        Assert.True(await Pressure.MakeRoomAsync(bytes: 0, Stop).InTimeAsync());
+        Assert.True(await Pressure.MakeRoomAsync(bytes: 0).InTimeAsync());
 
         await Assert.ThrowsAsync<ReaderStalledException>(reader.InTimeAsync);
     }
@@ -139,7 +154,7 @@ public sealed class MemoryPressureTests
     {
         _heap.AllocatedBytes = 80 * MB;
 
-        ValueTask<bool> room = Pressure.MakeRoomAsync(2 * MB, Stop);
+        ValueTask<bool> room = Pressure.MakeRoomAsync(2 * MB);
 
         Assert.True(room.IsCompleted && await room);
         Assert.Equal((0, 0), (_heap.YoungCollections, _heap.FullCollections));
@@ -194,7 +209,7 @@ public sealed class MemoryPressureTests
     {
         _heap.Set(_heap.LiveBytes, _heap.HeldBytes() + garbageBytes);
         _heap.AllocatedBytes = _heap.SurvivedBytes;
-        return Pressure.MakeRoomAsync(wantedBytes, Stop).InTimeAsync();
+        return Pressure.MakeRoomAsync(wantedBytes).InTimeAsync();
     }
 
     private async Task<ApiResponse> StartBlockingQueryAsync(string path, long keptBytes)
