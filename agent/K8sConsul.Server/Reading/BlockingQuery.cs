@@ -70,7 +70,9 @@ internal sealed class BlockingQuery<T>(StateStore store, Func<ReadFreshness> fre
                 state.WatchRestore(added);
             }
 
+            long allocated = GC.GetAllocatedBytesForCurrentThread();
             (ulong index, T found, StateView view) = StateReader.RunQuery(state, request, query, added);
+            request.Memory?.NoteResult(GC.GetAllocatedBytesForCurrentThread() - allocated);
             if (added is not null)
             {
                 _watches?.Dispose();

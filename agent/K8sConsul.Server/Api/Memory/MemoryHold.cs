@@ -26,6 +26,9 @@ public sealed class MemoryHold : IDisposable
 
     internal HolderKind Kind { get; }
 
+    /// <summary>About what a waiting request holds. It only decides who gives way, and is not subtracted from any measurement.</summary>
+    internal long WaitingBytes { get; set; }
+
     /// <summary>Null for a request that keeps no version of the state alive.</summary>
     internal long? SupersededAtStart { get; }
 

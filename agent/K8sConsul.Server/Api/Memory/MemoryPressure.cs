@@ -318,7 +318,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     }
 
     private HolderState StateOf(MemoryHold hold) =>
-        new(hold.Kind, hold.SupersededAtStart is { } start ? SupersededBytes - start : 0);
+        new(hold.Kind, hold.SupersededAtStart is { } start ? SupersededBytes - start : hold.WaitingBytes);
 
     private void LowerFloor(long measuredBytes)
     {

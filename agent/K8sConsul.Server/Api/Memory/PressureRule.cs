@@ -43,6 +43,9 @@ internal static class PressureRule
     /// <summary>If the data alone is above <see cref="PressurePercent"/>, holders may take this much beside it.</summary>
     private const int LeewayPercent = 4;
 
+    /// <summary>Blocking queries keep this much against writes, so that a full server does not end its watchers again and again.</summary>
+    private const int WaitingPercent = 6;
+
     /// <summary>The use of the heap above which holders give way.</summary>
     /// <param name="floorBytes">What remained when they last had all given way. Zero if that has not happened.</param>
     public static long Threshold(long heapBytes, long floorBytes) =>
@@ -77,10 +80,11 @@ internal static class PressureRule
             int[] candidates =
             [
                 .. Enumerable.Range(0, holders.Count)
-                    .Where(position => KindOf(holders[position], shortage, heapBytes) == kind)
+                    .Where(position => KindOf(holders[position], heapBytes) == kind)
                     .OrderByDescending(position => holders[position].Bytes),
             ];
-            if (candidates.Length > 0)
+            long bytes = candidates.Sum(position => holders[position].Bytes);
+            if (candidates.Length > 0 && (shortage == Shortage.Heap || GivesWayToWrite(kind, bytes, heapBytes)))
             {
                 return (kind, candidates[..((candidates.Length + 1) / 2)]);
             }
@@ -89,27 +93,25 @@ internal static class PressureRule
         return (default, []);
     }
 
-    /// <returns>Null if the holder does not give way for this shortage.</returns>
-    private static HolderKind? KindOf(HolderState holder, Shortage shortage, long heapBytes)
+    /// <returns>Null for a small cache. It stays registered and fills again, so it would keep all others from having their turn.</returns>
+    private static HolderKind? KindOf(HolderState holder, long heapBytes) => (holder.Kind, IsMuch(holder.Bytes, heapBytes)) switch
     {
-        bool isCache = holder.Kind == HolderKind.Cache;
-        if (IsMuch(holder.Bytes, heapBytes))
-        {
-            return isCache ? HolderKind.Cache : HolderKind.OldVersion;
-        }
+        (HolderKind.Cache, false) => null,
+        (HolderKind.Transfer, true) => HolderKind.OldVersion,
+        _ => holder.Kind,
+    };
 
-        if (shortage == Shortage.Write)
-        {
-            return null;
-        }
-
-        // A cache stays registered and fills again, so a small one would keep the responses from ever having their turn.
-        return isCache ? null : holder.Kind;
-    }
+    /// <param name="bytes">What all holders of the kind keep.</param>
+    private static bool GivesWayToWrite(HolderKind kind, long bytes, long heapBytes) => kind switch
+    {
+        HolderKind.Cache or HolderKind.OldVersion => true,
+        HolderKind.BlockingQuery => bytes > Percent(heapBytes, WaitingPercent),
+        _ => false,
+    };
 
     private static long Percent(long heapBytes, int percent) => heapBytes / 100 * percent;
 }
 
 /// <summary>One holder, as <see cref="PressureRule"/> sees it.</summary>
-/// <param name="Bytes">An estimate of what a cache can drop, or of the superseded data that a response keeps alive.</param>
+/// <param name="Bytes">An estimate of what a cache can drop, a query holds, or a response keeps alive of superseded data.</param>
 internal readonly record struct HolderState(HolderKind Kind, long Bytes);

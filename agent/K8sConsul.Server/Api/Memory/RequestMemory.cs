@@ -19,6 +19,9 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
     /// <summary>The only route on which a POST is a read.</summary>
     private const string DiscoveryChainPath = "/v1/discovery-chain/";
 
+    /// <summary>What any waiting request holds, with its connection or stream.</summary>
+    private const int WaitingRequestBytes = HeadMemory.FreeBytes;
+
     private const string KeysPath = "/v1/kv/";
 
     /// <summary>The filters that are counted. A request may compile the same one several times, but keeps it once.</summary>
@@ -27,6 +30,7 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
     /// <summary>The share that counts the request. Null for that of heads.</summary>
     private RequestPool? _pool;
 
+    private MemoryHold? _waiting;
     private List<MemoryLease>? _leases;
     private long _leasedBytes;
 
@@ -75,6 +79,8 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
         bool isForKeys = request.Path.StartsWith(KeysPath, StringComparison.Ordinal);
         HolderKind kind = isForKeys ? HolderKind.KeyWatch : HolderKind.BlockingQuery;
         using MemoryHold hold = budget.Pressure.Hold(kind, keepsState: false, cancellationToken);
+        _waiting = hold;
+        NoteResult(bytes: 0);
         try
         {
             return await run(hold.Token).ConfigureAwait(false);
@@ -84,6 +90,9 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
             return MemoryHold.Refusal().ToResponse();
         }
     }
+
+    /// <summary>Notes what a blocking query has allocated for its result, which it may keep while it waits.</summary>
+    public void NoteResult(long bytes) => _waiting?.WaitingBytes = WaitingRequestBytes + bytes;
 
     /// <summary>Waits while the heap is nearly full. See <see cref="MemoryPressure.WaitForRoomAsync"/>.</summary>
     public ValueTask WaitForRoomAsync(CancellationToken cancellationToken) => budget.Pressure.WaitForRoomAsync(cancellationToken);

@@ -27,6 +27,8 @@ public sealed class PressureRuleTests
     [InlineData("k0 b0 b0 k0", Shortage.Heap, "BlockingQuery 1")]
     [InlineData("k0 c99", Shortage.Heap, "KeyWatch 0")]
     [InlineData("c99 r0 r99 b0 k0", Shortage.Write, "")]
+    [InlineData("b100 b500 k5000", Shortage.Write, "")]
+    [InlineData("b100 b501 k5000", Shortage.Write, "BlockingQuery 1")]
     [InlineData("c99", Shortage.Heap, "")]
     public void The_larger_half_of_the_first_kind_gives_way(string holders, Shortage shortage, string expected)
     {
