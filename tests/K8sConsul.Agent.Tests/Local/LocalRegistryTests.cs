@@ -318,7 +318,7 @@ public sealed class LocalRegistryTests : IDisposable
     [InlineData(true)]
     public void A_service_that_did_not_fit_can_be_deregistered_and_does_not_return(bool hasRoomForService)
     {
-        Register(new ServiceDefinition(Record("a", "web")) { Checks = [Ttl()] });
+        Register(new ServiceDefinition(Record("web", "a")) { Checks = [Ttl()] });
         (_state, _registry) = Restart();
         _registry.Restore(() => hasRoomForService, hasRoomForCheck: () => false);
         Assert.Equal("web", _registry.FindLeftOut("a"));

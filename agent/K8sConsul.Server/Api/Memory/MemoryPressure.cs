@@ -35,7 +35,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     /// <summary>The value of <see cref="IHeap.TotalAllocatedBytes"/> when <see cref="HasRoom"/> last looked at the heap.</summary>
     private long _lookedAtBytes;
 
-    /// <summary>See <see cref="PressureRule.Threshold"/>. It follows every lower measurement.</summary>
+    /// <summary>See <see cref="PressureRule.FloorBytes"/>. It follows every lower measurement.</summary>
     private long _floorBytes;
 
     private int _releases;
@@ -66,7 +66,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     /// <summary>Changes whenever much memory may have become garbage, so that an earlier measurement is too high.</summary>
     internal int Releases => Volatile.Read(ref _releases);
 
-    private long FloorBytes => Volatile.Read(ref _floorBytes);
+    private PressureRule Rule => new(heap.HardLimitBytes, Volatile.Read(ref _floorBytes));
 
     /// <param name="bytes">Returns about how much <paramref name="drop"/> would free.</param>
     public void AddCache(Func<long> bytes, Action drop)
@@ -111,7 +111,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     /// <returns>False if the heap is still nearly full.</returns>
     public ValueTask<bool> MakeRoomAsync(long bytes) => HasRoom(bytes) ? new(true) : HasRoomAfterReliefAsync(bytes, CancellationToken.None);
 
-    /// <summary>The same before a request evaluates a blocking query, or produces a piece of a response.</summary>
+    /// <summary>The same before a new connection is served, a blocking query is evaluated, or a piece of a response is produced.</summary>
     public async ValueTask WaitForRoomAsync(CancellationToken cancellationToken)
     {
         // Thousands of requests may wait for one relief. Each looks again, because those before it may have used up the room.
@@ -135,10 +135,19 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
             long survived = heap.SurvivedBytes;
             LowerFloor(survived);
-            if (_isRefusing || survived > PressureRule.Threshold(heap.HardLimitBytes, FloorBytes))
+            if (survived > heap.LimitBytes / 2)
+            {
+                heap.PrepareForShortage();
+            }
+
+            PressureRule rule = Rule;
+            if (_isRefusing || survived > rule.TightThreshold)
             {
                 long started = time.GetTimestamp();
-                await RelieveAsync(wantedBytes: null).WaitAsync(cancellationToken).ConfigureAwait(false);
+                if (_isRefusing || survived > rule.Threshold || HasHeavyHolders())
+                {
+                    await RelieveAsync(wantedBytes: null).WaitAsync(cancellationToken).ConfigureAwait(false);
+                }
 
                 // The pause bounds the share of the CPU that these collections take.
                 await Task.Delay(_pauseMin + time.GetElapsedTime(started), time, cancellationToken).ConfigureAwait(false);
@@ -153,7 +162,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         {
             if (_roundForWrite.IsCompleted)
             {
-                _roundForWrite = Task.Run(() => RunRoundAsync(Shortage.Write), CancellationToken.None);
+                _roundForWrite = Task.Run(() => RunRoundAsync(Shortage.Write, usedBytes: 0), CancellationToken.None);
             }
 
             return _roundForWrite;
@@ -163,7 +172,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     internal void Release(MemoryHold hold)
     {
         Unlist(hold);
-        if (PressureRule.IsMuch(StateOf(hold).Bytes, heap.LimitBytes))
+        if (new PressureRule(heap.LimitBytes).IsMuch(StateOf(hold).Bytes))
         {
             Interlocked.Increment(ref _releases);
         }
@@ -194,23 +203,32 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         }
 
         Volatile.Write(ref _lookedAtBytes, allocated);
-        long critical = PressureRule.CriticalThreshold(heap.HardLimitBytes, FloorBytes);
-        if (heap.AllocatedBytes + bytes <= critical)
+        if (!MustWaitAt(heap.AllocatedBytes + bytes))
         {
             return true;
         }
 
         // Young garbage is cheap to remove, and no reason to wait for a full collection.
         heap.CollectYoung();
-        return heap.SurvivedBytes + bytes <= critical;
+        return !MustWaitAt(heap.SurvivedBytes + bytes);
     }
+
+    private bool MustWaitAt(long usedBytes)
+    {
+        PressureRule rule = Rule;
+        return usedBytes > rule.CriticalThreshold || (usedBytes > rule.TightThreshold && HasHeavyHolders());
+    }
+
+    /// <summary>Caches do not count, because their size is bounded, and a well-filled agent always has them.</summary>
+    private bool HasHeavyHolders() =>
+        Rule.Choose([.. TakeHolders().States.Where(static state => state.Kind != HolderKind.Cache)], Shortage.Tight).Count > 0;
 
     private async ValueTask<bool> HasRoomAfterReliefAsync(long bytes, CancellationToken cancellationToken)
     {
         long liveBytes = await RelieveAsync(bytes).WaitAsync(cancellationToken).ConfigureAwait(false);
 
         // The floor may include what a snapshot keeps alive, for which the caller can wait.
-        return liveBytes + bytes <= PressureRule.CriticalThreshold(heap.HardLimitBytes, floorBytes: 0);
+        return liveBytes + bytes <= new PressureRule(heap.HardLimitBytes).CriticalThreshold;
     }
 
     /// <param name="wantedBytes">Null if no work waits for the relief.</param>
@@ -254,25 +272,51 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         {
             await heap.CollectAsync().ConfigureAwait(false);
             long liveBytes = heap.SurvivedBytes;
-            long heapBytes = heap.HardLimitBytes;
+            long wantedBytes = Volatile.Read(ref _wantedBytes);
             LowerFloor(liveBytes);
-            if (liveBytes <= PressureRule.Target(heapBytes, FloorBytes, Volatile.Read(ref _wantedBytes)))
+            Shortage? shortage = Rule.Judge(liveBytes, wantedBytes);
+            if (shortage is not null
+                && round <= RoundsMax
+                && await RunRoundAsync(shortage.Value, liveBytes + wantedBytes).ConfigureAwait(false))
             {
-                SetRefusing(isRefusing: false);
-                return liveBytes;
+                continue;
             }
 
-            if (round > RoundsMax || !await RunRoundAsync(Shortage.Heap).ConfigureAwait(false))
+            if (shortage >= Shortage.Heap)
             {
                 Volatile.Write(ref _floorBytes, liveBytes);
-                SetRefusing(liveBytes > PressureRule.RefusalThreshold(heapBytes));
-                return liveBytes;
             }
+
+            SetRefusing(liveBytes > Rule.RefusalThreshold);
+            return liveBytes;
         }
     }
 
     /// <returns>Whether any holder has given way.</returns>
-    private async Task<bool> RunRoundAsync(Shortage shortage)
+    private async Task<bool> RunRoundAsync(Shortage shortage, long usedBytes)
+    {
+        (Action[] drops, MemoryHold[] holds, HolderState[] states) = TakeHolders();
+        List<(HolderKind Kind, int[] Positions)> chosen = Rule.Choose(states, shortage, usedBytes);
+        if (chosen.Count == 0)
+        {
+            return false;
+        }
+
+        int[] positions = [.. chosen.SelectMany(static group => group.Positions)];
+        foreach (int position in positions.Where(position => position < drops.Length))
+        {
+            drops[position]();
+        }
+
+        MemoryHold[] ended = [.. positions.Where(position => position >= drops.Length).Select(position => holds[position - drops.Length])];
+        await EndAsync(ended).ConfigureAwait(false);
+        Interlocked.Increment(ref _releases);
+        chosen.ForEach(group => OnGaveWay?.Invoke(group.Kind, group.Positions.Length, shortage));
+        return true;
+    }
+
+    /// <returns>The states are those of the caches, and then those of the holds.</returns>
+    private (Action[] Drops, MemoryHold[] Holds, HolderState[] States) TakeHolders()
     {
         (Func<long> Bytes, Action Drop)[] caches;
         MemoryHold[] holds;
@@ -284,24 +328,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
         HolderState[] states =
             [.. caches.Select(static cache => new HolderState(HolderKind.Cache, cache.Bytes())), .. holds.Select(StateOf)];
-        (HolderKind kind, int[] chosen) = PressureRule.Choose(states, shortage, heap.LimitBytes);
-        if (chosen.Length == 0)
-        {
-            return false;
-        }
-
-        if (kind == HolderKind.Cache)
-        {
-            Array.ForEach(chosen, position => caches[position].Drop());
-        }
-        else
-        {
-            await EndAsync([.. chosen.Select(position => holds[position - caches.Length])]).ConfigureAwait(false);
-        }
-
-        Interlocked.Increment(ref _releases);
-        OnGaveWay?.Invoke(kind, chosen.Length, shortage);
-        return true;
+        return ([.. caches.Select(static cache => cache.Drop)], holds, states);
     }
 
     private async Task EndAsync(MemoryHold[] holds)
@@ -322,7 +349,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
     private void LowerFloor(long measuredBytes)
     {
-        if (measuredBytes < FloorBytes)
+        if (measuredBytes < Volatile.Read(ref _floorBytes))
         {
             Volatile.Write(ref _floorBytes, measuredBytes);
         }

@@ -21,95 +21,133 @@ public enum HolderKind
 /// <summary>Why memory is wanted back.</summary>
 public enum Shortage
 {
-    /// <summary>A write would be refused. Only holders that are known to keep much data alive give way for it.</summary>
+    /// <summary>A write would be refused. Only heavy holders give way for it: those that are known to keep much memory.</summary>
     Write,
 
-    /// <summary>The heap is nearly full after a full collection. Every holder gives way in turn, whatever it is thought to keep.</summary>
+    /// <summary>The heap is well filled after a full collection. Only heavy holders give way.</summary>
+    Tight,
+
+    /// <summary>The heap is nearly full. Every holder gives way in turn, whatever it is thought to keep.</summary>
     Heap,
+
+    /// <summary>The heap is so full that there is no time for several rounds.</summary>
+    Critical,
 }
 
-/// <summary>Decides what gives way when memory is short.</summary>
-internal static class PressureRule
+/// <summary>Decides when memory is short, and what gives way then.</summary>
+/// <remarks>
+/// The runtime needs about a tenth of a small heap for itself, and more while many objects above 85 kB are replaced: a heap of 192 MiB
+/// has run out with 81 % of live objects. Raft's buffers also go on filling while holders give way.
+/// </remarks>
+/// <param name="HeapBytes">The limit at which allocations fail.</param>
+/// <param name="FloorBytes">What remained when all holders had last given way. Zero if that has not happened.</param>
+internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0)
 {
-    /// <summary>Holders give way above this. It is more than the data may take, and leaves the garbage collector room to work.</summary>
-    private const int PressurePercent = 82;
-
-    /// <summary>Above this, work that allocates much waits until the heap has been measured and holders have given way.</summary>
-    private const int CriticalPercent = 86;
-
-    /// <summary>If so much remains after all holders have given way, new requests that would hold memory are refused.</summary>
-    private const int RefusalPercent = 90;
-
-    /// <summary>If the data alone is above <see cref="PressurePercent"/>, holders may take this much beside it.</summary>
-    private const int LeewayPercent = 4;
-
-    /// <summary>Blocking queries keep this much against writes, so that a full server does not end its watchers again and again.</summary>
+    /// <summary>Blocking queries may keep this much, so that a full server does not end its watchers again and again.</summary>
     private const int WaitingPercent = 6;
 
-    /// <summary>The use of the heap above which holders give way.</summary>
-    /// <param name="floorBytes">What remained when they last had all given way. Zero if that has not happened.</param>
-    public static long Threshold(long heapBytes, long floorBytes) =>
-        Math.Clamp(floorBytes + Percent(heapBytes, LeewayPercent), Percent(heapBytes, PressurePercent), RefusalThreshold(heapBytes));
+    /// <summary>If the data alone is above the <see cref="Threshold"/>, holders may take this much beside it.</summary>
+    private const int LeewayPercent = 4;
 
-    /// <summary>The use of the heap above which work waits.</summary>
+    /// <summary>Above this, heavy holders give way.</summary>
+    public long TightThreshold => Percent(77);
+
+    /// <summary>Above this, all holders give way. It is more than the data may take.</summary>
+    public long Threshold => Math.Clamp(FloorBytes + Percent(LeewayPercent), Percent(82), RefusalThreshold);
+
+    /// <summary>Above this, work that allocates much waits until the heap has been measured and holders have given way.</summary>
     /// <remarks>It is never below <see cref="Threshold"/>, because work would wait again and again while nothing gives way.</remarks>
-    public static long CriticalThreshold(long heapBytes, long floorBytes) =>
-        Math.Max(Percent(heapBytes, CriticalPercent), Threshold(heapBytes, floorBytes));
+    public long CriticalThreshold => Math.Max(Percent(84), Threshold);
 
-    /// <summary>The use of the heap down to which holders give way.</summary>
+    /// <summary>If so much remains after all holders have given way, new requests that would hold memory are refused.</summary>
+    public long RefusalThreshold => Percent(90);
+
     /// <param name="wantedBytes">The most that a waiting piece of work will allocate.</param>
-    public static long Target(long heapBytes, long floorBytes, long wantedBytes) =>
-        Math.Min(Threshold(heapBytes, floorBytes), CriticalThreshold(heapBytes, floorBytes) - wantedBytes);
+    /// <returns>Null if there is room.</returns>
+    public Shortage? Judge(long liveBytes, long wantedBytes)
+    {
+        if (liveBytes + wantedBytes > CriticalThreshold)
+        {
+            return Shortage.Critical;
+        }
 
-    /// <summary>The use of the heap above which new requests are refused, once no holder is left.</summary>
-    public static long RefusalThreshold(long heapBytes) => Percent(heapBytes, RefusalPercent);
+        if (liveBytes > Threshold)
+        {
+            return Shortage.Heap;
+        }
+
+        return liveBytes + wantedBytes > TightThreshold ? Shortage.Tight : null;
+    }
 
     /// <summary>Whether freeing so much is worth ending a response for a write, or dropping a cache.</summary>
-    public static bool IsMuch(long bytes, long heapBytes) => bytes >= Percent(heapBytes, 1);
+    public bool IsMuch(long bytes) => bytes >= Percent(1);
 
     /// <summary>
     /// Chooses the holders of one round, after which the heap is measured again: the larger half of the first kind that has any. So few
-    /// rounds end any number of holders, and at most half of those that are ended could have stayed.
+    /// rounds end any number of holders, and at most half of those that are ended could have stayed. In a critical shortage, it goes on
+    /// through the kinds until the estimates cover what is missing.
     /// </summary>
     /// <param name="holders">The oldest comes first. Of equal holders, it gives way first.</param>
-    /// <returns>Their kind and their positions. No position if nothing is left to give way.</returns>
-    public static (HolderKind Kind, int[] Chosen) Choose(IReadOnlyList<HolderState> holders, Shortage shortage, long heapBytes)
+    /// <param name="usedBytes">What is alive or wanted. It matters only in a critical shortage.</param>
+    /// <returns>Their positions by kind. Empty if nothing is left to give way.</returns>
+    public List<(HolderKind Kind, int[] Positions)> Choose(IReadOnlyList<HolderState> holders, Shortage shortage, long usedBytes = 0)
     {
+        List<(HolderKind, int[])> chosen = [];
+        long missingBytes = shortage == Shortage.Critical ? usedBytes - TightThreshold : 0;
         foreach (HolderKind kind in Enum.GetValues<HolderKind>())
         {
-            int[] candidates =
-            [
-                .. Enumerable.Range(0, holders.Count)
-                    .Where(position => KindOf(holders[position], heapBytes) == kind)
-                    .OrderByDescending(position => holders[position].Bytes),
-            ];
-            long bytes = candidates.Sum(position => holders[position].Bytes);
-            if (candidates.Length > 0 && (shortage == Shortage.Heap || GivesWayToWrite(kind, bytes, heapBytes)))
+            int[] candidates = Candidates(holders, kind, shortage);
+            int count = chosen.Count == 0 ? (candidates.Length + 1) / 2 : 0;
+            missingBytes -= candidates[..count].Sum(position => holders[position].Bytes);
+
+            // Watches of keys are never ended on an estimate.
+            for (; missingBytes > 0 && count < candidates.Length && kind != HolderKind.KeyWatch; count++)
             {
-                return (kind, candidates[..((candidates.Length + 1) / 2)]);
+                missingBytes -= holders[candidates[count]].Bytes;
+            }
+
+            if (count > 0)
+            {
+                chosen.Add((kind, candidates[..count]));
+            }
+
+            if (chosen.Count > 0 && missingBytes <= 0)
+            {
+                break;
             }
         }
 
-        return (default, []);
+        return chosen;
+    }
+
+    /// <returns>The largest comes first.</returns>
+    private int[] Candidates(IReadOnlyList<HolderState> holders, HolderKind kind, Shortage shortage)
+    {
+        List<int> positions = [];
+        long bytes = 0;
+        for (int position = 0; position < holders.Count; position++)
+        {
+            if (KindOf(holders[position]) == kind)
+            {
+                positions.Add(position);
+                bytes += holders[position].Bytes;
+            }
+        }
+
+        bool isHeavy = kind is HolderKind.Cache or HolderKind.OldVersion
+            || (kind == HolderKind.BlockingQuery && bytes > Percent(WaitingPercent));
+        return isHeavy || shortage >= Shortage.Heap ? [.. positions.OrderByDescending(position => holders[position].Bytes)] : [];
     }
 
     /// <returns>Null for a small cache. It stays registered and fills again, so it would keep all others from having their turn.</returns>
-    private static HolderKind? KindOf(HolderState holder, long heapBytes) => (holder.Kind, IsMuch(holder.Bytes, heapBytes)) switch
+    private HolderKind? KindOf(HolderState holder) => (holder.Kind, IsMuch(holder.Bytes)) switch
     {
         (HolderKind.Cache, false) => null,
         (HolderKind.Transfer, true) => HolderKind.OldVersion,
         _ => holder.Kind,
     };
 
-    /// <param name="bytes">What all holders of the kind keep.</param>
-    private static bool GivesWayToWrite(HolderKind kind, long bytes, long heapBytes) => kind switch
-    {
-        HolderKind.Cache or HolderKind.OldVersion => true,
-        HolderKind.BlockingQuery => bytes > Percent(heapBytes, WaitingPercent),
-        _ => false,
-    };
-
-    private static long Percent(long heapBytes, int percent) => heapBytes / 100 * percent;
+    private long Percent(int percent) => HeapBytes / 100 * percent;
 }
 
 /// <summary>One holder, as <see cref="PressureRule"/> sees it.</summary>

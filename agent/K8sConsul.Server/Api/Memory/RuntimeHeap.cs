@@ -6,6 +6,8 @@ public sealed class RuntimeHeap : IHeap
     /// <summary>The runtime does not signal the end of a background collection.</summary>
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(10);
 
+    private static readonly Lazy<string> _stackTrace = new(static () => Environment.StackTrace, LazyThreadSafetyMode.PublicationOnly);
+
     // A process has one heap, so all instances share its limits.
     private static long _limitBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
     private static long _changedLimitBytes;
@@ -49,6 +51,9 @@ public sealed class RuntimeHeap : IHeap
     }
 
     public void CollectYoung() => GC.Collect(0);
+
+    /// <summary>Cancelling a forwarded request captures a stack trace, and the first one loads some megabytes of method names.</summary>
+    public void PrepareForShortage() => _ = _stackTrace.Value;
 
     public void Compact() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
 

@@ -41,7 +41,7 @@ public sealed class MemoryPressureTests
 
         Assert.True(await MakeRoomAsync());
 
-        Assert.Equal(["Heap: 1 Cache", "Heap: 1 OldVersion"], _rounds);
+        Assert.Equal(["Critical: 1 Cache", "Critical: 1 OldVersion"], _rounds);
         Assert.True((await Assert.ThrowsAsync<ReaderStalledException>(oldest.InTimeAsync)).GaveWay);
         Assert.Equal((false, false), (younger.IsCompleted, current.IsCompleted));
     }
@@ -53,7 +53,7 @@ public sealed class MemoryPressureTests
 
         Assert.True(await MakeRoomAsync());
 
-        Assert.Equal(["Heap: 1 Transfer"], _rounds);
+        Assert.Equal(["Critical: 1 Transfer"], _rounds);
         await Assert.ThrowsAsync<ReaderStalledException>(reader.InTimeAsync);
     }
 
@@ -66,7 +66,7 @@ public sealed class MemoryPressureTests
 
         Assert.True(await MakeRoomAsync());
 
-        Assert.Equal(["Heap: 1 Transfer", "Heap: 1 BlockingQuery"], _rounds);
+        Assert.Equal(["Critical: 1 Transfer", "Critical: 1 BlockingQuery"], _rounds);
         await Assert.ThrowsAsync<ReaderStalledException>(reader.InTimeAsync);
         using ApiResponse ended = await service.InTimeAsync();
         Assert.Equal((429, false), (ended.Status, key.IsCompleted));

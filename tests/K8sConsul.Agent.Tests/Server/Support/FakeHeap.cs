@@ -50,6 +50,11 @@ internal sealed class FakeHeap(long limitBytes) : IHeap
 
     public void CollectYoung() => YoungCollections++;
 
+    public void PrepareForShortage()
+    {
+        // It has nothing to load.
+    }
+
     public void Compact() => Compactions++;
 
     public async Task CollectAsync()
