@@ -49,8 +49,11 @@ internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0
     /// <summary>If the data alone is above the <see cref="Threshold"/>, holders may take this much beside it.</summary>
     private const int LeewayPercent = 4;
 
-    /// <summary>Above this, heavy holders give way.</summary>
+    /// <summary>Above this, with the garbage, the heap is measured if there are heavy holders.</summary>
     public long TightThreshold => Percent(77);
+
+    /// <summary>Heavy holders then give way down to this. The gap keeps the next measurement from following at once.</summary>
+    public long TightTarget => Percent(70);
 
     /// <summary>Above this, all holders give way. It is more than the data may take.</summary>
     public long Threshold => Math.Clamp(FloorBytes + Percent(LeewayPercent), Percent(82), RefusalThreshold);
@@ -76,7 +79,7 @@ internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0
             return Shortage.Heap;
         }
 
-        return liveBytes + wantedBytes > TightThreshold ? Shortage.Tight : null;
+        return liveBytes + wantedBytes > TightTarget ? Shortage.Tight : null;
     }
 
     /// <summary>Whether freeing so much is worth ending a response for a write, or dropping a cache.</summary>

@@ -35,7 +35,7 @@ public sealed class MemoryPressureTests
         _cacheBytes = 2 * MB;
         Task oldest = await StartReaderAsync(keptBytes: 20 * MB);
         Pressure.NoteSuperseded(20 * MB);
-        Task younger = await StartReaderAsync(keptBytes: 20 * MB);
+        Task younger = await StartReaderAsync(keptBytes: 15 * MB);
         Pressure.NoteSuperseded(20 * MB);
         Task current = await StartReaderAsync(keptBytes: 0);
 
@@ -141,7 +141,7 @@ public sealed class MemoryPressureTests
     [Fact]
     public async Task Garbage_ends_no_reader()
     {
-        Task reader = await StartReaderAsync(keptBytes: 25 * MB);
+        Task reader = await StartReaderAsync(keptBytes: 15 * MB);
         Pressure.NoteSuperseded(500 * MB);
 
         Assert.True(await MakeRoomAsync(garbageBytes: 20 * MB));

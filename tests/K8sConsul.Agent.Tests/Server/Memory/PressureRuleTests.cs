@@ -41,8 +41,8 @@ public sealed class PressureRuleTests
         Assert.Equal(expected, Choose(holders, Shortage.Critical, usedBytes: 8700));
 
     [Theory]
-    [InlineData(0, 7700, 0, null)]
-    [InlineData(0, 7701, 0, Shortage.Tight)]
+    [InlineData(0, 7000, 0, null)]
+    [InlineData(0, 7001, 0, Shortage.Tight)]
     [InlineData(0, 8201, 0, Shortage.Heap)]
     [InlineData(0, 8401, 0, Shortage.Critical)]
     [InlineData(0, 5500, 3000, Shortage.Critical)]
