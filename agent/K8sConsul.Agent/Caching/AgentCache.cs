@@ -2,6 +2,7 @@ using System.Globalization;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Loops;
 using K8sConsul.Server.Subscriptions;
@@ -79,6 +80,9 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
     }
 
     public LoopOwner Loops { get; init; }
+
+    /// <summary>Admits the large results while they are encoded.</summary>
+    public required MemoryBudget Memory { get; init; }
 
     public string Name => "cache";
 
@@ -207,6 +211,12 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         CachedRead read = isKept
             ? await ReadKeptAsync(request, options, cancellationToken).ConfigureAwait(false)
             : await ReadAgedAsync(request, CacheControl.Parse(request), cancellationToken).ConfigureAwait(false);
+        if (read.Answer.IsTooLarge)
+        {
+            // Without the cache it is streamed, which takes little memory.
+            return await _cluster.InvokeAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+
         ApiResponse response = read.Answer.ToResponse(
             options.Consistency == Consistency.Stale ? "stale" : "leader", unconfirmedAge: isKept ? read.Age : TimeSpan.Zero);
         if (!read.Answer.IsGood)
@@ -477,7 +487,15 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
         CachedAnswer answer;
         try
         {
-            answer = CachedAnswer.Take(await _cluster.InvokeAsync(fetch, stop).ConfigureAwait(false));
+            ApiResponse response = await _cluster.InvokeAsync(fetch, stop).ConfigureAwait(false);
+
+            // On a client agent, the forwarder has collected it. A server's own response is not encoded yet.
+            if (!response.IsComplete)
+            {
+                response = await ResponseTransfer.CollectAsync(Memory, response, fetch.Method, int.MaxValue, stop).ConfigureAwait(false);
+            }
+
+            answer = CachedAnswer.Take(response);
         }
         catch (Exception failure) when (!stop.IsCancellationRequested)
         {

@@ -24,6 +24,7 @@ internal sealed class CoreParts
             agent.Logs.CreateLogger("agent.cache"))
         {
             Loops = agent.Loops,
+            Memory = agent.Memory,
         };
         agent.Memory.Pressure.AddCache(Cache.UnreadBytes, Cache.DropUnread);
         Cached = agent.Config.Http.UseCache ? Cache : cluster;

@@ -2,7 +2,9 @@ using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Caching;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Metrics;
+using K8sConsul.Server.Tests.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Agent.Tests.Caching;
@@ -29,6 +31,19 @@ public sealed class AgentCacheTests : IAsyncDisposable
         {
             await _cache.DisposeAsync();
         }
+    }
+
+    [Fact]
+    public async Task A_result_that_does_not_fit_as_a_whole_is_read_without_the_cache()
+    {
+        Task<string> asking = Ask("/v1/health/service/web?cached");
+        var large = new ApiResponse { Stream = static (output, stop) => output.WriteAsync(new byte[2_000_000], stop).AsTask() };
+
+        (await _cluster.NextAsync()).Answer.SetResult(large);
+        ScriptedCluster.Call direct = await _cluster.NextAsync();
+        direct.Reply(7, "a");
+
+        Assert.Equal(("/v1/health/service/web?cached=", "200 a index=7 stale"), (direct.Text, await asking));
     }
 
     [Fact]
@@ -633,7 +648,10 @@ public sealed class AgentCacheTests : IAsyncDisposable
             new CacheMetrics(new MetricsRegistry(new MetricsOptions(), _time)),
             _time,
             static _ => TimeSpan.Zero,
-            NullLogger.Instance);
+            NullLogger.Instance)
+        {
+            Memory = new MemoryBudget(new FakeHeap(limitBytes: 10_000_000), _time),
+        };
         string[] parts = call.Split('#');
         string[] target = parts[0].Split('?');
         ApiQuery query = ApiQuery.Parse(target.Length > 1 ? target[1] : string.Empty)!;

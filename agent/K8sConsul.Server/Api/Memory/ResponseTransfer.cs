@@ -119,7 +119,7 @@ public sealed class ResponseTransfer : IDisposable
     public static ApiRefusedException TooLarge(int bytesMax) => new(
         503,
         $"The response exceeds the {MemoryText.Mebibytes(bytesMax)} that can be passed on in one piece. Ask for less, or ask a "
-        + "server. Agents from version 2.1 on pass on responses of any size, unless they are cached");
+        + "server. Agents from version 2.1 on pass on responses of any size");
 
     /// <summary>Reads the whole body into memory, for a receiver that cannot take pieces. The response is disposed.</summary>
     /// <returns>The same response with a complete body, or the refusal if the body is too large or there is no memory for it.</returns>
@@ -167,6 +167,7 @@ public sealed class ResponseTransfer : IDisposable
                     : budget.Reads.Charge(bytes);
             }
 
+            await budget.Pressure.WaitForRoomAsync(stop).ConfigureAwait(false);
             body.Write(piece.Span);
         }
     }
