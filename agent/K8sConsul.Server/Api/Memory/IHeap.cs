@@ -18,6 +18,12 @@ public interface IHeap
     /// <summary>What the last collection left. Unless that was a full one, this includes old objects that are garbage.</summary>
     long SurvivedBytes { get; }
 
+    /// <summary>The free memory that the runtime kept at the last collection. It counts against the limit.</summary>
+    long RetainedBytes { get; }
+
+    /// <summary>Identifies the last full collection that stopped all threads. Zero before the first.</summary>
+    long LastBlockingCollection { get; }
+
     /// <summary>Completes after the next collection, of any generation. It starts none.</summary>
     Task NextCollectionAsync();
 

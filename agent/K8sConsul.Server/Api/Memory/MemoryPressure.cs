@@ -19,6 +19,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     private static readonly TimeSpan _pauseMin = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _lock = new();
+    private readonly RetainedMemory _retained = new(heap);
     private readonly List<(Func<long> Bytes, Action Drop)> _caches = [];
 
     /// <summary>The oldest comes first. One that was told to give way is removed at once.</summary>
@@ -133,6 +134,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
                 await heap.NextCollectionAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
+            _retained.ReleaseIfMuch();
             long survived = heap.SurvivedBytes;
             LowerFloor(survived);
             if (survived > heap.LimitBytes / 2)
@@ -203,6 +205,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         }
 
         Volatile.Write(ref _lookedAtBytes, allocated);
+        _retained.ReleaseIfMuch();
         if (!MustWaitAt(heap.AllocatedBytes + bytes))
         {
             return true;

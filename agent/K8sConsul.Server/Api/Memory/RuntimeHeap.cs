@@ -33,8 +33,18 @@ public sealed class RuntimeHeap : IHeap
         }
     }
 
-    private static long LastFullCollection =>
-        Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
+    public long RetainedBytes
+    {
+        get
+        {
+            GCMemoryInfo last = GC.GetGCMemoryInfo();
+            return last.TotalCommittedBytes - last.HeapSizeBytes;
+        }
+    }
+
+    public long LastBlockingCollection => GC.GetGCMemoryInfo(GCKind.FullBlocking).Index;
+
+    private long LastFullCollection => Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, LastBlockingCollection);
 
     /// <summary>Takes over a limit that was changed while the process runs. The caller adjusts the runtime's own limit.</summary>
     public static void ChangeLimit(long heapBytes, long processBytes)

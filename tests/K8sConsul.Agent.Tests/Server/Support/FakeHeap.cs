@@ -22,6 +22,10 @@ internal sealed class FakeHeap(long limitBytes) : IHeap
 
     public long SurvivedBytes { get; private set; }
 
+    public long RetainedBytes { get; set; }
+
+    public long LastBlockingCollection { get; set; }
+
     /// <summary>What a full collection leaves.</summary>
     public long LiveBytes { get; private set; }
 
