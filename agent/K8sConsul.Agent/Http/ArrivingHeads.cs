@@ -37,6 +37,8 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
 
     public PipeWriter Output => transport.Output;
 
+    private ConnectionMemory? Connection { get; init; }
+
     public static Func<ConnectionDelegate, ConnectionDelegate> Guard(MemoryBudget budget, TimeProvider time) => next => async connection =>
     {
         if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual("h2"u8) == true)
@@ -46,7 +48,7 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
         }
 
         IDuplexPipe plain = connection.Transport;
-        using var heads = new ArrivingHeads(plain, budget, time);
+        using var heads = new ArrivingHeads(plain, budget, time) { Connection = connection.Features.Get<ConnectionMemory>() };
         connection.Features.Set(heads);
         connection.Transport = heads;
         try
@@ -64,6 +66,7 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
     public void EndHead(IHttpRequestFeature request, bool isFromProxy)
     {
         _served = request;
+        Connection?.SetIdle(isIdle: false);
         _parsedLines = 0;
         _parsedLength = 0;
         _unparsedLength = 0;
@@ -85,6 +88,7 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
         }
 
         _served = null;
+        Connection?.SetIdle(isIdle: true);
         return ReadHeadAsync(cancellationToken);
     }
 

@@ -120,7 +120,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
             Action<ListenOptions> configure = listen =>
             {
                 listen.Use(connections.Guard);
-                listen.Use(WaitForRoom);
+                listen.Use(ConnectionMemory.Guard(_budget.Pressure));
                 if (listener.Tls is not { } tls)
                 {
                     listen.Protocols = HttpProtocols.Http1;
@@ -173,13 +173,6 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
             throw new IOException(GoNetError.Listen(listeners[0].Network, listeners[0].EndPoint, failure.SocketErrorCode), failure);
         }
     }
-
-    /// <summary>A connection allocates tens of kilobytes before its first request is admitted, and thousands can arrive at once.</summary>
-    private ConnectionDelegate WaitForRoom(ConnectionDelegate next) => async connection =>
-    {
-        await _budget.Pressure.WaitForRoomAsync(CancellationToken.None).ConfigureAwait(false);
-        await next(connection).ConfigureAwait(false);
-    };
 
     private Socket Bind(EndPoint endPoint)
     {

@@ -42,6 +42,7 @@ internal static partial class PressureReporter
     {
         HolderKind.Cache => "cache",
         HolderKind.OldVersion => "old_version",
+        HolderKind.IdleConnection => "idle_connection",
         HolderKind.Transfer => "transfer",
         HolderKind.BlockingQuery => "blocking_query",
         HolderKind.KeyWatch => "key_watch",
@@ -52,6 +53,7 @@ internal static partial class PressureReporter
     {
         HolderKind.Cache => "Cached responses were dropped",
         HolderKind.OldVersion => "Slow responses that kept replaced or deleted data in memory were ended",
+        HolderKind.IdleConnection => "Idle HTTP connections were closed",
         HolderKind.Transfer => "Large responses or uploads were ended",
         HolderKind.BlockingQuery => "Blocking queries were ended",
         HolderKind.KeyWatch => "Blocking queries for keys were ended",

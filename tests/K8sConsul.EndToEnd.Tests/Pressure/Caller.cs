@@ -44,7 +44,7 @@ internal sealed class Caller(AgentProcess agent, ConcurrentQueue<string> faults)
     /// <summary>Reads a response at about 200 kB/s, and then resets the connection or leaves it open until the end of the load.</summary>
     /// <param name="bytesMax">Where the caller stops reading.</param>
     public Task ReadSlowlyAsync(string target, long bytesMax, bool stalls, CancellationToken stop) => ConnectAsync(
-        $"GET {target} HTTP/1.1\r\n",
+        $"GET {target} HTTP/1.1\r\nConnection: close\r\n",
         async stream =>
         {
             byte[] piece = new byte[20_000];
@@ -70,7 +70,7 @@ internal sealed class Caller(AgentProcess agent, ConcurrentQueue<string> faults)
 
     /// <summary>Sends all but the last byte of a value, and then resets the connection or waits until the agent closes it.</summary>
     public Task UploadInPartAsync(byte[] value, bool stalls, CancellationToken stop) => ConnectAsync(
-        $"PUT /v1/kv/broken HTTP/1.1\r\nContent-Length: {value.Length + 1}\r\n",
+        $"PUT /v1/kv/broken HTTP/1.1\r\nConnection: close\r\nContent-Length: {value.Length + 1}\r\n",
         async stream =>
         {
             await stream.WriteAsync(value, stop);
@@ -80,6 +80,10 @@ internal sealed class Caller(AgentProcess agent, ConcurrentQueue<string> faults)
             }
         },
         stop);
+
+    /// <summary>Sends one small request, and keeps the connection until the agent closes it.</summary>
+    public Task StayConnectedAsync(CancellationToken stop) =>
+        ConnectAsync("GET /v1/status/leader HTTP/1.1\r\n", stream => stream.CopyToAsync(Stream.Null, bufferSize: 512, stop), stop);
 
     private static bool IsBrokenConnection(Exception failure) => failure is HttpRequestException or IOException or SocketException;
 
@@ -91,7 +95,7 @@ internal sealed class Caller(AgentProcess agent, ConcurrentQueue<string> faults)
         {
             await socket.ConnectAsync(agent.Address, agent.HttpPort, stop);
             await using var stream = new NetworkStream(socket);
-            string headers = $"Host: agent\r\nConnection: close\r\nX-Consul-Token: {PressureSite.Token}\r\n\r\n";
+            string headers = $"Host: agent\r\nX-Consul-Token: {PressureSite.Token}\r\n\r\n";
             await stream.WriteAsync(Encoding.ASCII.GetBytes(head + headers), stop);
             await converse(stream);
         }

@@ -28,6 +28,9 @@ internal enum LoadKind
 
     /// <summary>Very many watchers of a large service arrive at once, as after the failure of another agent.</summary>
     Reconnections,
+
+    /// <summary>Thousands of callers keep their connections after one small request.</summary>
+    IdleConnections,
 }
 
 /// <summary>What happens to one follower while the values are rewritten.</summary>

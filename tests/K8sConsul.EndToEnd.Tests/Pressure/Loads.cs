@@ -45,6 +45,7 @@ internal sealed class Loads(Caller caller, int seed, CancellationToken stop)
         LoadKind.FilteredReads => ArriveAsync(count: 70, TimeSpan.FromMilliseconds(1), ReadFilteredAsync),
         LoadKind.BlockingQueries => ArriveAsync(count: 400, TimeSpan.FromMilliseconds(5), BlockAsync),
         LoadKind.Reconnections => Task.WhenAll(Enumerable.Range(0, 1500).Select(WatchAloneAsync)),
+        LoadKind.IdleConnections => ArriveAsync(count: 80, TimeSpan.FromMilliseconds(50), _ => StayConnectedAsync(callers: 100)),
         LoadKind.BrokenUploads => ArriveAsync(count: 100, TimeSpan.FromMilliseconds(50), _ => UploadAsync()),
         LoadKind.Registrations => RegisterAsync(),
         LoadKind.Tombstones => LeaveTombstonesAsync(),
@@ -93,6 +94,8 @@ internal sealed class Loads(Caller caller, int seed, CancellationToken stop)
         string target = $"/v1/{_random.Pick("health", "catalog")}/service/{PressureSite.LargeService}?stale&caller={number}";
         return caller.ReadSlowlyAsync($"{target}&index=999999999&wait=5m", 1, stalls: false, stop);
     }
+
+    private Task StayConnectedAsync(int callers) => Task.WhenAll(Enumerable.Range(0, callers).Select(_ => caller.StayConnectedAsync(stop)));
 
     private Task UploadAsync() => caller.UploadInPartAsync(new byte[_random.Pick(60_000, 500_000)], stalls: _random.Next(2) == 0, stop);
 

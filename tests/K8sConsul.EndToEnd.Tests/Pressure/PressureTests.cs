@@ -38,6 +38,10 @@ public sealed class PressureTests : IAsyncDisposable
         RunAsync([new Episode(70, 50_000, LoadsComeFirst: false, Disturbance.None, AtEachServer(LoadKind.Reconnections))]);
 
     [Fact]
+    public Task Idle_connections_give_way() =>
+        RunAsync([new Episode(70, 50_000, LoadsComeFirst: false, Disturbance.None, [new Load(LoadKind.IdleConnections, 0, Seed: 0)])]);
+
+    [Fact]
     public async Task A_follower_catches_up_by_a_snapshot_that_does_not_fit_beside_its_state()
     {
         await RunAsync([new Episode(100, 100_000, LoadsComeFirst: false, Disturbance.Absence, [])]);

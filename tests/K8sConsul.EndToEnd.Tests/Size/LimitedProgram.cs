@@ -8,7 +8,7 @@ namespace K8sConsul.EndToEnd.Tests.Size;
 /// <param name="findProcessId">Returns null while it does not run.</param>
 internal sealed partial class LimitedProgram(string name, int limitMebibytes, Func<int?> findProcessId, Func<string> readLog)
 {
-    [GeneratedRegex("out ?of ?memory|insufficient memory|rpc error.*lack of memory", RegexOptions.IgnoreCase)]
+    [GeneratedRegex("out ?of ?memory|insufficient memory|making call.*lack of memory", RegexOptions.IgnoreCase)]
     public static partial Regex OutOfMemory { get; }
 
     public string Name => name;

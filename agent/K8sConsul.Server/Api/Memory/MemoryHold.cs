@@ -24,10 +24,10 @@ public sealed class MemoryHold : IDisposable
 
     public bool HasGivenWay => _hasGivenWay;
 
-    internal HolderKind Kind { get; }
+    /// <summary>About what the holder keeps while it waits. It only decides who gives way, and is subtracted from no measurement.</summary>
+    public long WaitingBytes { get; set; }
 
-    /// <summary>About what a waiting request holds. It only decides who gives way, and is not subtracted from any measurement.</summary>
-    internal long WaitingBytes { get; set; }
+    internal HolderKind Kind { get; }
 
     /// <summary>Null for a request that keeps no version of the state alive.</summary>
     internal long? SupersededAtStart { get; }

@@ -8,6 +8,9 @@ public enum HolderKind
     /// <summary>A response that keeps a version of the state alive, of which much has been replaced or deleted since.</summary>
     OldVersion,
 
+    /// <summary>An HTTP connection that waits for its next request.</summary>
+    IdleConnection,
+
     /// <summary>Any other large response that is being sent or waits for its turn, and a large request body that is arriving.</summary>
     Transfer,
 
@@ -43,7 +46,7 @@ public enum Shortage
 /// <param name="FloorBytes">What remained when all holders had last given way. Zero if that has not happened.</param>
 internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0)
 {
-    /// <summary>Blocking queries may keep this much, so that a full server does not end its watchers again and again.</summary>
+    /// <summary>Blocking queries may keep this much, and idle connections too, so that a full server does not end them again and again.</summary>
     private const int WaitingPercent = 6;
 
     /// <summary>If the data alone is above the <see cref="Threshold"/>, holders may take this much beside it.</summary>
@@ -137,15 +140,23 @@ internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0
             }
         }
 
-        bool isHeavy = kind is HolderKind.Cache or HolderKind.OldVersion
-            || (kind == HolderKind.BlockingQuery && bytes > Percent(WaitingPercent));
-        return isHeavy || shortage >= Shortage.Heap ? [.. positions.OrderByDescending(position => holders[position].Bytes)] : [];
+        bool givesWay = kind switch
+        {
+            HolderKind.Cache or HolderKind.OldVersion => true,
+
+            // New connections keep arriving, so a few would keep all later kinds from having their turn.
+            HolderKind.IdleConnection => shortage >= Shortage.Heap ? IsMuch(bytes) : bytes > Percent(WaitingPercent),
+            HolderKind.BlockingQuery => shortage >= Shortage.Heap || bytes > Percent(WaitingPercent),
+            _ => shortage >= Shortage.Heap,
+        };
+        return givesWay ? [.. positions.OrderByDescending(position => holders[position].Bytes)] : [];
     }
 
-    /// <returns>Null for a small cache. It stays registered and fills again, so it would keep all others from having their turn.</returns>
+    /// <returns>Null for a busy connection, and for a small cache, which fills again and would keep others from having their turn.</returns>
     private HolderKind? KindOf(HolderState holder) => (holder.Kind, IsMuch(holder.Bytes)) switch
     {
         (HolderKind.Cache, false) => null,
+        (HolderKind.IdleConnection, _) when holder.Bytes == 0 => null,
         (HolderKind.Transfer, true) => HolderKind.OldVersion,
         _ => holder.Kind,
     };

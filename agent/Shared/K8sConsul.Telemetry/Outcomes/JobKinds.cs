@@ -92,9 +92,9 @@ public static class JobKinds
     public static readonly JobKind MemoryPressure = new(
         "memory-pressure",
         "memory",
-        "An agent is short of memory, so it drops its cache and ends slow responses.",
+        "An agent is short of memory, so it drops caches, and ends requests or idle connections.",
         "Raise that agent's memory limit, or let its callers read less at once.")
-    { IsMinor = true, PastSummary = "An agent was short of memory, so it dropped its cache or ended slow responses." };
+    { IsMinor = true, PastSummary = "An agent was short of memory, so it dropped a cache, or ended requests or idle connections." };
 
     public static readonly JobKind Commit = new(
         "commit",

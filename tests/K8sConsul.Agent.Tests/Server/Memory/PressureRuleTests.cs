@@ -9,6 +9,7 @@ public sealed class PressureRuleTests
     private static readonly Dictionary<char, HolderKind> _kinds = new()
     {
         ['c'] = HolderKind.Cache,
+        ['i'] = HolderKind.IdleConnection,
         ['r'] = HolderKind.Transfer,
         ['b'] = HolderKind.BlockingQuery,
         ['k'] = HolderKind.KeyWatch,
@@ -28,6 +29,9 @@ public sealed class PressureRuleTests
     [InlineData("c99 r0 r99 b0 k0", Shortage.Write, "")]
     [InlineData("b100 b500 k5000", Shortage.Tight, "")]
     [InlineData("b100 b501 k5000", Shortage.Write, "BlockingQuery 1")]
+    [InlineData("k0 i0 i50 i50 i50", Shortage.Heap, "IdleConnection 2 3")]
+    [InlineData("k0 i0 i50", Shortage.Heap, "KeyWatch 0")]
+    [InlineData("i300 i300", Shortage.Write, "")]
     [InlineData("c99", Shortage.Heap, "")]
     public void The_larger_half_of_the_first_kind_gives_way(string holders, Shortage shortage, string expected) =>
         Assert.Equal(expected, Choose(holders, shortage, usedBytes: 8300));
