@@ -8,6 +8,11 @@ public sealed class PooledBuffer(int sizeHint = 1024) : IBufferWriter<byte>, IDi
     /// <summary>Larger arrays are left to the garbage collector. The pool would keep them long after the one large message.</summary>
     private const int PooledBytesMax = 1024 * 1024;
 
+    /// <summary>The shared pool keeps dozens of arrays of each size, so ending many large responses would free no memory.</summary>
+    private const int SharedBytesMax = 128 * 1024;
+
+    private static readonly ArrayPool<byte> _largeArrays = ArrayPool<byte>.Create(PooledBytesMax, maxArraysPerBucket: 4);
+
     private byte[] _rented = Rent(sizeHint);
     private int _length;
 
@@ -46,13 +51,15 @@ public sealed class PooledBuffer(int sizeHint = 1024) : IBufferWriter<byte>, IDi
     }
 
     private static byte[] Rent(int bytes) =>
-        bytes <= PooledBytesMax ? ArrayPool<byte>.Shared.Rent(bytes) : GC.AllocateUninitializedArray<byte>(bytes);
+        bytes <= PooledBytesMax ? PoolFor(bytes).Rent(bytes) : GC.AllocateUninitializedArray<byte>(bytes);
+
+    private static ArrayPool<byte> PoolFor(int bytes) => bytes <= SharedBytesMax ? ArrayPool<byte>.Shared : _largeArrays;
 
     private static void Return(byte[] array)
     {
         if (array.Length is > 0 and <= PooledBytesMax)
         {
-            ArrayPool<byte>.Shared.Return(array);
+            PoolFor(array.Length).Return(array);
         }
     }
 
