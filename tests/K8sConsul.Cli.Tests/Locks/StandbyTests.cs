@@ -131,6 +131,21 @@ public sealed class StandbyTests : IAsyncDisposable
         await Assert.ThrowsAsync<LockException>(() => AcquireAsync(Mutex()));
     }
 
+    [Fact]
+    public async Task A_held_lock_outlasts_a_refused_read()
+    {
+        MutexLock held = Mutex();
+        Expect((Create, Id("a")), (Read, _free), (Write, _true));
+        Assert.True(await AcquireAsync(held));
+        Expect((Read, new PeerAnswer(429, [], [])), (Read, HeldBy("other")));
+
+        Task<string> loss = held.AwaitLossAsync(TestContext.Current.CancellationToken);
+        await _time.AdvanceThroughTimersAsync(TimeSpan.FromSeconds(1), loss);
+
+        Assert.Equal(string.Empty, await loss);
+        Assert.Empty(_script);
+    }
+
     private static PeerAnswer Json(string text) => new(200, [], Encoding.UTF8.GetBytes(text));
 
     private static PeerAnswer Id(string session) => Json($$"""{"ID":"{{session}}"}""");

@@ -115,7 +115,7 @@ internal abstract class ConsulLock(PatientClient client, LockSettings settings, 
             }
             catch (LockException failure)
             {
-                if (retries == 0 || !failure.MayPass)
+                if (retries == 0 || !(failure.MayPass || failure.IsOverload))
                 {
                     return failure.Message;
                 }
