@@ -105,8 +105,8 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     }
 
     /// <summary>
-    /// Call it before a step of applying the log. The runtime may run no collection until the heap is full, so this looks at the heap in
-    /// between. It completes at once unless the heap is nearly full, and otherwise when holders have given way.
+    /// Call it before a step of applying the log, or a large allocation. The runtime may run no collection until the heap is full, so this
+    /// looks at the heap in between. It completes at once unless the heap is nearly full, and otherwise when holders have given way.
     /// </summary>
     /// <param name="bytes">About how much the step will allocate, if that is known.</param>
     /// <returns>False if the heap is still nearly full.</returns>

@@ -165,9 +165,11 @@ public sealed class ResponseTransfer : IDisposable
                 lease = IsRead(method)
                     ? await budget.Reads.AcquireAsync(bytes, body.Length + response.HeldBytes, stop).ConfigureAwait(false)
                     : budget.Reads.Charge(bytes);
+
+                // The share does not know what the cache holds already, and the buffer and its copy are allocated in large steps.
+                await budget.Pressure.MakeRoomAsync(bytes).ConfigureAwait(false);
             }
 
-            await budget.Pressure.WaitForRoomAsync(stop).ConfigureAwait(false);
             body.Write(piece.Span);
         }
     }
