@@ -5,7 +5,7 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Local;
 
-/// <summary>Estimates the memory of an agent's own services and checks. It encodes only the records that are new since its last call.</summary>
+/// <summary>Estimates the memory of an agent's own services and checks. It encodes each record only once.</summary>
 internal sealed class RegistrationMeter
 {
     /// <summary>What an agent keeps beside a record, such as its place in the indexes, and the timer or the probe of a check.</summary>

@@ -71,7 +71,7 @@ public static partial class StateFootprint
         return total;
     }
 
-    /// <summary>What the records of one registration take. Zero if they cannot be encoded, which only a configuration file allows.</summary>
+    /// <summary>What the records of one registration take. Zero if they cannot be encoded, which the API would refuse.</summary>
     public static long Estimate(RegisterCommand registration)
     {
         try

@@ -107,12 +107,13 @@ internal sealed class Loads(Caller caller, int seed, CancellationToken stop)
         for (int number = 0, refused = 0; number < RequestsMax && refused < 20; number++)
         {
             string id = $"{RegisteredPrefix}{seed}-{number}";
+            var proxy = new { DestinationServiceName = id, Config = new { text } };
             object body = place switch
             {
                 "notes" => new { Name = id, TTL = "1h", Notes = text },
                 "definition" => new { Name = id, TTL = "1h", Body = id + text },
                 "tag" => new { Name = id, Tags = new[] { id + text } },
-                _ => new { Name = id, Kind = "connect-proxy", Port = 1, Proxy = new { DestinationServiceName = id, Config = new { text } } },
+                _ => new { Name = id, Kind = "connect-proxy", Port = 1, Proxy = proxy },
             };
             Reply reply = await caller.PutAsync($"agent/{kind}/register", JsonSerializer.Serialize(body), stop);
             refused += reply.IsAccepted ? 0 : 1;

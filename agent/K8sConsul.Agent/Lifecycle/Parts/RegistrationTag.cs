@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle.Parts;
 
-/// <summary>Tells the other servers how much memory this server's own registrations take, so that the leader leaves room for them.</summary>
+/// <summary>Tells the other servers what this server's own registrations take, so that the leader leaves room for them.</summary>
 internal sealed partial class RegistrationTag(LocalRegistry registry, GossipPool lan, TimeProvider time, ILogger logger)
 {
     private const long Mebibyte = 1024 * 1024;

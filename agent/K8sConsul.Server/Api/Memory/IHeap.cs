@@ -39,7 +39,7 @@ public interface IHeap
     /// <summary>Collects the young generation, and returns when that has ended.</summary>
     void CollectYoung();
 
-    /// <summary>Makes the runtime allocate now what it would first allocate while requests are ended. Only the first call has a cost.</summary>
+    /// <summary>Makes the runtime allocate now what it would first allocate while requests are ended. It does so once.</summary>
     void PrepareForShortage();
 
     /// <summary>Compacts the whole heap with all threads stopped, and gives the free memory back to the system.</summary>

@@ -46,7 +46,7 @@ public enum Shortage
 /// <param name="FloorBytes">What remained when all holders had last given way. Zero if that has not happened.</param>
 internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0)
 {
-    /// <summary>Blocking queries may keep this much, and idle connections too, so that a full server does not end them again and again.</summary>
+    /// <summary>Blocking queries and idle connections may each keep this much, so that a full server does not keep ending them.</summary>
     private const int WaitingPercent = 6;
 
     /// <summary>If the data alone is above the <see cref="Threshold"/>, holders may take this much beside it.</summary>
@@ -152,7 +152,7 @@ internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0
         return givesWay ? [.. positions.OrderByDescending(position => holders[position].Bytes)] : [];
     }
 
-    /// <returns>Null for a busy connection, and for a small cache, which fills again and would keep others from having their turn.</returns>
+    /// <returns>Null for a busy connection, and for a small cache, which fills again and would always come first.</returns>
     private HolderKind? KindOf(HolderState holder) => (holder.Kind, IsMuch(holder.Bytes)) switch
     {
         (HolderKind.Cache, false) => null,

@@ -167,7 +167,7 @@ public sealed class ResponseTransfer : IDisposable
                     : budget.Reads.Charge(bytes);
 
                 // The share does not know what the cache holds already, and the buffer and its copy are allocated in large steps.
-                await budget.Pressure.MakeRoomAsync(bytes).ConfigureAwait(false);
+                await budget.Pressure.MakeRoomAsync(bytes).AsTask().WaitAsync(stop).ConfigureAwait(false);
             }
 
             body.Write(piece.Span);

@@ -14,7 +14,7 @@ public sealed class RegistrationReserveTests
     public void It_is_what_the_server_with_the_most_registrations_holds_beyond_this_one(int own, int alive, int down, int expected)
     {
         ServerInfo[] servers = [Server("own", own), Server("alive", alive), Server("down", down) with { IsAlive = false }];
-        var configuration = new RaftConfiguration([.. servers.Select(server => new RaftServer(new ServerId(server.Id), server.RpcAddress))]);
+        var configuration = new RaftConfiguration([.. servers.Select(info => new RaftServer(new ServerId(info.Id), info.RpcAddress))]);
 
         Assert.Equal(expected, RegistrationReserve.BytesOf([.. servers, Server("removed", 10)], configuration, new ServerId("own")));
     }

@@ -85,7 +85,8 @@ internal sealed class RegistrationTrial : IAsyncDisposable, ICheckRunner
     {
         _sync.Start();
         await _sync.FirstFullSync.InTimeAsync();
-        Exchange exchange = await new RequestScript(number: 1, StartingState.Holder, (_, request) => SendAsync(request)).RunAsync(generated);
+        var script = new RequestScript(number: 1, StartingState.Holder, (_, request) => SendAsync(request));
+        Exchange exchange = await script.RunAsync(generated);
         if (!exchange.Reply.IsAccepted)
         {
             return exchange.Reply;
