@@ -439,7 +439,7 @@ internal sealed partial class AgentCache : IClusterApi, IAgentPart, IAsyncDispos
                     // The index goes back when a snapshot was restored.
                     index = answer.Index < index ? 0 : answer.Index;
                 }
-                else if (entry.Fail(answer) && answer.Status != Forbidden)
+                else if (entry.Fail(answer) && answer.Status != Forbidden && !answer.IsTooLarge)
                 {
                     (index, failures) = (0, failures + 1);
                 }

@@ -43,7 +43,7 @@ internal sealed class CachedAnswer
 
     public bool IsGood => Status == 200;
 
-    /// <summary>Whether the result was refused because it can never fit into memory as a whole.</summary>
+    /// <summary>Whether the result was refused because it does not fit into memory as a whole.</summary>
     public bool IsTooLarge => Status == 503 && _code == RefusalCode.None;
 
     public int SizeBytes => _body.Length;

@@ -47,6 +47,17 @@ public sealed class AgentCacheTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_result_that_has_become_too_large_is_not_served_in_its_old_form()
+    {
+        await KeepAsync("a", 7);
+        var large = new ApiResponse { Stream = static (output, stop) => output.WriteAsync(new byte[2_000_000], stop).AsTask() };
+
+        (await _cluster.NextAsync()).Answer.SetResult(large);
+
+        await ForgottenAsync();
+    }
+
+    [Fact]
     public async Task The_first_who_asks_waits_and_the_others_do_not()
     {
         Task<string> first = Ask("/v1/health/service/web?cached&passing");
