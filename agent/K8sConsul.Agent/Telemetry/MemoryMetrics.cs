@@ -12,6 +12,7 @@ internal static class MemoryMetrics
         budget.Data.OnRefused = Register(registry, "data", budget.Data.Refresh, () => budget.Shares.DataBytesMax).Increment;
         Register(registry, "reads", budget.Reads);
         budget.Writes.OnRefused = Register(registry, "writes", () => budget.BodyBytes, () => budget.Writes.CapacityBytes).Increment;
+        Register(registry, "decoding", budget.Decoding);
         Register(registry, "heads", budget.Heads.Pool);
         Register(registry, "watches", budget.ProxyWatches);
         Register(registry, "other_watches", budget.OtherWatches);

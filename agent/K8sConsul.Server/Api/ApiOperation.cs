@@ -1,3 +1,4 @@
+using K8sConsul.Api.Memory;
 using K8sConsul.Clustering.Serving;
 
 namespace K8sConsul.Api;
@@ -55,7 +56,7 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
     public ApiOperation StoringNothing() => WithoutExamples("it proposes no command");
 
     /// <summary>Checks the permission and runs the handler. <see cref="ApiRequest.Authorizer"/> must already be set.</summary>
-    /// <exception cref="ApiRefusedException">403: the token does not grant the permission.</exception>
+    /// <exception cref="ApiRefusedException">403: the token does not grant the permission. 429, 503: the body lacks memory.</exception>
     public ValueTask<ApiResponse> RunAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         Permission.Demand(request);
@@ -64,8 +65,19 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
             ParameterRule.Demand(request, Parameters);
         }
 
-        return Permission.IsCheckedByHandler ? RunCheckedAsync(request, cancellationToken) : Handler(request, cancellationToken);
+        return request.Memory is { } memory && DecodedSize.MayBeLarge(request)
+            ? RunAdmittedAsync(request, memory, cancellationToken)
+            : RunHandlerAsync(request, cancellationToken);
     }
+
+    private async ValueTask<ApiResponse> RunAdmittedAsync(ApiRequest request, RequestMemory memory, CancellationToken cancellationToken)
+    {
+        using MemoryLease? lease = await memory.AdmitDecodingAsync(request.Body, cancellationToken).ConfigureAwait(false);
+        return await RunHandlerAsync(request, cancellationToken).ConfigureAwait(false);
+    }
+
+    private ValueTask<ApiResponse> RunHandlerAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        Permission.IsCheckedByHandler ? RunCheckedAsync(request, cancellationToken) : Handler(request, cancellationToken);
 
     /// <summary>
     /// Runs a handler that must check the permission itself, and throws if it succeeds without doing so. This also applies with ACLs

@@ -74,7 +74,7 @@ public sealed partial class RaftHost
     private async Task InstallSnapshotAsync(SnapshotMeta meta)
     {
         long stateBytes = await LongWork.RunAsync(() => EstimateState(meta), CancellationToken.None).ConfigureAwait(false);
-        if (Memory is null || await Memory.Data.HasRoomForStateAsync(stateBytes).ConfigureAwait(false))
+        if (Memory is null || await Memory.Data.HasRoomForAsync(stateBytes).ConfigureAwait(false))
         {
             await LongWork.RunAsync(() => LoadSnapshot(meta), CancellationToken.None).ConfigureAwait(false);
             return;
@@ -89,7 +89,7 @@ public sealed partial class RaftHost
 
             // This ends the responses that still read the old state, if they are in the way. The snapshot must be loaded in any case.
             Memory.Pressure.NoteSuperseded(Memory.Data.Bytes);
-            await Memory.Data.HasRoomForStateAsync(stateBytes).ConfigureAwait(false);
+            await Memory.Data.HasRoomForAsync(stateBytes).ConfigureAwait(false);
             await LongWork.RunAsync(() => LoadSnapshot(meta), CancellationToken.None).ConfigureAwait(false);
             _isUnloaded = false;
             _viewChanged.Set();

@@ -264,8 +264,8 @@ public sealed class DataGauge
         return isCollectionDue ? CollectAsync() : Task.CompletedTask;
     }
 
-    /// <summary>Whether a second state of this size fits beside the present one at this server, whatever the others hold.</summary>
-    public ValueTask<bool> HasRoomForStateAsync(long stateBytes) => HasRoomAsync(() => stateBytes - Volatile.Read(ref _bytesAtOthers));
+    /// <summary>Whether so much fits beside the data of this agent for a while, whatever other servers hold.</summary>
+    public ValueTask<bool> HasRoomForAsync(long bytes) => HasRoomAsync(() => bytes - Volatile.Read(ref _bytesAtOthers));
 
     /// <param name="neededBytes">It is called after each measurement.</param>
     private async ValueTask<bool> HasRoomAsync(Func<long> neededBytes)

@@ -35,6 +35,7 @@ public sealed class MemoryBudget
         Borrowed = new BorrowedBodies(Reads);
         Heads = new HeadMemory(() => Shares.HeadBytesMax(Data.Bytes), time);
         Writes = new RequestPool("large request bodies", RequestBytesMax, time) { Pressure = Pressure };
+        Decoding = new RequestPool("request bodies with many values", () => Shares.DecodingBytesMax, time);
         ProxyWatches = new RequestPool("watches of proxies", () => Shares.ProxyWatchBytesMax, time);
         OtherWatches = new RequestPool("watches without the token of a service", () => Shares.OtherWatchBytesMax, time);
         _essentialWrites = new RequestPool("essential writes", () => Shares.EssentialWriteBytesMax, time);
@@ -51,6 +52,9 @@ public sealed class MemoryBudget
     public RequestPool Reads { get; }
 
     public RequestPool Writes { get; }
+
+    /// <summary>See <see cref="DecodedSize"/>.</summary>
+    public RequestPool Decoding { get; }
 
     public HeadMemory Heads { get; }
 

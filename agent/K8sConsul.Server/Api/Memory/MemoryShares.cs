@@ -71,6 +71,9 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <summary>The part of the reserve for the large bodies of check results, deregistrations, sessions and logins.</summary>
     public long EssentialWriteBytesMax => HeapBytes / 32;
 
+    /// <summary>What the values of large JSON bodies may take together. It is the room between full data and a restore's limit.</summary>
+    public long DecodingBytesMax => RestoreBytesMax - DataBytesMax;
+
     /// <summary>The part of the reserve for the responses that subscription streams are writing. Beyond it, they are small.</summary>
     public long SubscriptionSendBytesMax => HeapBytes / 64;
 

@@ -33,6 +33,7 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
     private MemoryHold? _waiting;
     private List<MemoryLease>? _leases;
     private long _leasedBytes;
+    private bool _isDecodingAdmitted;
 
     /// <summary>Whether <see cref="AdmitIfBlocking"/> has found a blocking query.</summary>
     public bool IsBlocking { get; private set; }
@@ -70,6 +71,47 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
         IsBlocking = true;
         Add((long)request.Body.Length * BytesPerBodyByte);
         return true;
+    }
+
+    /// <summary>Admits what the handler makes of a JSON body. See <see cref="DecodedSize"/>.</summary>
+    /// <returns>What to dispose when the handler has ended, or null.</returns>
+    internal async ValueTask<MemoryLease?> AdmitDecodingAsync(ReadOnlyMemory<byte> body, CancellationToken cancellationToken)
+    {
+        // A handler may run a further operation for the same request, which must not wait for the first.
+        if (_isDecodingAdmitted)
+        {
+            return null;
+        }
+
+        long bytes = DecodedSize.Of(body.Span);
+        if (bytes <= DecodedSize.FreeBytes)
+        {
+            return null;
+        }
+
+        // A body that needs more than the share gets all of it, so such bodies take turns.
+        RequestPool pool = budget.Decoding;
+        MemoryLease lease = await pool.AcquireAsync(Math.Min(bytes, pool.CapacityBytes), heldBytes: 0, cancellationToken)
+            .ConfigureAwait(false);
+        if (!await budget.Data.HasRoomForAsync(bytes).ConfigureAwait(false))
+        {
+            lease.Dispose();
+            pool.OnRefused?.Invoke();
+            throw new ApiRefusedException(
+                503,
+                $"Not enough memory: the body has so many values that it needs about {MemoryText.Mebibytes(bytes)}; "
+                + "split it into smaller requests, delete data, or raise the limit");
+        }
+
+        // A blocking query decodes its body at once, and would then keep the share for minutes.
+        if (IsBlocking)
+        {
+            lease.Dispose();
+            return null;
+        }
+
+        _isDecodingAdmitted = true;
+        return lease;
     }
 
     /// <summary>Runs a blocking query, which gives way with 429 if the heap is nearly full while it waits.</summary>

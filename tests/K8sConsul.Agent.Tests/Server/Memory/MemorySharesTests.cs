@@ -42,9 +42,12 @@ public sealed class MemorySharesTests
         string[] summed =
             ["RaftBuffer", "EssentialWrite", "SubscriptionSend", "Subscription", "Request", "Head", "View", "ProxyWatch", "OtherWatch"];
 
-        // Applying an entry takes what the data and the requests leave.
+        // Applying an entry and decoding a body take what the data leaves.
         string[] ofData =
-            ["Data", "EssentialData", "EnlargedData", "Replacement", "Allocated", "Restore", "RestoredChecks", "KeyHistory", "Entry"];
+        [
+            "Data", "EssentialData", "EnlargedData", "Replacement", "Allocated", "Restore", "RestoredChecks", "KeyHistory", "Entry",
+            "Decoding",
+        ];
         IEnumerable<string> shares = typeof(MemoryShares).GetMembers(BindingFlags.Public | BindingFlags.Instance)
             .Select(member => member.Name)
             .Where(name => name.EndsWith("BytesMax", StringComparison.Ordinal) && !name.StartsWith("get_", StringComparison.Ordinal));
