@@ -15,7 +15,7 @@ internal sealed class CatalogModule : IServerModule<CatalogModule>
 
     public CatalogModule(ServerContext server, IDatacenters datacenters, ServerGossip gossip, ExternalCheckModule externalChecks)
     {
-        var responses = new ResponseCache(server.Reader, server.Time);
+        var responses = new ResponseCache(server.Reader, server.Options.Memory, server.Time);
         server.Options.Memory.Pressure.AddCache(() => responses.Bytes, responses.Clear);
         Writer = new CatalogWriter(server.Store, server.Log, new NodeIdGuard(server.Store, gossip, server.Time));
         _catalog = new CatalogEndpoints(server.Reader, responses, Writer, datacenters, server.Options.Datacenter, server.Metrics)

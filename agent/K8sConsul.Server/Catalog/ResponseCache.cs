@@ -27,15 +27,20 @@ public sealed class ResponseCache
     /// <summary>Longer bodies are encoded for each request, while they are sent.</summary>
     private const int BodyBytesMax = 4 * 1024 * 1024;
 
+    /// <summary>A body's buffer doubles up to twice its size, which leaves as much garbage.</summary>
+    private const int EncodingBytesMax = 4 * BodyBytesMax;
+
     private static readonly TimeSpan _idleTime = TimeSpan.FromMinutes(1);
 
     private readonly StateReader _reader;
+    private readonly MemoryBudget _budget;
     private readonly RecentMap<CacheKey, CacheEntry> _entries;
     private long _bytes;
 
-    public ResponseCache(StateReader reader, TimeProvider time)
+    public ResponseCache(StateReader reader, MemoryBudget budget, TimeProvider time)
     {
         _reader = reader;
+        _budget = budget;
         _entries = new(_idleTime, time) { Forgotten = (_, entry) => Interlocked.Add(ref _bytes, -(entry.Body?.Length ?? 0)) };
     }
 
@@ -95,6 +100,13 @@ public sealed class ResponseCache
         byte[]? body = null;
         if (isRepeated && !isTooLong)
         {
+            bool isShort = response.TryGetBody(ResponseTransfer.OnePieceBytesMax, out _);
+            using MemoryLease? lease = isShort ? null : _budget.TryAdmitOptionalRead(EncodingBytesMax);
+            if (!isShort && lease is null)
+            {
+                return;
+            }
+
             isTooLong = !response.TryGetBody(BodyBytesMax, out ReadOnlyMemory<byte> encoded);
             body = isTooLong ? null : encoded.ToArray();
         }

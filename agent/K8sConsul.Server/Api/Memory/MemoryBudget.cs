@@ -84,6 +84,11 @@ public sealed class MemoryBudget
     public MemoryLease? TryAdmitEssentialWrite(string path, long bytes) =>
         Array.Exists(EssentialPaths, start => path.StartsWith(start, StringComparison.Ordinal)) ? _essentialWrites.TryAcquire(bytes) : null;
 
+    /// <summary>Admits work that only makes later reads faster. Nothing gives way for it.</summary>
+    /// <returns>Null if the memory is not free at once.</returns>
+    internal MemoryLease? TryAdmitOptionalRead(long bytes) =>
+        _heap.AllocatedBytes + bytes <= Shares.AllocatedBytesMax ? Reads.TryAcquire(bytes) : null;
+
     private long RequestBytesMax() => Shares.RequestBytesMax(Data.Bytes);
 
     /// <summary>

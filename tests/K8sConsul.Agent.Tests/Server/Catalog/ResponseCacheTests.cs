@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Api.Memory;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Reading;
 using K8sConsul.Server.Tests.Support;
@@ -17,12 +18,32 @@ public sealed class ResponseCacheTests
     private static readonly Authorizer _all = Authorizer.Unlimited;
 
     private readonly StoreLog _log = new();
+    private readonly FakeHeap _heap = new(100_000_000);
     private readonly HealthEndpoints _health;
 
     public ResponseCacheTests()
     {
         StateReader reader = _log.NewReader();
-        _health = new HealthEndpoints(reader, new ResponseCache(reader, new ManualTime()), TestMetrics.New());
+        var time = new ManualTime();
+        _health = new HealthEndpoints(reader, new ResponseCache(reader, new MemoryBudget(_heap, time), time), TestMetrics.New());
+    }
+
+    [Theory]
+    [InlineData(10_000_000, true)]
+    [InlineData(70_000_000, false)]
+    public async Task A_large_body_is_encoded_as_a_whole_only_while_memory_is_free(long allocatedBytes, bool isCached)
+    {
+        _heap.AllocatedBytes = allocatedBytes;
+        for (int node = 0; node < 400; node++)
+        {
+            Register($"n{node}", "web", CheckStatus.Passing);
+        }
+
+        using ApiResponse first = await AskAsync("web", "", _all);
+        using ApiResponse second = await AskAsync("web", "", _all);
+        using ApiResponse third = await AskAsync("web", "", _all);
+
+        Assert.Equal((isCached, isCached), (second.IsComplete, !third.FixedBody.IsEmpty));
     }
 
     [Fact]
