@@ -127,7 +127,7 @@ public sealed class ResponseTransfer : IDisposable
         MemoryBudget budget, ApiResponse response, string method, int bytesMax, CancellationToken cancellationToken)
     {
         budget.Data.Refresh();
-        var body = new PooledBuffer(OnePieceBytesMax);
+        var body = new PooledBuffer(PieceBytes);
         MemoryLease? lease = null;
         long leasedFor = 0;
         try
@@ -165,9 +165,13 @@ public sealed class ResponseTransfer : IDisposable
                 lease = IsRead(method)
                     ? await budget.Reads.AcquireAsync(bytes, body.Length + response.HeldBytes, stop).ConfigureAwait(false)
                     : budget.Reads.Charge(bytes);
+                await budget.Pressure.WaitForRoomAsync(stop).ConfigureAwait(false);
 
-                // The share does not know what the cache holds already, and the buffer and its copy are allocated in large steps.
-                await budget.Pressure.MakeRoomAsync(bytes).AsTask().WaitAsync(stop).ConfigureAwait(false);
+                // The share does not know what a cache holds already, and the buffer doubles in one step.
+                if (IsRead(method) && length > OnePieceBytesMax && !await budget.Data.HasRoomForAsync(2 * length).ConfigureAwait(false))
+                {
+                    throw new ApiRefusedException(503, "Not enough memory: the response does not fit beside the data of this agent");
+                }
             }
 
             body.Write(piece.Span);
