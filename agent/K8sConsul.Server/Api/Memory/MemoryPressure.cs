@@ -20,10 +20,12 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
     private readonly Lock _lock = new();
     private readonly RetainedMemory _retained = new(heap);
-    private readonly List<(Func<long> Bytes, Action Drop)> _caches = [];
 
     /// <summary>The oldest comes first. One that was told to give way is removed at once.</summary>
     private readonly LinkedList<MemoryHold> _holds = new();
+
+    /// <summary>It is replaced and never changed, because a cache must not be called under the lock.</summary>
+    private volatile (Func<long> Bytes, Action Drop)[] _caches = [];
 
     /// <summary>The relief that runs now. All callers share it.</summary>
     private Task<long>? _relief;
@@ -74,7 +76,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     {
         lock (_lock)
         {
-            _caches.Add((bytes, drop));
+            _caches = [.. _caches, (bytes, drop)];
         }
     }
 
@@ -222,9 +224,26 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         return usedBytes > rule.CriticalThreshold || (usedBytes > rule.TightThreshold && HasHeavyHolders());
     }
 
-    /// <summary>Caches do not count, because their size is bounded, and a well-filled agent always has them.</summary>
-    private bool HasHeavyHolders() =>
-        Rule.Choose([.. TakeHolders().States.Where(static state => state.Kind != HolderKind.Cache)], Shortage.Tight).Count > 0;
+    /// <summary>The applier calls this when the heap is nearly full, so it makes no list of the thousands of holds.</summary>
+    private bool HasHeavyHolders()
+    {
+        PressureRule rule = Rule;
+        Span<long> bytesByKind = stackalloc long[PressureRule.KindCount];
+        foreach ((Func<long> bytes, _) in _caches)
+        {
+            rule.AddTo(bytesByKind, new HolderState(HolderKind.Cache, bytes()));
+        }
+
+        lock (_lock)
+        {
+            foreach (MemoryHold hold in _holds)
+            {
+                rule.AddTo(bytesByKind, StateOf(hold));
+            }
+        }
+
+        return rule.HasHeavyHolders(bytesByKind);
+    }
 
     private async ValueTask<bool> HasRoomAfterReliefAsync(long bytes, CancellationToken cancellationToken)
     {
@@ -321,11 +340,10 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     /// <returns>The states are those of the caches, and then those of the holds.</returns>
     private (Action[] Drops, MemoryHold[] Holds, HolderState[] States) TakeHolders()
     {
-        (Func<long> Bytes, Action Drop)[] caches;
+        (Func<long> Bytes, Action Drop)[] caches = _caches;
         MemoryHold[] holds;
         lock (_lock)
         {
-            caches = [.. _caches];
             holds = [.. _holds];
         }
 

@@ -46,11 +46,13 @@ public enum Shortage
 /// <param name="FloorBytes">What remained when all holders had last given way. Zero if that has not happened.</param>
 internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0)
 {
-    /// <summary>Blocking queries and idle connections may each keep this much, so that a full server does not keep ending them.</summary>
-    private const int WaitingPercent = 6;
+    /// <summary>Caches, blocking queries and idle connections may each keep this much, because a full server always has some.</summary>
+    private const int HeavyPercent = 6;
 
     /// <summary>If the data alone is above the <see cref="Threshold"/>, holders may take this much beside it.</summary>
     private const int LeewayPercent = 4;
+
+    public const int KindCount = (int)HolderKind.KeyWatch + 1;
 
     /// <summary>Above this, with the garbage, the heap is measured if there are heavy holders.</summary>
     public long TightThreshold => Percent(77);
@@ -87,6 +89,22 @@ internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0
 
     /// <summary>Whether freeing so much is worth ending a response for a write, or dropping a cache.</summary>
     public bool IsMuch(long bytes) => bytes >= Percent(1);
+
+    /// <summary>Adds a holder to the sum of the kind as which it would give way.</summary>
+    public void AddTo(Span<long> bytesByKind, HolderState holder)
+    {
+        if (KindOf(holder) is { } kind)
+        {
+            bytesByKind[(int)kind] += holder.Bytes;
+        }
+    }
+
+    /// <summary>Whether a measurement above <see cref="TightThreshold"/> is worth its cost.</summary>
+    public bool HasHeavyHolders(ReadOnlySpan<long> bytesByKind) =>
+        bytesByKind[(int)HolderKind.OldVersion] > 0
+        || IsHeavy(bytesByKind[(int)HolderKind.Cache])
+        || IsHeavy(bytesByKind[(int)HolderKind.IdleConnection])
+        || IsHeavy(bytesByKind[(int)HolderKind.BlockingQuery]);
 
     /// <summary>
     /// Chooses the holders of one round, after which the heap is measured again: the larger half of the first kind that has any. So few
@@ -145,8 +163,8 @@ internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0
             HolderKind.Cache or HolderKind.OldVersion => true,
 
             // New connections keep arriving, so a few would keep all later kinds from having their turn.
-            HolderKind.IdleConnection => shortage >= Shortage.Heap ? IsMuch(bytes) : bytes > Percent(WaitingPercent),
-            HolderKind.BlockingQuery => shortage >= Shortage.Heap || bytes > Percent(WaitingPercent),
+            HolderKind.IdleConnection => shortage >= Shortage.Heap ? IsMuch(bytes) : IsHeavy(bytes),
+            HolderKind.BlockingQuery => shortage >= Shortage.Heap || IsHeavy(bytes),
             _ => shortage >= Shortage.Heap,
         };
         return givesWay ? [.. positions.OrderByDescending(position => holders[position].Bytes)] : [];
@@ -160,6 +178,8 @@ internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0
         (HolderKind.Transfer, true) => HolderKind.OldVersion,
         _ => holder.Kind,
     };
+
+    private bool IsHeavy(long bytes) => bytes > Percent(HeavyPercent);
 
     private long Percent(int percent) => HeapBytes / 100 * percent;
 }

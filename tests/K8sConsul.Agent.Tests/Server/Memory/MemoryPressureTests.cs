@@ -46,6 +46,19 @@ public sealed class MemoryPressureTests
         Assert.Equal((false, false), (younger.IsCompleted, current.IsCompleted));
     }
 
+    [Theory]
+    [InlineData(5, false)]
+    [InlineData(7, true)]
+    public async Task A_large_cache_gives_way_in_a_well_filled_heap(long cacheMegabytes, bool isDropped)
+    {
+        _heap.Set(liveBytes: 72 * MB);
+        _cacheBytes = cacheMegabytes * MB;
+
+        Assert.True(await MakeRoomAsync());
+
+        Assert.Equal(isDropped, _cacheBytes == 0);
+    }
+
     [Fact]
     public async Task A_holder_whose_estimate_is_zero_gives_way_too()
     {
