@@ -5,17 +5,36 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace K8sConsul.Agent.Http;
 
 /// <summary>Subjects a connection to the memory pressure: it waits while the heap is nearly full, and gives way while it is idle.</summary>
-internal sealed class ConnectionMemory(MemoryHold hold)
+internal sealed class ConnectionMemory(MemoryHold hold, TimeProvider time)
 {
     /// <summary>The buffers and objects of a connection without a request.</summary>
     private const int IdleBytes = 16 * 1024;
 
-    public static Func<ConnectionDelegate, ConnectionDelegate> Guard(MemoryPressure pressure) => next => async connection =>
+    /// <summary>The connection may be that of a session's renewal or of a liveness probe.</summary>
+    private static readonly TimeSpan _waitMax = TimeSpan.FromSeconds(2);
+
+    public static Func<ConnectionDelegate, ConnectionDelegate> Guard(MemoryPressure pressure, TimeProvider time) =>
+        next => connection => ServeAsync(connection, next, pressure, time);
+
+    /// <summary>Only HTTP/1 tells this. An HTTP/2 connection always counts as idle, and closes after its streams have ended.</summary>
+    public void SetIdle(bool isIdle)
+    {
+        // A connection that is new, or in regular use, is the most likely to have a request on its way. So it is closed last.
+        if (isIdle && hold.WaitingBytes == 0)
+        {
+            hold.WaitingSince = time.GetTimestamp();
+        }
+
+        hold.WaitingBytes = isIdle ? IdleBytes : 0;
+    }
+
+    private static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, MemoryPressure pressure, TimeProvider time)
     {
         // A connection allocates before its first request is admitted, and thousands can arrive at once.
-        await pressure.WaitForRoomAsync(CancellationToken.None).ConfigureAwait(false);
+        Task room = pressure.WaitForRoomAsync(CancellationToken.None).AsTask();
+        await room.WaitAsync(_waitMax, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using MemoryHold hold = pressure.Hold(HolderKind.IdleConnection, keepsState: false, CancellationToken.None);
-        var memory = new ConnectionMemory(hold);
+        var memory = new ConnectionMemory(hold, time);
         memory.SetIdle(isIdle: true);
         connection.Features.Set(memory);
         await using (hold.Token.Register(Close).ConfigureAwait(false))
@@ -29,8 +48,5 @@ internal sealed class ConnectionMemory(MemoryHold hold)
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
             hold.Dispose();
         }
-    };
-
-    /// <summary>Only HTTP/1 tells this. An HTTP/2 connection always counts as idle, and closes after its streams have ended.</summary>
-    public void SetIdle(bool isIdle) => hold.WaitingBytes = isIdle ? IdleBytes : 0;
+    }
 }

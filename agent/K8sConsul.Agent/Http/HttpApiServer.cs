@@ -120,7 +120,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
             Action<ListenOptions> configure = listen =>
             {
                 listen.Use(connections.Guard);
-                listen.Use(ConnectionMemory.Guard(_budget.Pressure));
+                listen.Use(ConnectionMemory.Guard(_budget.Pressure, _time));
                 if (listener.Tls is not { } tls)
                 {
                     listen.Protocols = HttpProtocols.Http1;

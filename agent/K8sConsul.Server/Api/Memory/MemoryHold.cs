@@ -27,6 +27,9 @@ public sealed class MemoryHold : IDisposable
     /// <summary>About what the holder keeps while it waits. It only decides who gives way, and is subtracted from no measurement.</summary>
     public long WaitingBytes { get; set; }
 
+    /// <summary>The timestamp of its last use, for a holder that is used again and again.</summary>
+    public long WaitingSince { get; set; }
+
     internal HolderKind Kind { get; }
 
     /// <summary>Null for a request that keeps no version of the state alive.</summary>

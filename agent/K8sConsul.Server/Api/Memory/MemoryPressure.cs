@@ -366,7 +366,7 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     }
 
     private HolderState StateOf(MemoryHold hold) =>
-        new(hold.Kind, hold.SupersededAtStart is { } start ? SupersededBytes - start : hold.WaitingBytes);
+        new(hold.Kind, hold.SupersededAtStart is { } start ? SupersededBytes - start : hold.WaitingBytes, hold.WaitingSince);
 
     private void LowerFloor(long measuredBytes)
     {

@@ -167,7 +167,7 @@ internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0
             HolderKind.BlockingQuery => shortage >= Shortage.Heap || IsHeavy(bytes),
             _ => shortage >= Shortage.Heap,
         };
-        return givesWay ? [.. positions.OrderByDescending(position => holders[position].Bytes)] : [];
+        return givesWay ? [.. positions.OrderBy(position => (-holders[position].Bytes, holders[position].Since))] : [];
     }
 
     /// <returns>Null for a busy connection, and for a small cache, which fills again and would always come first.</returns>
@@ -186,4 +186,5 @@ internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0
 
 /// <summary>One holder, as <see cref="PressureRule"/> sees it.</summary>
 /// <param name="Bytes">An estimate of what a cache can drop, a query holds, or a response keeps alive of superseded data.</param>
-internal readonly record struct HolderState(HolderKind Kind, long Bytes);
+/// <param name="Since">Of holders of equal size, the one with the lowest value gives way first.</param>
+internal readonly record struct HolderState(HolderKind Kind, long Bytes, long Since = 0);

@@ -57,6 +57,14 @@ public sealed class PressureRuleTests
         Assert.Equal(expected, new PressureRule(HeapBytes, floorBytes).Judge(liveBytes, wantedBytes));
 
     [Fact]
+    public void The_connections_that_have_been_idle_for_the_longest_are_closed_first()
+    {
+        HolderState[] idle = [.. new[] { 30, 10, 40, 20 }.Select(since => new HolderState(HolderKind.IdleConnection, 100, since))];
+
+        Assert.Equal([1, 3], Assert.Single(new PressureRule(HeapBytes).Choose(idle, Shortage.Heap)).Positions);
+    }
+
+    [Fact]
     public void Data_that_was_admitted_ends_no_light_holder() =>
         Assert.True(new MemoryShares(HeapBytes).RestoreBytesMax < new PressureRule(HeapBytes).Threshold);
 
