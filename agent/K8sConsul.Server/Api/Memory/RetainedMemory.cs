@@ -23,7 +23,9 @@ internal sealed class RetainedMemory(IHeap heap)
                 return;
             }
 
-            if (heap.RetainedBytes > Math.Max(heap.HardLimitBytes / 8, UsualBytes))
+            long retainedBytes = heap.RetainedBytes;
+            bool isInTheWay = heap.SurvivedBytes + retainedBytes > new PressureRule(heap.HardLimitBytes).TightThreshold;
+            if (isInTheWay && retainedBytes > Math.Max(heap.HardLimitBytes / 8, UsualBytes))
             {
                 heap.Compact();
             }
