@@ -163,6 +163,10 @@ internal sealed class LocalWriteEndpoints(LocalRegistry registry, AntiEntropy sy
             {
                 CatalogAuthorizerOf(request)?.ChangeService(nodeName, sidecar.Id);
             }
+            else if (registry.FindLeftOutSidecar(request.Argument) is { } leftOut)
+            {
+                AuthorizeLeftOut(request, leftOut);
+            }
 
             bool wasRegistered = registry.DeregisterService(request.Argument, request.Token);
             return ApiResponse.Empty().WithWarnings(wasRegistered ? null : NothingDeregistered("service", request.Argument));

@@ -62,7 +62,7 @@ public sealed partial class LocalRegistry
 
     private void PutService(LocalService service, List<LocalCheck> checks, bool replaceExistingChecks)
     {
-        _leftOut.TryRemove(service.Id, out _);
+        ForgetLeftOut(service.Id, checks);
         List<LocalCheck> replaced = [];
         if (replaceExistingChecks)
         {

@@ -15,6 +15,11 @@ public sealed partial class LocalRegistry
     /// <returns>The name of a saved service that did not fit at the start, or null.</returns>
     public string? FindLeftOut(string id) => _leftOut.GetValueOrDefault(id)?.Name;
 
+    /// <returns>The ID of the service's sidecar if that did not fit at the start, or null.</returns>
+    public string? FindLeftOutSidecar(string id) => _leftOut.GetValueOrDefault(Sidecars.IdOf(id)) is { IsSidecar: true }
+        ? Sidecars.IdOf(id)
+        : null;
+
     /// <summary>
     /// Registers what the API had registered before the last stop. Call after the services from files: those win. A service or check that
     /// was written by something else, is damaged or does not fit is logged and left out, and its file stays.
@@ -57,7 +62,7 @@ public sealed partial class LocalRegistry
             else if (unfit > 0 || hasRoom?.Invoke() == false)
             {
                 unfit++;
-                LeaveOut(service.Id, service.Name, []);
+                LeaveOut(service.Id, new LeftOutService(service.Name, service.IsSidecar, []));
             }
             else if (RegisterServicesLocked([service], RegistrationSource.Api, replaceExistingChecks: false, restored: true) is { } refusal)
             {
@@ -93,35 +98,45 @@ public sealed partial class LocalRegistry
             unfit++;
             List<string> restored = [.. _state.RemoveService(check.ServiceId) ?? []];
             restored.ForEach(StopCheck);
-            LeaveOut(check.ServiceId, service!.Record.Service, [.. restored, check.Id]);
+            LeaveOut(check.ServiceId, new LeftOutService(service!.Record.Service, service.IsSidecar, [.. restored, check.Id]));
         }
 
         return unfit;
     }
 
-    private void LeaveOut(string id, string name, List<string> checkIds)
+    private void LeaveOut(string id, LeftOutService service)
     {
-        _leftOut[id] = new LeftOutService(name, checkIds);
+        _leftOut[id] = service;
         LogNoRoom(_logger, id);
     }
 
     /// <summary>Removes its files, so that it does not return with a higher limit.</summary>
     private bool DeregisterLeftOut(string id)
     {
-        if (!_leftOut.TryGetValue(id, out LeftOutService? service))
+        if (!_leftOut.ContainsKey(id))
         {
             return false;
         }
 
         _store!.RemoveService(id);
-        _leftOut.TryRemove(id, out _);
-        foreach (string check in service.CheckIds.Where(check => !_state.Current.Checks.ContainsKey(check)))
-        {
-            _store.CleanUpCheck(check);
-        }
-
+        ForgetLeftOut(id, keptChecks: []);
         LogServiceRemoved(_logger, id);
         return true;
+    }
+
+    /// <summary>Removes the files of its checks, so that they do not return at the next start.</summary>
+    private void ForgetLeftOut(string id, List<LocalCheck> keptChecks)
+    {
+        if (!_leftOut.TryRemove(id, out LeftOutService? service))
+        {
+            return;
+        }
+
+        IEnumerable<string> dropped = service.CheckIds.Except(keptChecks.Select(static check => check.Id), StringComparer.Ordinal);
+        foreach (string check in dropped.Where(check => !_state.Current.Checks.ContainsKey(check)))
+        {
+            _store!.CleanUpCheck(check);
+        }
     }
 
     private void RestoreCheck(LocalCheck check)
@@ -154,5 +169,5 @@ public sealed partial class LocalRegistry
         }
     }
 
-    private sealed record LeftOutService(string Name, List<string> CheckIds);
+    private sealed record LeftOutService(string Name, bool IsSidecar, List<string> CheckIds);
 }

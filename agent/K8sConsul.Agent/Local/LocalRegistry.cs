@@ -240,9 +240,9 @@ public sealed partial class LocalRegistry
 
     private bool DeregisterServiceLocked(string id, string? removalToken = null)
     {
-        if (_state.Current.SidecarOf(id) is { } sidecar)
+        if ((_state.Current.SidecarOf(id)?.Id ?? FindLeftOutSidecar(id)) is { } sidecar)
         {
-            DeregisterServiceLocked(sidecar.Id, removalToken);
+            DeregisterServiceLocked(sidecar, removalToken);
         }
 
         if (DeregisterLeftOut(id))

@@ -319,6 +319,7 @@ public sealed class LocalRegistryTests : IDisposable
     public void A_service_that_did_not_fit_can_be_deregistered_and_does_not_return(bool hasRoomForService)
     {
         Register(new ServiceDefinition(Record("web", "a")) { Checks = [Ttl()] });
+        Register(new ServiceDefinition(Record("a-sidecar-proxy")) { Checks = [Ttl()], IsSidecar = true });
         (_state, _registry) = Restart();
         _registry.Restore(() => hasRoomForService, hasRoomForCheck: () => false);
         Assert.Equal("web", _registry.FindLeftOut("a"));
@@ -327,6 +328,20 @@ public sealed class LocalRegistryTests : IDisposable
 
         Assert.Null(_registry.FindLeftOut("a"));
         Assert.Empty(Directory.GetFiles(_data, "*", SearchOption.AllDirectories));
+    }
+
+    [Fact]
+    public void The_former_checks_of_a_service_that_did_not_fit_end_with_its_next_registration()
+    {
+        Register(new ServiceDefinition(Record("web")) { Checks = [Ttl()] });
+        (_state, _registry) = Restart();
+        _registry.Restore(hasRoomForService: () => false);
+
+        Register(new ServiceDefinition(Record("web")));
+
+        (_state, _registry) = Restart();
+        _registry.Restore();
+        Assert.Equal((1, 0), (_state.Current.Services.Count, _state.Current.Checks.Count));
     }
 
     [Theory]
