@@ -43,6 +43,9 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
     private int _releases;
 
+    /// <summary>The requests in <see cref="WaitToBeginAsync"/>.</summary>
+    private int _newcomers;
+
     /// <summary>Whether work waits for a relief. All further work then waits too, because it would outrun the collection.</summary>
     private volatile bool _isCritical;
 
@@ -122,6 +125,32 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         while (isFreed && !HasRoom(bytes: 0))
         {
             isFreed = await HasRoomAfterReliefAsync(bytes: 0, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The same for a new request. It holds memory while it waits, so only a bounded number do.</summary>
+    /// <returns>False if too many are waiting.</returns>
+    internal async ValueTask<bool> WaitToBeginAsync(HolderKind kind, CancellationToken cancellationToken)
+    {
+        if (HasRoom(bytes: 0))
+        {
+            return true;
+        }
+
+        try
+        {
+            if (Interlocked.Increment(ref _newcomers) > Rule.NewcomersMax(kind))
+            {
+                return false;
+            }
+
+            await HasRoomAfterReliefAsync(bytes: 0, cancellationToken).ConfigureAwait(false);
+            await WaitForRoomAsync(cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _newcomers);
         }
     }
 

@@ -87,6 +87,9 @@ internal readonly record struct PressureRule(long HeapBytes, long FloorBytes = 0
         return liveBytes + wantedBytes > TightTarget ? Shortage.Tight : null;
     }
 
+    /// <summary>How many new requests may wait while holders give way. The watches of keys are refused last.</summary>
+    public long NewcomersMax(HolderKind kind) => Percent(kind == HolderKind.KeyWatch ? 4 : 2) / HeadMemory.FreeBytes;
+
     /// <summary>Whether freeing so much is worth ending a response for a write, or dropping a cache.</summary>
     public bool IsMuch(long bytes) => bytes >= Percent(1);
 

@@ -125,6 +125,11 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
         NoteResult(bytes: 0);
         try
         {
+            if (!await budget.Pressure.WaitToBeginAsync(kind, hold.Token).ConfigureAwait(false))
+            {
+                return MemoryHold.Refusal().ToResponse();
+            }
+
             return await run(hold.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (hold.HasGivenWay)

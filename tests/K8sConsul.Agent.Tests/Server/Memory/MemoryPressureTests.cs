@@ -101,6 +101,23 @@ public sealed class MemoryPressureTests
     }
 
     [Fact]
+    public async Task Only_a_bounded_number_of_new_blocking_queries_wait_for_a_measurement()
+    {
+        var collection = new TaskCompletionSource();
+        _heap.Collection = collection.Task;
+        Task<bool> log = MakeRoomAsync(garbageBytes: 40 * MB);
+
+        Task<ApiResponse>[] services = [.. Enumerable.Range(0, 200).Select(_ => StartBlockingQueryAsync("/v1/health/service/web", 0))];
+        Task<ApiResponse> key = StartBlockingQueryAsync("/v1/kv/lock", keptBytes: 0);
+
+        Assert.Equal((2 * MB / HeadMemory.FreeBytes, false), (services.LongCount(query => !query.IsCompleted), key.IsCompleted));
+        using ApiResponse refused = await services[^1];
+        Assert.Equal(429, refused.Status);
+        collection.SetResult();
+        await log;
+    }
+
+    [Fact]
     public async Task A_request_that_has_waited_looks_again_whether_others_have_used_up_the_room()
     {
         var collection = new TaskCompletionSource();
@@ -234,7 +251,11 @@ public sealed class MemoryPressureTests
         ValueTask<ApiResponse> WaitAsync(CancellationToken stop)
         {
             Task<ApiResponse> waiting = new TaskCompletionSource<ApiResponse>().Task.WaitAsync(stop);
-            _readers.Add((waiting, keptBytes));
+            lock (_readers)
+            {
+                _readers.Add((waiting, keptBytes));
+            }
+
             return new(waiting);
         }
     }
