@@ -16,6 +16,13 @@ internal sealed class ConnectionMemory(MemoryHold hold, TimeProvider time)
     public static Func<ConnectionDelegate, ConnectionDelegate> Guard(MemoryPressure pressure, TimeProvider time) =>
         next => connection => ServeAsync(connection, next, pressure, time);
 
+    /// <summary>A connection allocates before its first request is admitted, and thousands can arrive at once.</summary>
+    public static async Task WaitAsync(MemoryPressure pressure, TimeProvider time)
+    {
+        Task room = pressure.WaitForRoomAsync(CancellationToken.None).AsTask();
+        await room.WaitAsync(_waitMax, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     /// <summary>Only HTTP/1 tells this. An HTTP/2 connection always counts as idle, and closes after its streams have ended.</summary>
     public void SetIdle(bool isIdle)
     {
@@ -30,9 +37,6 @@ internal sealed class ConnectionMemory(MemoryHold hold, TimeProvider time)
 
     private static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, MemoryPressure pressure, TimeProvider time)
     {
-        // A connection allocates before its first request is admitted, and thousands can arrive at once.
-        Task room = pressure.WaitForRoomAsync(CancellationToken.None).AsTask();
-        await room.WaitAsync(_waitMax, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using MemoryHold hold = pressure.Hold(HolderKind.IdleConnection, keepsState: false, CancellationToken.None);
         var memory = new ConnectionMemory(hold, time);
         memory.SetIdle(isIdle: true);

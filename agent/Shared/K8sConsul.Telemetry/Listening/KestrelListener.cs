@@ -24,10 +24,18 @@ internal sealed class KestrelListener(Socket socket, SocketTransportOptions opti
 
     public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
 
+    /// <inheritdoc cref="KestrelTransport.WaitForRoom"/>
+    public Func<Task>? WaitForRoom { get; init; }
+
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
         while (await acceptor.AcceptAsync(cancellationToken).ConfigureAwait(false) is { } accepted)
         {
+            if (WaitForRoom is { } waitForRoom)
+            {
+                await waitForRoom().ConfigureAwait(false);
+            }
+
             try
             {
                 if (EndPoint is IPEndPoint)

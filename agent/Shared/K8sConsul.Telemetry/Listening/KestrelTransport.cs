@@ -18,6 +18,9 @@ public sealed class KestrelTransport(SocketTransportOptions options, TimeProvide
     {
     }
 
+    /// <summary>Awaited before each connection gets its buffers. Further ones wait in the kernel's backlog meanwhile.</summary>
+    public Func<Task>? WaitForRoom { get; init; }
+
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         Socket? socket = null;
@@ -25,7 +28,7 @@ public sealed class KestrelTransport(SocketTransportOptions options, TimeProvide
         {
             socket = options.CreateBoundListenSocket(endpoint);
             socket.Listen(options.Backlog);
-            return new(new KestrelListener(socket, options, new SocketAcceptor(socket, time, logger)));
+            return new(new KestrelListener(socket, options, new SocketAcceptor(socket, time, logger)) { WaitForRoom = WaitForRoom });
         }
         catch (SocketException failure)
         {
