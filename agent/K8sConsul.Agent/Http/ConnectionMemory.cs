@@ -19,6 +19,8 @@ internal sealed class ConnectionMemory(MemoryHold hold, TimeProvider time)
     /// <summary>A connection allocates before its first request is admitted, and thousands can arrive at once.</summary>
     public static async Task WaitAsync(MemoryPressure pressure, TimeProvider time)
     {
+        // The connections before this one are queued in the thread pool, and have not allocated yet.
+        await Task.Yield();
         Task room = pressure.WaitForRoomAsync(CancellationToken.None).AsTask();
         await room.WaitAsync(_waitMax, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -69,6 +69,9 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     /// <summary>The sum of all that <see cref="NoteSuperseded"/> has counted.</summary>
     public long SupersededBytes => Volatile.Read(ref _supersededBytes);
 
+    /// <summary>It makes further work wait earlier. Nothing gives way for it.</summary>
+    internal ExpectedMemory Expected { get; } = new(time);
+
     /// <summary>Changes whenever much memory may have become garbage, so that an earlier measurement is too high.</summary>
     internal int Releases => Volatile.Read(ref _releases);
 
@@ -237,14 +240,15 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
 
         Volatile.Write(ref _lookedAtBytes, allocated);
         _retained.ReleaseIfMuch();
-        if (!MustWaitAt(heap.AllocatedBytes + bytes))
+        long comingBytes = bytes + Expected.Bytes;
+        if (!MustWaitAt(heap.AllocatedBytes + comingBytes))
         {
             return true;
         }
 
         // Young garbage is cheap to remove, and no reason to wait for a full collection.
         heap.CollectYoung();
-        return !MustWaitAt(heap.SurvivedBytes + bytes);
+        return !MustWaitAt(heap.SurvivedBytes + comingBytes);
     }
 
     private bool MustWaitAt(long usedBytes)
