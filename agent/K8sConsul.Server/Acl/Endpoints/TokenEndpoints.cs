@@ -28,6 +28,9 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
 
         // Not in Consul. The operator finds its own tokens with it, among those of all logins.
         string description = request.Query["description"];
+
+        // Not in Consul. The diagnosis needs only the tokens that somebody must replace, and logins can have very many others.
+        bool onlyExpiring = request.Query.Has("expiring");
         return reader.ReadAsync(
             request,
             (state, watches) =>
@@ -38,6 +41,7 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
                     .Where(token => !token.IsExpiredAt(now) && RoleEndpoints.Has(token.Policies, policy) && RoleEndpoints.Has(token.Roles, role)
                         && (method.Length == 0 || string.Equals(token.AuthMethod, method, StringComparison.OrdinalIgnoreCase)))
                     .Where(token => token.Description.Contains(description, StringComparison.Ordinal))
+                    .Where(token => !onlyExpiring || token is { ExpirationTime: not null, AuthMethod.Length: 0 })
                     .Where(token => service.Length == 0 || IsForService(token, service))
                     .Select(token => AclNames.Present(state.Whole, token)).ToList());
             },
