@@ -5,6 +5,9 @@ public sealed class ErrorTextTests
 {
     private const string TheOneFile = "RefusalTexts.cs";
 
+    /// <summary>Reports carry only the text of an error, and the diagnosis must read those of earlier releases too.</summary>
+    private const string OfReports = "ErrorKinds.cs";
+
     private const string Raising = """
         const string Gone = "ACL not found";
         void Refuse() => throw new ApiRefusedException(403, Gone);
@@ -40,7 +43,8 @@ public sealed class ErrorTextTests
         string[] found =
         [
             .. ErrorTextComparisons.Find(sources)
-                .Where(one => Path.GetFileName(one.Path) != TheOneFile && !ForeignTexts.Contains((Path.GetFileName(one.Path), one.Text)))
+                .Where(one => Path.GetFileName(one.Path) is not (TheOneFile or OfReports))
+                .Where(one => !ForeignTexts.Contains((Path.GetFileName(one.Path), one.Text)))
                 .Select(one => $"{one.Path}:{one.Line}: \"{one.Text}\""),
         ];
         Assert.True(found.Length == 0, "Decide on a RefusalCode or a property of the error:\n" + string.Join('\n', found));

@@ -15,6 +15,8 @@ namespace K8sConsul.Agent.Api;
 /// <param name="joinError">Why the last attempt to join the LAN pool failed; empty if none did.</param>
 internal sealed class AgentStatusEndpoint(ApiSource source, AgentTls tls, Func<string> joinError, AntiEntropy sync, GossipPool lan)
 {
+    public bool IsOnKubernetes { get; init; }
+
     public ApiRoute Route() => LocalServiceEndpoints.Route(
         "/v1/agent/status", "GET", Permission.To(AclAccess.Read, AclResource.Agent, _ => source.Node), Read);
 
@@ -23,6 +25,7 @@ internal sealed class AgentStatusEndpoint(ApiSource source, AgentTls tls, Func<s
         var report = new AgentReport(
             source.Node, source.Datacenter, ConsulVersion.Product, joinError(), lan.IdentityRefusal ?? string.Empty, sync.IsDenied)
         {
+            Platform = IsOnKubernetes ? AgentReport.Kubernetes : AgentReport.Machine,
             Certificates = tls.Validity(),
         };
         return GeneratedJson.Respond(request, report, AgentReportJsonContext.Default.AgentReport);

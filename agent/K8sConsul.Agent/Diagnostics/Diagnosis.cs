@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Diagnostics.Checks;
 using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Outcomes;
 
 namespace K8sConsul.Agent.Diagnostics;
 
@@ -38,12 +39,35 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
         .Select(static part => part.Status.IsUnsupported || part.Status.Severity == Severity.Notice ? Severity.Well : part.Status.Severity)
         .Max();
 
-    /// <summary>Root causes first, then the worst, and among those causes before effects.</summary>
-    public IEnumerable<(string Part, Problem Problem)> Problems => Parts
-        .SelectMany(static part => part.Status.Problems.Select(problem => (part.Name, problem)))
-        .OrderByDescending(static found => found.problem.IsRootCause)
-        .ThenByDescending(static found => found.problem.Severity)
-        .ThenBy(static found => found.problem.Rank);
+    /// <summary>All that the checks have found: root causes first, then the worst, and among those causes before effects.</summary>
+    public IEnumerable<Problem> Findings => Parts
+        .SelectMany(static part => part.Status.Problems.Select(problem => problem with { Part = part.Name }))
+        .OrderByDescending(static found => found.IsRootCause)
+        .ThenByDescending(static found => found.Severity)
+        .ThenBy(static found => found.Rank);
+
+    /// <summary>The verdict as a sentence.</summary>
+    public string Headline
+    {
+        get
+        {
+            string subject = Observations.Datacenter is { Length: > 0 } name ? $"datacenter {name}" : "the datacenter";
+            string unseen = string.Join(", ", Parts.Where(static part => part.Status.Gap is not null).Select(static part => part.Name));
+            int problems = Problems().Count(static found => found.Severity > Severity.Notice);
+            return Verdict switch
+            {
+                Severity.Down when Observations.Unreachable is not null => "DOWN: the agent does not respond.",
+                Severity.Down => $"DOWN: {subject} does not accept writes through this agent.",
+                Severity.Degraded => $"DEGRADED: {subject} has {Phrases.Count(problems, "problem")}.",
+                Severity.Unknown when problems > 0 => $"UNKNOWN: {subject} could not be checked in full.",
+                Severity.Unknown => $"UNKNOWN: no problem was found, but these parts could not be checked: {unseen}.",
+                _ when unseen.Length == 0 => $"WELL: {subject} has no problems.",
+                _ when Observations.Migration is { Value.UsesSource: true } =>
+                    $"WELL as far as relaying servers can tell. Not checked: {unseen}.",
+                _ => $"WELL as far as an older release reports. Not checked: {unseen}.",
+            };
+        }
+    }
 
     /// <summary>What only other agents know, and the verdict leaves out without their reports; otherwise empty.</summary>
     public string NotChecked =>
@@ -58,6 +82,13 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
         Severity.Down => 2,
         _ => 1,
     };
+
+    /// <summary>One problem for each cause, with its effects. A failed check is one too, unless there is a worse problem.</summary>
+    public IReadOnlyList<Problem> Problems() => Causes.Group([.. Verdict == Severity.Unknown ? FailedChecks() : [], .. Findings]);
+
+    /// <summary>Words what the proxies of one service report, as the whole diagnosis does.</summary>
+    public static IReadOnlyList<Problem> OfReports(IEnumerable<PartFinding> findings) =>
+        Causes.Group([.. findings.SelectMany(ReportedProblems.Describe)]);
 
     /// <param name="skipped">Names of parts. At least one part must remain.</param>
     public static Diagnosis Of(Observations observations, IReadOnlyCollection<string> skipped)
@@ -83,4 +114,17 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
                     .Select(check => (check.Name, check.Check(observations).With(reported[check.Name]))),
             ]);
     }
+
+    private IEnumerable<Problem> FailedChecks() => Parts
+        .Where(static part => part.Status.Gap?.Kind is GapKind.Failed or GapKind.NoResponse)
+        .GroupBy(static part => part.Status.Gap!, static part => part.Name)
+        .Select(static same => new Problem(
+            "check-failed",
+            Severity.Unknown,
+            $"These parts could not be checked: {string.Join(", ", same)}.",
+            Phrases.Sentence(same.Key.Reason),
+            same.Key.NextStep ?? "Run this again. If nothing changes, correct what the error names, and read the agent's log.")
+        {
+            Part = same.First(),
+        });
 }

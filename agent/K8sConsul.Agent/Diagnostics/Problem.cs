@@ -11,6 +11,27 @@ public sealed record Problem(string Kind, Severity Severity, string Symptom, str
     /// <summary>Orders problems of equal severity: causes have a lower rank than their effects.</summary>
     public int Rank { get; init; }
 
+    /// <summary>The part of the diagnosis that has found it.</summary>
+    public string Part { get; init; } = string.Empty;
+
+    /// <summary>The problems that this one explains. They end with it, so nobody needs to follow their advice.</summary>
+    public IReadOnlyList<Problem> Effects { get; init; } = [];
+
+    /// <summary>What the error in <see cref="Cause"/> says. The output of a user's check is never classified.</summary>
+    public ErrorKind Error { get; init; }
+
+    /// <summary>Whether <see cref="Cause"/> is the error that a job has reported.</summary>
+    public bool HasOwnError { get; init; }
+
+    /// <summary>Where it was seen. An empty name stands for those that are not known.</summary>
+    public IReadOnlyList<string> Nodes { get; init; } = [];
+
+    /// <summary>The services and sidecars that do not work because of it.</summary>
+    public IReadOnlyList<string> FailingServices { get; init; } = [];
+
+    /// <summary>The services and sidecars whose failure would explain it.</summary>
+    public IReadOnlyList<string> NeededServices { get; init; } = [];
+
     /// <summary>For a finding of the leader that this program does not know.</summary>
     public static Problem OfLaterRelease(string kind, string subjects) => new(
         kind,

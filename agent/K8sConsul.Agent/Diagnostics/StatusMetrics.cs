@@ -28,8 +28,9 @@ internal sealed class StatusMetrics
     /// <summary>A series begins with the first problem of its kind, and is 0 while there is none. Not thread-safe.</summary>
     public void Publish(Diagnosis diagnosis)
     {
-        Dictionary<Series, int> counts = diagnosis.Problems
-            .CountBy(static found => new Series(found.Part, found.Problem.Kind, found.Problem.Severity))
+        // An alert may select any kind, so effects count too.
+        Dictionary<Series, int> counts = diagnosis.Findings
+            .CountBy(static found => new Series(found.Part, found.Kind, found.Severity))
             .ToDictionary();
 
         // No agent sees all parts, so those that it cannot check do not count.

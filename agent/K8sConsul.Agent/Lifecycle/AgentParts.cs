@@ -70,7 +70,10 @@ internal sealed class AgentParts
             .. new AuthorizeEndpoint(currentConfig, role.ProxyInputs).Routes(),
             new ProxyReportEndpoint(proxyReports, _local.ProxyReadiness).Route(),
         ];
-        var status = new AgentStatusEndpoint(agent.Source, agent.Tls, () => role.Joins.LanError, _local.Sync, gossip.Lan);
+        var status = new AgentStatusEndpoint(agent.Source, agent.Tls, () => role.Joins.LanError, _local.Sync, gossip.Lan)
+        {
+            IsOnKubernetes = RestartCheck.IsMountedByKubelet(agent.Sources),
+        };
         _http = config.Addresses.Http.Count + config.Addresses.Https.Count == 0 ? null : new HttpPort(
             agent,
             role.Control,

@@ -1,4 +1,5 @@
 using System.Globalization;
+using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Cli.Hints;
@@ -11,15 +12,6 @@ namespace K8sConsul.Cli.Hints;
 /// </remarks>
 internal static class ErrorHints
 {
-    /// <summary>Such an agent cannot verify the token of <c>consul reload</c> or <c>consul acl set-agent-token</c>.</summary>
-    private const string SetAgentToken =
-        "The agent needs a valid agent token to get its certificate. Put one in acl.tokens.agent in its configuration, and send it SIGHUP "
-        + "(\"systemctl reload k8s-consul\") or restart it. If it has one, read its log, and run \"consul status\" on a server.";
-
-    private const string CheckAgentCa =
-        "The agent does not accept the server's certificate. Check that its ca_file has the CA that signed that certificate, that the "
-        + "certificate is valid, and the agent's clock. Then send the agent SIGHUP, or restart it.";
-
     private const string StatusMark = "Unexpected response code: ";
     private const int StatusDigits = 3;
     private const string UrlEnd = "\": ";
@@ -63,15 +55,11 @@ internal static class ErrorHints
     }
 
     /// <returns>Null unless an agent's error says that it lacks a certificate, or does not accept that of a server.</returns>
-    public static string? ForAgentTls(string error)
+    private static string? ForAgentTls(string error)
     {
-        if (Has(error, "(auto_encrypt)"))
-        {
-            return SetAgentToken;
-        }
-
+        ErrorKind kind = ErrorKinds.Of(error);
         bool isAboutServer = Has(error, "rpc error ") || Has(error, "cannot ask a server for its certificate");
-        return isAboutServer && Has(error, "x509: ") ? CheckAgentCa : null;
+        return isAboutServer || kind == ErrorKind.NoCertificate ? ErrorAdvice.ForAgentTls(kind) : null;
     }
 
     private static string? ForRefusal(RefusalCode code, string body, bool canReadStale, bool isLogin) => code switch

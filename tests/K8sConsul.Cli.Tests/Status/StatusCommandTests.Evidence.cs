@@ -46,6 +46,22 @@ public sealed partial class StatusCommandTests
     }
 
     [Fact]
+    public async Task An_effect_is_listed_below_its_cause_without_advice_and_stays_in_the_list_of_the_JSON_format()
+    {
+        _responses["status/leader"] = (200, "\"\"");
+        Change("s1", """{"Role":"candidate"}""");
+        _responses["agent/findings"] = (200, """
+            {"Findings":[{"Name":"sync","Degrades":true,"Summary":"It fails.","Advice":"Fix.","Count":1,"Cases":[{"Part":"agent"}]}]}
+            """);
+
+        string screen = await ExpectAsync(2, "Effects: - It fails.");
+        JsonArray problems = JsonNode.Parse((await RunAsync("-format=json")).Output)!["Problems"]!.AsArray();
+
+        Assert.DoesNotContain("Fix.", screen, StringComparison.Ordinal);
+        Assert.Equal([("no-leader", false), ("sync", true)], problems.Select(it => ((string)it!["Kind"]!, (bool)it["IsEffect"]!)));
+    }
+
+    [Fact]
     public async Task Each_error_of_a_finding_is_a_problem_and_the_rest_is_counted()
     {
         IEnumerable<string> cases = "aabcd".Select((error, i) => $$"""{"Part":"agent","Node":"n{{i}}","Error":"{{error}}"}""");
@@ -213,7 +229,7 @@ public sealed partial class StatusCommandTests
     [Theory]
     [InlineData("orders (0 of 2). Cause: The check service:orders on c1 is critical: database refuses")]
     [InlineData("shop (0 of 2). Cause: The check service:shop on c1 is critical: timeout")]
-    [InlineData("cache (0 of 2). Cause: A check of each instance's node is critical. The critical checks of nodes are serfHealth on c2.")]
+    [InlineData("cache (0 of 2). Cause: A check of each instance's node is critical. The critical checks of nodes are load on c2.")]
     [InlineData("batch (0 of 2). Cause: batch is in maintenance on c1: release")]
     [InlineData("1 service has no healthy instance. Cause: The token may not read the details.")]
     public async Task Each_service_that_is_down_has_its_own_cause(string text)
@@ -226,7 +242,7 @@ public sealed partial class StatusCommandTests
              {"Node":"c1","CheckID":"_service_maintenance:orders","ServiceName":"orders"},
              {"Node":"c1","CheckID":"service:orders","ServiceName":"orders","Output":"database refuses"},
              {"Node":"c1","CheckID":"service:shop","ServiceName":"shop","Output":"timeout"},
-             {"Node":"c2","CheckID":"serfHealth"}]
+             {"Node":"c2","CheckID":"load"}]
             """);
         await ExpectAsync(1, text);
     }

@@ -8,9 +8,6 @@ namespace K8sConsul.Agent.Diagnostics.Checks;
 /// <summary>Whether all agents are alive, and may register themselves.</summary>
 internal static class AgentCheck
 {
-    private const string SetToken = "Create a token with \"consul acl token create -node-identity=NODE:DATACENTER\", "
-        + "and give it to that agent with \"consul acl set-agent-token agent SECRET\".";
-
     public static PartStatus Run(Observations seen)
     {
         Observed<List<OverviewMember>> observed = seen.Members();
@@ -42,7 +39,10 @@ internal static class AgentCheck
                 Severity.Degraded,
                 $"The agent {agent.Name} is refused as a member, and registers no services.",
                 agent.NodeIdError,
-                "Stop this agent. It takes the other agent's place as soon as that one stops responding.");
+                "Stop this agent. It takes the other agent's place as soon as that one stops responding.")
+            {
+                Nodes = [agent.Name],
+            };
         }
 
         // The check of the quorum reports the servers.
@@ -56,7 +56,10 @@ internal static class AgentCheck
                 Severity.Degraded,
                 $"{Phrases.Count(failed.Length, "agent has", "agents have")} failed: {Phrases.List(failed)}.",
                 "The agent has stopped, or its machine is unreachable. Its services count as critical.",
-                $"Start the agent again. If its machine is gone for good, {RemovalAdvice.ForAgent(failed[0], seen)}.");
+                $"Start the agent again. If its machine is gone for good, {RemovalAdvice.ForAgent(failed[0], seen)}.")
+            {
+                Nodes = failed,
+            };
         }
 
         string[] suspects =
@@ -94,7 +97,12 @@ internal static class AgentCheck
                 Severity.Degraded,
                 $"ACLs deny catalog updates of the agent {agent.Name}.",
                 "Its agent token, or the token of one of its services, is missing, has expired or lacks a permission.",
-                "Search its log for \"blocked by ACLs\". Register a service again with a valid token. For the node: " + SetToken);
+                "Search its log for \"blocked by ACLs\". Register a service again with a valid token. For the node: "
+                + ErrorAdvice.SetAgentToken)
+            {
+                Nodes = [agent.Name],
+                Error = ErrorKind.Denied,
+            };
         }
     }
 
@@ -107,7 +115,11 @@ internal static class AgentCheck
         if (seen.Agent.Value is { IsSyncDenied: true } agent && names.Contains(agent.Name, StringComparer.Ordinal))
         {
             string cause = $"The agent token of {agent.Name} is missing or lacks node:write.";
-            return new Problem(Kind, Severity.Degraded, symptom, cause, SetToken);
+            return new Problem(Kind, Severity.Degraded, symptom, cause, ErrorAdvice.SetAgentToken)
+            {
+                Nodes = names,
+                Error = ErrorKind.Denied,
+            };
         }
 
         // Each new agent is unregistered for a moment. If that lasts, its report or its silence is a problem of its own.
@@ -117,7 +129,10 @@ internal static class AgentCheck
             symptom,
             "The agent is in the gossip pool, but has not written its node. It has just started, cannot connect to the servers, "
             + "or has no token with node:write.",
-            $"Run \"consul status\" on {names[0]} to see which it is.");
+            $"Run \"consul status\" on {names[0]} to see which it is.")
+        {
+            Nodes = names,
+        };
     }
 
     private static bool AreWatched(OverviewMember[] members, Observations seen) =>

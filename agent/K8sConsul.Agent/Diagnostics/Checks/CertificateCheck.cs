@@ -83,12 +83,17 @@ internal static class CertificateCheck
             return new Problem("certificate-not-valid-yet", severity, $"{subject} is not valid yet.", cause, CheckClocks)
             {
                 IsRootCause = isForRpc,
+                Nodes = owners,
             };
         }
 
         string symptom = now < first.NotAfter
             ? $"{subject} expires in {Phrases.Duration(first.NotAfter - now)}."
             : $"{subject} has expired, so new connections fail.";
-        return new Problem("certificate-expiry", severity, symptom, cause, nextStep) { IsRootCause = isForRpc && now >= first.NotAfter };
+        return new Problem("certificate-expiry", severity, symptom, cause, nextStep)
+        {
+            IsRootCause = isForRpc && now >= first.NotAfter,
+            Nodes = owners,
+        };
     }
 }

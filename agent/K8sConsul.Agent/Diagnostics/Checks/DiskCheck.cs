@@ -30,7 +30,9 @@ internal static class DiskCheck
             { Disk.IsFull: true } fullest => $"full on {fullest.Name}",
             var fullest => $"at least {Phrases.Size(fullest.Disk!.FreeBytes)} free",
         };
-        return new PartStatus(summary, [.. servers.Select(server => Judge(server.Name, server.Disk!, severity)).OfType<Problem>()], gap);
+        IEnumerable<Problem?> problems = servers.Select(
+            server => Judge(server.Name, server.Disk!, severity) is { } found ? found with { Nodes = [server.Name] } : null);
+        return new PartStatus(summary, [.. problems.OfType<Problem>()], gap);
     }
 
     private static Problem? Judge(string server, DiskUsage disk, Severity severity)

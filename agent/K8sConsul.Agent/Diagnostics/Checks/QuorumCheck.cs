@@ -9,10 +9,6 @@ internal static class QuorumCheck
 {
     private const string NoLeader = "There is no leader, so writes and all but stale reads fail.";
 
-    /// <summary>Without a server, the agent can tell neither whether any runs, nor whether an operator manages them.</summary>
-    private const string StartServers =
-        "Start the servers if they are down. On Kubernetes, \"kubectl describe consulcluster\" says what they wait for.";
-
     private const string RestartOrRecover =
         "Start the missing servers with their data, and they will elect a leader. Only if they are lost for good, "
         + "run \"consul operator raft recover -h\".";
@@ -60,7 +56,8 @@ internal static class QuorumCheck
         int alive = cluster.Servers.Count(server => server.IsVoter && (server.Responds || cluster.IsAliveInGossip(server)));
         if (leader is null || alive < cluster.QuorumSize)
         {
-            Problem problem = JoinProblem(seen) ?? (cluster.VoterCount == 0 ? Unformed(cluster, seen) : Leaderless(cluster, responding));
+            Problem problem = IsolationProblems.OfJoin(seen)
+                ?? (cluster.VoterCount == 0 ? Unformed(cluster, seen) : Leaderless(cluster, responding));
             return new PartStatus($"no leader, {voters}", [problem], Gap: null);
         }
 
@@ -91,7 +88,7 @@ internal static class QuorumCheck
                 NoLeader,
                 $"The server that responded knows no leader. Details are missing: {gap.Reason}.",
                 "Start the servers that are down. For details, run \"consul status\" on each server, with a token that has operator:read.");
-            return new PartStatus("no leader", [JoinProblem(seen) ?? leaderless], gap);
+            return new PartStatus("no leader", [IsolationProblems.OfJoin(seen) ?? leaderless], gap);
         }
 
         if (seen.Leader.Gap.Kind == GapKind.Denied)
@@ -99,58 +96,8 @@ internal static class QuorumCheck
             return PartStatus.Unseen(gap);
         }
 
-        return new PartStatus("no server is reachable", [JoinProblem(seen) ?? Isolated(seen, seen.Leader.Gap)], Gap: null);
-    }
-
-    private static Problem Isolated(Observations seen, Gap gap)
-    {
-        const string Symptom = "The agent reaches no server.";
-        if (gap.NextStep is { } step)
-        {
-            return new Problem("no-server", Severity.Down, Symptom, gap.Reason, step);
-        }
-
-        // Without a server, the agent can verify no token but its recovery token, so it does not tell why it cannot join.
-        string look = seen.Agent.HasValue ? "read this agent's log." : "read this agent's log, or pass its agent_recovery token.";
-        return new Problem(
-            "no-server",
-            Severity.Down,
-            Symptom,
-            gap.Reason,
-            $"{StartServers} If they run, {look} If the log says \"No installed keys\", the gossip key is wrong. "
-            + "Otherwise run \"consul status\" on a server, and check retry_join, the certificates, and the ports 8300 and 8301.");
-    }
-
-    private static Problem? JoinProblem(Observations seen)
-    {
-        bool hasJoined = seen.Members().Value?.Count(static member => member.IsAlive) > 1;
-        if (hasJoined || seen.Agent.Value is not { JoinError.Length: > 0 } agent)
-        {
-            return null;
-        }
-
-        string symptom = $"The agent {agent.Name} cannot join the datacenter.";
-        if (agent.HasNoAddressToJoin)
-        {
-            // A lookup finds only the machines and pods that run.
-            const string Next = StartServers
-                + " If they run, check the lookup in retry_join: its tags or selector, its region and its permissions, or its program.";
-            return new Problem("cannot-join", Severity.Down, symptom, agent.JoinError, Next);
-        }
-
-        return agent.HasWrongGossipKey
-            ? new Problem(
-                "cannot-join",
-                Severity.Down,
-                symptom,
-                $"Its gossip key is not the cluster's: {agent.JoinError}",
-                "Stop the agent, set \"encrypt\" to the cluster's key, delete serf/*.keyring in its data directory, and start it.")
-            : new Problem(
-                "cannot-join",
-                Severity.Down,
-                symptom,
-                agent.JoinError,
-                $"{StartServers} If they run, check retry_join, and that port 8301 is open for TCP and UDP.");
+        Problem isolation = IsolationProblems.OfJoin(seen) ?? IsolationProblems.OfCalls(seen, seen.Leader.Gap);
+        return new PartStatus("no server is reachable", [isolation], Gap: null);
     }
 
     /// <summary>The server that responded has no Raft configuration.</summary>
@@ -225,7 +172,10 @@ internal static class QuorumCheck
             Severity.Down,
             NoLeader,
             cause,
-            $"Gossip reports {Phrases.List(alive)} as alive, so run \"consul status\" there. {CheckSilentServer}{start}");
+            $"Gossip reports {Phrases.List(alive)} as alive, so run \"consul status\" there. {CheckSilentServer}{start}")
+        {
+            Error = alive.Length == silent.Length ? ErrorKinds.Of(error) : ErrorKind.Other,
+        };
     }
 
     private static IEnumerable<Problem> ServerProblems(ClusterOverview cluster, Observations seen, string tolerance)
@@ -235,11 +185,11 @@ internal static class QuorumCheck
         {
             if (!server.Responds)
             {
-                yield return Silent(server, cluster, seen, tolerance);
+                yield return Silent(server, cluster, seen, tolerance) with { Nodes = [server.Name], Error = ErrorKinds.Of(server.Error) };
             }
             else if (hasLeaderReport && IsBehind(server))
             {
-                yield return Behind(server);
+                yield return Behind(server) with { Nodes = [server.Name] };
             }
         }
     }

@@ -49,7 +49,10 @@ internal static class ReplicationCheck
                 Severity.Degraded,
                 "Replication from the primary datacenter fails, so its changes do not arrive here.",
                 first,
-                "Check the primary with \"consul members -wan\", and the servers' replication token (acl.tokens.replication)."));
+                "Check the primary with \"consul members -wan\", and the servers' replication token (acl.tokens.replication).")
+            {
+                Error = ErrorKinds.Of(first),
+            });
         }
 
         return new PartStatus(summary, problems, Gap: null);

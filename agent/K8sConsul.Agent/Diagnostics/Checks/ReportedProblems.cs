@@ -17,11 +17,8 @@ internal static class ReportedProblems
     public static ILookup<string, Problem> ByPart(Observations seen, IReadOnlyCollection<string> parts) => seen.Findings()
         .Where(finding => !RepeatsCertificateCheck(finding, seen))
         .Where(finding => !RepeatsMigrationCheck(finding, seen))
-        .SelectMany(Describe, (finding, problem) => (finding.Area, Problem: problem with { Rank = FindingNames.RankOf(finding.Name) }))
-        .ToLookup(
-            found => parts.Contains(found.Area, StringComparer.Ordinal) ? found.Area : DefaultPart,
-            static found => found.Problem,
-            StringComparer.Ordinal);
+        .SelectMany(Describe)
+        .ToLookup(found => parts.Contains(found.Part, StringComparer.Ordinal) ? found.Part : DefaultPart, StringComparer.Ordinal);
 
     /// <summary><see cref="CertificateCheck"/> says more about the certificates of the agent that is asked.</summary>
     private static bool RepeatsCertificateCheck(PartFinding finding, Observations seen) =>
@@ -33,9 +30,14 @@ internal static class ReportedProblems
     private static bool RepeatsMigrationCheck(PartFinding finding, Observations seen) =>
         finding is { Name: FindingNames.NotReporting, Area: DefaultPart } && finding.Count <= seen.Migration?.Value?.RemainingClients.Count;
 
-    private static IEnumerable<Problem> Describe(PartFinding finding)
+    public static IEnumerable<Problem> Describe(PartFinding finding)
     {
         Severity severity = finding.Degrades ? Severity.Degraded : Severity.Notice;
+        var general = new Problem(finding.Name, severity, finding.Summary, Cause: string.Empty, finding.Advice)
+        {
+            Part = finding.Area,
+            Rank = FindingNames.RankOf(finding.Name),
+        };
         FindingCase[][] errors =
         [
             .. finding.Cases.GroupBy(static found => found.Error, StringComparer.Ordinal)
@@ -46,8 +48,7 @@ internal static class ReportedProblems
         ];
         if (errors.Length == 0)
         {
-            string symptom = $"{finding.Summary} It applies to {Phrases.Count(finding.Count, "part")}.";
-            yield return new Problem(finding.Name, severity, symptom, Cause: string.Empty, finding.Advice);
+            yield return general with { Symptom = $"{finding.Summary} It applies to {Phrases.Count(finding.Count, "part")}." };
         }
 
         int unlisted = finding.Count - errors.Sum(static same => same.Length);
@@ -55,10 +56,54 @@ internal static class ReportedProblems
         {
             string names = Phrases.List([.. same.Select(NameWithId)]);
             string rest = same == errors[^1] ? UnlistedText(unlisted, finding.HasMore) : string.Empty;
-            string symptom = string.Join(' ', ExtentOf(same).Prepend($"{finding.Summary} Seen at {names}.{rest}"));
-            yield return new Problem(finding.Name, severity, symptom, CauseOf(same), finding.Advice);
+            ErrorKind error = ErrorKinds.Of(same[0].Error);
+            yield return general with
+            {
+                Symptom = string.Join(' ', ExtentOf(same).Prepend($"{finding.Summary} Seen at {names}.{rest}")),
+                Cause = CauseOf(same),
+                NextStep = ErrorAdvice.For(finding.Name, error) ?? finding.Advice,
+                Error = error,
+                HasOwnError = same[0].Error.Length > 0,
+                Nodes = Array.ConvertAll(same, static found => found.Node),
+                FailingServices = [.. same.Select(found => FailingServiceOf(finding.Name, found)).OfType<string>()],
+                NeededServices = [.. same.Select(found => NeededServiceOf(finding.Name, found)).OfType<string>()],
+            };
         }
     }
+
+    /// <returns>Null unless the case keeps a service or its sidecar from working.</returns>
+    private static string? FailingServiceOf(string name, FindingCase found)
+    {
+        if (name == JobKinds.Delivery.Name)
+        {
+            return DeliveredServiceOf(found);
+        }
+
+        bool stopsProxy = name == FindingNames.Silent || name == JobKinds.Listener.Name || name == JobKinds.ProxyConfig.Name
+            || name == JobKinds.ProxyCertificate.Name || name == JobKinds.ProxyReady.Name;
+        return stopsProxy ? RegisteredNameOf(found) : null;
+    }
+
+    /// <returns>Null unless the failure of a service or a sidecar would explain the case.</returns>
+    private static string? NeededServiceOf(string name, FindingCase found)
+    {
+        if (name == JobKinds.Upstream.Name || name == JobKinds.Ejection.Name)
+        {
+            return found.Subject;
+        }
+
+        if (name == JobKinds.ProxyReady.Name)
+        {
+            return RegisteredNameOf(found);
+        }
+
+        return name == JobKinds.Delivery.Name || name == FindingNames.ApplicationErrors ? DeliveredServiceOf(found) : null;
+    }
+
+    private static string DeliveredServiceOf(FindingCase found) => found.Part == SidecarKind ? found.Service : found.Subject;
+
+    private static string RegisteredNameOf(FindingCase found) =>
+        found is { Part: SidecarKind, Service.Length: > 0 } ? found.Service + ServiceCheck.SidecarSuffix : found.Service;
 
     private static string UnlistedText(int unlisted, bool hasMore)
     {
@@ -71,11 +116,8 @@ internal static class ReportedProblems
     }
 
     /// <summary>A node can have several proxies of a service. So the ID is shown, unless it is the default for the service.</summary>
-    private static string NameWithId(FindingCase found)
-    {
-        string defaultId = found.Part == SidecarKind ? found.Service + "-sidecar-proxy" : found.Service;
-        return found.ProxyId.Length == 0 || found.ProxyId == defaultId ? NameOf(found) : $"{NameOf(found)} [{found.ProxyId}]";
-    }
+    private static string NameWithId(FindingCase found) =>
+        found.ProxyId.Length == 0 || found.ProxyId == RegisteredNameOf(found) ? NameOf(found) : $"{NameOf(found)} [{found.ProxyId}]";
 
     private static string NameOf(FindingCase found)
     {

@@ -2,13 +2,18 @@ using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Timelines;
+using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
 
 /// <summary>Whether each service has a healthy instance. As in DNS, an instance with a warning counts as healthy.</summary>
 internal static class ServiceCheck
 {
+    public const string SidecarSuffix = "-sidecar-proxy";
+
     private const string Down = "service-down";
+
+    private const string AliasType = "alias";
 
     private const string Maintenance = "service-maintenance";
 
@@ -42,8 +47,8 @@ internal static class ServiceCheck
                 Severity.Degraded,
                 $"{Phrases.Count(absent.Length, "service has", "services have")} no instance at all: {Phrases.List(absent)}.",
                 "No instance was registered, ACLs denied the registration, or all instances were deregistered.",
-                "Start an instance. If one runs, run \"consul status\" on its node. "
-                + "For a pod, read the Events in \"kubectl describe pod\"."));
+                "Start an instance. If one runs, run \"consul status\" on its node."
+                + (seen.MayBeOnKubernetes ? " For a pod, read the Events in \"kubectl describe pod\"." : string.Empty)));
         }
 
         if (seen.Services.Value.Flapping is { Count: > 0 } flapping)
@@ -74,24 +79,38 @@ internal static class ServiceCheck
                 "To end it, run \"consul maint -disable\" on each node, with -service=ID for an instance.");
         }
 
-        if (Array.FindAll(excused, static service => !service.IsInMaintenance) is { Length: > 0 } starting)
+        // A first deployment may well be broken, so each service is listed with its own failing check.
+        List<HealthCheck> critical = seen.CriticalChecks.Value ?? [];
+        IGrouping<string, ServiceTotals>[] starting =
+        [
+            .. excused.Where(static service => !service.IsInMaintenance)
+                .GroupBy(service => StartingFailure(service, critical), StringComparer.Ordinal),
+        ];
+        foreach (IGrouping<string, ServiceTotals> same in starting.Take(CausesMax))
         {
-            yield return new Problem(
-                "service-starting",
-                Severity.Notice,
-                $"{Phrases.Count(starting.Length, "service is", "services are")} starting: {NamesOf(starting)}.",
-                StartingCause(starting, seen.CriticalChecks.Value ?? []),
-                "Wait for its checks to pass. It becomes a problem two minutes after its registration.");
+            yield return Starting([.. same], same.Key);
+        }
+
+        if (starting.Length > CausesMax)
+        {
+            yield return Starting([.. starting[CausesMax..].SelectMany(static same => same)], failure: string.Empty);
         }
     }
 
-    /// <summary>A first deployment may well be broken, so the notice quotes a failing check. One that has not run has no output.</summary>
-    private static string StartingCause(ServiceTotals[] starting, List<HealthCheck> critical)
+    private static Problem Starting(ServiceTotals[] services, string failure) => new(
+        "service-starting",
+        Severity.Notice,
+        $"{Phrases.Count(services.Length, "service is", "services are")} starting: {NamesOf(services)}.",
+        $"The service is new, and has not had a healthy instance yet. {failure}".TrimEnd(),
+        "Wait for its checks to pass. It becomes a problem two minutes after its registration.");
+
+    /// <returns>Empty if no check has failed yet. One that has not run has no output.</returns>
+    private static string StartingFailure(ServiceTotals service, List<HealthCheck> critical)
     {
-        const string Cause = "The service is new, and has not had a healthy instance yet.";
-        var names = starting.Where(static one => !one.IsHidden).Select(static one => one.Name).ToHashSet(StringComparer.Ordinal);
-        HealthCheck? failing = critical.Find(check => names.Contains(check.ServiceName) && IsFailure(check) && check.Output.Length > 0);
-        return failing is null ? Cause : $"{Cause} {Quote(failing)}";
+        HealthCheck? failing = service.IsHidden
+            ? null
+            : critical.Find(check => check.ServiceName == service.Name && IsFailure(check) && check.Output.Length > 0);
+        return failing is null ? string.Empty : Quote(failing);
     }
 
     /// <summary>It is only a notice, because the service may have other instances, and is a problem of its own while it has none.</summary>
@@ -120,7 +139,7 @@ internal static class ServiceCheck
         ServiceTotals[] failing = Array.FindAll(named, service => checks[service.Name].Any(IsFailure));
         foreach (ServiceTotals service in failing.Take(CausesMax))
         {
-            yield return ProblemOf(Down, [service], Quote(checks[service.Name].First(IsFailure)));
+            yield return WithOwnChecks(service, [.. checks[service.Name].Where(IsFailure)]);
         }
 
         if (failing.Length > CausesMax)
@@ -130,7 +149,11 @@ internal static class ServiceCheck
 
         if (Array.FindAll(named, service => !checks.Contains(service.Name)) is { Length: > 0 } onFailedNodes)
         {
-            yield return ProblemOf(Down, onFailedNodes, NodeCause([.. checks[string.Empty]], isComplete: critical.Gap is null));
+            HealthCheck[] ofNodes = [.. checks[string.Empty]];
+            yield return ProblemOf(Down, onFailedNodes, NodeCause(ofNodes, isComplete: critical.Gap is null)) with
+            {
+                Nodes = Array.ConvertAll(ofNodes, static check => check.CheckID == CheckRecord.SerfHealthId ? check.Node : string.Empty),
+            };
         }
 
         if (down.Length - named.Length is > 0 and int hidden)
@@ -156,7 +179,26 @@ internal static class ServiceCheck
         Severity.Degraded,
         $"{Phrases.Count(services.Length, "service has", "services have")} no healthy instance: {NamesOf(services)}.",
         cause,
-        $"Run \"consul health {services[0].Name}\" to see each instance and its failing checks.");
+        $"Run \"consul health {services[0].Name}\" to see each instance and its failing checks.")
+    {
+        FailingServices = Array.ConvertAll(services, static service => service.Name),
+    };
+
+    /// <summary>A sidecar fails together with its service, through an alias check. If it fails alone, calls to that fail.</summary>
+    private static Problem WithOwnChecks(ServiceTotals service, HealthCheck[] failing)
+    {
+        HealthCheck? own = Array.Find(failing, static check => check.Type != AliasType);
+        Problem problem = ProblemOf(Down, [service], Quote(own ?? failing[0]));
+        if (!service.Name.EndsWith(SidecarSuffix, StringComparison.Ordinal))
+        {
+            return problem;
+        }
+
+        string served = service.Name[..^SidecarSuffix.Length];
+        return own is null
+            ? problem with { NeededServices = [served] }
+            : problem with { NeededServices = [service.Name], FailingServices = [service.Name, served] };
+    }
 
     /// <param name="checks">The critical checks of all nodes. Which of these nodes have the services is not known.</param>
     private static string NodeCause(HealthCheck[] checks, bool isComplete)

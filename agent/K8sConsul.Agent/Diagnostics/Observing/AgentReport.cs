@@ -12,6 +12,12 @@ public sealed record AgentReport(
     [property: JsonPropertyName("NodeIDError")] string NodeIdError = "",
     [property: JsonPropertyName("SyncDenied")] bool IsSyncDenied = false)
 {
+    public const string Machine = "machine";
+    public const string Kubernetes = "kubernetes";
+
+    /// <summary>One of the two constants, for advice that fits. Null or empty from an agent before 2.5.</summary>
+    public string? Platform { get; init; }
+
     public IReadOnlyList<CertificateValidity> Certificates { get; init => field = value ?? []; } = [];
 
     /// <summary>No entry of <c>retry_join</c> has given an address.</summary>

@@ -1,3 +1,5 @@
+using K8sConsul.Contracts.Client;
+
 namespace K8sConsul.Agent.Diagnostics.Observing;
 
 /// <summary>Why something could not be seen.</summary>
@@ -13,4 +15,29 @@ public sealed record Gap(GapKind Kind, string Reason)
     public static Gap OlderRelease(string who) => new(GapKind.Unsupported, $"not reported by {who} (release before 2.1)");
 
     public static Gap Denied(string permission) => new(GapKind.Denied, $"the token lacks {permission}");
+
+    public static Gap Unreadable(string reason) => new(GapKind.Failed, $"the response cannot be read: {reason}");
+
+    /// <returns>Null if the response is complete and current.</returns>
+    public static Gap? OfSuccess(QueryMeta meta, string permission)
+    {
+        if (meta.IsFilteredByAcls)
+        {
+            return Denied($"{permission} for some names");
+        }
+
+        // Only reads of the replicated state have an index.
+        bool isStale = meta.LastIndex > 0 && (!meta.KnownLeader || meta.LastContact > Observations.AgeMax);
+        return isStale ? new Gap(GapKind.Failed, "the data may be out of date") : null;
+    }
+
+    public static Gap OfRefusal(int status, string body, string permission) => (status, RefusalTexts.CodeOf(status, body)) switch
+    {
+        (_, RefusalCode.PermissionDenied) => Denied(permission),
+        (_, RefusalCode.TokenNotFound) => new Gap(GapKind.Denied, "the token does not exist or has expired"),
+        (401, _) => new Gap(GapKind.Disabled, "ACLs are disabled"),
+        (404, _) => OlderRelease("the agent"),
+        _ when body.Length == 0 => new Gap(GapKind.Failed, $"the agent responded with status {Phrases.Number(status)}"),
+        _ => new Gap(GapKind.Failed, body) { NextStep = ErrorAdvice.ForAgentTls(ErrorKinds.Of(body)) },
+    };
 }

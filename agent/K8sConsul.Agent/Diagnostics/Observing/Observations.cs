@@ -54,6 +54,15 @@ public sealed record Observations
 
     public bool MayHaveAcls => Tokens.Gap?.Kind != GapKind.Disabled;
 
+    /// <summary>Also true if the agent does not tell.</summary>
+    public bool MayBeOnKubernetes => Cluster.Value?.Kubernetes is not null || Agent.Value?.Platform != AgentReport.Machine;
+
+    /// <summary>The last error of the agent's own calls to the servers; null if they do not fail, or it is hidden.</summary>
+    public string? OwnRpcError => (AgentFindings.Value?.Findings ?? [])
+        .Where(static finding => finding.Name == JobKinds.Rpc.Name)
+        .SelectMany(static finding => finding.Cases, static (_, found) => found.Error)
+        .FirstOrDefault(static error => error.Length > 0);
+
     /// <summary>Empty if nothing that was read names it.</summary>
     public string Datacenter =>
         Agent.Value?.Datacenter ?? AgentMembers.Value?.FirstOrDefault()?.Tags.GetValueOrDefault("dc") ?? string.Empty;

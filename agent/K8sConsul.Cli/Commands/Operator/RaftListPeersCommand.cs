@@ -1,4 +1,5 @@
 using System.Globalization;
+using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Cli.Commands.Status;
 using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
@@ -65,7 +66,7 @@ internal sealed class RaftListPeersCommand : OperatorCommand
     /// <returns>Empty if that fails. The rows then say that the state is unknown.</returns>
     private List<OverviewServer> AskServers(ConsulClient client)
     {
-        using var observer = new Observer(client, ReportTimeout, Terminal.Clock);
+        using var observer = new Observer(new HttpAgentReader(client), ReportTimeout, Terminal.Clock);
         return observer.ReadClusterAsync().GetAwaiter().GetResult().Value?.Servers ?? [];
     }
 

@@ -9,9 +9,6 @@ internal sealed class StatusCommand : ClientCommand
 {
     private const int Unreachable = 2;
 
-    /// <summary>Leaves time to ask a slow server twice. A datacenter that is well responds long before.</summary>
-    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
-
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromHours(1);
 
     private readonly ListFlag<string> _services;
@@ -24,7 +21,7 @@ internal sealed class StatusCommand : ClientCommand
         AddFormatFlag();
         _services = Flags.Strings("service", "A service that must have an instance. Can be given more than once.");
         _skipped = Flags.Strings("skip", $"A part that does not count: {PartNames}. Can be given more than once.");
-        _timeout = Flags.Duration("timeout", "How long to wait for all responses. Default: 5s.", DefaultTimeout);
+        _timeout = Flags.Duration("timeout", "How long to wait for all responses. Default: 5s.", Observer.DefaultTimeout);
     }
 
     protected override string UsageText => """
@@ -65,12 +62,12 @@ internal sealed class StatusCommand : ClientCommand
             return Unreachable;
         }
 
-        using var observer = new Observer(client, _timeout.Value, Terminal.Clock);
+        using var observer = new Observer(new HttpAgentReader(client), _timeout.Value, Terminal.Clock);
         Observations observations = observer.ObserveAsync().GetAwaiter().GetResult();
         var diagnosis = Diagnosis.Of(observations with { ExpectedServices = _services.Values }, _skipped.Values);
         if (WantsJson)
         {
-            PrintJson(json => StatusJson.Write(json, diagnosis));
+            PrintJson(new DiagnosisReport(diagnosis).Write);
         }
         else
         {

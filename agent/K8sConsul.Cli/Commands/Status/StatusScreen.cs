@@ -17,9 +17,11 @@ internal static partial class StatusScreen
 
     private const int ReasonLengthMax = 60;
 
+    private const int EffectsMax = 5;
+
     public static string Of(Diagnosis diagnosis)
     {
-        List<string> blocks = [Headline(diagnosis), .. diagnosis.Problems.Select(static found => Describe(found.Problem))];
+        List<string> blocks = [Headline(diagnosis), .. diagnosis.Problems().Select(Describe)];
         if (diagnosis.Observations.Unreachable is not null)
         {
             return string.Join("\n\n", blocks);
@@ -58,28 +60,30 @@ internal static partial class StatusScreen
 
     private static string Headline(Diagnosis diagnosis)
     {
-        string subject = diagnosis.Observations.Datacenter is { Length: > 0 } name ? $"datacenter {Clean(name)}" : "the datacenter";
-        string unseen =
-            string.Join(", ", diagnosis.Parts.Where(static part => part.Status.Gap is not null).Select(static part => part.Name));
-        string problems = Phrases.Count(diagnosis.Problems.Count(static found => found.Problem.Severity > Severity.Notice), "problem");
-        return diagnosis.Verdict switch
-        {
-            Severity.Down when diagnosis.Observations.Unreachable is not null => "DOWN: the agent does not respond.",
-            Severity.Down => $"DOWN: {subject} does not accept writes through this agent.",
-            Severity.Degraded => $"DEGRADED: {subject} has {problems}.",
-            Severity.Unknown => Wrap("UNKNOWN: ", $"no problem was found, but these parts could not be checked: {unseen}."),
-            _ when unseen.Length > 0 && diagnosis.Observations.Migration is { Value.UsesSource: true } =>
-                Wrap("WELL ", $"as far as relaying servers can tell. Not checked: {unseen}."),
-            _ when unseen.Length > 0 => Wrap("WELL ", $"as far as an older release reports. Not checked: {unseen}."),
-            _ => $"WELL: {subject} has no problems.",
-        };
+        string[] verdictAndRest = diagnosis.Headline.Split(' ', 2);
+        return Wrap(verdictAndRest[0] + " ", verdictAndRest[1]);
     }
 
     private static string Describe(Problem problem)
     {
-        string label = problem.Severity == Severity.Notice ? "Notice:  " : "Problem: ";
-        string[] cause = problem.Cause.Length > 0 ? [Wrap("  Cause: ", problem.Cause)] : [];
-        string[] lines = [Wrap(label, problem.Symptom), .. cause, Wrap("  Next:  ", problem.NextStep)];
+        List<string> lines = [Wrap(problem.Severity == Severity.Notice ? "Notice:  " : "Problem: ", problem.Symptom)];
+        if (problem.Cause.Length > 0)
+        {
+            lines.Add(Wrap("  Cause: ", problem.Cause));
+        }
+
+        lines.Add(Wrap("  Next:  ", problem.NextStep));
+        if (problem.Effects.Count > 0)
+        {
+            lines.Add("  Effects:");
+            lines.AddRange(problem.Effects.Take(EffectsMax).Select(static effect => Wrap("    - ", effect.Symptom)));
+        }
+
+        if (problem.Effects.Count > EffectsMax)
+        {
+            lines.Add($"    - and {Phrases.Number(problem.Effects.Count - EffectsMax)} more, which -format=json lists");
+        }
+
         return string.Join('\n', lines);
     }
 

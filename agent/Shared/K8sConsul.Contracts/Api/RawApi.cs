@@ -13,4 +13,18 @@ public static class RawApi
         request.Query.AddFlag(flag, flag.Length > 0);
         return request;
     }
+
+    /// <param name="path">What follows <c>/v1/</c>, not escaped.</param>
+    /// <param name="parameters">Those of the query. One with an empty value is a flag.</param>
+    public static ConsulStreamRequest Query(string path, IEnumerable<KeyValuePair<string, string>> parameters)
+    {
+        ArgumentNullException.ThrowIfNull(parameters);
+        var request = new ConsulStreamRequest("GET", "/v1/" + path);
+        foreach ((string name, string value) in parameters)
+        {
+            request.Query.Add(name, value);
+        }
+
+        return request;
+    }
 }

@@ -1,9 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using K8sConsul.Agent.Diagnostics.Observing;
-using K8sConsul.Cli.Hints;
-using K8sConsul.Contracts.Api;
-using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
@@ -12,16 +8,18 @@ using K8sConsul.Server.Overview;
 using K8sConsul.Server.Relaying;
 using ConsulTags = K8sConsul.Gossip.ConsulTags;
 
-namespace K8sConsul.Cli.Commands.Status;
+namespace K8sConsul.Agent.Diagnostics.Observing;
 
 /// <summary>
 /// Reads from one agent in parallel and within one deadline. Only the findings need a leader, and a read that fails becomes a gap.
 /// </summary>
-internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvider time) : IDisposable
+public sealed class Observer(IAgentReader reader, TimeSpan timeout, TimeProvider time) : IDisposable
 {
-    private const int BodyBytesMax = 64 * 1024 * 1024;
+    /// <summary>Leaves time to ask a slow server twice. A datacenter that is well responds long before.</summary>
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly QueryOptions _stale = new() { AllowStale = true };
+    private const string Stale = "stale";
+    private const string OperatorRead = "operator:read";
 
     private readonly CancellationTokenSource _deadline = new(timeout, time);
 
@@ -47,25 +45,26 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
     private async Task<Observations> ObserveOnceAsync()
     {
         // The version needs no token and no server, so it shows whether the agent itself responds.
-        Task<Observed<GoJsonValue>> version = ReadAsync("agent/version", flag: "", "no permission", static json => json);
+        Task<Observed<GoJsonValue>> version = ReadAsync(new("agent/version", "no permission"), static json => json);
 
         // A client agent moves a hanging server to the end of its list when the probe times out. The other reads would wait for it.
-        Task<Observed<string>> leader = ReadAsync("status/leader", "probe", "no permission", static json => json.Text);
+        Task<Observed<string>> leader = ReadAsync(new("status/leader", "no permission", "probe"), static json => json.Text);
         await ((Task)leader).WaitAsync(timeout / 2, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         Task<Observed<ClusterOverview>> cluster = ReadClusterAsync();
         Task<Observed<Assessment>> findings = ReadLeaderFindingsAsync(leader);
         Task<Observed<Assessment>> ownFindings = ReadFindingsAsync("agent/findings", "agent:read");
-        Task<Observed<AgentReport>> agent = ReadAsync("agent/status", flag: "", "agent:read", AgentReportJsonContext.Default.AgentReport);
-        Task<Observed<List<AgentMember>>> members = SendAsync<List<AgentMember>>(AgentApi.Members(string.Empty, wan: false)!, "node:read");
-        Task<Observed<List<CatalogNode>>> nodes =
-            SendAsync(CatalogApi.Nodes(_stale with { Filter = "TaggedAddresses is empty" }), "node:read");
-        Task<Observed<CatalogOverview>> services =
-            ReadAsync("internal/ui/catalog-overview", "stale", "operator:read", CatalogOverview.Of);
-        Task<Observed<List<HealthCheck>>> checks = SendAsync(HealthApi.State(HealthCheck.Critical, _stale), "service:read");
-        Task<Observed<List<AclToken>>> tokens = SendAsync(AclApi.Tokens(_stale), "acl:read");
+        Task<Observed<AgentReport>> agent = ReadAsync(new("agent/status", "agent:read"), AgentReportJsonContext.Default.AgentReport);
+        Task<Observed<List<AgentMember>>> members = ReadAsync(new("agent/members", "node:read"), ConsulJsonContext.Default.ListAgentMember);
+        Task<Observed<List<CatalogNode>>> nodes = ReadAsync(
+            new("catalog/nodes", "node:read", Stale) { Filter = "TaggedAddresses is empty" }, ConsulJsonContext.Default.ListCatalogNode);
+        Task<Observed<CatalogOverview>> services = ReadAsync(new("internal/ui/catalog-overview", OperatorRead, Stale), CatalogOverview.Of);
+        Task<Observed<List<HealthCheck>>> checks =
+            ReadAsync(new("health/state/critical", "service:read", Stale), ConsulJsonContext.Default.ListHealthCheck);
+        Task<Observed<List<AclToken>>> tokens =
+            ReadAsync(new("acl/tokens", "acl:read", Stale, "expiring"), ConsulJsonContext.Default.ListAclToken);
         Task<Observed<AutopilotSettings>> autopilot =
-            ReadAsync("operator/autopilot/configuration", "stale", "operator:read", AutopilotSettings.Of);
+            ReadAsync(new("operator/autopilot/configuration", OperatorRead, Stale), AutopilotSettings.Of);
         Observed<MigrationStatus>? migration = await ReadMigrationAsync(members).ConfigureAwait(false);
         return new Observations
         {
@@ -90,11 +89,11 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
     public async Task<Observed<ClusterOverview>> ReadClusterAsync()
     {
         JsonTypeInfo<ClusterOverview> type = OverviewJsonContext.Default.ClusterOverview;
-        Observed<ClusterOverview> cluster = await ReadAsync(ClusterOverview.Path, flag: "", "operator:read", type).ConfigureAwait(false);
+        Observed<ClusterOverview> cluster = await ReadAsync(new(ClusterOverview.Path, OperatorRead), type).ConfigureAwait(false);
         if (cluster.Value is { IsInDoubt: true })
         {
             Observed<ClusterOverview> second =
-                await ReadAsync(ClusterOverview.Path, OverviewEndpoints.Patient, "operator:read", type).ConfigureAwait(false);
+                await ReadAsync(new(ClusterOverview.Path, OperatorRead, OverviewEndpoints.Patient), type).ConfigureAwait(false);
             cluster = second.HasValue ? second : cluster;
         }
 
@@ -121,7 +120,7 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
         }
 
         JsonTypeInfo<MigrationStatus> type = MigrationJsonContext.Default.MigrationStatus;
-        return await ReadAsync(MigrationStatus.Path, "stale", "operator:read", type).ConfigureAwait(false);
+        return await ReadAsync(new(MigrationStatus.Path, OperatorRead, Stale), type).ConfigureAwait(false);
     }
 
     /// <summary>Without a leader, the server would hold the request beyond the deadline.</summary>
@@ -132,13 +131,13 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
             return new(null, new Gap(GapKind.Failed, "there is no leader"));
         }
 
-        return await ReadFindingsAsync("operator/findings", "operator:read").ConfigureAwait(false);
+        return await ReadFindingsAsync("operator/findings", OperatorRead).ConfigureAwait(false);
     }
 
     /// <summary>ACLs hide the names in findings but never a finding, so a filtered response is complete.</summary>
     private async Task<Observed<Assessment>> ReadFindingsAsync(string path, string permission)
     {
-        Observed<Assessment> found = await ReadAsync(path, flag: "", permission, OutcomeJson.Default.Assessment).ConfigureAwait(false);
+        Observed<Assessment> found = await ReadAsync(new(path, permission), OutcomeJson.Default.Assessment).ConfigureAwait(false);
         return found switch
         {
             { HasValue: true } => new(found.Value),
@@ -147,75 +146,27 @@ internal sealed class Observer(ConsulClient client, TimeSpan timeout, TimeProvid
         };
     }
 
-    private Task<Observed<T>> SendAsync<T>(ConsulRequest<T> request, string permission)
-        where T : class => ObserveAsync(client.SendAsync(request, _deadline.Token).AsTask(), permission);
+    private Task<Observed<T>> ReadAsync<T>(AgentRead read, Func<GoJsonValue, T> decode)
+        where T : class => ReadBodyAsync(read, body => decode(GoJsonParser.Parse(body)));
 
-    private Task<Observed<T>> ReadAsync<T>(string path, string flag, string permission, Func<GoJsonValue, T> read)
-        where T : class => ReadBodyAsync(path, flag, permission, body => read(GoJsonParser.Parse(body)));
+    private Task<Observed<T>> ReadAsync<T>(AgentRead read, JsonTypeInfo<T> type)
+        where T : class => ReadBodyAsync(read, body => JsonSerializer.Deserialize(body, type) ?? throw new JsonException("it is null"));
 
-    private Task<Observed<T>> ReadAsync<T>(string path, string flag, string permission, JsonTypeInfo<T> type)
-        where T : class =>
-        ReadBodyAsync(path, flag, permission, body => JsonSerializer.Deserialize(body, type) ?? throw new JsonException("it is null"));
-
-    private Task<Observed<T>> ReadBodyAsync<T>(string path, string flag, string permission, Func<byte[], T> read)
-        where T : class
-    {
-        return ObserveAsync(GetAsync(), permission);
-
-        async Task<ConsulReply<T>> GetAsync()
-        {
-            using ConsulStream response = await client.OpenAsync(RawApi.Get(path, flag), _deadline.Token).ConfigureAwait(false);
-            byte[] body = await BoundedRead.ToEndAsync(response.Body, BodyBytesMax, _deadline.Token).ConfigureAwait(false);
-            return new ConsulReply<T>(read(body), response.Meta);
-        }
-    }
-
-    private async Task<Observed<T>> ObserveAsync<T>(Task<ConsulReply<T>> sending, string permission)
+    private async Task<Observed<T>> ReadBodyAsync<T>(AgentRead read, Func<byte[], T> decode)
         where T : class
     {
         try
         {
-            ConsulReply<T> reply = await sending.WaitAsync(_deadline.Token).ConfigureAwait(false);
-            return new(reply.Value, reply.Value is null ? new Gap(GapKind.Failed, "the response is empty") : GapOf(reply.Meta, permission));
+            Observed<byte[]> body = await reader.ReadAsync(read, _deadline.Token).WaitAsync(_deadline.Token).ConfigureAwait(false);
+            return new(body.HasValue ? decode(body.Value) : null, body.Gap);
         }
         catch (OperationCanceledException)
         {
             return new(null, new Gap(GapKind.NoResponse, $"no response within {GoDuration.Format(timeout)}"));
         }
-        catch (ConsulException failure)
+        catch (Exception failure) when (failure is GoJsonException or JsonException)
         {
-            return new(null, GapOf(failure, permission));
-        }
-        catch (Exception failure)
-            when (failure is GoJsonException or JsonException or IOException or InvalidDataException or HttpRequestException)
-        {
-            return new(null, new Gap(GapKind.Failed, $"the response cannot be read: {failure.Message}"));
+            return new(null, Gap.Unreadable(failure.Message));
         }
     }
-
-    private static Gap? GapOf(QueryMeta meta, string permission)
-    {
-        if (meta.IsFilteredByAcls)
-        {
-            return Gap.Denied($"{permission} for some names");
-        }
-
-        // Only reads of the replicated state have an index.
-        bool isStale = meta.LastIndex > 0 && (!meta.KnownLeader || meta.LastContact > Observations.AgeMax);
-        return isStale ? new Gap(GapKind.Failed, "the data may be out of date") : null;
-    }
-
-    private static Gap GapOf(ConsulException failure, string permission) => failure switch
-    {
-        { StatusCode: 0 } => new Gap(GapKind.NoResponse, failure.Message)
-        {
-            NextStep = ErrorHints.For(failure.Message, canReadStale: false),
-        },
-        { Code: RefusalCode.PermissionDenied } => Gap.Denied(permission),
-        { Code: RefusalCode.TokenNotFound } => new Gap(GapKind.Denied, "the token does not exist or has expired"),
-        { StatusCode: 401 } => new Gap(GapKind.Disabled, "ACLs are disabled"),
-        { StatusCode: 404 } => Gap.OlderRelease("the agent"),
-        { Body.Length: > 0 } => new Gap(GapKind.Failed, failure.Body) { NextStep = ErrorHints.ForAgentTls(failure.Body) },
-        _ => new Gap(GapKind.Failed, failure.Message),
-    };
 }

@@ -1,0 +1,178 @@
+using K8sConsul.Outcomes;
+
+namespace K8sConsul.Agent.Diagnostics;
+
+/// <summary>Finds which problems are only effects of others, so that one cause is one problem, and two causes are two.</summary>
+/// <remarks>A rule needs evidence: the same node or service, or an error that fits. Without any, a problem stands alone.</remarks>
+internal static class Causes
+{
+    /// <summary>A shorter error may be the same by chance.</summary>
+    private const int SameErrorLengthMin = 16;
+
+    private static readonly string[] _outages = ["no-leader", "no-server", "cannot-join", "migration-source"];
+
+    private static readonly string[] _diskWork =
+        [.. Names(JobKinds.RaftLog, JobKinds.Snapshot, JobKinds.Disk, JobKinds.DataDirectory, JobKinds.LeaderDuty), "server-behind"];
+
+    private static readonly string[] _registrationWork = [JobKinds.Report.Name, FindingNames.Silent, "agent-unregistered", "sync-denied"];
+
+    /// <summary>Each stage of issuing a certificate fails when an earlier one does.</summary>
+    private static readonly string[] _issuing =
+        ["vault", .. Names(JobKinds.CaUpkeep, JobKinds.CaSigning, JobKinds.Leaf, JobKinds.ProxyCertificate, JobKinds.ProxyReady)];
+
+    /// <summary>Each says whether the first problem explains the second.</summary>
+    private static readonly Func<Problem, Problem, bool>[] _rules =
+    [
+        Outage, ExpiredCertificate, BlockedDisk, FullMemory, CutOffAgent, AgentToken, TakenNodeId, LostNode, FailingService, Issuing,
+        LostDatacenter, WrongClock, SameError,
+    ];
+
+    /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
+    /// <returns>Those that no other explains, each with its direct and indirect effects.</returns>
+    public static List<Problem> Group(IReadOnlyList<Problem> problems)
+    {
+        int[] causeOf = [.. Enumerable.Range(0, problems.Count)];
+        for (int effect = problems.Count - 1; effect >= 0; effect--)
+        {
+            // Two problems may explain each other. Beginning with the last makes the earlier one the cause.
+            causeOf[effect] = Enumerable.Range(0, problems.Count)
+                .FirstOrDefault(cause => RootOf(cause) != effect && Explains(problems[cause], problems[effect]), effect);
+        }
+
+        ILookup<int, int> members = Enumerable.Range(0, problems.Count).ToLookup(RootOf);
+        return
+        [
+            .. members.Select(group =>
+                problems[group.Key] with { Effects = [.. group.Where(one => one != group.Key).Select(one => problems[one])] }),
+        ];
+
+        int RootOf(int position) => causeOf[position] == position ? position : RootOf(causeOf[position]);
+    }
+
+    private static bool Explains(Problem cause, Problem effect) =>
+        cause.Severity >= Severity.Degraded && Array.Exists(_rules, rule => rule(cause, effect));
+
+    private static bool Outage(Problem cause, Problem effect) =>
+        cause.Severity == Severity.Down && Is(cause, _outages) && WaitsForServers(effect);
+
+    private static bool ExpiredCertificate(Problem cause, Problem effect) =>
+        cause is { Part: "certificates", IsRootCause: true }
+        && (effect.Error == ErrorKind.Certificate || (effect.Kind == JobKinds.TlsFiles.Name && IsAtSameNodes(cause, effect)))
+        && effect.Part is not ("mesh" or "gateways" or "peerings");
+
+    private static bool BlockedDisk(Problem cause, Problem effect)
+    {
+        bool isOfServer = Is(cause, "disk-full", "disk-stalled");
+        if (isOfServer && cause.Severity == Severity.Down && (WaitsForServers(effect) || effect.Kind == "no-leader"))
+        {
+            return true;
+        }
+
+        if (isOfServer && (effect.Error == ErrorKind.DiskFull || Is(effect, Names(JobKinds.Commit, JobKinds.Read))))
+        {
+            return effect.Part != "disk" || IsAtSameNodes(cause, effect);
+        }
+
+        bool isOfDisk = isOfServer || Is(cause, Names(JobKinds.DataDirectory, JobKinds.RaftLog));
+        bool needsDisk = Is(effect, _diskWork) || Is(effect, JobKinds.Commit.Name)
+            || effect.Error is ErrorKind.DiskFull or ErrorKind.ReadOnlyDisk;
+        return isOfDisk && needsDisk && IsAtSameNodes(cause, effect);
+    }
+
+    private static bool FullMemory(Problem cause, Problem effect)
+    {
+        if (Is(cause, JobKinds.HeapFull.Name) && IsAtSameNodes(cause, effect))
+        {
+            return effect.Error == ErrorKind.Memory || Is(effect, JobKinds.MemoryPressure.Name);
+        }
+
+        return Is(cause, "memory-limit") && effect.Error == ErrorKind.Memory;
+    }
+
+    private static bool CutOffAgent(Problem cause, Problem effect) =>
+        Is(cause, Names(JobKinds.Rpc, JobKinds.AgentCertificate)) && WaitsForServers(effect) && IsAtSameNodes(cause, effect);
+
+    private static bool AgentToken(Problem cause, Problem effect)
+    {
+        if (!IsAtSameNodes(cause, effect) || effect.Part is not ("agents" or "dns"))
+        {
+            return false;
+        }
+
+        if (Is(cause, JobKinds.Token.Name))
+        {
+            return effect.Error == ErrorKind.Denied && Is(effect, Names(JobKinds.Dns, JobKinds.Views, JobKinds.Watch));
+        }
+
+        bool isAgentToken = cause.Error == ErrorKind.Denied && Is(cause, JobKinds.Sync.Name, JobKinds.Report.Name);
+        bool needsToken = Is(effect, _registrationWork) || (effect.Error == ErrorKind.Denied && Is(effect, JobKinds.LoggedError.Name));
+
+        // At another agent, only the silence is seen.
+        return (isAgentToken && needsToken) || (cause is { Kind: FindingNames.Silent, Part: "agents" } && Is(effect, "agent-unregistered"));
+    }
+
+    private static bool TakenNodeId(Problem cause, Problem effect) =>
+        Is(cause, "node-id-taken", JobKinds.DuplicateAgent.Name)
+        && (Is(effect, _registrationWork) || Is(effect, JobKinds.Sync.Name, JobKinds.DuplicateAgent.Name))
+        && (IsAtSameNodes(cause, effect) || Is(effect, JobKinds.DuplicateAgent.Name))
+        && cause.Kind != effect.Kind;
+
+    /// <summary>The leader keeps the last report of such a node for a while, and its services count as critical.</summary>
+    private static bool LostNode(Problem cause, Problem effect) =>
+        Is(cause, "agent-failed", "server-silent")
+        && (Is(effect, FindingNames.Silent, "service-down") || (effect.Part == "agents" && WaitsForServers(effect)))
+        && IsAtSameNodes(cause, effect);
+
+    private static bool FailingService(Problem cause, Problem effect) => Covers(cause.FailingServices, effect.NeededServices);
+
+    private static bool Issuing(Problem cause, Problem effect)
+    {
+        int causeStage = Array.IndexOf(_issuing, cause.Kind);
+        bool isOfCa = Is(cause, "vault", JobKinds.CaUpkeep.Name, JobKinds.CaSigning.Name);
+        return causeStage >= 0
+            && Array.IndexOf(_issuing, effect.Kind) > causeStage
+            && !Is(cause, JobKinds.ProxyCertificate.Name)
+            && (isOfCa ? effect.Error != ErrorKind.Denied : IsAtSameNodes(cause, effect));
+    }
+
+    private static bool LostDatacenter(Problem cause, Problem effect) =>
+        Is(cause, JobKinds.DatacenterDown.Name)
+        && Is(effect, JobKinds.Datacenter.Name, "replication-failing")
+        && effect.Error != ErrorKind.Denied;
+
+    private static bool WrongClock(Problem cause, Problem effect) =>
+        Is(cause, FindingNames.Clock) && Is(effect, "certificate-not-valid-yet");
+
+    /// <summary>One failure is often counted by its own job, by the request that it fails, and as a line of the log.</summary>
+    private static bool SameError(Problem cause, Problem effect) =>
+        JobKinds.Find(cause.Kind) is not null
+        && JobKinds.Find(effect.Kind) is not null
+        && cause.Kind != effect.Kind
+        && cause.HasOwnError
+        && cause.Cause.Length >= SameErrorLengthMin
+        && effect.Cause.Contains(cause.Cause.TrimEnd('.'), StringComparison.Ordinal)
+        && IsAtSameNodes(cause, effect);
+
+    /// <summary>Whether it is work that fails without a leader. A denial shows that a server did answer, so it has another cause.</summary>
+    private static bool WaitsForServers(Problem problem)
+    {
+        if (problem.Error is ErrorKind.Denied or ErrorKind.RegistrationDenied || Is(problem, _outages))
+        {
+            return false;
+        }
+
+        return problem.Error == ErrorKind.NoLeader
+            || JobKinds.Find(problem.Kind) is { NeedsLeader: true }
+            || problem is { Kind: FindingNames.Silent or "agent-unregistered", Part: "agents" };
+    }
+
+    private static bool IsAtSameNodes(Problem cause, Problem effect) => Covers(cause.Nodes, effect.Nodes);
+
+    /// <summary>An empty name is one that the token may not read, or that a shortened list leaves out.</summary>
+    private static bool Covers(IReadOnlyList<string> names, IReadOnlyList<string> needed) =>
+        needed.Count > 0 && needed.All(name => name.Length > 0 && names.Contains(name, StringComparer.OrdinalIgnoreCase));
+
+    private static bool Is(Problem problem, params string[] kinds) => kinds.Contains(problem.Kind, StringComparer.Ordinal);
+
+    private static string[] Names(params JobKind[] kinds) => Array.ConvertAll(kinds, static kind => kind.Name);
+}

@@ -1,0 +1,70 @@
+using K8sConsul.Outcomes;
+
+namespace K8sConsul.Agent.Diagnostics;
+
+/// <summary>The next step for an error whose cause is clear. It takes the place of the general advice for the work that failed.</summary>
+public static class ErrorAdvice
+{
+    public const string SetAgentToken = "Create a token with \"consul acl token create -node-identity=NODE:DATACENTER\", "
+        + "and give it to that agent with \"consul acl set-agent-token agent SECRET\".";
+
+    public const string OpenRpcPort = "Open port 8300 of the servers for TCP in the firewalls on the way. If it is open, check their load.";
+
+    /// <summary>Such an agent cannot verify the token of <c>consul reload</c> or <c>consul acl set-agent-token</c>.</summary>
+    private const string ConfigureAgentToken =
+        "The agent needs a valid agent token to get its certificate. Put one in acl.tokens.agent in its configuration, and send it SIGHUP "
+        + "(\"systemctl reload k8s-consul\") or restart it. If it has one, read its log, and run \"consul status\" on a server.";
+
+    private const string CheckAgentCa =
+        "The agent does not accept the server's certificate. Check that its ca_file has the CA that signed that certificate, that the "
+        + "certificate is valid, and the agent's clock. Then send the agent SIGHUP, or restart it.";
+
+    /// <summary>The jobs in which an agent calls the servers in its own name.</summary>
+    private static readonly string[] _ownCalls =
+        [JobKinds.Rpc.Name, JobKinds.Sync.Name, JobKinds.Report.Name, JobKinds.Views.Name, JobKinds.AgentCertificate.Name];
+
+    /// <returns>Null unless an agent's call to a server has failed because of its certificate, or that of the server.</returns>
+    public static string? ForAgentTls(ErrorKind error) => error switch
+    {
+        ErrorKind.NoCertificate => ConfigureAgentToken,
+        ErrorKind.Certificate => CheckAgentCa,
+        _ => null,
+    };
+
+    /// <param name="job">The name of the finding.</param>
+    /// <returns>Null if the error says no more than the job does.</returns>
+    public static string? For(string job, ErrorKind error)
+    {
+        if (_ownCalls.Contains(job, StringComparer.Ordinal) && ForOwnCall(job, error) is { } advice)
+        {
+            return advice;
+        }
+
+        return error switch
+        {
+            ErrorKind.DiskFull => "Free space on the disk of that agent's data directory, or enlarge it.",
+            ErrorKind.ReadOnlyDisk => "Mount that disk for writing. The kernel's log says whether an error has made it read-only.",
+            ErrorKind.OpenFiles => "Raise that process's limit on open files, or find the client that holds the connections.",
+            _ => null,
+        };
+    }
+
+    /// <summary>The next step for the failed calls of a proxy, when the catalog and the configuration are in order.</summary>
+    public static string ForUpstream(ErrorKind error) => error switch
+    {
+        ErrorKind.Refused or ErrorKind.Timeout =>
+            "Check that the called proxy runs, and that the firewalls let the caller's machine connect to its port.",
+        ErrorKind.Certificate => "Run \"consul status\" to check the CA and the clocks, and read the logs of both proxies.",
+        _ => "Read the logs of both proxies, and run \"consul connect proxy status\" beside each.",
+    };
+
+    private static string? ForOwnCall(string job, ErrorKind error) => error switch
+    {
+        ErrorKind.Denied when job != JobKinds.Views.Name => SetAgentToken,
+        ErrorKind.RegistrationDenied => "Register that service or check again, with a valid token that may write it.",
+        ErrorKind.Memory => "Delete data, or raise the memory limit of all servers.",
+        ErrorKind.Refused => "Start the server that the error names. If it runs, open its port 8300 for TCP in the firewalls on the way.",
+        ErrorKind.Timeout when job == JobKinds.Rpc.Name => OpenRpcPort,
+        _ => ForAgentTls(error),
+    };
+}

@@ -1,0 +1,34 @@
+namespace K8sConsul.Agent.Diagnostics;
+
+/// <summary>What an error says about its cause. See <see cref="ErrorKinds"/>.</summary>
+public enum ErrorKind
+{
+    /// <summary>Also the kind of an error that the token may not read.</summary>
+    Other,
+
+    NoLeader,
+
+    /// <summary>Nothing listens at the address, or a firewall rejects the connection.</summary>
+    Refused,
+
+    /// <summary>A connection or a call got no response.</summary>
+    Timeout,
+
+    /// <summary>ACLs deny an agent's token, or do not know it.</summary>
+    Denied,
+
+    /// <summary>ACLs deny the token with which a service or a check was registered.</summary>
+    RegistrationDenied,
+
+    /// <summary>A certificate of a peer is not accepted.</summary>
+    Certificate,
+
+    /// <summary>An agent with <c>auto_encrypt</c> has not been given a certificate.</summary>
+    NoCertificate,
+
+    WrongDatacenter,
+    Memory,
+    DiskFull,
+    ReadOnlyDisk,
+    OpenFiles,
+}

@@ -1,0 +1,36 @@
+namespace K8sConsul.Agent.Diagnostics;
+
+/// <summary>Recognizes the errors in reports. Those carry only a text, which may be of any release, a library or the system.</summary>
+/// <remarks>A text can quote a user's names. So the result only groups and words problems, and never changes a verdict.</remarks>
+public static class ErrorKinds
+{
+    /// <summary>The first match counts, so a more specific text comes first.</summary>
+    private static readonly (string Text, ErrorKind Kind)[] _marks =
+    [
+        ("part of wrong datacenter", ErrorKind.WrongDatacenter),
+        ("(auto_encrypt)", ErrorKind.NoCertificate),
+        ("x509: ", ErrorKind.Certificate),
+        ("ACLs deny the service", ErrorKind.RegistrationDenied),
+        ("ACLs deny the check", ErrorKind.RegistrationDenied),
+        ("ACLs deny ", ErrorKind.Denied),
+        ("Permission denied: ", ErrorKind.Denied),
+        ("ACL not found", ErrorKind.Denied),
+        ("token does not exist", ErrorKind.Denied),
+        ("token has no rules", ErrorKind.Denied),
+        ("Not enough memory", ErrorKind.Memory),
+        ("no space left on device", ErrorKind.DiskFull),
+        ("data directory is full", ErrorKind.DiskFull),
+        ("read-only file system", ErrorKind.ReadOnlyDisk),
+        ("too many open files", ErrorKind.OpenFiles),
+        ("No cluster leader", ErrorKind.NoLeader),
+        ("connection refused", ErrorKind.Refused),
+        ("connection_refused", ErrorKind.Refused),
+        ("timeout", ErrorKind.Timeout),
+        ("timed out", ErrorKind.Timeout),
+        ("no response", ErrorKind.Timeout),
+        ("deadline", ErrorKind.Timeout),
+    ];
+
+    public static ErrorKind Of(string error) =>
+        Array.Find(_marks, mark => error.Contains(mark.Text, StringComparison.OrdinalIgnoreCase)).Kind;
+}

@@ -1,0 +1,172 @@
+using K8sConsul.Agent.Diagnostics;
+using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Outcomes;
+using K8sConsul.Server.Overview;
+
+namespace K8sConsul.Agent.Tests.Diagnostics;
+
+/// <summary>From observations to causes and effects. A finding is written as <c>KIND@NODE[/SERVICE[/SUBJECT]][=ERROR]</c>.</summary>
+public sealed class CausesTests
+{
+    private const string Refused = "dial tcp 10.0.0.1:8300: connection refused";
+    private const string Denied = "Permission denied: token lacks node:write";
+
+    private static readonly Gap _unread = new(GapKind.Disabled, "not read");
+
+    [Theory]
+    [InlineData($"rpc@a={Refused}|sync@a|views@a|silent@a|dns@a", "rpc(sync views dns silent)")]
+    [InlineData($"rpc@a={Refused}|sync@b", "rpc sync")]
+    [InlineData($"rpc@a={Refused}|sync@a=ACLs deny the service db: no", "rpc sync")]
+    [InlineData($"rpc@={Refused}|sync@", "rpc sync")]
+    [InlineData($"sync@a=ACLs deny the node: {Denied}|report@a={Denied}|silent@a", "sync(report silent)")]
+    [InlineData($"sync@a=ACLs deny the service db: no|report@a={Denied}|silent@a", "sync report(silent)")]
+    [InlineData("data-directory@a=No space left on device|disk@a|http@a=No space left on device", "data-directory(disk http)")]
+    [InlineData("data-directory@a=No space left on device|disk@b", "data-directory disk")]
+    [InlineData("ca-upkeep@s1|leaf-certificate@a|proxy-certificate@b/web", "ca-upkeep(leaf-certificate proxy-certificate)")]
+    [InlineData("leaf-certificate@a|proxy-certificate@b/web", "leaf-certificate proxy-certificate")]
+    [InlineData("listener@a/web|proxy-ready@a/web|proxy-ready@a/db=other", "listener(proxy-ready) proxy-ready")]
+    [InlineData("delivery@a/db|upstream@b/web/db|upstream@b/web/cache=other", "delivery(upstream) upstream")]
+    [InlineData("datacenter-down@s1|datacenter@s1", "datacenter-down(datacenter)")]
+    [InlineData("audit@a=the file cannot be opened|logged-error@a=audit: the file cannot be opened", "audit(logged-error)")]
+    [InlineData("audit@a=failed|watch-program@a=failed", "watch-program audit")]
+    public void Reports_are_grouped_only_with_evidence(string findings, string expected) => Assert.Equal(expected, Shape(Seen(findings)));
+
+    [Theory]
+    [InlineData("commit@s1|ca-upkeep@s1|sync@s1=No cluster leader|token@s1", "no-leader(commit ca-upkeep token sync)")]
+    [InlineData("http@s1=No cluster leader|audit@s1=the file cannot be opened", "no-leader(http) audit")]
+    [InlineData($"report@s1={Denied}", "no-leader report")]
+    public void Work_that_needs_a_leader_is_an_effect_of_its_absence(string findings, string expected) =>
+        Assert.Equal(expected, Shape(Seen(findings) with { Leader = new(string.Empty) }));
+
+    [Theory]
+    [InlineData("serfHealth", "agent-failed(service-down upstream)")]
+    [InlineData("memory", "agent-failed service-down(upstream)")]
+    public void A_failed_agent_explains_the_services_that_fail_only_with_it(string nodeCheck, string expected)
+    {
+        Observations seen = Seen("upstream@b/web/db") with
+        {
+            AgentMembers = new([new AgentMember { Name = "a", Status = (int)MemberStatus.Failed }]),
+            Services = new(new CatalogOverview([new ServiceTotals("db", Instances: 1, Critical: 1)], [])),
+            CriticalChecks = new([new HealthCheck { Node = "a", CheckID = nodeCheck }]),
+        };
+
+        Assert.Equal(expected, Shape(seen));
+    }
+
+    [Theory]
+    [InlineData("alias", "service-down(service-down)")]
+    [InlineData("tcp", "service-down service-down")]
+    public void A_sidecar_is_a_problem_only_if_a_check_of_its_own_fails(string type, string expected)
+    {
+        Observations seen = Seen("") with
+        {
+            Services = new(new CatalogOverview([new ServiceTotals("db", 1, 1), new ServiceTotals("db-sidecar-proxy", 1, 1)], [])),
+            CriticalChecks = new([new() { ServiceName = "db" }, new() { ServiceName = "db-sidecar-proxy", Type = type }]),
+        };
+
+        Assert.Equal(expected, Shape(seen));
+    }
+
+    [Fact]
+    public void Two_new_services_have_their_own_causes()
+    {
+        ServiceTotals[] services = [new("db", 1, 1) { IsStarting = true }, new("web", 1, 1) { IsStarting = true }];
+        Observations seen = Seen("") with
+        {
+            Services = new(new CatalogOverview([.. services], [])),
+            CriticalChecks = new([new() { ServiceName = "db", Output = "refused" }, new() { ServiceName = "web", Output = "status 500" }]),
+        };
+
+        Assert.Collection(
+            Diagnosis.Of(seen, skipped: []).Problems(),
+            db => Assert.EndsWith("refused", db.Cause, StringComparison.Ordinal),
+            web => Assert.EndsWith("status 500", web.Cause, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData($"rpc@a={Refused}", "Start the server that the error names.")]
+    [InlineData("rpc@a=dial tcp 10.0.0.1:8300: i/o timeout", "Open port 8300")]
+    [InlineData("views@a=x509: certificate signed by unknown authority", "ca_file")]
+    [InlineData($"sync@a=ACLs deny the node: {Denied}", "set-agent-token")]
+    [InlineData($"sync@a=ACLs deny the service db: {Denied}", "Register that service")]
+    [InlineData("http@a=No space left on device", "Free space")]
+    [InlineData("rpc@a=something new", "The job's advice.")]
+    public void The_advice_follows_the_error(string finding, string advice) =>
+        Assert.Contains(advice, Assert.Single(Diagnosis.Of(Seen(finding), skipped: []).Problems()).NextStep, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("Failed to join 10.0.0.1: Member 's1' part of wrong datacenter 'dc1'", null, "Set \"datacenter\"", false)]
+    [InlineData("Failed to join 10.0.0.1: connection refused", AgentReport.Machine, "Start the servers", false)]
+    [InlineData("Failed to join 10.0.0.1: connection refused", AgentReport.Kubernetes, "Start the servers", true)]
+    public void A_failed_join_is_one_problem_with_advice_for_its_platform(string error, string? platform, string advice, bool hasKubectl)
+    {
+        Observations seen = Seen("sync@a|report@a|views@a") with
+        {
+            Leader = new(null, new Gap(GapKind.Failed, "No known Consul servers")),
+            Agent = new(new AgentReport("a", "dc2", JoinError: error) { Platform = platform }),
+        };
+
+        string next = Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).NextStep;
+
+        Assert.StartsWith(advice, next, StringComparison.Ordinal);
+        Assert.Equal(hasKubectl, next.Contains("kubectl", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_check_that_has_failed_gives_its_cause()
+    {
+        var gap = new Gap(GapKind.Failed, "the source does not respond");
+
+        var diagnosis = Diagnosis.Of(Seen("") with { Services = new(null, gap), Tokens = new(null, gap) }, skipped: []);
+
+        Problem problem = Assert.Single(diagnosis.Problems());
+        Assert.Equal("UNKNOWN: the datacenter could not be checked in full.", diagnosis.Headline);
+        Assert.Equal("These parts could not be checked: services, tokens.", problem.Symptom);
+        Assert.Equal("the source does not respond.", problem.Cause);
+    }
+
+    [Fact]
+    public void Every_finding_is_listed_once_whatever_else_fails()
+    {
+        string all = string.Join('|', FindingNames.All.Select(static name => $"{name}@a/web/web=the same error is seen everywhere"));
+
+        IReadOnlyList<Problem> problems = Diagnosis.Of(Seen(all), skipped: []).Problems();
+
+        IEnumerable<string> kinds = problems.SelectMany(problem => problem.Effects.Prepend(problem)).Select(problem => problem.Kind);
+        Assert.Equal(FindingNames.All.Order(), kinds.Order());
+    }
+
+    private static string Shape(Observations seen) => string.Join(
+        ' ',
+        Diagnosis.Of(seen, skipped: []).Problems().Select(static problem =>
+            problem.Effects.Count == 0 ? problem.Kind : $"{problem.Kind}({string.Join(' ', problem.Effects.Select(one => one.Kind))})"));
+
+    private static Observations Seen(string findings) => new()
+    {
+        Now = DateTimeOffset.UnixEpoch,
+        Leader = new("s1:8300"),
+        LeaderFindings = new(new Assessment { Findings = [.. findings.Split('|', StringSplitOptions.RemoveEmptyEntries).Select(Parse)] }),
+        AgentFindings = new(null, _unread),
+        Agent = new(null, _unread),
+        Cluster = new Observed<ClusterOverview>(null, _unread),
+        AgentMembers = new(null, _unread),
+        BareNodes = new(null, _unread),
+        Services = new(null, _unread),
+        CriticalChecks = new(null, _unread),
+        Tokens = new(null, _unread),
+        Autopilot = new(null, _unread),
+    };
+
+    private static PartFinding Parse(string text)
+    {
+        string[] placeAndError = text.Split('=', 2);
+        string[] names = [.. placeAndError[0].Split('@', '/'), string.Empty, string.Empty];
+        var found = new FindingCase(names[2].Length > 0 ? "connect-proxy" : PartReport.Agent, names[1], names[2], Subject: names[3])
+        {
+            Error = placeAndError.ElementAtOrDefault(1) ?? string.Empty,
+        };
+        string area = JobKinds.Find(names[0])?.Area ?? "agents";
+        return new PartFinding(names[0], area, Degrades: true, "It fails.", "The job's advice.", Count: 1) { Cases = [found] };
+    }
+}
