@@ -412,12 +412,9 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         RequestMemory memory,
         HttpApiOptions options)
     {
-        foreach (string blocked in options.BlockEndpoints)
+        if (RefuseIfBlocked(path, options) is { } blocked)
         {
-            if (path.StartsWith(blocked, StringComparison.Ordinal) || KvPaths.AsKeyPath(path).StartsWith(blocked, StringComparison.Ordinal))
-            {
-                return ApiResponse.Text(403, "Endpoint is blocked by agent configuration");
-            }
+            return blocked;
         }
 
         if (string.Equals(request.Method, "OPTIONS", StringComparison.Ordinal))
@@ -543,6 +540,44 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
             ApiResponse refusal = unadmitted.ToResponse();
             return unadmitted.Status == StatusCodes.Status408RequestTimeout ? refusal.WithHeader("Connection", "close") : refusal;
         }
+    }
+
+    private static ApiResponse? RefuseIfBlocked(string path, HttpApiOptions options)
+    {
+        foreach (string blocked in options.BlockEndpoints)
+        {
+            if (path.StartsWith(blocked, StringComparison.Ordinal) || KvPaths.AsKeyPath(path).StartsWith(blocked, StringComparison.Ordinal))
+            {
+                return ApiResponse.Text(403, "Endpoint is blocked by agent configuration");
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Serves a read that is a part of another request, under the rules that would apply if its caller sent it.</summary>
+    internal async ValueTask<ApiResponse> ReadOnBehalfAsync(
+        ApiRequest caller, string path, ApiQuery query, CancellationToken cancellationToken)
+    {
+        ApiRoute route = _router.Find(path, out string argument) ?? throw new ArgumentException("there is no such route", nameof(path));
+        if (RefuseIfBlocked(path, Options) is { } blocked)
+        {
+            return blocked;
+        }
+
+        var request = new ApiRequest
+        {
+            Method = "GET",
+            Path = path,
+            Argument = argument,
+            Query = query,
+            Token = caller.Token,
+            Source = caller.Source,
+            IsAudited = caller.IsAudited,
+            AcceptsStream = true,
+        };
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
+        return await InvokeAsync(route, route.Find(request.Method)!, request, stop.Token).ConfigureAwait(false);
     }
 
     /// <returns>The refusal, or null if the request may go on.</returns>

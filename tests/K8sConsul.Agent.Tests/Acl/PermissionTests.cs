@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Certificates;
+using K8sConsul.Agent.Diagnostics.Serving;
 using K8sConsul.Agent.Proxies;
 using K8sConsul.Agent.Reporting;
 using K8sConsul.Agent.Telemetry;
@@ -68,7 +69,8 @@ public sealed class PermissionTests
     [Fact]
     public void Only_these_endpoints_are_open_to_everybody() => Assert.Equal(
         [
-            "GET /v1/acl/info/", "GET /v1/acl/replication", "GET /v1/acl/token/self", "GET /v1/agent/connect/ca/roots", "GET /v1/agent/version", "GET /v1/catalog/datacenters",
+            "GET /v1/acl/info/", "GET /v1/acl/replication", "GET /v1/acl/token/self", "GET /v1/agent/connect/ca/roots",
+            "GET /v1/agent/diagnosis", "GET /v1/agent/version", "GET /v1/catalog/datacenters",
             "GET /v1/connect/ca/roots", "GET /v1/coordinate/datacenters", "GET /v1/internal/peering/read/",
             "GET /v1/internal/ui/oidc-auth-methods", "GET /v1/status/leader", "GET /v1/status/peers", "POST /v1/acl/login",
             "POST /v1/acl/logout", "POST /v1/acl/oidc/auth-url", "POST /v1/acl/oidc/callback", "POST /v1/internal/acl/authorize",
@@ -106,6 +108,7 @@ public sealed class PermissionTests
             .Append(new RegistratorReportEndpoint(null!).Route())
             .Append(new AgentReporter("n1", null!, null!, null!, null!, null!, null!).Route())
             .Append(new AgentStatusEndpoint(null!, null!, null!, null!, null!).Route())
+            .Append(new DiagnosisEndpoint(null!, null!, null!).Route())
             .SelectMany(route => route.Operations.Select(operation => (route, operation)));
 
     private static async Task PrepareAsync(HttpClient http)

@@ -86,7 +86,7 @@ internal static class RouteSamples
         new("GET", "/v1/agent/self"), new("GET", "/v1/agent/members"), new("PUT", "/v1/agent/join/", "127.0.0.1:1"), new("PUT", "/v1/agent/leave", EndsTheAgent: true),
         new("PUT", "/v1/agent/force-leave/", "none"), new("PUT", "/v1/agent/reload"), new("GET", "/v1/agent/monitor"), new("GET", "/v1/agent/host"),
         new("GET", "/v1/agent/version"), new("GET", "/v1/agent/metrics"), new("GET", "/v1/agent/metrics/stream"), new("PUT", "/v1/agent/token/", "replication", """{"Token":""}"""),
-        new("GET", "/v1/agent/status"),
+        new("GET", "/v1/agent/status"), new("GET", "/v1/agent/diagnosis"),
         new("GET", "/v1/agent/findings"), new("GET", "/v1/operator/findings"), new("GET", "/v1/internal/ui/traffic"),
         new("PUT", "/v1/agent/registrator/report", Body: """{"Kind":"registrator"}"""),
         new("PUT", "/v1/operator/controller-report", Body: """{"Kind":"service-sync"}"""),

@@ -2,6 +2,7 @@ using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Audit;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Diagnostics.Serving;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Http;
 using K8sConsul.Agent.Lifecycle.Settings;
@@ -44,6 +45,7 @@ internal sealed partial class HttpPort : IAgentPart
         [
             .. new AgentEndpoints(control, agent.Logs, new ForceLeave(control, cluster, agent.Time).HandleAsync, agent.Time).Routes(),
             .. poolRoutes,
+            new DiagnosisEndpoint(ReadOnBehalfAsync, agent.Memory, agent.Time).Route(),
             .. new MetricsEndpoint(agent.Telemetry.Registry, new ProcessFigures(), node).Routes(),
             .. new AgentTokenEndpoints(agent.Tokens, node, TokensChanged).Routes(),
             .. new LocalServiceEndpoints(local.Registry, local.Sync, agent.Memory.Data, node).Routes(),
@@ -94,6 +96,9 @@ internal sealed partial class HttpPort : IAgentPart
     public void Reload() => _server.Options = Options();
 
     public Task StopAsync() => _server.DisposeAsync().AsTask();
+
+    private ValueTask<ApiResponse> ReadOnBehalfAsync(ApiRequest caller, string path, ApiQuery query, CancellationToken cancellationToken) =>
+        _server.ReadOnBehalfAsync(caller, path, query, cancellationToken);
 
     private HttpApiOptions Options() => HttpSettings.Of(_agent.Config, _agent.Tokens.Default);
 

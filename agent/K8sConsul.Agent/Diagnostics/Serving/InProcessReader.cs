@@ -1,0 +1,48 @@
+using System.Globalization;
+using System.Text;
+using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Api;
+using K8sConsul.Api.Memory;
+using K8sConsul.Contracts.Client;
+using K8sConsul.State.Acl;
+
+namespace K8sConsul.Agent.Diagnostics.Serving;
+
+/// <summary>Serves a GET request as the HTTP port would, with the token and the origin of another request.</summary>
+internal delegate ValueTask<ApiResponse> ReadOnBehalf(ApiRequest caller, string path, ApiQuery query, CancellationToken cancellationToken);
+
+/// <summary>Reads the agent's own API for a caller, who thus learns nothing that it could not read itself.</summary>
+internal sealed class InProcessReader(ApiRequest caller, ReadOnBehalf serve, MemoryBudget budget) : IAgentReader
+{
+    private const int BodyBytesMax = 16 * 1024 * 1024;
+
+    public async Task<Observed<byte[]>> ReadAsync(AgentRead read, CancellationToken cancellationToken)
+    {
+        ApiResponse served = await serve(caller, "/v1/" + read.Path, ApiQuery.Of([.. read.Parameters]), cancellationToken)
+            .ConfigureAwait(false);
+        using ApiResponse response = served.IsComplete
+            ? served
+            : await ResponseTransfer.CollectAsync(budget, served, "GET", BodyBytesMax, cancellationToken).ConfigureAwait(false);
+        return response.Status == 200
+            ? new(response.Body.ToArray(), Gap.OfSuccess(MetaOf(response), read.Permission))
+            : new(null, Gap.OfRefusal(response.Status, Encoding.UTF8.GetString(response.Body.Span), read.Permission));
+    }
+
+    private QueryMeta MetaOf(ApiResponse response)
+    {
+        // As on the HTTP port, a caller without a token is not told that a list was filtered.
+        bool hasToken = caller.Token is not ("" or TokenRecord.AnonymousSecret);
+        return new QueryMeta
+        {
+            LastIndex = Number("X-Consul-Index"),
+            LastContact = TimeSpan.FromMilliseconds(Number("X-Consul-LastContact")),
+            KnownLeader = Header("X-Consul-KnownLeader") is "true",
+            IsFilteredByAcls = hasToken && Header(ApiResponse.FilteredByAclsHeader) is "true",
+        };
+
+        string? Header(string name) =>
+            response.Headers.FirstOrDefault(header => string.Equals(header.Key, name, StringComparison.OrdinalIgnoreCase)).Value;
+
+        ulong Number(string name) => ulong.TryParse(Header(name), CultureInfo.InvariantCulture, out ulong number) ? number : 0;
+    }
+}
