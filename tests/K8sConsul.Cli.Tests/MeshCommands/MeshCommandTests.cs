@@ -309,6 +309,25 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
     }
 
     [Fact]
+    public async Task Troubleshoot_fails_if_the_caller_reports_that_its_calls_fail()
+    {
+        const string Command = "troubleshoot upstream booth annex";
+        await RegisterAsync("booth", """{"Upstreams":[{"DestinationName":"annex","LocalBindPort":1}]}""");
+        await RegisterAsync("annex", "{}");
+        using var report = new StringContent("""
+            {"Kind":"connect-proxy","Service":"booth","Instance":"1","Jobs":[
+              {"Name":"upstream","Subject":"annex","Service":"annex","Failed":9,"Streak":9,"Seconds":20,"Error":"connection refused"}]}
+            """);
+        using HttpResponseMessage response = await _agent.Http.PutAsync("/v1/agent/connect/report", report);
+        response.EnsureSuccessStatusCode();
+
+        await Eventually.TrueAsync(
+            "the report reaches the leader",
+            async () => (await _agent.Http.GetStringAsync("/v1/operator/findings")).Contains("annex", StringComparison.Ordinal));
+        await ExpectAsync(Command, 1, "(?s)First thing to fix: A proxy cannot deliver.*9 of 9 failed.*connection refused.*firewalls");
+    }
+
+    [Fact]
     public async Task Troubleshoot_expects_no_instance_of_a_destination()
     {
         await RegisterAsync("courier", """{"Mode":"transparent"}""");

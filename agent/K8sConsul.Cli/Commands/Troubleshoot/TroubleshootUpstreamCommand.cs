@@ -10,7 +10,7 @@ namespace K8sConsul.Cli.Commands.Troubleshoot;
 internal sealed partial class TroubleshootUpstreamCommand : MeshCommand
 {
     private const string NotChecked = """
-        Not checked: whether the application and the sidecars answer. If calls fail, read the response's
+        Not checked: calls of the last 15 seconds, which may not be reported yet. If they fail, read the response's
         Proxy-Status header and the logs of both proxies, and run `consul connect proxy status` beside each.
         """;
 
@@ -27,8 +27,8 @@ internal sealed partial class TroubleshootUpstreamCommand : MeshCommand
 
           Checks what a call from SRC to DST in the service mesh needs: registrations,
           the upstream, the discovery chain, gateways, health, intentions and protocols.
-          It also shows the instances that the proxies of SRC have ejected, and why.
-          It ends with the first thing to fix. It reads the catalog, and makes no call.
+          It also shows the failures that the proxies of both have reported in the last
+          minute. It ends with the first thing to fix. It makes no call itself.
 
               $ consul troubleshoot upstream web api
 
@@ -49,7 +49,7 @@ internal sealed partial class TroubleshootUpstreamCommand : MeshCommand
             findings.AddRange(caller.Run());
             DiscoveryChain chain = reader.Chain(caller.Definition);
             findings.AddRange(new ChainCheck(reader, arguments[0], chain).Run(caller.IsImplicit));
-            findings.AddRange(new EjectionCheck(reader, arguments[0], chain).Run());
+            findings.AddRange(new ReportCheck(reader, arguments[0], chain).Run());
         }
         catch (Exception failure) when (failure is ConsulException or MeshFormatException)
         {

@@ -4,7 +4,7 @@ using K8sConsul.Mesh;
 
 namespace K8sConsul.Cli.Tests.MeshCommands;
 
-public sealed class EjectionCheckTests
+public sealed class ReportCheckTests
 {
     [Fact]
     public void Reports_that_cannot_be_read_are_a_warning()
@@ -12,10 +12,10 @@ public sealed class EjectionCheckTests
         using ConsulClient client = ConsulClient.TryCreate(new ConsulClientOptions { Address = $"127.0.0.1:{Ports.Take()}" }, out _)!;
         var reader = new MeshReader(client, new QueryOptions(), callerDatacenter: "");
 
-        Finding finding = Assert.Single(new EjectionCheck(reader, "web", new DiscoveryChain()).Run());
+        Finding finding = Assert.Single(new ReportCheck(reader, "web", new DiscoveryChain()).Run());
 
         Assert.Equal(Severity.Warning, finding.Severity);
-        Assert.Contains("ejections are unknown", finding.Text, StringComparison.Ordinal);
+        Assert.Contains("their calls are unknown", finding.Text, StringComparison.Ordinal);
         Assert.Contains("consul connect proxy status", finding.Fix, StringComparison.Ordinal);
     }
 }

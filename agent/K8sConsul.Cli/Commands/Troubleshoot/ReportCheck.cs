@@ -1,0 +1,77 @@
+using K8sConsul.Agent.Diagnostics;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Mesh;
+using K8sConsul.Outcomes;
+
+namespace K8sConsul.Cli.Commands.Troubleshoot;
+
+/// <summary>Shows what the proxies on both sides have really seen, in the words of <c>consul status</c>.</summary>
+internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryChain chain)
+{
+    private const string EjectionFix = "Read the log of that instance. The proxy tries it again after 30 seconds, and later each time.";
+
+    /// <returns>None if the proxies report no failure.</returns>
+    public List<Finding> Run()
+    {
+        List<PartFinding> findings;
+        try
+        {
+            // The leader has only the reports of its own datacenter.
+            IEnumerable<string> called = chain.Targets.Values
+                .Where(target => target.Peer.Length == 0 && target.Datacenter == chain.Datacenter)
+                .Select(static target => target.Service);
+            findings = [.. called.Prepend(source).Distinct(StringComparer.Ordinal).SelectMany(reader.ProxyFindings)];
+        }
+        catch (ConsulException failure)
+        {
+            string text = $"the reports of the proxies cannot be read, so their calls are unknown: {failure.Message}";
+            return [new(Severity.Warning, "reports", text, $"Run `consul connect proxy status` beside each proxy of {source}.")];
+        }
+
+        PartFinding[] ofCalls = [.. findings.Select(WithCasesOfThisCall).Where(static finding => finding.Cases.Count > 0)];
+        bool mostFail = Array.Exists(ofCalls, static finding => finding.Name == JobKinds.Upstream.Name && finding.Degrades)
+            && ofCalls.Where(static finding => finding.Name == JobKinds.Upstream.Name)
+                .SelectMany(static finding => finding.Cases)
+                .All(static found => found.Failed > found.Succeeded);
+        return
+        [
+            .. Diagnosis.OfReports(PartFinding.InOrder(ofCalls.Where(static finding => finding.Degrades)))
+                .Select(problem => Describe(problem, mostFail)),
+            .. ofCalls.Where(static finding => finding.Name == JobKinds.Ejection.Name).SelectMany(static one => one.Cases).Select(Describe),
+        ];
+    }
+
+    /// <param name="mostFail">Whether each proxy that reports failed calls has more of those than successful ones.</param>
+    private static Finding Describe(Problem problem, bool mostFail)
+    {
+        bool isOfCalls = problem.Kind == JobKinds.Upstream.Name;
+        bool failsCalls = isOfCalls || problem.Effects.Any(static effect => effect.Kind == JobKinds.Upstream.Name);
+        return new Finding(
+            mostFail && failsCalls ? Severity.Failure : Severity.Warning,
+            isOfCalls ? "calls" : "proxy",
+            $"{problem.Symptom} {problem.Cause}".TrimEnd(),
+            isOfCalls ? ErrorAdvice.ForUpstream(problem.Error) : problem.NextStep);
+    }
+
+    /// <summary>Leaves out what concerns the caller's other upstreams, and those of the called service.</summary>
+    private PartFinding WithCasesOfThisCall(PartFinding finding)
+    {
+        if (finding.Name != JobKinds.Upstream.Name && finding.Name != JobKinds.Ejection.Name)
+        {
+            return finding;
+        }
+
+        FindingCase[] cases = [.. finding.Cases.Where(found => found.Service == source && IsCalled(found.Subject.Split('@')[0]))];
+        return finding with { Cases = cases, Count = cases.Length };
+    }
+
+    private bool IsCalled(string service) => service == chain.ServiceName || chain.Targets.Values.Any(target => target.Service == service);
+
+    private Finding Describe(FindingCase ejection)
+    {
+        string node = ejection.Node.Length > 0 ? $" on {ejection.Node}" : string.Empty;
+        string instances = ejection.Error.Length > 0 ? ejection.Error : "the token may not read which, or why";
+        string text = $"the proxy of {source}{node} leaves out instances of {ejection.Subject}: {instances}";
+        return new Finding(Severity.Warning, "ejection", text, EjectionFix);
+    }
+}
