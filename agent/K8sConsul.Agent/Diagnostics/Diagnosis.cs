@@ -62,8 +62,7 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
                 Severity.Unknown when problems > 0 => $"UNKNOWN: {subject} could not be checked in full.",
                 Severity.Unknown => $"UNKNOWN: no problem was found, but these parts could not be checked: {unseen}.",
                 _ when unseen.Length == 0 => $"WELL: {subject} has no problems.",
-                _ when Observations.Migration is { Value.UsesSource: true } =>
-                    $"WELL as far as relaying servers can tell. Not checked: {unseen}.",
+                _ when Observations.Relays => $"WELL as far as relaying servers can tell. Not checked: {unseen}.",
                 _ => $"WELL as far as an older release reports. Not checked: {unseen}.",
             };
         }
@@ -115,10 +114,15 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
             ]);
     }
 
-    private IEnumerable<Problem> FailedChecks() => Parts
-        .Where(static part => part.Status.Gap?.Kind is GapKind.Failed or GapKind.NoResponse)
-        .GroupBy(static part => part.Status.Gap!, static part => part.Name)
-        .Select(static same => new Problem(
+    private IEnumerable<Problem> FailedChecks()
+    {
+        (string Name, Gap Gap)[] failed =
+        [
+            .. from part in Parts
+               where part.Status.Gap?.Kind is GapKind.Failed or GapKind.NoResponse
+               select (part.Name, part.Status.Gap!),
+        ];
+        return failed.GroupBy(part => Innermost(part.Gap), static part => part.Name).Select(static same => new Problem(
             "check-failed",
             Severity.Unknown,
             $"These parts could not be checked: {string.Join(", ", same)}.",
@@ -127,4 +131,10 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
         {
             Part = same.First(),
         });
+
+        // Errors put their own words before those of their cause.
+        Gap Innermost(Gap gap) => failed.Select(static other => other.Gap)
+            .Where(other => gap.Reason.EndsWith(other.Reason, StringComparison.Ordinal))
+            .MinBy(static other => other.Reason.Length)!;
+    }
 }

@@ -10,6 +10,9 @@ public static class ErrorAdvice
 
     public const string OpenRpcPort = "Open port 8300 of the servers for TCP in the firewalls on the way. If it is open, check their load.";
 
+    public const string CheckRelaySource =
+        "Check that HashiCorp's servers run and have a leader, and that migration.source names their HTTP API.";
+
     /// <summary>Such an agent cannot verify the token of <c>consul reload</c> or <c>consul acl set-agent-token</c>.</summary>
     private const string ConfigureAgentToken =
         "The agent needs a valid agent token to get its certificate. Put one in acl.tokens.agent in its configuration, and send it SIGHUP "
@@ -30,6 +33,9 @@ public static class ErrorAdvice
         ErrorKind.Certificate => CheckAgentCa,
         _ => null,
     };
+
+    /// <returns>Null unless the error of a read through an agent names its cause.</returns>
+    public static string? ForRead(ErrorKind error) => error == ErrorKind.Relay ? CheckRelaySource : ForAgentTls(error);
 
     /// <param name="job">The name of the finding.</param>
     /// <returns>Null if the error says no more than the job does.</returns>

@@ -26,6 +26,9 @@ public enum ErrorKind
     /// <summary>An agent with <c>auto_encrypt</c> has not been given a certificate.</summary>
     NoCertificate,
 
+    /// <summary>A server cannot pass a request on to HashiCorp's Consul.</summary>
+    Relay,
+
     WrongDatacenter,
     Memory,
     DiskFull,

@@ -8,6 +8,7 @@ public static class ErrorKinds
     private static readonly (string Text, ErrorKind Kind)[] _marks =
     [
         ("part of wrong datacenter", ErrorKind.WrongDatacenter),
+        ("relaying to HashiCorp's Consul at", ErrorKind.Relay),
         ("(auto_encrypt)", ErrorKind.NoCertificate),
         ("x509: ", ErrorKind.Certificate),
         ("ACLs deny the service", ErrorKind.RegistrationDenied),

@@ -117,8 +117,9 @@ public sealed class CausesTests
     public void A_check_that_has_failed_gives_its_cause()
     {
         var gap = new Gap(GapKind.Failed, "the source does not respond");
+        Gap wrapped = gap with { Reason = "the token cannot be verified: " + gap.Reason };
 
-        var diagnosis = Diagnosis.Of(Seen("") with { Services = new(null, gap), Tokens = new(null, gap) }, skipped: []);
+        var diagnosis = Diagnosis.Of(Seen("") with { Services = new(null, wrapped), Tokens = new(null, gap) }, skipped: []);
 
         Problem problem = Assert.Single(diagnosis.Problems());
         Assert.Equal("UNKNOWN: the datacenter could not be checked in full.", diagnosis.Headline);

@@ -44,7 +44,7 @@ internal static class MigrationCheck
                 failing.Count == status.Sources.Count ? Severity.Down : Severity.Degraded,
                 $"Requests cannot be relayed to {Phrases.List(failing.ConvertAll(static source => source.Address))}.",
                 Phrases.Sentence($"{first.Address}: {first.Error}"),
-                "Check that HashiCorp's servers run and have a leader, and that migration.source names their HTTP API.")
+                ErrorAdvice.CheckRelaySource)
             {
                 IsRootCause = true,
             };

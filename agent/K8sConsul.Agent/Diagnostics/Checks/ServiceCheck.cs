@@ -24,7 +24,7 @@ internal static class ServiceCheck
     {
         if (!seen.Services.HasValue)
         {
-            return PartStatus.Unseen(seen.Migration is { Value.UsesSource: true } ? Gap.Relayed : seen.Services.Gap);
+            return PartStatus.Unseen(seen.Relays ? Gap.Relayed : seen.Services.Gap);
         }
 
         List<ServiceTotals> services = seen.Services.Value.Services;

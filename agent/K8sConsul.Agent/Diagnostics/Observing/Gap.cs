@@ -38,6 +38,6 @@ public sealed record Gap(GapKind Kind, string Reason)
         (401, _) => new Gap(GapKind.Disabled, "ACLs are disabled"),
         (404, _) => OlderRelease("the agent"),
         _ when body.Length == 0 => new Gap(GapKind.Failed, $"the agent responded with status {Phrases.Number(status)}"),
-        _ => new Gap(GapKind.Failed, body) { NextStep = ErrorAdvice.ForAgentTls(ErrorKinds.Of(body)) },
+        _ => new Gap(GapKind.Failed, body) { NextStep = ErrorAdvice.ForRead(ErrorKinds.Of(body)) },
     };
 }

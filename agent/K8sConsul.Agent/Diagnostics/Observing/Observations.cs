@@ -54,6 +54,9 @@ public sealed record Observations
 
     public bool MayHaveAcls => Tokens.Gap?.Kind != GapKind.Disabled;
 
+    /// <summary>Whether the servers relay to HashiCorp's Consul. While that verifies no token, only the errors show it.</summary>
+    public bool Relays => Migration is { Value.UsesSource: true } || ErrorKinds.Of(Tokens.Gap?.Reason ?? string.Empty) == ErrorKind.Relay;
+
     /// <summary>Also true if the agent does not tell.</summary>
     public bool MayBeOnKubernetes => Cluster.Value?.Kubernetes is not null || Agent.Value?.Platform != AgentReport.Machine;
 
