@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
 namespace K8sConsul.Go;
@@ -32,11 +31,6 @@ public static class GoErrors
             40 => "too many levels of symbolic links",
             _ => OfLibrary(errno),
         };
-    }
-
-    public static string OfSocket(SocketException failure)
-    {
-        return OfErrno(failure.NativeErrorCode);
     }
 
     /// <summary>What went wrong with a file, without the operation and the path.</summary>

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using K8sConsul.Grpc.Net;
+using K8sConsul.Go;
 
 namespace K8sConsul.Agent.Dns;
 

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Dns;
+using K8sConsul.Go;
 using K8sConsul.Outcomes;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -139,7 +140,7 @@ internal sealed partial class Recursor(TimeProvider time, ILogger logger) : IRec
         }
         catch (Exception failure) when (failure is SocketException or EndOfStreamException)
         {
-            LogFailed(logger, recursor, failure.Message);
+            LogFailed(logger, recursor, GoNetError.Reason(failure));
             return 0;
         }
     }

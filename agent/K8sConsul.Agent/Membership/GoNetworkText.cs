@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 using K8sConsul.Gossip;
-using K8sConsul.Grpc.Net;
 
 namespace K8sConsul.Agent.Membership;
 

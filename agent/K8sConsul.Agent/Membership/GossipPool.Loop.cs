@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using K8sConsul.Go;
 using K8sConsul.Gossip;
 using K8sConsul.Logging;
 using K8sConsul.Timing;
@@ -194,7 +195,7 @@ public sealed partial class GossipPool
         catch (SocketException e)
         {
             // As good as lost on the way; the failure detector deals with both alike.
-            LogSendFailed(send.To, e.Message);
+            LogSendFailed(send.To, GoNetError.Reason(e));
         }
         catch (ObjectDisposedException) when (_stop.IsCancellationRequested)
         {

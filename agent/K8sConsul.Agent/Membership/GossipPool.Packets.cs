@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 
 namespace K8sConsul.Agent.Membership;
 
@@ -38,7 +39,7 @@ public sealed partial class GossipPool
                 }
 
                 // An earlier packet of ours bounced, or the kernel is short of something. The socket itself goes on.
-                LogReceiveFailed(e.Message);
+                LogReceiveFailed(GoNetError.Reason(e));
             }
         }
     }

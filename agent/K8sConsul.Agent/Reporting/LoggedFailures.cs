@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Globalization;
+using K8sConsul.Go;
 using K8sConsul.Logging;
 using K8sConsul.Outcomes;
 using Microsoft.Extensions.Logging;
@@ -89,7 +90,7 @@ internal sealed class LoggedFailures(JobBoard jobs)
     private static string TextOf(object? value) => value switch
     {
         IOException or UnauthorizedAccessException => ((Exception)value).Message,
-        Exception other => other.GetType().Name,
+        Exception other => GoNetError.FindReason(other) ?? other.GetType().Name,
         _ => Convert.ToString(value, CultureInfo.InvariantCulture) ?? string.Empty,
     };
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Dns;
+using K8sConsul.Go;
 using K8sConsul.Outcomes;
 using K8sConsul.Timing;
 
@@ -77,7 +78,7 @@ internal sealed class PortProbes(IReadOnlyList<IPEndPoint> dns, IReadOnlyList<IP
         }
         catch (SocketException failure)
         {
-            return failure.Message;
+            return GoNetError.Reason(failure);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

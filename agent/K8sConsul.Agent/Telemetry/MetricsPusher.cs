@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Threading.Channels;
+using K8sConsul.Go;
 using K8sConsul.Logging;
 using K8sConsul.Loops;
 using K8sConsul.Metrics;
@@ -58,7 +59,7 @@ internal sealed partial class MetricsPusher(ILineFormat format, ILineTransport t
             }
             catch (SocketException failure)
             {
-                LogFailed(transport.Address, failure.Message);
+                LogFailed(transport.Address, GoNetError.Reason(failure));
                 await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
                 while (_queue.Reader.TryRead(out _))
                 {

@@ -57,7 +57,7 @@ internal sealed partial class HttpWatchHandler(HttpHandlerSettings settings, Tim
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
-            LogFailed(ShownUrl, failure.Message);
+            LogFailed(ShownUrl, GoNetError.Reason(failure));
             return false;
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 using K8sConsul.Proxy.Context;
 
 namespace K8sConsul.Proxy.Control;
@@ -46,7 +47,7 @@ internal sealed class AgentAddressCache(Func<string, Task<IPAddress[]>> lookup, 
         {
             if (!Interlocked.Exchange(ref _isFailing, true))
             {
-                runtime.Logger.UsingLastAddress(host, known[0], failure.Message);
+                runtime.Logger.UsingLastAddress(host, known[0], GoNetError.Reason(failure));
             }
 
             return known;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using K8sConsul.Go;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Messages;
 using K8sConsul.Proxy.Serving;
@@ -54,7 +55,7 @@ internal sealed class DeclaredProbeHandler(Probe probe, ProbeRequest declared, I
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
-            return LocalReply.Unreachable.Because(failure.Message);
+            return LocalReply.Unreachable.Because(GoNetError.Reason(failure));
         }
     }
 

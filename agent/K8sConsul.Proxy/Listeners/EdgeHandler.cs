@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
+using K8sConsul.Go;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Security;
@@ -177,7 +178,7 @@ internal abstract class EdgeHandler(Protocol protocol, bool usesTls, EdgeSetting
         catch (Exception failure) when (Link.IsFailure(failure))
         {
             service.Runtime.Metrics.HandshakeFailures.WithLabels(service.Config.Service).Inc();
-            string reason = failure is OperationCanceledException ? "timed out" : failure.GetBaseException().Message;
+            string reason = GoNetError.Reason(failure);
             service.LogRefusal(connection, $"TLS handshake: {reason}", ProxyError.TlsProtocolError);
             return null;
         }

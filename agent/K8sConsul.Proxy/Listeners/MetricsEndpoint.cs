@@ -1,5 +1,6 @@
 using System.Net;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Telemetry;
 
@@ -48,7 +49,7 @@ internal static class MetricsEndpoint
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
         {
             runtime.Metrics.MergeUp.Set(0);
-            runtime.Logger.MergeFailed(failure.Message);
+            runtime.Logger.MergeFailed($"{application.Authority}: {GoNetError.Reason(failure)}");
             return [];
         }
     }

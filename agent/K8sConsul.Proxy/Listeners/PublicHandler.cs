@@ -1,6 +1,7 @@
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
+using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
@@ -148,7 +149,7 @@ internal sealed partial class PublicHandler(PublicListenerConfig config, IInboun
         catch (AuthenticationException failure)
         {
             _runtime.Metrics.HandshakeFailures.WithLabels(_name).Inc();
-            service.LogRefusal(connection, $"TLS handshake failed: {failure.GetBaseException().Message}", ProxyError.TlsProtocolError);
+            service.LogRefusal(connection, $"TLS handshake failed: {GoNetError.Reason(failure)}", ProxyError.TlsProtocolError);
             return null;
         }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using K8sConsul.Go;
 
 namespace K8sConsul.Proxy.Transport;
 
@@ -11,7 +12,7 @@ internal sealed class ConnectException : IOException
         : base(message) => Error = error;
 
     public ConnectException(EndPoint address, Exception cause)
-        : base($"connect to {address}: {(cause is OperationCanceledException ? "timed out" : cause.GetBaseException().Message)}")
+        : base($"connect to {address}: {GoNetError.Reason(cause)}")
     {
         Error = cause switch
         {

@@ -1,6 +1,7 @@
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Relaying;
@@ -97,7 +98,7 @@ internal sealed class SourceClient(
         }
         catch (HttpRequestException failure)
         {
-            throw failure.InnerException as NotConnectedException ?? new IOException(failure.GetBaseException().Message, failure);
+            throw failure.InnerException as NotConnectedException ?? new IOException(GoNetError.Reason(failure), failure);
         }
         catch (OperationCanceledException failure) when (!cancellationToken.IsCancellationRequested)
         {

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Timing;
 
@@ -64,7 +65,7 @@ internal static class SourceConnections
             {
                 OperationCanceledException => "timeout while connecting",
                 AuthenticationException => $"TLS failed; check the CA and migration.tls_server_name: {failure.GetBaseException().Message}",
-                _ => failure.Message,
+                _ => GoNetError.Reason(failure),
             });
         }
     }

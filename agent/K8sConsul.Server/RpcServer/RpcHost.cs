@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Grpc.AspNetCore.Server.Model;
+using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Listening;
 using K8sConsul.Server.Rpc;

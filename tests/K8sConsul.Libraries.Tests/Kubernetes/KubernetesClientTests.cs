@@ -133,7 +133,7 @@ public sealed class KubernetesClientTests : IDisposable
     {
         using var client = new KubernetesClient(access, TimeProvider.System);
         KubernetesException refusal = await Assert.ThrowsAsync<KubernetesException>(() => client.ListPodsAsync("n", "", "", CancellationToken.None));
-        Assert.Contains("SSL connection", refusal.Message);
+        Assert.Contains("TLS handshake failed: ", refusal.Message);
     }
 
     private static bool IsList(HttpRequest request) => !request.Query.ContainsKey("watch");

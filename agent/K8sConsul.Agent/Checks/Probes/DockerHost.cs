@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 
 namespace K8sConsul.Agent.Checks.Probes;

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Outside;
 

@@ -1,8 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Contracts.Client;
-using K8sConsul.State.Records;
+using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
+using K8sConsul.State.Records;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Agent.Checks.Probes;

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
-using K8sConsul.Grpc.Net;
+using K8sConsul.Go;
 
 namespace K8sConsul.Cli.Commands.Agent;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Transport;
@@ -68,7 +69,7 @@ internal sealed class ProxyStatusCommand : Command
         catch (Exception failure) when (failure
             is HttpRequestException or OperationCanceledException or FormatException or MeshFormatException or CommandFailedException)
         {
-            return Fail($"Error reading the status of the proxy at {_address.Value}: {failure.Message}");
+            return Fail($"Error reading the status of the proxy at {_address.Value}: {GoNetError.Reason(failure)}");
         }
     }
 

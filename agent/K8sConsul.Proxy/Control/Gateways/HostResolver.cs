@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.RateLimiting;
+using K8sConsul.Go;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Timing;
 
@@ -89,7 +90,7 @@ internal sealed class HostResolver(ProxyRuntime runtime, Action changed)
         }
         catch (Exception failure) when (failure is SocketException or ArgumentException)
         {
-            return new(previous, failure.Message);
+            return new(previous, GoNetError.Reason(failure));
         }
     }
 }

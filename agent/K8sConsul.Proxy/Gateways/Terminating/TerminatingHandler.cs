@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using K8sConsul.Go;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Listeners;
@@ -99,7 +100,7 @@ internal sealed class TerminatingHandler : HttpListenerHandler, IInboundListener
         catch (AuthenticationException failure)
         {
             _gateway.Runtime.Metrics.HandshakeFailures.WithLabels(_gateway.Config.Service).Inc();
-            _gateway.LogRefusal(connection, $"TLS handshake failed: {failure.Message}", ProxyError.TlsProtocolError);
+            _gateway.LogRefusal(connection, $"TLS handshake failed: {GoNetError.Reason(failure)}", ProxyError.TlsProtocolError);
             return null;
         }
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
 
 namespace K8sConsul.Grpc.Net;
 
@@ -62,12 +63,7 @@ public static class GoDialer
 
     private static DialException LookupFailed(string network, string host, SocketError error, Exception inner)
     {
-        string reason = error switch
-        {
-            SocketError.HostNotFound or SocketError.NoData => "no such host",
-            SocketError.TryAgain => "server misbehaving",
-            _ => GoNetError.Text(error),
-        };
+        string reason = error == SocketError.TryAgain ? "server misbehaving" : GoNetError.Text(error);
         return new DialException($"dial {network}: lookup {host}{NameServer()}: {reason}", error, inner);
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 
 namespace K8sConsul.Grpc.Net;
 

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Go;
 using K8sConsul.Posix;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
@@ -63,7 +64,7 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
                 }
                 catch (Exception e) when (e is AuthenticationException or IOException or OperationCanceledException)
                 {
-                    refusal ??= OpenSslHandshake.IsMissingCertificate(e) ? NoCertificate : e.GetBaseException().Message;
+                    refusal ??= OpenSslHandshake.IsMissingCertificate(e) ? NoCertificate : GoNetError.Reason(e);
                     LogHandshakeFailed(logger, context.RemoteEndPoint, refusal);
                     return;
                 }

@@ -77,7 +77,7 @@ public sealed class ConsulClient : IDisposable
         }
         catch (Exception failure) when (failure is IOException or InvalidDataException)
         {
-            throw new ConsulException(failure.Message, failure);
+            throw ExplainBody(outgoing, failure);
         }
         finally
         {
@@ -97,7 +97,7 @@ public sealed class ConsulClient : IDisposable
         }
         catch (Exception failure) when (failure is IOException or InvalidDataException or HttpRequestException)
         {
-            throw new ConsulException(failure.Message, failure);
+            throw ExplainBody(outgoing, failure);
         }
     }
 
@@ -226,7 +226,7 @@ public sealed class ConsulClient : IDisposable
             }
             catch (TransportException failure)
             {
-                throw Explain(request, failure);
+                throw Explain(request, failure.Message, failure);
             }
         }
     }
@@ -248,15 +248,22 @@ public sealed class ConsulClient : IDisposable
             }
             catch (TransportException failure)
             {
-                throw Explain(request, failure);
+                throw Explain(request, failure.Message, failure);
             }
         }
     }
 
-    private ConsulException Explain(TransportRequest request, TransportException failure)
+    private ConsulException ExplainBody(TransportRequest request, Exception failure)
+    {
+        return GoNetError.FindReason(failure) is { } reason
+            ? Explain(request, reason, failure)
+            : new ConsulException(failure.Message, failure);
+    }
+
+    private ConsulException Explain(TransportRequest request, string reason, Exception failure)
     {
         string target = request.ShownTarget[_address.PathPrefix.Length..];
         string verb = request.Method[0] + request.Method[1..].ToLowerInvariant();
-        return new ConsulException($"{verb} \"{_address.BaseUrl}{target}\": {failure.Message}", failure);
+        return new ConsulException($"{verb} \"{_address.BaseUrl}{target}\": {reason}", failure);
     }
 }

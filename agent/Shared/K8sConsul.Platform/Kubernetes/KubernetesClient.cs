@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
 using K8sConsul.Kubernetes.Access;
 using K8sConsul.Kubernetes.Resources;
 using K8sConsul.Timing;
@@ -151,7 +152,15 @@ public sealed partial class KubernetesClient : IDisposable
         {
             throw new KubernetesException($"{call}: no answer in {s_timeout.TotalSeconds} seconds", late);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or UnauthorizedAccessException or JsonException)
+        catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
+        {
+            throw new KubernetesException($"{call}: TLS handshake failed: {GoNetError.Reason(failure)}", failure);
+        }
+        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        {
+            throw new KubernetesException($"{call}: {GoNetError.Reason(failure)}", failure);
+        }
+        catch (Exception failure) when (failure is UnauthorizedAccessException or JsonException)
         {
             throw new KubernetesException($"{call}: {failure.Message}", failure);
         }

@@ -1,5 +1,5 @@
 using System.Net.Http.Headers;
-using System.Net.Sockets;
+using K8sConsul.Go;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Outside;
@@ -70,9 +70,7 @@ public sealed class OutsideClient : IDisposable
     {
         HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError } refusal =>
             $"the tunnel was refused with status {(int?)refusal.StatusCode}",
-        SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain } lookup =>
-            $"the host name cannot be resolved: {lookup.Message}",
-        var cause => cause.Message,
+        _ => GoNetError.Reason(failure),
     };
 
     private static void AddHeader(HttpHeaders headers, string name, string value)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 using K8sConsul.Logging;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
@@ -62,9 +63,7 @@ public sealed partial class SocketAcceptor(
     {
         if (_lines.TryTake(LinesPerSecond, burst: 1))
         {
-            // .NET's text blames the system's limit, also when that of the process is reached.
-            bool isAtLimit = failure.SocketErrorCode == SocketError.TooManyOpenSockets;
-            LogAcceptFailed(logger, address, isAtLimit ? "too many open files" : failure.Message);
+            LogAcceptFailed(logger, address, GoNetError.Reason(failure));
         }
     }
 

@@ -101,8 +101,6 @@ internal sealed class StatusServer : IHttpApplication<IFeatureCollection>, IAsyn
     private static string Reason(Exception failure) => failure switch
     {
         { InnerException: AddressInUseException } => "bind: address already in use",
-        SocketException socket => GoErrors.OfSocket(socket),
-        { InnerException: SocketException socket } => GoErrors.OfSocket(socket),
-        _ => failure.Message,
+        _ => GoNetError.Reason(failure),
     };
 }

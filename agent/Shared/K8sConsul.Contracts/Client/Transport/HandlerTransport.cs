@@ -226,15 +226,15 @@ internal sealed class HandlerTransport : IDisposable
                 HostLookup.NoSuchHost(_address.Host).Message,
             // .NET knows no such socket error and names another.
             SocketException when _address.SocketPath is { } path && !File.Exists(path) => $"dial {target}: connect: no such file or directory",
-            SocketException socket => $"dial {target}: connect: {GoErrors.OfSocket(socket)}",
+            SocketException socket => $"dial {target}: connect: {GoNetError.Reason(socket)}",
             TimeoutException => $"dial {target}: i/o timeout",
             CertificateRefusedException refused => refused.Message,
             AuthenticationException tls => ClientTls.Explain(tls),
             HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } => "EOF",
-            IOException { InnerException: SocketException socket } => $"read {target}: read: {GoErrors.OfSocket(socket)}",
+            IOException { InnerException: SocketException socket } => $"read {target}: read: {GoNetError.Reason(socket)}",
             // In TLS 1.3 the alert about a client's certificate arrives after the handshake.
             IOException read when read.GetBaseException() is CryptographicException alert => $"remote error: tls: {alert.Message}",
-            _ => failure.Message,
+            _ => GoNetError.Reason(failure),
         };
         return new TransportException(text, failure);
     }

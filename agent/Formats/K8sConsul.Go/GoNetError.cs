@@ -1,11 +1,28 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace K8sConsul.Grpc.Net;
+namespace K8sConsul.Go;
 
-/// <summary>Texts of Go's <c>net</c> package, which Consul's users see as check output and error messages.</summary>
+/// <summary>
+/// The wording of expected network failures, for errors, logs and check output. It is that of Go's <c>net</c> package, which Consul's users
+/// know. The messages of .NET differ between systems, and often only refer to an inner exception.
+/// </summary>
 public static class GoNetError
 {
+    /// <summary>Why a connection failed, in a few words. It names no peer, so the caller adds the name and the address.</summary>
+    /// <returns>The message of the innermost exception, if the failure is not one of the network.</returns>
+    public static string Reason(Exception failure) => FindReason(failure) ?? failure.GetBaseException().Message;
+
+    /// <returns>Null if the failure is not one of the network. The text never quotes data.</returns>
+    public static string? FindReason(Exception? failure) => failure switch
+    {
+        null => null,
+        SocketException socket => Text(socket.SocketErrorCode),
+        TimeoutException or OperationCanceledException => "timed out",
+        EndOfStreamException or HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } => "connection closed",
+        _ => FindReason(failure.InnerException),
+    };
+
     /// <summary>The text of a failed system call, e.g. <c>connection refused</c>.</summary>
     public static string Text(SocketError error) => error switch
     {
@@ -26,7 +43,9 @@ public static class GoNetError
         SocketError.NoBufferSpaceAvailable => "no buffer space available",
         SocketError.TooManyOpenSockets => "too many open files",
         SocketError.Shutdown => "broken pipe",
-        _ => new SocketException((int)error).Message,
+        SocketError.HostNotFound or SocketError.NoData => "no such host",
+        SocketError.TryAgain => "temporary failure in name resolution",
+        _ => OfSystem(error),
     };
 
     /// <summary><c>listen tcp 127.0.0.1:8300: bind: address already in use</c>.</summary>
@@ -45,5 +64,11 @@ public static class GoNetError
         }
 
         return null;
+    }
+
+    private static string OfSystem(SocketError error)
+    {
+        string text = new SocketException((int)error).Message;
+        return text.Length == 0 ? $"socket error {(int)error}" : char.ToLowerInvariant(text[0]) + text[1..];
     }
 }
