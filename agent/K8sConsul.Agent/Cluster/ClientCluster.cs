@@ -20,6 +20,9 @@ internal sealed record ClientChoice(
     /// <inheritdoc cref="ClusterChoice.UsesStranger"/>
     public bool UsesStranger { get; init; }
 
+    /// <summary>The live servers of the cluster in use, including those that are stopping.</summary>
+    public IReadOnlyList<ServerParts> Servers { get; init; } = [];
+
     /// <summary>While the agent has no servers: those that it may use once they have told it that they have a leader.</summary>
     public IReadOnlyList<ServerParts> Candidates => Addresses.Count == 0 ? Questions : [];
 }
@@ -79,6 +82,7 @@ internal sealed class ClientCluster(ClusterMemory stored, string datacenter, Fun
                 AddressesIn(list), _choice.Questions, _choice.Memory, _choice.InUse, _choice.Others, ExplainNoServers(known))
             {
                 UsesStranger = _choice.UsesStranger,
+                Servers = [.. _choice.Servers],
             };
             bool hasNewCandidate = current.Candidates.Except(_snapshot?.Choice.Candidates ?? []).Any();
             _snapshot = new Snapshot(list, lastForeign, current);

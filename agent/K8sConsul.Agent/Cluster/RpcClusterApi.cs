@@ -144,12 +144,12 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                 catch (RpcException error) when (ApiForwarder.WasTooLarge(error))
                 {
                     _failures.Increment();
-                    return ApiResponse.Text(500, $"rpc error making call: {error.Status.Detail}");
+                    return ApiResponse.Text(500, ErrorOf(error, server));
                 }
                 catch (RpcException error) when (request.BodyStream is null && (isRead || GrpcFailure.WasNotSent(error)))
                 {
                     _failures.Increment();
-                    failure = $"rpc error making call: {error.Status.Detail}";
+                    failure = ErrorOf(error, server);
                     _order.MoveToEnd(server);
                     if (choice.InUse is null || choice.InUse == _cluster.Current.InUse)
                     {
@@ -169,7 +169,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                     // The server may have executed the request, so it is not sent again.
                     _failures.Increment();
                     _order.MoveToEnd(server);
-                    return Unreached($"rpc error making call: {error.Status.Detail}");
+                    return Unreached(ErrorOf(error, server));
                 }
             }
 
@@ -221,6 +221,10 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// <summary>The connection to one of <see cref="Servers"/>.</summary>
     public ChannelBase Channel(string server) => _pool.Channel(server);
 
+    /// <returns>The node name of one of <see cref="Servers"/>; null if gossip no longer lists it as alive.</returns>
+    public string? NameOf(string server) =>
+        _cluster.Current.Servers.FirstOrDefault(known => known.RpcAddress.ToString() == server)?.Name;
+
     public required LoopOwner Loops { get; init; }
 
     /// <summary>Starts the rebalancing. A connection is opened by the first request that needs it.</summary>
@@ -236,6 +240,9 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         await _rebalancing.ConfigureAwait(false);
         _pool.Dispose();
     }
+
+    private string ErrorOf(RpcException failure, string server) =>
+        $"rpc error making call: {PeerFailure.Describe(failure, server, NameOf(server))}";
 
     private void NoteReached(in JobWork work)
     {

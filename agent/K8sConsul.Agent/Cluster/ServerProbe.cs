@@ -36,7 +36,7 @@ internal static class ServerProbe
         {
             // A call to a server that dies can fail with an exception of HTTP, not of gRPC.
             cancellationToken.ThrowIfCancellationRequested();
-            return (failure as RpcException)?.Status ?? new Status(StatusCode.Unavailable, failure.Message);
+            return (failure as RpcException)?.Status ?? new Status(StatusCode.Unavailable, failure.Message, failure);
         }
     }
 }

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using K8sConsul.Agent.Cluster;
+using K8sConsul.Grpc;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Subscriptions;
 using K8sConsul.Server.Subscriptions.Wire;
@@ -40,6 +41,9 @@ internal sealed partial class ViewStream(
 
     /// <summary>Fails while no server can be reached. It does not fail if they refuse streams, because reads are then forwarded.</summary>
     public Job Job { get; init; } = JobBoard.Unread().Job(JobKinds.Views);
+
+    /// <summary>Returns the node name of the server at an address, or null.</summary>
+    public Func<string, string?> NameOf { get; init; } = static _ => null;
 
     private enum Outcome
     {
@@ -103,7 +107,7 @@ internal sealed partial class ViewStream(
         Task sending = Task.CompletedTask;
         Task rebalancing = WaitForPreferredServerAsync(server, ended.Token);
         Outcome outcome = Outcome.Unreachable;
-        string reason = "the server closed the stream";
+        string reason = $"the server at {server} closed the stream";
         try
         {
             using AsyncDuplexStreamingCall<SubscribeRequest, SubscribeResponse> call =
@@ -137,11 +141,11 @@ internal sealed partial class ViewStream(
         }
         catch (Exception) when (ended.IsCancellationRequested)
         {
-            reason = "the server did not respond in time";
+            reason = PeerFailure.Describe(new RpcException(GrpcFailure.DeadlineExceeded()), server, NameOf(server));
         }
         catch (RpcException failure)
         {
-            reason = failure.Status.Detail;
+            reason = PeerFailure.Describe(failure, server, NameOf(server));
             outcome = IsRefusal(failure.Status) ? Outcome.Unsupported : outcome;
         }
         catch (Exception failure)
@@ -192,7 +196,7 @@ internal sealed partial class ViewStream(
             return true;
         }
 
-        LogEnded(LogLevel.Debug, server, problem.Detail);
+        LogEnded(LogLevel.Debug, server, PeerFailure.Describe(new RpcException(problem), server));
         return false;
     }
 

@@ -51,6 +51,7 @@ public sealed partial class DatacenterCalls(
         long started = time.GetTimestamp();
         using JobWork work = connections.Job.BeginRequest(isTimed: !streamed && !request.MayTakeLong, cancellationToken);
         RpcException? failure = null;
+        string reason = "none of its servers is alive";
         foreach (string server in connections.Order.Arrange(servers))
         {
             if (failure is not null && time.GetElapsedTime(started) > LongestSearch)
@@ -67,8 +68,9 @@ public sealed partial class DatacenterCalls(
             }
             catch (RpcException error)
             {
-                LogFailed(datacenter, server, request.Method, request.Path, error.Status.Detail);
                 failure = error;
+                reason = PeerFailure.Describe(error, server);
+                LogFailed(datacenter, server, request.Method, request.Path, reason);
                 if (ApiForwarder.WasTooLarge(error))
                 {
                     break;
@@ -82,12 +84,12 @@ public sealed partial class DatacenterCalls(
             }
         }
 
-        work.Record(failure?.Status.Detail ?? "none of its servers is alive");
+        work.Record(reason);
 
         // Of a write whose connection broke nobody knows whether it was done.
         bool isUnreachable = failure is null || GrpcFailure.WasNotSent(failure) || (isRead && failure.StatusCode == StatusCode.Unavailable);
         throw ApiRefusedException.Failed(
-            $"{(isUnreachable ? "Remote DC has no server currently reachable" : "rpc error making call")}: {failure?.Status.Detail}");
+            $"{(isUnreachable ? "Remote DC has no server currently reachable" : "rpc error making call")}: {reason}");
     }
 
     /// <summary>The same for calls of the server itself: what goes wrong on the way is an answer too.</summary>

@@ -243,7 +243,7 @@ public sealed class OperationRunner(
         }
         catch (RpcException failure)
         {
-            throw ApiRefusedException.Failed($"rpc error making call: {failure.Status.Detail}");
+            throw ApiRefusedException.Failed($"rpc error making call: {PeerFailure.Describe(failure, address)}");
         }
     }
 

@@ -7,7 +7,7 @@ namespace K8sConsul.Grpc;
 
 /// <summary>
 /// What a failed call tells its caller. Consul shows the texts of grpc-go as the output of health checks and in answers of its API, so that
-/// failures of Grpc.Net.Client are put into those words.
+/// failures of Grpc.Net.Client are put into those words. They name no peer; <see cref="PeerFailure"/> does that for our own servers.
 /// </summary>
 public static class GrpcFailure
 {
@@ -45,7 +45,7 @@ public static class GrpcFailure
                 case HttpProtocolException reset when reset.Message.Contains("reset the stream", StringComparison.Ordinal):
                     // Only the text tells a stream's end from the connection's.
                     return new Status(CodeOf(reset.ErrorCode), $"stream terminated by RST_STREAM with error code: {NameOf(reset.ErrorCode)}", cause);
-                case HttpRequestException or HttpIOException or SocketException:
+                case HttpRequestException or IOException or SocketException:
                     broken ??= cause;
                     break;
             }

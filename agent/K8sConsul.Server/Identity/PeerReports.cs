@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using K8sConsul.Clustering.Identity;
 using K8sConsul.Gossip;
+using K8sConsul.Grpc;
 using K8sConsul.Raft;
 using K8sConsul.Server.Rpc.Wire;
 
@@ -35,7 +36,7 @@ internal static class PeerReports
             }
             catch (RpcException failure)
             {
-                onFailure(server.Name, failure.Status.Detail);
+                onFailure(server.Name, PeerFailure.Describe(failure, server.RpcAddress.ToString()));
                 return (server.Name, null);
             }
         }

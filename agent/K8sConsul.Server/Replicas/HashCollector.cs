@@ -80,8 +80,8 @@ internal sealed partial class HashCollector(
         }
         catch (RpcException failure)
         {
-            Status status = GrpcFailure.StatusOf(failure);
-            LogNotCompared(server.ToString(), status.StatusCode == StatusCode.Unimplemented ? "it runs an older release" : status.Detail);
+            string reason = addressOf(server) is { } address ? PeerFailure.Describe(failure, address) : failure.Status.Detail;
+            LogNotCompared(server.ToString(), failure.StatusCode == StatusCode.Unimplemented ? "it runs an older release" : reason);
             return null;
         }
 

@@ -48,7 +48,8 @@ internal sealed partial class QuarantineCalls(
         }
         catch (RpcException failure)
         {
-            LogNotTold(judgement.Server.ToString(), GrpcFailure.StatusOf(failure).Detail);
+            string reason = addressOf(judgement.Server) is { } address ? PeerFailure.Describe(failure, address) : failure.Status.Detail;
+            LogNotTold(judgement.Server.ToString(), reason);
             return false;
         }
     }

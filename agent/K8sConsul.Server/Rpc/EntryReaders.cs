@@ -1,5 +1,6 @@
 using Grpc.Core;
 using K8sConsul.Clustering.Releases;
+using K8sConsul.Grpc;
 using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -89,7 +90,7 @@ public sealed class EntryReaders(RaftHost raft, ServerId self, RpcPool pool, Fun
         }
         catch (RpcException failure)
         {
-            string text = $"server {address} does not answer, and may be of an older release: {failure.Status.Detail}";
+            string text = $"server {address} does not answer, and may be of an older release: {PeerFailure.Describe(failure, address)}";
             return new Obstacle(id, IsSilent: true, text);
         }
     }

@@ -18,9 +18,10 @@ public sealed class StalledServerTests
         string status = $"/proc/{cluster.Servers[0].ProcessId}/status";
         await Eventually.TrueAsync(() => File.ReadAllText(status).Contains("T (stopped)", StringComparison.Ordinal), "it is halted");
         using HttpResponseMessage answer = await cluster.Clients[0].Http.PutAsync("/v1/kv/a", new StringContent("meanwhile"));
-        Assert.Equal(
-            (HttpStatusCode.InternalServerError, "rpc error making call: context deadline exceeded"),
-            (answer.StatusCode, await answer.Content.ReadAsStringAsync()));
+        Assert.Equal(HttpStatusCode.InternalServerError, answer.StatusCode);
+        Assert.Matches(
+            @"^rpc error making call: no response from (server \S+|the server) at [\d.]+:\d+: context deadline exceeded$",
+            await answer.Content.ReadAsStringAsync());
     }
 
     /// <summary>The first server leads, and the client stays with it, because the others join later.</summary>

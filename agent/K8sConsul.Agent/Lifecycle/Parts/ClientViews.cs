@@ -35,6 +35,7 @@ internal sealed class ClientViews
             Random.Shared,
             agent.Logs.CreateLogger("agent.views"))
         {
+            NameOf = client.NameOf,
             Job = agent.Jobs.Job(JobKinds.Views),
         };
         Part = agent.Loop("views", stream.RunAsync);

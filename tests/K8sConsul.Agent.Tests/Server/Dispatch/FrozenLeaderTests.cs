@@ -44,7 +44,8 @@ public sealed class FrozenLeaderTests : IAsyncLifetime
         Assert.Null(await leader.Raft.TransferLeadershipAsync(next.Id, Token));
         await follower.ElapseAsync(TimeSpan.FromSeconds(1.5));
 
-        Assert.Equal((500, "rpc error making call: the server stopped responding; the outcome of a write is unknown"), await writing);
+        const string Abandoned = "rpc error making call: the server stopped responding; the outcome of a write is unknown";
+        Assert.Equal((500, $"{Abandoned} (the server at {frozen.LocalEndpoint})"), await writing);
         Assert.Equal((200, "read"), await reading);
         Assert.Equal(404, (await next.CallAsync("GET", "/v1/kv/a")).Status);
         await stop.CancelAsync();

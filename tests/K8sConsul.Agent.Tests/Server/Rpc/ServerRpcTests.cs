@@ -175,7 +175,8 @@ public sealed class ServerRpcTests : IAsyncLifetime
         int calls = 0;
         await using RpcHost broken = await FakePeers.StartAsync(new FakePeers.BreaksOff(() => Interlocked.Increment(ref calls)));
         follower.Believes = _ => broken.EndPoint.ToString();
-        Assert.Equal((500, "rpc error making call: broken off"), await follower.CallAsync("PUT", "/v1/kv/a", body: "x"));
+        string error = $"rpc error making call: broken off (the server at {broken.EndPoint})";
+        Assert.Equal((500, error), await follower.CallAsync("PUT", "/v1/kv/a", body: "x"));
         Assert.Equal(1, calls);
     }
 

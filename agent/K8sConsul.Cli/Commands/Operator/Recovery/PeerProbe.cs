@@ -4,6 +4,7 @@ using System.Text;
 using Grpc.Core;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
+using K8sConsul.Grpc;
 using K8sConsul.Raft;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
@@ -47,7 +48,7 @@ internal sealed class PeerProbe(IRpcTls? tls, ApiSource source, TimeProvider tim
         }
         catch (RpcException failure)
         {
-            return (PeerCondition.Undetermined, failure.Status.Detail);
+            return (PeerCondition.Undetermined, PeerFailure.Describe(failure, address));
         }
     }
 
