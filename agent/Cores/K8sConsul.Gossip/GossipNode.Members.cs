@@ -64,6 +64,12 @@ public sealed partial class GossipNode
     /// <summary>Null unless another member has this node's identity.</summary>
     public IdentityConflict? Conflict => _memberlist.Conflict;
 
+    /// <summary>Whether our own probes keep succeeding over TCP only.</summary>
+    public UdpFault UdpFault => _memberlist.UdpFault;
+
+    /// <summary>The members that keep responding to our probes over TCP only.</summary>
+    public ImmutableHashSet<string> TcpOnlyMembers => _memberlist.TcpOnlyMembers;
+
     /// <summary>By member name: what it told about its place when it last answered a probe of ours. Our own is among them.</summary>
     public ImmutableDictionary<string, Coordinate> CachedCoordinates => _coordinateCache;
 

@@ -154,7 +154,15 @@ public sealed partial class GossipPool
     {
         PublishedView last = _view;
         MemberList members = last.Members.Version == _node.MembersVersion ? last.Members : _node.Members();
-        var view = new PublishedView(members, _node.Stats, _node.Coordinate, _node.CachedCoordinates, _node.Suspects, _node.Conflict);
+        var view = new PublishedView(
+            members,
+            _node.Stats,
+            _node.Coordinate,
+            _node.CachedCoordinates,
+            _node.Suspects,
+            _node.Conflict,
+            _node.UdpFault,
+            _node.TcpOnlyMembers);
         if (view != last)
         {
             _metrics.Published(last, view);

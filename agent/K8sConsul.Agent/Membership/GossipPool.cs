@@ -105,6 +105,12 @@ public sealed partial class GossipPool : IAsyncDisposable
     /// <summary>Consul's <c>serf_lan</c> or <c>serf_wan</c> figures.</summary>
     public GossipStats Stats => _view.Stats;
 
+    /// <summary>Whether UDP is blocked at this member.</summary>
+    public UdpFault UdpFault => _view.UdpFault;
+
+    /// <summary>The names of the members that keep responding to our probes over TCP only.</summary>
+    public IReadOnlySet<string> TcpOnlyMembers => _view.TcpOnlyMembers;
+
     /// <summary>The keys of the keyring in Base64; none without encryption.</summary>
     public IEnumerable<string> InstalledKeys => _keyring?.Keys.Select(static key => key.Base64) ?? [];
 

@@ -10,7 +10,9 @@ internal sealed record PublishedView(
     Coordinate Coordinate,
     ImmutableDictionary<string, Coordinate> CachedCoordinates,
     ImmutableDictionary<string, TimeSpan> Suspects,
-    IdentityConflict? Conflict)
+    IdentityConflict? Conflict,
+    UdpFault UdpFault,
+    ImmutableHashSet<string> TcpOnlyMembers)
 {
     public static readonly PublishedView Empty = new(
         MemberList.Empty,
@@ -18,5 +20,7 @@ internal sealed record PublishedView(
         Coordinate.Initial,
         ImmutableDictionary<string, Coordinate>.Empty,
         ImmutableDictionary<string, TimeSpan>.Empty,
-        Conflict: null);
+        Conflict: null,
+        UdpFault.None,
+        TcpOnlyMembers: []);
 }

@@ -19,6 +19,7 @@ internal sealed partial class Memberlist
         try
         {
             HandleMessage(_codec.Open(datagram), new PacketOrigin(from, receivedAt), new PacketBudget(), depth: 0);
+            _udp.NotePacket();
         }
         catch (Exception e) when (e is GossipFormatException or MsgPackFormatException)
         {

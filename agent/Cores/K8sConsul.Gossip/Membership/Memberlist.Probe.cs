@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using K8sConsul.Gossip.Wire;
 
 namespace K8sConsul.Gossip;
@@ -6,6 +7,7 @@ namespace K8sConsul.Gossip;
 internal sealed partial class Memberlist
 {
     private readonly Dictionary<uint, AckHandler> _ackHandlers = [];
+    private readonly UdpWatch _udp = new();
     private int _probeIndex;
     private Probe? _probe;
 
@@ -13,6 +15,10 @@ internal sealed partial class Memberlist
     private bool _probeTickMissed;
 
     private delegate void AckReceived(in Ack ack, TimeSpan receivedAt);
+
+    public UdpFault UdpFault => _udp.Fault;
+
+    public ImmutableHashSet<string> TcpOnlyMembers => _udp.TcpOnlyMembers;
 
     private void StartProbing() => _context.After(_context.Random.Next(_options.ProbeInterval), ProbeTick);
 
@@ -54,6 +60,8 @@ internal sealed partial class Memberlist
 
             considered++;
         }
+
+        _udp.Reset();
     }
 
     private void BeginProbe(NodeRecord node)
@@ -91,6 +99,7 @@ internal sealed partial class Memberlist
             _delegate.NotifyPingComplete(probe.Node, roundTrip, ack.Payload);
         }
 
+        _udp.NoteAck(probe.Node.Name);
         EndProbe(probe, awarenessDelta: -1);
     }
 
@@ -139,6 +148,7 @@ internal sealed partial class Memberlist
         {
             _context.Warn(
                 $"memberlist: Was able to connect to {probe.Node.Name} over TCP but UDP probes failed, network may be misconfigured");
+            _udp.NoteTcpOnly(probe.Node.Name);
             EndProbe(probe, awarenessDelta: -1);
             return;
         }
@@ -183,6 +193,7 @@ internal sealed partial class Memberlist
             if (forget)
             {
                 _byName.Remove(node.Name);
+                _udp.Forget(node.Name);
             }
 
             return forget;

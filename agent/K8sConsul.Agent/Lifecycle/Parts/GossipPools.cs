@@ -45,6 +45,7 @@ internal sealed partial class GossipPools : IAgentPart
             PeerListed = Duplicates.Take,
         });
         Wan = GossipSettings.Wan(agent.Config, agent.NodeId) is { } wan ? Pool(wan) : null;
+        BlockedUdp.ReportTo(agent.Jobs, Lan, Wan);
         if (agent.Config.Server.Migration.IsEnabled)
         {
             Lan.SetInitialTag(ConsulTags.MigrationTag, agent.Config.Server.Migration.SourceDigest());

@@ -530,6 +530,13 @@ public static class JobKinds
         "Correct it. \"kubectl describe\" shows all its conditions and Events.")
     { IsLasting = true, IsMinor = true, Controller = ControllerKinds.Operator };
 
+    public static readonly JobKind GossipUdp = new(
+        "gossip-udp",
+        "agents",
+        "An agent's gossip works over TCP only. It learns of changes late, and \"consul keyring\" fails.",
+        "Open the port that the error names for UDP, in both directions, in the firewall of that machine and of its network.")
+    { IsLasting = true, IsMinor = true };
+
     /// <summary>Causes come before their effects. Findings have the same order.</summary>
     public static readonly IReadOnlyList<JobKind> All =
     [
@@ -540,7 +547,7 @@ public static class JobKinds
         Sync, Views, Report, Http, AgentTask, Watch, WatchProgram, WatchHandler, Check, ExternalChecks, Login, Audit, AuditLoss,
         DatacenterDown, Datacenter, DnsPort, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady,
         JwtKeys, Inbound, Delivery, Upstream, Ejection, Handshake, AccessLog, RegistratorSilent, RegistratorSource, Registration,
-        ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, GatewayApiRule,
+        ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, GatewayApiRule, GossipUdp,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =

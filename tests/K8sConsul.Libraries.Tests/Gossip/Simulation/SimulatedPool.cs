@@ -41,6 +41,9 @@ internal sealed class SimulatedPool
     /// <summary>Messages between the two sides are lost while this says so.</summary>
     public Func<SimulatedNode, SimulatedNode, bool>? Partition { get; set; }
 
+    /// <summary>Packets from the first node to the second are lost while this says so. Streams still work.</summary>
+    public Func<SimulatedNode, SimulatedNode, bool>? DropsPackets { get; set; }
+
     public TimeSpan Now { get; private set; }
 
     public List<SimulatedNode> Nodes { get; } = [];
@@ -223,6 +226,11 @@ internal sealed class SimulatedPool
         PacketCount++;
         ByteCount += send.Datagram.Length;
         if (!_byAddress.TryGetValue(send.To, out SimulatedNode? to) || IsCut(from, to) || _random.NextDouble() < Faults.Loss)
+        {
+            return;
+        }
+
+        if (DropsPackets?.Invoke(from, to) == true)
         {
             return;
         }

@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using K8sConsul.Agent.Membership;
+using K8sConsul.Gossip;
+using K8sConsul.Outcomes;
+
+namespace K8sConsul.Agent.Reporting;
+
+/// <summary>Reports that UDP is blocked at this agent's gossip ports. Reports travel over TCP, so they still reach the leader.</summary>
+internal static class BlockedUdp
+{
+    public static void ReportTo(JobBoard jobs, GossipPool lan, GossipPool? wan)
+    {
+        jobs.Probe(JobKinds.GossipUdp, () => FindError(lan), "LAN");
+        if (wan is not null)
+        {
+            jobs.Probe(JobKinds.GossipUdp, () => FindError(wan) ?? FindDatacenterError(wan.Members, wan.TcpOnlyMembers), "WAN");
+        }
+    }
+
+    /// <summary>
+    /// Finds a firewall between datacenters, behind which each server still reaches its neighbours. A datacenter's only server has no
+    /// neighbours, so it reports the fault itself.
+    /// </summary>
+    /// <returns>Null unless all live servers of a datacenter respond over TCP only.</returns>
+    internal static string? FindDatacenterError(MemberList wan, IReadOnlySet<string> tcpOnly)
+    {
+        string[] errors =
+        [
+            .. from member in wan.All
+               where member.Status == MemberStatus.Alive
+               group member by member.Tag("dc") into servers
+               where servers.Count() > 1 && servers.All(server => tcpOnly.Contains(server.Name))
+               select $"the servers of {servers.Key}, such as {servers.First().Address}, respond over TCP but not over UDP",
+        ];
+        return errors.Length > 0 ? string.Join("; ", errors) : null;
+    }
+
+    /// <summary>A pool that has not started has no fault, and no local member yet.</summary>
+    private static string? FindError(GossipPool pool) => pool.UdpFault switch
+    {
+        UdpFault.None => null,
+        UdpFault.NothingArrives => $"no UDP packet arrives at {pool.LocalMember.Address}, although other members respond over TCP",
+        UdpFault.NobodyResponds => $"no member responds to UDP packets from {pool.LocalMember.Address}, although they respond over TCP",
+        _ => throw new UnreachableException(),
+    };
+}

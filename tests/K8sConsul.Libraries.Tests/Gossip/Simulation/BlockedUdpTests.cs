@@ -1,0 +1,97 @@
+namespace K8sConsul.Gossip.Tests.Simulation;
+
+/// <summary>Pools in which a firewall drops the packets of the member n2, and passes its streams.</summary>
+public sealed class BlockedUdpTests
+{
+    private static readonly TimeSpan _detection = TimeSpan.FromSeconds(30);
+
+    [Theory]
+    [InlineData(2, true, false, UdpFault.NothingArrives)]
+    [InlineData(3, true, false, UdpFault.NothingArrives)]
+    [InlineData(3, false, true, UdpFault.NobodyResponds)]
+    [InlineData(3, true, true, UdpFault.NothingArrives)]
+    [InlineData(20, true, false, UdpFault.NothingArrives)]
+    [InlineData(20, false, true, UdpFault.NobodyResponds)]
+    public void Only_the_blocked_member_finds_a_fault_until_its_port_is_opened(int count, bool inbound, bool outbound, UdpFault fault)
+    {
+        SimulatedPool pool = Settled(count);
+        SimulatedNode blocked = pool["n2"];
+
+        pool.DropsPackets = (from, to) => (inbound && to == blocked) || (outbound && from == blocked);
+        pool.RunFor(_detection);
+
+        Assert.Equal(fault, blocked.Core.UdpFault);
+        Assert.False(RunUntilFault(pool, pool.Nodes.Where(node => node != blocked)));
+        Assert.Equal(fault, blocked.Core.UdpFault);
+
+        pool.DropsPackets = null;
+        pool.RunFor(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(UdpFault.None, blocked.Core.UdpFault);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(10)]
+    public void Lost_packets_are_no_fault(int count)
+    {
+        SimulatedPool pool = Settled(count);
+
+        pool.Faults = new NetworkFaults { Loss = 0.2 };
+
+        Assert.False(RunUntilFault(pool, pool.Nodes));
+        Assert.Contains(pool.Nodes.SelectMany(static node => node.Log), static line => line.Contains("UDP probes failed"));
+    }
+
+    [Fact]
+    public void A_firewall_between_two_groups_shows_in_the_members_of_the_other_group()
+    {
+        SimulatedPool pool = Settled(6);
+
+        pool.DropsPackets = static (from, to) => (from.Number <= 3) != (to.Number <= 3);
+
+        Assert.False(RunUntilFault(pool, pool.Nodes));
+        Assert.Equal(["n4", "n5", "n6"], pool["n1"].Core.TcpOnlyMembers.Order());
+
+        pool.DropsPackets = null;
+        pool.RunFor(_detection);
+
+        Assert.Empty(pool["n1"].Core.TcpOnlyMembers);
+    }
+
+    [Fact]
+    public void A_member_that_has_stopped_is_no_fault()
+    {
+        SimulatedPool pool = Settled(2);
+
+        SimulatedPool.Kill(pool["n2"]);
+
+        Assert.False(RunUntilFault(pool, pool.Nodes));
+    }
+
+    [Fact]
+    public void The_fault_ends_when_nobody_is_left_to_probe()
+    {
+        SimulatedPool pool = Settled(2);
+        pool.DropsPackets = (_, to) => to == pool["n2"];
+        pool.RunFor(_detection);
+        Assert.Equal(UdpFault.NothingArrives, pool["n2"].Core.UdpFault);
+
+        SimulatedPool.Kill(pool["n1"]);
+        pool.RunFor(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(UdpFault.None, pool["n2"].Core.UdpFault);
+    }
+
+    private static SimulatedPool Settled(int count)
+    {
+        Assert.True(GossipKey.TryCreate(new byte[16], out GossipKey key, out _));
+        var pool = new SimulatedPool(seed: 1);
+        pool.AddSettled(count, options => options with { Keyring = new Keyring([key]) });
+        return pool;
+    }
+
+    private static bool RunUntilFault(SimulatedPool pool, IEnumerable<SimulatedNode> nodes) =>
+        pool.RunUntil(pool.Now + TimeSpan.FromMinutes(5), () => nodes.Any(static node => node.Core.UdpFault != UdpFault.None));
+}
