@@ -6,6 +6,7 @@ using K8sConsul.Agent.Membership.AutoJoin;
 using K8sConsul.Clustering.Joining;
 using K8sConsul.Gossip;
 using K8sConsul.Loops;
+using K8sConsul.Outcomes;
 using K8sConsul.Server;
 using Microsoft.Extensions.Logging;
 
@@ -69,13 +70,24 @@ internal sealed partial class ClusterJoin(
                 return;
             }
 
+            ReportWanJoin(plan, reason);
             LogFailed(logger, plan.Cluster, pace.Pause.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture) + "s", reason);
             await Task.Delay(pace.Pause, agent.Time, cancellationToken).ConfigureAwait(false);
             logger = pace.BeginAttempt();
             reason = await AttemptAsync(plan, logger, cancellationToken).ConfigureAwait(false);
         }
 
+        ReportWanJoin(plan, failure: null);
         await RejoinAsync(plan, pace, self, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Only for the first join. A datacenter that is lost later has a finding of its own.</summary>
+    private void ReportWanJoin(JoinPlan plan, string? failure)
+    {
+        if (plan.Pool == gossip.Wan)
+        {
+            agent.Jobs.Job(JobKinds.WanJoin).Record(failure);
+        }
     }
 
     /// <summary><c>retry_max</c> does not apply here, because an outage of the servers would then end every agent.</summary>

@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Membership;
 using K8sConsul.Gossip;
 using K8sConsul.Loops;
+using K8sConsul.Outcomes;
 using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -57,9 +58,16 @@ internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, Goss
         JoinResult result = await wan.JoinAsync([address], ignoreOldEvents: true, cancellationToken).ConfigureAwait(false);
         if (!result.Succeeded)
         {
-            LogFailed(address, result.ErrorText.Trim());
+            string error = result.ErrorText.Trim();
+            LogFailed(address, error);
+
+            // A server that was only starting joins by itself, long before the next attempt here.
+            agent.Jobs.Probe(JobKinds.WanJoin, () => IsMissing(address) ? error : null, "own datacenter");
         }
     }
+
+    private bool IsMissing(string address) =>
+        Missing(lan.Members, wan.Members, agent.Source.Datacenter).Contains(address, StringComparer.Ordinal);
 
     [LoggerMessage(3044, LogLevel.Warning, "failed to bring a server of this datacenter into the WAN pool, will retry: server={Server} error={Error}")]
     private partial void LogFailed(string server, string error);

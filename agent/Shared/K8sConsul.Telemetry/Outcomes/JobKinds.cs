@@ -537,6 +537,13 @@ public static class JobKinds
         "Open the port that the error names for UDP, in both directions, in the firewall of that machine and of its network.")
     { IsLasting = true, IsMinor = true };
 
+    public static readonly JobKind WanJoin = new(
+        "wan-join",
+        "replication",
+        "A server cannot join other servers in the WAN pool.",
+        "Check that the servers which the error names run, have the same gossip key, and can be reached at port 8302.")
+    { IsLasting = true, IsMinor = true };
+
     /// <summary>Causes come before their effects. Findings have the same order.</summary>
     public static readonly IReadOnlyList<JobKind> All =
     [
@@ -547,7 +554,7 @@ public static class JobKinds
         Sync, Views, Report, Http, AgentTask, Watch, WatchProgram, WatchHandler, Check, ExternalChecks, Login, Audit, AuditLoss,
         DatacenterDown, Datacenter, DnsPort, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady,
         JwtKeys, Inbound, Delivery, Upstream, Ejection, Handshake, AccessLog, RegistratorSilent, RegistratorSource, Registration,
-        ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, GatewayApiRule, GossipUdp,
+        ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, GatewayApiRule, GossipUdp, WanJoin,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =
