@@ -26,7 +26,11 @@ internal sealed class LoggedFailures(JobBoard jobs)
         (JobKinds.Login, [LogEvents.IdentityProviderFailed]),
         (JobKinds.Http, [LogEvents.HttpRequestFailed]),
         (JobKinds.Telemetry, [LogEvents.MetricsPushFailed]),
-        (JobKinds.Disk, [LogEvents.ServerMetadataFailed, LogEvents.GossipSnapshotFailed, LogEvents.DataDirectoryFailed]),
+        (JobKinds.Disk,
+        [
+            LogEvents.ServerMetadataFailed, LogEvents.GossipSnapshotFailed, LogEvents.DataDirectoryFailed, LogEvents.ClusterIdNotStored,
+            LogEvents.KnownFormatsNotStored,
+        ]),
         (JobKinds.Check, [LogEvents.ExternalCheckFailed, LogEvents.CheckBroken]),
         (JobKinds.WatchHandler, [LogEvents.WatchScriptFailed, LogEvents.WatchCallFailed, LogEvents.WatchCallRefused]),
         (JobKinds.RateLimit, [LogEvents.ConnectionLimitExceeded, LogEvents.DnsQueryLimitExceeded, LogEvents.DnsConnectionLimitExceeded]),

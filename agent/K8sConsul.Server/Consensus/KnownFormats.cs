@@ -1,4 +1,5 @@
 using K8sConsul.Clustering.Releases;
+using K8sConsul.Logging;
 using K8sConsul.Mesh;
 using K8sConsul.Storage;
 using K8sConsul.Timing;
@@ -81,6 +82,7 @@ internal sealed partial class KnownFormats
     [LoggerMessage(1381, LogLevel.Warning, "the list of the servers' format versions is damaged, and is rebuilt: file={File}")]
     private partial void LogDamaged(string file);
 
-    [LoggerMessage(1382, LogLevel.Warning, "failed to store the list of the servers' format versions: error={Error}")]
+    [LoggerMessage(
+        LogEvents.KnownFormatsNotStored, LogLevel.Warning, "failed to store the list of the servers' format versions: error={Error}")]
     private partial void LogNotStored(string error);
 }

@@ -74,7 +74,7 @@ public sealed partial class IdentityWatch(
     [LoggerMessage(1405, LogLevel.Information, "stored the cluster ID: cluster={Cluster}")]
     private partial void LogStored(ClusterId cluster);
 
-    [LoggerMessage(1406, LogLevel.Warning, "failed to store the cluster ID, will retry: error=\"{Error}\"")]
+    [LoggerMessage(LogEvents.ClusterIdNotStored, LogLevel.Warning, "failed to store the cluster ID, will retry: error=\"{Error}\"")]
     private partial void LogNotStored(string error);
 
     [LoggerMessage(

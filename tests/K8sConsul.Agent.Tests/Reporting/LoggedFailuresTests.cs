@@ -23,6 +23,7 @@ public sealed class LoggedFailuresTests : IDisposable
     [InlineData("agent", LogLevel.Error, LogEvents.FullSyncFailed, null)]
     [InlineData("agent.client.memberlist.lan", LogLevel.Error, 3107, null)]
     [InlineData("agent.client.serf.lan", LogLevel.Error, LogEvents.GossipSnapshotFailed, "disk")]
+    [InlineData("agent.server", LogLevel.Warning, LogEvents.ClusterIdNotStored, "disk")]
     [InlineData("agent.server.rpc", LogLevel.Error, 6, null)]
     [InlineData("agent.server.rpc", LogLevel.Error, 1131, "logged-error")]
     public void A_line_counts_for_its_job(string logger, LogLevel level, int id, string? job)

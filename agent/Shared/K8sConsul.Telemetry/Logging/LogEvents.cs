@@ -20,7 +20,9 @@ public static class LogEvents
     public const int AclSetupFailed = 1241;
     public const int IdentityProviderFailed = 1245;
     public const int ExternalCheckFailed = 1353;
+    public const int KnownFormatsNotStored = 1382;
     public const int RaftMessagesRefused = 1401;
+    public const int ClusterIdNotStored = 1406;
     public const int ServerOfAnotherCluster = 1407;
     public const int DatacenterOfTwoClusters = 1408;
     public const int HttpRequestFailed = 2001;
