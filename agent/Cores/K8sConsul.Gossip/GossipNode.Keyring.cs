@@ -16,7 +16,7 @@ public sealed partial class GossipNode
     {
         Advance(now);
         OperationId id = NewOperation();
-        var tally = new KeyringTally(_memberlist.AliveCount);
+        var tally = new KeyringTally(_memberlist.Nodes.Where(static node => !node.IsDeadOrLeft));
         var request = new QueryRequest
         {
             Name = operation switch
@@ -39,7 +39,7 @@ public sealed partial class GossipNode
                     finishEarly?.Invoke();
                 }
             },
-            () => _context.Emit(new KeyringCompleted(id, tally.Answer)),
+            () => _context.Emit(new KeyringCompleted(id, tally.Finish())),
             running =>
             {
                 ulong lTime = _queryClock.Time;
@@ -55,15 +55,28 @@ public sealed partial class GossipNode
     }
 
     /// <summary>Counts answers; the texts are those of Serf's key manager.</summary>
-    private sealed class KeyringTally(int nodeCount)
+    private sealed class KeyringTally
     {
-        public KeyringAnswer Answer { get; private set; } = new() { NodeCount = nodeCount };
+        // The members that were asked, and have not responded yet.
+        private readonly Dictionary<string, MemberAddress> _awaited;
+
+        public KeyringTally(IEnumerable<NodeRecord> asked)
+        {
+            _awaited = asked.ToDictionary(static node => node.Name, static node => node.Address, StringComparer.Ordinal);
+            Answer = new KeyringAnswer { NodeCount = _awaited.Count };
+        }
+
+        private KeyringAnswer Answer { get; set; }
+
+        public KeyringAnswer Finish() => Answer with { Missing = _awaited.ToImmutableSortedDictionary(StringComparer.Ordinal) };
 
         /// <summary>Takes in one answer.</summary>
         /// <returns>True once everybody has answered.</returns>
         public bool Add(QueryResponseMessage response)
         {
-            Answer = Answer with { ResponseCount = Answer.ResponseCount + 1 };
+            // A member that has joined meanwhile is counted in addition, so that it does not hide one that is missing.
+            bool wasAsked = _awaited.Remove(response.From);
+            Answer = Answer with { ResponseCount = Answer.ResponseCount + 1, NodeCount = Answer.NodeCount + (wasAsked ? 0 : 1) };
             try
             {
                 Count(response.From, KeyResponse.Decode(response.Payload));
@@ -73,7 +86,7 @@ public sealed partial class GossipNode
                 Fail(response.From, $"Failed to decode key query response: {e.Message}");
             }
 
-            return Answer.ResponseCount == Answer.NodeCount;
+            return _awaited.Count == 0;
         }
 
         private void Count(string from, KeyResponse response)

@@ -84,6 +84,29 @@ public sealed class BlockedUdpTests
         Assert.Equal(UdpFault.None, pool["n2"].Core.UdpFault);
     }
 
+    [Theory]
+    [InlineData(1, "2/3 nodes reported success; no response from n2 at 10.0.0.2:8301")]
+    [InlineData(2, "2/4 nodes reported success; no response from n2 at 10.0.0.2:8301, n3 at 10.0.0.3:8301")]
+    public void A_keyring_operation_names_the_members_that_did_not_respond(int blockedCount, string error)
+    {
+        SimulatedPool pool = Settled(blockedCount + 2);
+        pool.DropsPackets = (_, to) => to.Number > 1 && to.Number <= blockedCount + 1;
+
+        Assert.Equal(error, ListKeys(pool).Error);
+    }
+
+    [Fact]
+    public void A_keyring_operation_names_at_most_ten_members()
+    {
+        SimulatedPool pool = Settled(13);
+        pool.DropsPackets = static (_, _) => true;
+
+        KeyringAnswer answer = ListKeys(pool);
+
+        Assert.Equal(12, answer.Missing.Count);
+        Assert.EndsWith(", n7 at 10.0.0.7:8301 and 2 more", answer.Error);
+    }
+
     private static SimulatedPool Settled(int count)
     {
         Assert.True(GossipKey.TryCreate(new byte[16], out GossipKey key, out _));
@@ -94,4 +117,11 @@ public sealed class BlockedUdpTests
 
     private static bool RunUntilFault(SimulatedPool pool, IEnumerable<SimulatedNode> nodes) =>
         pool.RunUntil(pool.Now + TimeSpan.FromMinutes(5), () => nodes.Any(static node => node.Core.UdpFault != UdpFault.None));
+
+    private static KeyringAnswer ListKeys(SimulatedPool pool)
+    {
+        OperationId operation = pool.Do(pool["n1"], static (node, now) => node.BeginKeyring(KeyringOperation.List, [], 0, now));
+        pool.RunFor(TimeSpan.FromSeconds(10));
+        return pool["n1"].KeyringAnswers[operation];
+    }
 }
