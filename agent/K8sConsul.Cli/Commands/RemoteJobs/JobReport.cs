@@ -36,6 +36,15 @@ internal sealed class JobReport(Terminal terminal, bool isVerbose)
         Tell(string.Create(CultureInfo.InvariantCulture, $"Completed in {taken.TotalSeconds:F2} seconds"));
     }
 
+    /// <summary>Names the nodes that have acknowledged the job, and not completed it. Standard output stays that of Consul.</summary>
+    public void Unfinished(IReadOnlyCollection<string> nodes)
+    {
+        if (nodes.Count > 0)
+        {
+            terminal.Error($"No exit code from: {PrintableText.Line(string.Join(", ", nodes))}");
+        }
+    }
+
     private void Tell(string step)
     {
         if (isVerbose)

@@ -10,6 +10,7 @@ namespace K8sConsul.Cli.Commands.RemoteJobs;
 internal sealed class JobResults(PatientClient client, RemoteJobPlace place, TimeSpan wait, JobReport report, TimeProvider time)
 {
     private readonly HashSet<string> _seen = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _unfinished = new(StringComparer.Ordinal);
     private int _acknowledged;
     private int _finished;
     private bool _hasFailed;
@@ -37,6 +38,7 @@ internal sealed class JobResults(PatientClient client, RemoteJobPlace place, Tim
         }
 
         report.Completed(_finished, _acknowledged, time.GetElapsedTime(began));
+        report.Unfinished(_unfinished);
         return !_hasFailed;
     }
 
@@ -62,12 +64,14 @@ internal sealed class JobResults(PatientClient client, RemoteJobPlace place, Tim
         if (name == RemoteJobPlace.Ack)
         {
             _acknowledged++;
+            _unfinished.Add(node);
             report.Acknowledged(node);
         }
         else if (name == RemoteJobPlace.Exit)
         {
             string exitCode = Encoding.UTF8.GetString(await ValueOfAsync(key, stop).ConfigureAwait(false));
             _finished++;
+            _unfinished.Remove(node);
             _hasFailed |= exitCode != "0";
             report.Finished(node, exitCode);
         }
