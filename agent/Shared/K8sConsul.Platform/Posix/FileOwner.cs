@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
 namespace K8sConsul.Posix;
@@ -30,6 +31,23 @@ public static class FileOwner
         if (NativeMethods.ChangeOwner(path, user, group) != 0)
         {
             throw new IOException(Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError()));
+        }
+    }
+
+    /// <summary>Fails if <see cref="Change"/> would not be permitted. Only Linux can tell, by a socket without a name.</summary>
+    /// <exception cref="IOException">This process may not give a file to that user or group.</exception>
+    public static void CheckChange(int user, int group)
+    {
+        if (!HostSystem.UsesLinuxCalls)
+        {
+            return;
+        }
+
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        if (NativeMethods.ChangeOwner((int)socket.Handle, user, group) != 0
+            && Marshal.GetLastPInvokeError() == NativeMethods.ErrorNotPermitted)
+        {
+            throw new IOException(Marshal.GetPInvokeErrorMessage(NativeMethods.ErrorNotPermitted));
         }
     }
 }

@@ -20,6 +20,8 @@ internal static partial class NativeMethods
     /// <summary>Where waitid tells the process, on 64-bit systems.</summary>
     public const int InformationProcessAt = 16;
     public const int ReadOnly = 0;
+    public const int MayWrite = 2;
+    public const int ErrorNotPermitted = 1;
     public const int ErrorInterrupted = 4;
 
     /// <summary>WNOWAIT, the only one of the flags that has another value on macOS.</summary>
@@ -33,6 +35,12 @@ internal static partial class NativeMethods
 
     [LibraryImport("libc", EntryPoint = "chown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int ChangeOwner(string path, int user, int group);
+
+    [LibraryImport("libc", EntryPoint = "fchown", SetLastError = true)]
+    public static partial int ChangeOwner(int descriptor, int user, int group);
+
+    [LibraryImport("libc", EntryPoint = "access", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int Access(string path, int mode);
 
     [LibraryImport("libc", EntryPoint = "posix_spawn", StringMarshalling = StringMarshalling.Utf8)]
     public static unsafe partial int PosixSpawn(out int pid, string path, byte* fileActions, byte* attributes, byte** arguments, byte** environment);
