@@ -21,6 +21,9 @@ public sealed record ConfigHost
 
     public bool HasUnixSockets { get; init; } = true;
 
+    /// <summary>False where files are only judged, as on a build machine. What this machine lacks is then a warning.</summary>
+    public bool RunsAgent { get; init; } = true;
+
     public static ConfigHost System()
     {
         return new ConfigHost
@@ -32,6 +35,19 @@ public sealed record ConfigHost
             HasUnixSockets = Socket.OSSupportsUnixDomainSockets,
         };
     }
+
+    /// <summary>Refuses for a reason that another machine may not have. It only warns unless this one <see cref="RunsAgent"/>.</summary>
+    internal void Refuse(string reason, ConfigWarnings warnings)
+    {
+        if (RunsAgent)
+        {
+            throw new ConfigRefusedException(reason);
+        }
+
+        warnings.Add(WarningOf(reason));
+    }
+
+    internal static string WarningOf(string reason) => "an agent would not start on this machine: " + reason;
 
     private static long? ReadOpenFilesMax()
     {

@@ -134,7 +134,7 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
 
         if (File.Exists(path))
         {
-            Refuse($"data_dir {GoText.Quote(path)} is not a directory");
+            RefuseHere($"data_dir {GoText.Quote(path)} is not a directory");
         }
 
         // A part of the path is a file: the directory can never be made.
@@ -142,7 +142,7 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
         {
             if (File.Exists(parent))
             {
-                Refuse($"Error getting info on data_dir: stat {path}: not a directory");
+                RefuseHere($"Error getting info on data_dir: stat {path}: not a directory");
             }
         }
     }
@@ -159,7 +159,7 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
         {
             if (settings.Flag("server") == true)
             {
-                Refuse($"CRITICAL: Permission denied for data folder at {GoText.Quote(probe)}!\nConsul will refuse to boot without access to this directory.\nPlease correct permissions and try starting again.");
+                RefuseHere($"CRITICAL: Permission denied for data folder at {GoText.Quote(probe)}!\nConsul will refuse to boot without access to this directory.\nPlease correct permissions and try starting again.");
             }
         }
         catch (IOException)
@@ -436,7 +436,7 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
         long needed = (long)config.Limits.HttpConnectionsPerClientMax + OpenFilesReserved;
         if (host.OpenFilesMax is { } limit && needed > limit)
         {
-            Refuse(
+            RefuseHere(
                 $"system allows a max of {limit} file descriptors, but limits.http_max_conns_per_client: "
                 + $"{config.Limits.HttpConnectionsPerClientMax} needs at least {needed}");
         }
@@ -446,18 +446,18 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
     {
         if (!host.HasUnixSockets && config.Addresses.Http.Concat(config.Addresses.Https).Any(static address => address.IsUnixSocket))
         {
-            Refuse("addresses: this system has no Unix sockets; use an IP address");
+            RefuseHere("addresses: this system has no Unix sockets; use an IP address");
         }
 
         if (host.IsWindows && config.Log.Syslog)
         {
-            Refuse("enable_syslog: Windows has no syslog; use log_file");
+            RefuseHere("enable_syslog: Windows has no syslog; use log_file");
         }
 
         HttpConfig http = config.Http;
         if (host.IsWindows && http.UnixSocketUser.Length + http.UnixSocketGroup.Length + http.UnixSocketMode.Length > 0)
         {
-            Refuse("unix_sockets: on Windows a socket has no owner or mode; restrict the access list of its folder instead");
+            RefuseHere("unix_sockets: on Windows a socket has no owner or mode; restrict the access list of its folder instead");
         }
     }
 
@@ -484,6 +484,8 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
     {
         return name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_');
     }
+
+    private void RefuseHere(string message) => host.Refuse(message, warnings);
 
     [System.Diagnostics.CodeAnalysis.DoesNotReturn]
     private static void Refuse(string message)

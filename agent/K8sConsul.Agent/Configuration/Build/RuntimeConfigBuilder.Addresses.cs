@@ -88,6 +88,11 @@ internal sealed partial class RuntimeConfigBuilder
         Tag(tagged, "wan", "advertise_addr_wan", advertiseWan, advertiseWan);
 
         List<IPAddress> client = _values.Addresses("client_addr", Text("client_addr"));
+        if (_values.MatchesNothing(Text("client_addr")))
+        {
+            _warnings.Add($"client_addr: the template {GoText.Quote(Text("client_addr"))} matches no address of this machine");
+        }
+
         List<ClientEndpoint> dns = Listeners(_values, "dns", client, ports.Dns);
         List<ClientEndpoint> http = Listeners(_values, "http", client, ports.Http);
         List<ClientEndpoint> grpc = PlainGrpcListeners(client, ports.Grpc);
@@ -140,11 +145,17 @@ internal sealed partial class RuntimeConfigBuilder
             throw new ConfigRefusedException($"bind_addr: error parsing {GoText.Quote(text)}: {error}");
         }
 
+        if (_values.MatchesNothing(text))
+        {
+            return RefuseAddress($"bind_addr: the template {GoText.Quote(text)} matches no address of this machine", four: true);
+        }
+
+        const string Multiple = "bind_addr cannot contain multiple addresses. Use 'addresses.{dns,http,https}' instead.";
         return bind.Count switch
         {
             0 => throw new ConfigRefusedException("bind_addr cannot be empty"),
-            > 1 => throw new ConfigRefusedException(
-                "bind_addr cannot contain multiple addresses. Use 'addresses.{dns,http,https}' instead."),
+            > 1 when ValueReader.IsTemplate(text) => RefuseAddress(Multiple, four: true),
+            > 1 => throw new ConfigRefusedException(Multiple),
             _ => bind[0].Address?.Address ?? throw new ConfigRefusedException("bind_addr cannot be a unix socket"),
         };
     }
@@ -162,12 +173,20 @@ internal sealed partial class RuntimeConfigBuilder
             .Where(address => IpText.IsFour(address.Address) == four && AdvertiseNetworks.IsPrivate(address.Address) == four)];
         return found.Count switch
         {
-            0 => throw new ConfigRefusedException($"No {kind} address found"),
+            0 => RefuseAddress($"No {kind} address found", four),
             1 => found[0].Address,
-            _ => throw new ConfigRefusedException(
+            _ => RefuseAddress(
                 $"Multiple {kind} addresses found. Please configure one with 'bind' and/or 'advertise'. "
-                + $"There are {string.Join(", ", found.Select(address => $"{address.Address} ({address.Name})"))}."),
+                + $"There are {string.Join(", ", found.Select(address => $"{address.Address} ({address.Name})"))}.",
+                four),
         };
+    }
+
+    /// <returns>On a machine that only judges files, an address that stands for the one that the agent's machine will have.</returns>
+    private IPAddress RefuseAddress(string reason, bool four)
+    {
+        _host.Refuse(reason, _warnings);
+        return four ? IPAddress.Loopback : IPAddress.IPv6Loopback;
     }
 
     /// <summary>Fills in <c>lan</c> with <c>lan_ipv4</c> or <c>lan_ipv6</c>, or the same of the WAN.</summary>

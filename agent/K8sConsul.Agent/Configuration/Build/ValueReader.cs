@@ -159,6 +159,11 @@ internal sealed class ValueReader(AddressTemplate templates)
         return expands;
     }
 
+    public static bool IsTemplate(string text) => text.Contains("{{", StringComparison.Ordinal);
+
+    /// <summary>Whether the text is a valid template that gives no address on this machine.</summary>
+    public bool MatchesNothing(string text) => IsTemplate(text) && TryExpand(text, out string[] words, out _) && words.Length == 0;
+
     private string[] Words(string name, string? text)
     {
         if (string.IsNullOrEmpty(text))
