@@ -25,7 +25,7 @@ public sealed partial class BlockingCallTests
 
         // They run when a program starts or stops, or opens a listener.
         "ClusterRecovery", "ConfigHost", "ContainerCommand", "DirectoryOrigin", "HostIdentity", "KubeAccess", "KubeConnection",
-        "ListenSocket", "NodeIdentity", "OfflineLog", "Platform", "ServerSettings", "StartRules", "UnixSocketFile",
+        "ListenSocket", "MachineCheck", "NodeIdentity", "OfflineLog", "Platform", "ServerSettings", "TlsFiles", "UnixSocketFile",
 
         // They use /proc, /etc/resolv.conf or the name of a socket.
         "DockerHost", "GoDialer", "ProcessFigures",

@@ -23,7 +23,7 @@ internal interface IAgentControl
     /// <returns>Why that failed, or null.</returns>
     Task<string?> ReloadAsync(CancellationToken cancellationToken);
 
-    /// <inheritdoc cref="AgentSetup.ReloadWarnings"/>
+    /// <summary>What the last successful reload did not apply.</summary>
     IReadOnlyList<string> ReloadWarnings { get; }
 
     /// <summary>The figures of <c>consul info</c>, by group.</summary>

@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Net.Sockets;
+using System.Text;
 using K8sConsul.Posix;
 
 namespace K8sConsul.Agent.Http;
@@ -18,6 +18,9 @@ internal static class UnixSocketFile
 {
     private const string Failure = "Failed setting up socket: ";
 
+    /// <summary>What fits into <c>sun_path</c> with its final zero.</summary>
+    private static int PathBytesMax => OperatingSystem.IsMacOS() ? 103 : 107;
+
     /// <summary>A socket with its final owner and mode, which nobody can connect to before it listens.</summary>
     /// <exception cref="SocketException">Somebody else listens there, or the path cannot be had.</exception>
     /// <exception cref="IOException">Owner or mode cannot be set.</exception>
@@ -28,7 +31,7 @@ internal static class UnixSocketFile
         try
         {
             socket.Bind(new UnixDomainSocketEndPoint(path));
-            SetOwner(path, access);
+            ChangeOwner(path, access, FileOwner.Change);
             SetMode(path, access.Mode);
             return socket;
         }
@@ -39,11 +42,37 @@ internal static class UnixSocketFile
         }
     }
 
+    /// <returns>Why no machine can have a socket with this path and mode, or null.</returns>
+    public static string? FindError(string path, string mode)
+    {
+        if (!Path.IsPathRooted(path))
+        {
+            return $"{Failure}the path \"{path}\" is not absolute";
+        }
+
+        int bytes = Encoding.UTF8.GetByteCount(path);
+        if (bytes > PathBytesMax)
+        {
+            return $"{Failure}the path \"{path}\" has {bytes} bytes, and the limit is {PathBytesMax}";
+        }
+
+        return TryParseMode(mode, out _) ? null : InvalidMode(mode);
+    }
+
+    /// <summary>Fails as <see cref="Bind"/> would for the owner, but changes nothing.</summary>
+    /// <exception cref="IOException">The user or the group is unknown, or this process may not give a file to them.</exception>
+    public static void CheckOwner(string path, UnixSocketAccess access) =>
+        ChangeOwner(path, access, static (_, user, group) => FileOwner.CheckChange(user, group));
+
+    /// <summary>Whether the path is taken by something that an agent does not replace. Sockets have no length.</summary>
+    public static bool IsOtherFile(string path) => Path.Exists(path) && !MayBeSocket(path);
+
+    private static bool MayBeSocket(string path) => new FileInfo(path) is { Exists: true, Length: 0 };
+
     /// <summary>An agent that was killed leaves its socket's file, and no other can be bound in its place.</summary>
     private static void RemoveLeftover(string path)
     {
-        // Other files have a length, and are not ours to delete.
-        if (new FileInfo(path) is not { Exists: true, Length: 0 })
+        if (!MayBeSocket(path))
         {
             return;
         }
@@ -64,7 +93,7 @@ internal static class UnixSocketFile
         }
     }
 
-    private static void SetOwner(string path, UnixSocketAccess access)
+    private static void ChangeOwner(string path, UnixSocketAccess access, Action<string, int, int> change)
     {
         int user = FileOwner.Unchanged;
         int group = FileOwner.Unchanged;
@@ -85,7 +114,7 @@ internal static class UnixSocketFile
 
         try
         {
-            FileOwner.Change(path, user, group);
+            change(path, user, group);
         }
         catch (IOException failure)
         {
@@ -100,13 +129,26 @@ internal static class UnixSocketFile
             return;
         }
 
+        File.SetUnixFileMode(path, TryParseMode(mode, out UnixFileMode parsed) ? parsed : throw new IOException(InvalidMode(mode)));
+    }
+
+    private static bool TryParseMode(string text, out UnixFileMode mode)
+    {
+        mode = UnixFileMode.None;
         int bits = 0;
-        foreach (char digit in mode)
+        foreach (char digit in text)
         {
-            bits = digit is >= '0' and <= '7' && bits <= 0x1ff ? (bits * 8) + (digit - '0')
-                : throw new IOException(string.Create(CultureInfo.InvariantCulture, $"{Failure}invalid mode specified: {mode}"));
+            if (digit is < '0' or > '7' || bits > 0x1ff)
+            {
+                return false;
+            }
+
+            bits = (bits * 8) + (digit - '0');
         }
 
-        File.SetUnixFileMode(path, (UnixFileMode)(bits & 0xfff));
+        mode = (UnixFileMode)bits;
+        return true;
     }
+
+    private static string InvalidMode(string mode) => $"{Failure}invalid mode specified: {mode}";
 }

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Logging;
@@ -23,10 +24,10 @@ internal sealed partial class AgentContext
     private volatile RuntimeConfig _config;
 
     /// <param name="fail">Ends the agent with an error, after the failure of a loop that cannot be restarted.</param>
-    /// <exception cref="AgentFailedException">The node has no ID and cannot get one, or its certificates or kept tokens cannot be used.</exception>
+    /// <exception cref="AgentFailedException">The node has no ID and cannot get one, or its kept tokens cannot be used.</exception>
     public AgentContext(AgentSetup setup, Action fail)
     {
-        _config = setup.Config;
+        _config = setup.Settings.Config;
         Logs = setup.Log;
         Logger = setup.Log.CreateLogger(LogNames.Agent);
         Time = setup.Time;
@@ -35,8 +36,9 @@ internal sealed partial class AgentContext
         Jobs = new JobBoard(Time);
         Logs.ObserveProblems(new LoggedFailures(Jobs).Observe);
         Loops = new LoopOwner(Logger, Time, fail) { Jobs = Jobs };
-        Restart = RestartSettings.Read(setup.Environment, _config.Server.Enabled);
-        Tls = Load(_config.Tls);
+        Restart = setup.Settings.Restart;
+        Tls = setup.Settings.Tls;
+        Dns = setup.Settings.Dns;
         Telemetry = new AgentTelemetry(_config.Telemetry, Loops, Time, Logs.CreateLogger("agent.telemetry"));
         Memory = MemoryBudget.OfProcess(Time);
         MemoryMetrics.Register(Telemetry.Registry, Memory);
@@ -70,6 +72,9 @@ internal sealed partial class AgentContext
     public RestartSettings Restart { get; }
 
     public AgentTls Tls { get; }
+
+    /// <summary>That of the start; null without a DNS port.</summary>
+    public DnsConfiguration? Dns { get; }
 
     public AgentTokens Tokens { get; }
 
@@ -116,18 +121,6 @@ internal sealed partial class AgentContext
 
     /// <summary>A random part of a time, so that agents that start together do not act together.</summary>
     public static TimeSpan Stagger(TimeSpan longest) => longest * Random.Shared.NextDouble();
-
-    private static AgentTls Load(TlsConfig config)
-    {
-        try
-        {
-            return new AgentTls(config);
-        }
-        catch (TlsRefusedException refused)
-        {
-            throw new AgentFailedException(refused.Message, refused);
-        }
-    }
 
     private static void ProtectDataDirectory(string path)
     {

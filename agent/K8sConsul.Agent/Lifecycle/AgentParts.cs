@@ -4,9 +4,9 @@ using K8sConsul.Agent.Audit;
 using K8sConsul.Agent.Certificates;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Diagnostics;
-using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Events;
 using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Lifecycle.Restarts;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Proxies;
@@ -132,19 +132,13 @@ internal sealed class AgentParts
     public ReloadCheck Reloads { get; }
 
     /// <summary>Makes the parts, and opens a server's log for that. Nothing runs yet.</summary>
-    /// <exception cref="AgentFailedException">The configuration or the log cannot be used.</exception>
+    /// <exception cref="AgentFailedException">The log cannot be used.</exception>
     public static async Task<AgentParts> MakeAsync(AgentContext agent, AgentRequests requests)
     {
-        if ((StartRules.ProtocolMistake(agent.Config) ?? WatchDefinition.FindError(agent.Config)) is { } mistake)
-        {
-            throw new AgentFailedException(mistake);
-        }
-
-        DnsConfiguration? dns = DnsSettings.Prepare(agent.Config);
         var gossip = new GossipPools(agent);
         IRoleParts role = agent.Config.Server.Enabled
-            ? await ServerAgentParts.OpenAsync(agent, gossip, dns, requests).ConfigureAwait(false)
-            : new ClientAgentParts(agent, gossip, dns, requests);
+            ? await ServerAgentParts.OpenAsync(agent, gossip, agent.Dns, requests).ConfigureAwait(false)
+            : new ClientAgentParts(agent, gossip, agent.Dns, requests);
         return new AgentParts(agent, gossip, role);
     }
 
@@ -153,8 +147,9 @@ internal sealed class AgentParts
 
     /// <summary>Hands a reloaded configuration to the parts. What is refused keeps the form that it had; all else is as the files have it now.</summary>
     /// <returns>The first refusal, or null.</returns>
-    public string? Reload(RuntimeConfig config)
+    public string? Reload(PreparedSettings settings)
     {
+        RuntimeConfig config = settings.Config;
         _local.Sync.Pause();
         try
         {
@@ -165,7 +160,7 @@ internal sealed class AgentParts
             _http?.Reload();
             _peering?.Reload();
             _grpc?.Reload();
-            Role.Dns?.Reload();
+            Role.Dns?.Reload(settings.Dns!);
             _watches.Reload();
             return refused;
         }

@@ -1,10 +1,6 @@
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Dns;
-using K8sConsul.Agent.Lifecycle.Settings;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Telemetry;
-using K8sConsul.Agent.Tls;
-using K8sConsul.Agent.Watches;
-using K8sConsul.Logging;
 using K8sConsul.Loops;
 using K8sConsul.Server;
 using Microsoft.Extensions.Logging;
@@ -14,6 +10,7 @@ namespace K8sConsul.Agent.Lifecycle;
 /// <summary>An agent as the command line runs it. What it consists of, and in which order it starts, is in <see cref="AgentParts"/>.</summary>
 public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
 {
+    private readonly PreparedSettings _started;
     private readonly AgentContext _agent;
     private readonly AgentRequests _requests;
     private readonly TaskCompletionSource<AgentEnd> _completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -21,9 +18,10 @@ public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
     /// <summary>Null until the start: a server's parts need its log, which is opened then.</summary>
     private AgentParts? _parts;
 
-    /// <exception cref="AgentFailedException">The node has no ID and cannot get one, or its certificates cannot be used.</exception>
+    /// <exception cref="AgentFailedException">The node has no ID and cannot get one, or its kept tokens cannot be used.</exception>
     public ConsulAgent(AgentSetup setup)
     {
+        _started = setup.Settings;
         _agent = new AgentContext(setup, () => _completed.TrySetResult(AgentEnd.Failed));
         _requests = new AgentRequests(end => _completed.TrySetResult(end), setup.RequestReload, setup.ReloadWarnings);
     }
@@ -73,36 +71,24 @@ public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
     /// <returns>Null if the whole configuration was taken.</returns>
     private AgentFailedException? TryReload(ReloadPlan plan)
     {
-        if (!LogLevels.TryParse(plan.Config.Log.Level, out LogLevel level))
-        {
-            return new AgentFailedException(LogLevels.Unknown(plan.Config.Log.Level));
-        }
-
-        if (WatchDefinition.FindError(plan.Config) is { } mistake)
-        {
-            return new AgentFailedException("Failed reloading watches: " + mistake);
-        }
-
-        if (plan.Config.Addresses.Dns.Count > 0 && !DnsConfiguration.TryCreate(DnsSettings.Of(plan.Config), out _, out string? error))
-        {
-            return new AgentFailedException("Failed reloading dns config: " + error);
-        }
-
+        PreparedSettings settings;
         try
         {
-            // Before all else, so that a mistake in a certificate changes nothing.
-            foreach (string warning in _agent.Tls.Reload(plan.Config.Tls, _agent.Time.GetUtcNow()))
-            {
-                LogTrustChange(_agent.Logger, warning);
-            }
+            // Before all else, so that a mistake in a setting or a certificate changes nothing.
+            settings = Preparation.ForReload(_started, plan);
         }
-        catch (TlsRefusedException refused)
+        catch (AgentFailedException refused)
         {
-            return new AgentFailedException("Failed reloading tls configuration: " + refused.Message, refused);
+            return refused;
         }
 
-        _agent.Logs.Level = level;
-        return Parts.Reload(plan.Config) is { } refusal ? new AgentFailedException("Failed reloading services: " + refusal) : null;
+        foreach (string warning in _agent.Tls.Reload(settings.Tls, _agent.Time.GetUtcNow()))
+        {
+            LogTrustChange(_agent.Logger, warning);
+        }
+
+        _agent.Logs.Level = settings.LogLevel;
+        return Parts.Reload(settings) is { } refusal ? new AgentFailedException("Failed reloading services: " + refusal) : null;
     }
 
     [LoggerMessage(3055, LogLevel.Warning, "{Warning}")]

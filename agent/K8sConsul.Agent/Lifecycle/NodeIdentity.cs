@@ -21,13 +21,41 @@ internal static class NodeIdentity
         ? null
         : $"failed to setup node ID: specified NodeID is invalid: {WhyNoUuid(identity.NodeId)}";
 
+    /// <summary>The ID that is configured or kept; null if the node has none yet. It changes nothing.</summary>
+    /// <exception cref="AgentFailedException">The file cannot be read, or holds no UUID.</exception>
+    public static string? Find(IdentityConfig identity)
+    {
+        if (identity.NodeId.Length > 0)
+        {
+            return identity.NodeId.ToLowerInvariant();
+        }
+
+        string path = Path.Combine(identity.DataDirectory, FileName);
+        if (identity.DataDirectory.Length == 0 || !File.Exists(path))
+        {
+            return null;
+        }
+
+        try
+        {
+            string kept = File.ReadAllText(path).Trim();
+            return Guid.TryParseExact(kept, "D", out _)
+                ? kept
+                : throw new AgentFailedException($"failed to setup node ID: NodeID in {path} is invalid: {WhyNoUuid(kept)}");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new AgentFailedException($"failed to setup node ID: open {path}: {OsError.TextOf(failure)}", failure);
+        }
+    }
+
     /// <param name="seed">Unless empty, a new ID is derived from it, so that the node keeps its ID when it loses its data.</param>
     /// <exception cref="AgentFailedException">The file cannot be read or written, or holds no UUID.</exception>
     public static string LoadOrCreate(IdentityConfig identity, string seed = "")
     {
-        if (identity.NodeId.Length > 0)
+        if (Find(identity) is { } known)
         {
-            return FindError(identity) is { } mistake ? throw new AgentFailedException(mistake) : identity.NodeId.ToLowerInvariant();
+            return known;
         }
 
         if (identity.DataDirectory.Length == 0)
@@ -38,14 +66,6 @@ internal static class NodeIdentity
         string path = Path.Combine(identity.DataDirectory, FileName);
         try
         {
-            if (File.Exists(path))
-            {
-                string kept = File.ReadAllText(path).Trim();
-                return Guid.TryParseExact(kept, "D", out _)
-                    ? kept
-                    : throw new AgentFailedException($"failed to setup node ID: NodeID in {path} is invalid: {WhyNoUuid(kept)}");
-            }
-
             MakeDirectory(identity.DataDirectory);
             string made = Make(identity, seed);
             Write(path, made);

@@ -107,9 +107,7 @@ internal sealed class ServerAgentParts : IRoleParts
 
     public void Reload() => Server.Raft.ReconfigureSnapshots(ServerSettings.Raft(_agent.Config.Raft, _agent.NodeId));
 
-    private static ServerMetadataFile? Metadata(AgentContext agent) => agent.Config is { DevMode: false } config
-        ? new ServerMetadataFile(config.Identity.DataDirectory, config.Server.RejoinAgeMax, agent.Time, agent.Logger)
-        : null;
+    private static ServerMetadataFile? Metadata(AgentContext agent) => ServerMetadataFile.Of(agent.Config, agent.Time, agent.Logger);
 
     private static async Task<ConsulServer> OpenServerAsync(AgentContext agent, GossipPools gossip)
     {

@@ -21,20 +21,15 @@ public sealed class AgentLog : IDisposable
     public StreamSink Output { get; }
 
     /// <summary>Sets logging up.</summary>
-    /// <param name="config">Level, format and file.</param>
+    /// <param name="config">Format, file and syslog.</param>
+    /// <param name="level">The level that the configuration names.</param>
     /// <param name="output">The standard output.</param>
     /// <param name="time">For the lines and for rotation.</param>
     /// <param name="log">Null when refused.</param>
     /// <param name="error">In Consul's words; empty when accepted.</param>
-    public static bool TryCreate(LogConfig config, Stream output, TimeProvider time, out AgentLog? log, out string error)
+    public static bool TryCreate(LogConfig config, LogLevel level, Stream output, TimeProvider time, out AgentLog? log, out string error)
     {
         log = null;
-        if (!LogLevels.TryParse(config.Level, out LogLevel level))
-        {
-            error = LogLevels.Unknown(config.Level);
-            return false;
-        }
-
         var hub = new LogHub(level, config.Json, time, LogNames.Naming);
         var stream = new StreamSink(output);
         hub.Add(stream);
@@ -44,7 +39,7 @@ public sealed class AgentLog : IDisposable
         if (refusal.Length > 0)
         {
             hub.Dispose();
-            error = $"Failed to setup logging: {refusal}";
+            error = WhyNoLog(refusal);
             return false;
         }
 
@@ -52,6 +47,9 @@ public sealed class AgentLog : IDisposable
         error = string.Empty;
         return true;
     }
+
+    /// <summary>Consul's text for a log file or a syslog that cannot be used.</summary>
+    internal static string WhyNoLog(string reason) => $"Failed to setup logging: {reason}";
 
     private static LogFileSettings FileSettings(LogConfig config)
     {

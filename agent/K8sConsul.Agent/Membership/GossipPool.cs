@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Threading.Channels;
 using K8sConsul.Gossip;
@@ -176,16 +175,9 @@ public sealed partial class GossipPool : IAsyncDisposable
 
     private void Start()
     {
-        ImmutableSortedDictionary<string, string> tags = GossipTags.From(_options.Tags);
-        if (GossipTags.Encode(tags).Length > GossipTags.EncodedBytesMax)
+        if ((_options.FindTagsError() ?? _options.FindAddressError()) is { } error)
         {
-            throw new GossipStartException($"Encoded length of tags exceeds limit of {GossipTags.EncodedBytesMax} bytes");
-        }
-
-        System.Net.IPAddress advertise = _options.AdvertiseAddress ?? _options.BindAddress;
-        if (advertise.Equals(System.Net.IPAddress.Any) || advertise.Equals(System.Net.IPAddress.IPv6Any))
-        {
-            throw new GossipStartException("an advertise address is needed where the bind address is a wildcard");
+            throw new GossipStartException(error);
         }
 
         _keyring = KeyringFile.LoadOrCreate(_options.KeyringFile, _options.EncryptKey.Span);
@@ -204,7 +196,7 @@ public sealed partial class GossipPool : IAsyncDisposable
             throw;
         }
 
-        var address = new MemberAddress(advertise, _options.AdvertisePort ?? _sockets.Port);
+        var address = new MemberAddress(_options.Advertised, _options.AdvertisePort ?? _sockets.Port);
         _streamCodec = new StreamCodec(_options.Gossip, _keyring, FillNonce);
         _node = new GossipNode(
             new GossipNodeOptions
@@ -212,7 +204,7 @@ public sealed partial class GossipPool : IAsyncDisposable
                 Name = _options.Name,
                 Advertise = address,
                 BindPort = _sockets.Port,
-                Tags = tags,
+                Tags = GossipTags.From(_options.Tags),
                 Gossip = _options.Gossip,
                 Keyring = _keyring,
                 MergeRule = _options.MergeRule,

@@ -61,4 +61,26 @@ public sealed record GossipPoolOptions
     /// throw.
     /// </summary>
     public Action<IEnumerable<Member>>? PeerListed { get; init; }
+
+    /// <summary>The address at which the other members reach this one.</summary>
+    public IPAddress Advertised => AdvertiseAddress ?? BindAddress;
+
+    /// <returns>Why no pool can start with these tags, in Serf's words; or null.</returns>
+    public string? FindTagsError() => GossipTags.Encode(GossipTags.From(Tags)).Length > GossipTags.EncodedBytesMax
+        ? $"Encoded length of tags exceeds limit of {GossipTags.EncodedBytesMax} bytes"
+        : null;
+
+    /// <returns>Why no pool can start with the advertised address, or null.</returns>
+    public string? FindAddressError()
+    {
+        if (Advertised.Equals(IPAddress.Any) || Advertised.Equals(IPAddress.IPv6Any))
+        {
+            return "an advertise address is needed where the bind address is a wildcard";
+        }
+
+        IPAddress own = Advertised.IsIPv4MappedToIPv6 ? Advertised.MapToIPv4() : Advertised;
+        return AllowedCidrs is { Count: > 0 } allowed && !allowed.Any(network => network.Contains(own))
+            ? $"serf_{Pool}_allowed_cidrs does not contain the agent's own address {own}"
+            : null;
+    }
 }

@@ -23,6 +23,26 @@ internal static class KeyringFile
     /// <exception cref="KeyringException">The file or the key cannot be used.</exception>
     public static Keyring? LoadOrCreate(string? path, ReadOnlySpan<byte> configuredKey)
     {
+        Keyring? keyring = Read(path, configuredKey);
+        if (keyring is not null && path is not null && !File.Exists(path))
+        {
+            try
+            {
+                OwnerWritable.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+                Save(path, [.. keyring.Keys]);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                throw new KeyringException($"cannot write keyring {path}: {e.Message}", e);
+            }
+        }
+
+        return keyring;
+    }
+
+    /// <summary>As <see cref="LoadOrCreate"/>, but it writes nothing.</summary>
+    public static Keyring? Read(string? path, ReadOnlySpan<byte> configuredKey)
+    {
         if (path is not null && File.Exists(path))
         {
             return Load(path);
@@ -33,25 +53,9 @@ internal static class KeyringFile
             return null;
         }
 
-        if (!GossipKey.TryCreate(configuredKey, out GossipKey key, out string error))
-        {
-            throw new KeyringException("Invalid key: " + error);
-        }
-
-        if (path is not null)
-        {
-            try
-            {
-                OwnerWritable.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-                Save(path, [key]);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                throw new KeyringException($"cannot write keyring {path}: {e.Message}", e);
-            }
-        }
-
-        return new Keyring([key]);
+        return GossipKey.TryCreate(configuredKey, out GossipKey key, out string error)
+            ? new Keyring([key])
+            : throw new KeyringException("Invalid key: " + error);
     }
 
     /// <summary>Replaces the file as a whole: after a crash it holds either the old ring or the new one.</summary>

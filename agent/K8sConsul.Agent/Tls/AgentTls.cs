@@ -70,13 +70,12 @@ public sealed class AgentTls : IRpcTls
     public void Use(X509Certificate2 certificate, X509Certificate2Collection? chain = null) =>
         _issued = TlsIdentity.Of(certificate, chain ?? []);
 
-    /// <summary>Reads all files again.</summary>
+    /// <summary>Takes over the settings and the files that another instance has read.</summary>
     /// <returns>Warnings about a change that may cut this agent off from its cluster. The change is made nevertheless.</returns>
-    /// <exception cref="TlsRefusedException">Everything stays as it was.</exception>
-    public IReadOnlyList<string> Reload(TlsConfig config, DateTimeOffset now)
+    public IReadOnlyList<string> Reload(AgentTls read, DateTimeOffset now)
     {
-        var next = new Loaded(config);
-        IReadOnlyList<string> warnings = Verifies(config) ? TrustChange.Warnings(_now.Rpc, next.Rpc, now) : [];
+        Loaded next = read._now;
+        IReadOnlyList<string> warnings = Verifies(next.Config) ? TrustChange.Warnings(_now.Rpc, next.Rpc, now) : [];
         _now = next;
         return warnings;
     }

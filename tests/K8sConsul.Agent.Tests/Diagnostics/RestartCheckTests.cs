@@ -53,7 +53,7 @@ public sealed class RestartCheckTests : IDisposable
     {
         (_, AgentTls tls, RuntimeConfig config) = Start(isServer: true);
         File.Copy(_other.PathOf("ca.pem"), _authority.PathOf("ca.pem"), overwrite: true);
-        tls.Reload(config.Tls, _time.GetUtcNow());
+        tls.Reload(new AgentTls(config.Tls), _time.GetUtcNow());
         Assert.Equal("tls-files", Assert.Single(_jobs.Read().Jobs).Name);
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tests.Configuration;
+using K8sConsul.Logging;
 using K8sConsul.Logging.Tests;
 using Microsoft.Extensions.Logging;
 
@@ -60,15 +61,8 @@ public sealed class AgentLogTests : IDisposable
     public void A_file_that_cannot_be_made_is_told()
     {
         var config = new LogConfigBuilder { File = "/nonexistent/x/y" }.Config;
-        Assert.False(AgentLog.TryCreate(config, Stream.Null, _time, out _, out string error));
+        Assert.False(AgentLog.TryCreate(config, LogLevel.Error, Stream.Null, _time, out _, out string error));
         Assert.Equal("Failed to setup logging: open /nonexistent/x/y-1000000000.log: no such file or directory", error);
-    }
-
-    [Fact]
-    public void A_level_that_does_not_exist_is_told()
-    {
-        Assert.False(AgentLog.TryCreate(new LogConfigBuilder { Level = "zz" }.Config, Stream.Null, _time, out _, out string error));
-        Assert.Equal("Invalid log level: zz. Valid log levels are: [TRACE DEBUG INFO WARN ERR ERROR]", error);
     }
 
     [Fact]
@@ -102,13 +96,14 @@ public sealed class AgentLogTests : IDisposable
     public void A_facility_that_syslog_has_not_is_refused()
     {
         var config = new LogConfigBuilder { Syslog = true, SyslogFacility = "zz!" }.Config;
-        Assert.False(AgentLog.TryCreate(config, Stream.Null, _time, out _, out string error));
+        Assert.False(AgentLog.TryCreate(config, LogLevel.Error, Stream.Null, _time, out _, out string error));
         Assert.StartsWith("Failed to setup logging: invalid syslog facility: zz!. Valid facilities are: [KERN ", error, StringComparison.Ordinal);
     }
 
     private AgentLog Create(LogConfig config, Stream output)
     {
-        Assert.True(AgentLog.TryCreate(config, output, _time, out AgentLog? log, out string error), error);
+        Assert.True(LogLevels.TryParse(config.Level, out LogLevel level));
+        Assert.True(AgentLog.TryCreate(config, level, output, _time, out AgentLog? log, out string error), error);
         return log!;
     }
 

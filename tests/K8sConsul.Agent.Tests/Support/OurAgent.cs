@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Logging;
 using K8sConsul.Loops;
@@ -64,11 +65,9 @@ internal sealed class OurAgent : IAsyncDisposable
             """);
         ConfigOutcome outcome = Load(clock, [common, .. settings]);
         TimeProvider time = clock?.Time ?? RealTime();
+        PreparedSettings prepared = Preparation.ForStart(outcome, environment ?? (static _ => null));
         var log = new LogHub(LogLevel.Error, json: false, time, LogNames.Naming);
-        var setup = new AgentSetup(outcome.Config!, log, time, _ => Task.FromResult<string?>(null))
-        {
-            Environment = environment ?? (static _ => null),
-        };
+        var setup = new AgentSetup(prepared, log, time, _ => Task.FromResult<string?>(null));
         var agent = new OurAgent(new ConsulAgent(setup), outcome, log, ports[0], ports[1]) { Clock = clock };
         if (token.Length > 0)
         {

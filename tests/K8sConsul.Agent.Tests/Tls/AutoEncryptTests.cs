@@ -10,6 +10,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Agent.Tls;
@@ -162,7 +163,7 @@ public sealed class AutoEncryptTests : IDisposable
         await using OurAgent server = await StartServerAsync("auto_encrypt { allow_tls = true }");
         using var other = new TestAuthority("Another CA");
         string settings = $"auto_encrypt {{ tls = true }} verify_outgoing = true ca_file = \"{other.PathOf("ca.pem")}\"";
-        var setup = new AgentSetup(Config(settings), _log, TimeProvider.System, _ => Task.FromResult<string?>(null));
+        var setup = new AgentSetup(Prepare(settings), _log, TimeProvider.System, _ => Task.FromResult<string?>(null));
         var client = new AgentContext(setup, static () => { });
         LoopPart part = client.Loop("certificate", new CertificateRenewal(client, () => [Address], static () => { }).RunAsync);
         await part.StartAsync(CancellationToken.None);
@@ -211,15 +212,19 @@ public sealed class AutoEncryptTests : IDisposable
     }
 
     private AgentContext Client(string autoEncrypt, TimeProvider time) => new(
-        new AgentSetup(Config($"auto_encrypt {{ tls = true {autoEncrypt} }}"), _log, time, _ => Task.FromResult<string?>(null)),
+        new AgentSetup(Prepare($"auto_encrypt {{ tls = true {autoEncrypt} }}"), _log, time, _ => Task.FromResult<string?>(null)),
         static () => { });
 
-    private RuntimeConfig Config(string settings)
+    private RuntimeConfig Config(string settings) => Load(settings).Config!;
+
+    private PreparedSettings Prepare(string settings) => Preparation.ForStart(Load(settings), static _ => null);
+
+    private ConfigOutcome Load(string settings)
     {
         ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(
             new ConfigInputs { HclFragments = [$"data_dir = \"{_authority.PathOf("data")}\" bind_addr = \"127.0.0.1\" node_name = \"n2\" ports {{ https = 8501 }} {Authority}", settings] });
         Assert.True(outcome.Config is not null, outcome.Error);
         Assert.Empty(outcome.Warnings);
-        return outcome.Config;
+        return outcome;
     }
 }

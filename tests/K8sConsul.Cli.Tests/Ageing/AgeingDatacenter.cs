@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Logging;
 using K8sConsul.Proxy;
@@ -120,10 +121,8 @@ internal sealed class AgeingDatacenter(TimeProvider clock) : IAsyncDisposable
         Assert.True(outcome.Config is not null, outcome.Error);
         bool isClient = !outcome.Config.Server.Enabled;
         var log = new LogHub(LogLevel.Error, json: false, clock);
-        var agent = new ConsulAgent(new AgentSetup(outcome.Config, log, clock, static _ => Task.FromResult<string?>(null))
-        {
-            Environment = name => isClient && name is "K8SCONSUL_DNS_RESERVE" ? "true" : null,
-        });
+        PreparedSettings prepared = Preparation.ForStart(outcome, name => isClient && name is "K8SCONSUL_DNS_RESERVE" ? "true" : null);
+        var agent = new ConsulAgent(new AgentSetup(prepared, log, clock, static _ => Task.FromResult<string?>(null)));
         _agents.Insert(0, (agent, log));
         await Task.Run(() => agent.StartAsync(CancellationToken.None));
     }

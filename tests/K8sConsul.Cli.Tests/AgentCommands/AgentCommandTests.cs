@@ -382,7 +382,7 @@ public sealed class AgentCommandTests : IDisposable
             "-check_output_max_size=99");
         await run;
         Assert.Empty(_error.Content);
-        RuntimeConfig config = _agent.Setup!.Config;
+        RuntimeConfig config = _agent.Setup!.Settings.Config;
         Assert.Equal(("n2", 1234, false, "x."), (config.Identity.NodeName, config.Ports.Http, config.Server.Enabled, config.Dns.Domain));
         Assert.Equal(["1.1.1.1", "2.2.2.2"], config.Dns.Recursors);
         Assert.Equal("a=b:c d=", string.Join(' ', config.Identity.NodeMeta.Select(pair => $"{pair.Key}={pair.Value}")));
@@ -469,6 +469,14 @@ public sealed class AgentCommandTests : IDisposable
     [InlineData("verify_outgoing = true", 1, "no CA certificate provided")]
     [InlineData("ca_file = \"@\"", 1, "Couldn't parse PEM")]
     [InlineData("ca_file = \"@.absent\"", 0, "would not start with the TLS files")]
+    [InlineData("log_level = \"verbose\"", 1, "Invalid log level")]
+    [InlineData("enable_syslog = true syslog_facility = \"NOPE\"", 1, "invalid syslog facility")]
+    [InlineData("http_config { response_headers { X-Site = \"Zürich\" } }", 1, "printable ASCII")]
+    [InlineData("addresses { http = \"unix://consul.sock\" }", 1, "is not absolute")]
+    [InlineData("encrypt = \"cGFzc3dvcmQ=\" disable_keyring_file = true", 1, "key size must be")]
+    [InlineData("encrypt = \"cGFzc3dvcmQ=\"", 0, "only if its data directory has a keyring")]
+    [InlineData("serf_lan_allowed_cidrs = [\"10.0.0.0/8\"]", 0, "does not contain the agent's own address 127.0.0.1")]
+    [InlineData("gossip_lan { probe_interval = \"0s\" }", 0, "probe_interval is not positive")]
     public void Validate_makes_the_checks_of_the_start(string settings, int code, string message)
     {
         string file = Path.Combine(_folder.FullName, "a.hcl");
@@ -476,6 +484,52 @@ public sealed class AgentCommandTests : IDisposable
 
         Assert.Equal(code, new ValidateCommand(Terminal(), Host()).Run([file]));
         Assert.Contains(message, _error.Content, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("bind_addr = \"{{ GetInterfaceIP `eth1` }}\"", "matches no address of this machine")]
+    [InlineData("bind_addr = \"0.0.0.0\" data_dir = \"@\"", "is not a directory")]
+    [InlineData("limits { http_max_conns_per_client = 50000 }", "file descriptors")]
+    [InlineData("log_file = \"@.absent/\"", "log_file: cannot write to")]
+    [InlineData("pid_file = \"@.absent/pid\"", "pid_file: cannot write to")]
+    [InlineData("addresses { http = \"unix://@.sock\" } unix_sockets { user = \"no one\" }", "unknown user no one")]
+    [InlineData("client_addr = \"203.0.113.1\"", "cannot assign requested address")]
+    [InlineData("client_addr = \"0.0.0.0\" ports { http = 8301 }", "overlaps with Serf LAN address 127.0.0.1:8301")]
+    public async Task What_this_machine_lacks_fails_only_the_validation_of_the_agent(string settings, string message)
+    {
+        string file = Path.Combine(_folder.FullName, "a.json");
+        await File.WriteAllTextAsync(file, $$"""{"data_dir": "{{_folder.FullName}}/data", "bind_addr": "127.0.0.1"}""");
+        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "b.hcl"), settings.Replace("@", file));
+
+        Assert.Equal(1, await Start("-validate", "-config-dir", _folder.FullName));
+        Assert.Contains(message, _error.Content, StringComparison.Ordinal);
+        Assert.Equal(0, new ValidateCommand(Terminal(), Host()).Run([_folder.FullName]));
+    }
+
+    [Fact]
+    public async Task A_stored_keyring_takes_precedence_over_an_invalid_key()
+    {
+        string[] arguments = ["-validate", "-bind=127.0.0.1", "-data-dir", _folder.FullName, "-encrypt=cGFzc3dvcmQ="];
+        Assert.Equal(1, await Start(arguments));
+
+        string keyring = Path.Combine(_folder.CreateSubdirectory("serf").FullName, "local.keyring");
+        await File.WriteAllTextAsync(keyring, $"[\"{Convert.ToBase64String(new byte[32])}\"]");
+        Assert.Equal(0, await Start(arguments));
+    }
+
+    [Fact]
+    public async Task A_reload_warns_of_a_mistake_that_only_a_restart_would_meet()
+    {
+        string file = Path.Combine(_folder.FullName, "r.hcl");
+        await File.WriteAllTextAsync(file, "protocol = 2");
+        Task<int> run = Start("-dev", "-config-file", file);
+        await Written("running!");
+
+        await File.WriteAllTextAsync(file, "protocol = 9");
+        Assert.Null(await _agent.Setup!.RequestReload(CancellationToken.None));
+        Assert.Contains("protocol. A restart would fail: ", Assert.Single(_agent.Setup.ReloadWarnings()), StringComparison.Ordinal);
+        _agent.End(AgentEnd.Left);
+        Assert.Equal(0, await run);
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Cli.Commands.Agent;
 using K8sConsul.Loops;
 using Microsoft.Extensions.Logging.Abstractions;

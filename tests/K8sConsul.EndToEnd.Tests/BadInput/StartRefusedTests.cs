@@ -70,7 +70,7 @@ public sealed partial class StartRefusedTests(AgentPair pair, ITestOutputHelper 
         Match reason = ErrorLine().Match(text);
 
         // Our log escapes the line breaks and tabs that the real program prints as they are.
-        string found = (reason.Success ? reason.Groups["text"].Value : text)
+        string found = (reason.Success ? reason.Groups["text"].Value : text.Replace("==> ", string.Empty, StringComparison.Ordinal))
             .Replace(@"\n", "\n", StringComparison.Ordinal)
             .Replace(@"\t", "\t", StringComparison.Ordinal);
         IEnumerable<string> lines = found

@@ -3,7 +3,6 @@ using K8sConsul.Agent.Caching;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Agent.Hosting;
-using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Agent.Views;
@@ -74,10 +73,10 @@ internal sealed partial class DnsPort : IAgentPart
         return Task.CompletedTask;
     }
 
-    /// <summary>Takes over the configuration in force, which the reload has checked.</summary>
-    public void Reload()
+    /// <summary>Takes over the configuration of a reload.</summary>
+    public void Reload(DnsConfiguration configuration)
     {
-        _responder.Reload(DnsSettings.Prepare(_agent.Config)!);
+        _responder.Reload(configuration);
         _responder.ForgetAnswers();
     }
 

@@ -70,23 +70,25 @@ internal sealed partial class GossipPools : IAgentPart
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        string pool = "LAN";
+        string pool = "lan";
         try
         {
             await Lan.StartAsync(cancellationToken).ConfigureAwait(false);
             if (Wan is not null)
             {
-                pool = "WAN";
+                pool = "wan";
                 await Wan.StartAsync(cancellationToken).ConfigureAwait(false);
             }
         }
         catch (KeyringException failure)
         {
-            throw new AgentFailedException("Failed to configure keyring: " + failure.Message, failure);
+            throw new AgentFailedException(GossipSettings.WhyNoKeyring(failure.Message), failure);
         }
         catch (GossipStartException failure)
         {
-            throw new AgentFailedException(WhyNoSerf(pool, failure), failure);
+            // Consul's WAN pool opens its ports itself, so its error lacks the prefix of memberlist.
+            string reason = pool == "lan" ? failure.Message : failure.ListenError ?? failure.Message;
+            throw new AgentFailedException(GossipSettings.WhyNoPool(_agent.Config, pool, reason), failure);
         }
     }
 
@@ -135,18 +137,6 @@ internal sealed partial class GossipPools : IAgentPart
             // The member stays failed, and autopilot comes back to it.
             LogForceLeaveFailed(name, failure.Message);
         }
-    }
-
-    private string WhyNoSerf(string pool, GossipStartException failure)
-    {
-        if (!_agent.Config.Server.Enabled)
-        {
-            return $"Failed to start Consul client: Failed to start lan serf: {failure.Message}";
-        }
-
-        // Consul's WAN pool opens its ports itself, so its error lacks the prefix of memberlist.
-        string told = pool == "LAN" ? failure.Message : failure.ListenError ?? failure.Message;
-        return $"Failed to start Consul server: Failed to start {pool} Serf: {told}";
     }
 
     private RefusedMembers WatchRefusals()

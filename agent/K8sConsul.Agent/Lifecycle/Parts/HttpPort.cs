@@ -81,7 +81,7 @@ internal sealed partial class HttpPort : IAgentPart
         {
             await _server.StartAsync(listeners, cancellationToken).ConfigureAwait(false);
         }
-        catch (IOException failure)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new AgentFailedException(failure.Message, failure);
         }

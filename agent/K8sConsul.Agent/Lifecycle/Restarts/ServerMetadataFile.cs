@@ -21,6 +21,12 @@ internal sealed partial class ServerMetadataFile(string dataDirectory, TimeSpan 
 
     private readonly string _path = Path.Combine(dataDirectory, "server_metadata.json");
 
+    /// <returns>Null for an agent that keeps no Raft log on disk.</returns>
+    public static ServerMetadataFile? Of(RuntimeConfig config, TimeProvider time, ILogger logger) =>
+        config is { Server.Enabled: true, DevMode: false }
+            ? new ServerMetadataFile(config.Identity.DataDirectory, config.Server.RejoinAgeMax, time, logger)
+            : null;
+
     /// <exception cref="AgentFailedException">The server was offline for too long, or the file cannot be read.</exception>
     public void CheckAge()
     {

@@ -6,18 +6,6 @@ namespace K8sConsul.Agent.Lifecycle.Settings;
 /// <summary>What the configuration means for the DNS port.</summary>
 internal static class DnsSettings
 {
-    /// <returns>Null where no DNS port is wanted.</returns>
-    /// <exception cref="AgentFailedException">A domain or a recursor cannot be used.</exception>
-    public static DnsConfiguration? Prepare(RuntimeConfig config)
-    {
-        if (config.Addresses.Dns.Count == 0)
-        {
-            return null;
-        }
-
-        return DnsConfiguration.TryCreate(Of(config), out DnsConfiguration? prepared, out string? error) ? prepared : throw new AgentFailedException(error);
-    }
-
     public static DnsOptions Of(RuntimeConfig config)
     {
         DnsConfig dns = config.Dns;

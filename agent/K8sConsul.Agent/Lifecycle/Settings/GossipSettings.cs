@@ -60,11 +60,28 @@ internal static class GossipSettings
         };
     }
 
+    /// <summary>The pools of an agent whose node ID is not known yet. Any ID will do, because all have one length.</summary>
+    public static IReadOnlyList<GossipPoolOptions> Preview(RuntimeConfig config, RestartSettings restart)
+    {
+        string nodeId = Guid.Empty.ToString();
+        GossipPoolOptions lan = Lan(config, nodeId, restart);
+        return Wan(config, nodeId) is { } wan ? [lan, wan] : [lan];
+    }
+
+    /// <summary>Consul's text for a pool that cannot start.</summary>
+    /// <param name="pool">As in <see cref="GossipPoolOptions.Pool"/>.</param>
+    public static string WhyNoPool(RuntimeConfig config, string pool, string reason) => config.Server.Enabled
+        ? $"Failed to start Consul server: Failed to start {pool.ToUpperInvariant()} Serf: {reason}"
+        : $"Failed to start Consul client: Failed to start {pool} serf: {reason}";
+
+    public static string WhyNoKeyring(string reason) => "Failed to configure keyring: " + reason;
+
+    /// <summary>An interval that is not positive becomes that of the profile, because a pool would repeat its round without end.</summary>
     private static GossipOptions Timing(GossipOptions profile, GossipTiming timing, GossipConfig gossip) => profile with
     {
-        GossipInterval = timing.GossipInterval,
+        GossipInterval = timing.GossipInterval > TimeSpan.Zero ? timing.GossipInterval : profile.GossipInterval,
         GossipNodes = timing.GossipNodes,
-        ProbeInterval = timing.ProbeInterval,
+        ProbeInterval = timing.ProbeInterval > TimeSpan.Zero ? timing.ProbeInterval : profile.ProbeInterval,
         ProbeTimeout = timing.ProbeTimeout,
         SuspicionMult = timing.SuspicionMultiplier,
         RetransmitMult = timing.RetransmitMultiplier,

@@ -47,6 +47,13 @@ internal static class HttpSettings
         Page = config.Ui.IsServed ? new WebPage(config.Ui.ContentPath, config.Ui.Directory, [.. config.Http.ResponseHeaders]) : null,
         HandshakeTimeout = config.Limits.HttpsHandshakeTimeout,
         HeaderBytesMax = config.Http.HeaderBytesMax > 0 ? config.Http.HeaderBytesMax : HttpApiOptions.HeaderBytesUsual,
-        UnixSockets = new UnixSocketAccess(config.Http.UnixSocketUser, config.Http.UnixSocketGroup, config.Http.UnixSocketMode),
+        UnixSockets = SocketAccess(config),
     };
+
+    public static UnixSocketAccess SocketAccess(RuntimeConfig config) =>
+        new(config.Http.UnixSocketUser, config.Http.UnixSocketGroup, config.Http.UnixSocketMode);
+
+    /// <summary>The paths of the Unix sockets without which the agent does not start. Those of the gRPC ports only stay closed.</summary>
+    public static IReadOnlyList<string> SocketPaths(RuntimeConfig config) =>
+        [.. config.Addresses.Http.Concat(config.Addresses.Https).Where(static at => at.IsUnixSocket).Select(static at => at.SocketPath)];
 }

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Logging;
@@ -27,7 +28,7 @@ internal sealed class AgentCommand : Command
         _host = host;
         _takeSignals = takeSignals;
         _flags = new AgentFlags(Flags);
-        _validate = Flags.Bool("validate", "Checks these options and the files that they name, and exits without starting.");
+        _validate = Flags.Bool("validate", "Checks whether an agent would start on this machine with these options, and exits.");
     }
 
     protected override string UsageText => """
@@ -59,22 +60,26 @@ internal sealed class AgentCommand : Command
 
     private async Task<int> RunAsync()
     {
-        var loader = new ConfigLoader(_host);
-        ConfigInputs inputs = _flags.ToInputs();
-        ConfigOutcome outcome = loader.Load(inputs);
-        if (outcome.Config is not { } config)
+        var sources = new ConfigSources(new ConfigLoader(_host), _flags.ToInputs());
+        ConfigOutcome loaded = sources.Loader.Load(sources.Inputs);
+        PreparedSettings settings;
+        try
         {
-            return Refuse(outcome.Error);
+            settings = Preparation.ForStart(loaded, Terminal.Environment);
+        }
+        catch (AgentFailedException refused)
+        {
+            return Refuse(refused.Message);
         }
 
         if (_validate.Value)
         {
-            return Validate(config);
+            return Validate(settings);
         }
 
         // The log and the audit log write from two threads, and a pipe keeps only small writes whole.
         Stream output = Stream.Synchronized(Terminal.Output);
-        if (!AgentLog.TryCreate(config.Log, output, Terminal.Clock, out AgentLog? log, out string error))
+        if (!AgentLog.TryCreate(settings.Config.Log, settings.LogLevel, output, Terminal.Clock, out AgentLog? log, out string error))
         {
             return Refuse(error);
         }
@@ -83,13 +88,12 @@ internal sealed class AgentCommand : Command
         using (log)
         using (IAgentSignals signals = _takeSignals())
         {
-            var reloader = new AgentReloader(loader, inputs, outcome, log.Hub, Terminal.Clock);
-            var setup = new AgentSetup(config, log.Hub, Terminal.Clock, reloader.ReloadAsync)
+            var reloader = new AgentReloader(sources, loaded, Terminal.Environment, log.Hub, Terminal.Clock);
+            var setup = new AgentSetup(settings, log.Hub, Terminal.Clock, reloader.ReloadAsync)
             {
-                Environment = Terminal.Environment,
                 Output = output,
                 ReloadWarnings = () => reloader.Warnings,
-                Sources = new ConfigSources(loader, inputs),
+                Sources = sources,
             };
             if (!_factory.TryCreate(setup, out IAgentProcess? process, out error))
             {
@@ -97,13 +101,14 @@ internal sealed class AgentCommand : Command
             }
 
             reloader.Process = process;
-            return await new AgentRun(config, process!, reloader, log, signals, Terminal).RunAsync(outcome.Warnings);
+            return await new AgentRun(settings.Config, process!, reloader, log, signals, Terminal)
+                .RunAsync([.. loaded.Warnings, .. settings.Warnings]);
         }
     }
 
-    private int Validate(RuntimeConfig config)
+    private int Validate(PreparedSettings settings)
     {
-        if (StartRules.FindErrorHere(config) is { } mistake)
+        if (MachineCheck.FindError(settings, Terminal.Clock) is { } mistake)
         {
             return Refuse(mistake);
         }

@@ -1,4 +1,6 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Logging;
@@ -9,7 +11,8 @@ namespace K8sConsul.Cli.Commands.Agent;
 
 /// <summary>Reads the configuration again and hands the process what may change. SIGHUP and the HTTP API both come here.</summary>
 /// <param name="started">The accepted configuration that the agent starts with.</param>
-internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, ConfigOutcome started, LogHub log, TimeProvider time)
+internal sealed class AgentReloader(
+    ConfigSources sources, ConfigOutcome started, Func<string, string?> environment, LogHub log, TimeProvider time)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -17,7 +20,7 @@ internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, Co
     private readonly SemaphoreSlim _one = new(1);
     private readonly LongWork _disk = new();
     private readonly ILogger _logger = log.CreateLogger(LogNames.Agent);
-    private readonly ConfigWatcher? _watcher = started.Config!.AutoReload ? new ConfigWatcher(inputs, started.Config.Tls) : null;
+    private readonly ConfigWatcher? _watcher = started.Config!.AutoReload ? new ConfigWatcher(sources.Inputs, started.Config.Tls) : null;
 
     /// <summary>Also of a reload that failed: the certificate that it lacked may appear later.</summary>
     private volatile TlsConfig _watchedTls = started.Config!.Tls;
@@ -58,7 +61,7 @@ internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, Co
         await _one.WaitAsync(stop);
         try
         {
-            ConfigOutcome outcome = await _disk.QueueAsync(() => loader.Load(inputs), stop);
+            ConfigOutcome outcome = await _disk.QueueAsync(() => sources.Loader.Load(sources.Inputs), stop);
             if (outcome.Config is null)
             {
                 return outcome.Error;
@@ -74,7 +77,8 @@ internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, Co
 
             // It reads certificates, and changes the files of registrations.
             await _disk.QueueAsync(() => Process!.ReloadAsync(plan, stop), stop).Unwrap();
-            NoteUnapplied(outcome, plan);
+            string? obstacle = plan.RestartKeys.Count == 0 ? null : await _disk.QueueAsync(() => FindStartError(outcome), stop);
+            NoteUnapplied(outcome, plan, obstacle);
             foreach (string warning in await CertificateSelfTest.RunAsync(plan.Config.Tls, time))
             {
                 _logger.ConfigWarning(warning);
@@ -92,13 +96,29 @@ internal sealed class AgentReloader(ConfigLoader loader, ConfigInputs inputs, Co
         }
     }
 
+    /// <summary>A mistake in a key that waits for a restart does not fail the reload, but the restart would fail.</summary>
+    private string? FindStartError(ConfigOutcome outcome)
+    {
+        try
+        {
+            Preparation.ForStart(outcome, environment);
+            return null;
+        }
+        catch (AgentFailedException refused)
+        {
+            return refused.Message;
+        }
+    }
+
     /// <summary>The caller of the reload is also told the warnings that the start did not have. The log has those already.</summary>
-    private void NoteUnapplied(ConfigOutcome outcome, ReloadPlan plan)
+    /// <param name="obstacle">Why a restart would fail, or null.</param>
+    private void NoteUnapplied(ConfigOutcome outcome, ReloadPlan plan, string? obstacle)
     {
         string[] warnings = [.. outcome.Warnings.Except(started.Warnings, StringComparer.Ordinal)];
         if (plan.RestartKeys is [_, ..] keys)
         {
-            string warning = $"These changed settings are not applied until the agent restarts: {string.Join(", ", keys)}.";
+            string warning = $"These changed settings are not applied until the agent restarts: {string.Join(", ", keys)}."
+                + (obstacle is null ? string.Empty : $" A restart would fail: {obstacle}");
             _logger.ConfigWarning(warning);
             warnings = [warning, .. warnings];
         }

@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Cli.Memory;

@@ -1,11 +1,11 @@
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Cli.Commands.Services;
 using K8sConsul.Cli.GoFlags;
 
 namespace K8sConsul.Cli.Commands.Agent;
 
-/// <summary><c>consul validate</c>: judges a complete configuration as the agent would at its start.</summary>
+/// <summary><c>consul validate</c>: judges the files of a configuration, for whichever machine will run the agent.</summary>
 internal sealed class ValidateCommand : Command
 {
     private readonly Flag<string> _format;
@@ -20,7 +20,7 @@ internal sealed class ValidateCommand : Command
     internal ValidateCommand(Terminal terminal, ConfigHost host)
         : base(terminal)
     {
-        _host = host;
+        _host = host with { RunsAgent = false };
         _format = Flags.String("config-format", "Reads every file as hcl or json, whatever its name.");
         _quiet = Flags.Bool("quiet", "Prints errors only.");
     }
@@ -31,6 +31,8 @@ internal sealed class ValidateCommand : Command
           Loads configuration files as an agent would, and reports their errors. Name
           all files of the agent together, because some rules span several files.
           Files that define only services and checks can also be validated alone.
+          What only this machine lacks is a warning. To check the machine as well,
+          run "consul agent -validate" with the agent's options.
 
               $ consul validate /etc/k8s-consul
               $ consul validate web.hcl
@@ -67,12 +69,8 @@ internal sealed class ValidateCommand : Command
         }
 
         ConfigOutcome outcome = new ConfigLoader(_host).Load(inputs);
-        if (outcome.Config is null)
-        {
-            return FailWithLines($"Config validation failed: {outcome.Error}");
-        }
-
-        if (StartRules.FindError(outcome.Config) is { } mistake)
+        FileVerdict verdict = Preparation.JudgeFiles(outcome, Terminal.Clock.GetUtcNow());
+        if (verdict.Error is { } mistake)
         {
             return FailWithLines($"Config validation failed: {mistake}");
         }
@@ -82,9 +80,10 @@ internal sealed class ValidateCommand : Command
             return ExitCode.Success;
         }
 
-        IEnumerable<string> ofServices = outcome.Config.ServiceDefinitions.Select(ServiceBodies.Of).SelectMany(RegistrationRules.WarningsOf);
-        IEnumerable<string> ofStart = StartRules.FindWarnings(outcome.Config, Terminal.Clock.GetUtcNow());
-        foreach (string warning in outcome.Warnings.Concat(ofStart).Concat(ofServices))
+        IEnumerable<string> ofServices = outcome.Config!.ServiceDefinitions
+            .Select(ServiceBodies.Of)
+            .SelectMany(RegistrationRules.WarningsOf);
+        foreach (string warning in outcome.Warnings.Concat(verdict.Warnings).Concat(ofServices))
         {
             Terminal.Error(warning);
         }

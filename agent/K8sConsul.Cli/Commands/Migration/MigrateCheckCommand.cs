@@ -1,5 +1,5 @@
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.State.Migration;
 
@@ -92,8 +92,7 @@ internal sealed class MigrateCheckCommand : MigrateCommand
 
         var inputs = new ConfigInputs { Paths = paths, Format = _format.Value, HclFragments = _hcl.Values };
         ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(inputs);
-        string errors = outcome.Config is null ? outcome.Error : StartRules.FindError(outcome.Config) ?? string.Empty;
-        if (errors.Length > 0)
+        if (Preparation.JudgeFiles(outcome, Terminal.Clock.GetUtcNow()).Error is { } errors)
         {
             Findings.Add(Severity.Blocker, "configuration: " + errors.Trim().ReplaceLineEndings("\n    "));
         }

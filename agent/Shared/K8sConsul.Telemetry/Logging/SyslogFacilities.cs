@@ -1,7 +1,7 @@
 namespace K8sConsul.Logging;
 
 /// <summary>The names of syslog's facilities (RFC 5424, section 6.2.1).</summary>
-internal static class SyslogFacilities
+public static class SyslogFacilities
 {
     private static readonly string[] _names =
     [

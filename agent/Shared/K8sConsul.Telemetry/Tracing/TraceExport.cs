@@ -21,15 +21,40 @@ public static class TraceExport
     /// <returns>Null when no endpoint is set.</returns>
     /// <exception cref="FormatException">A variable cannot be understood.</exception>
     public static IDisposable? Start(string program, string instance, params string[] sources) =>
-        Environment.GetEnvironmentVariable(EndpointVariable) is not { Length: > 0 } endpoint ? null
-        : Uri.TryCreate(endpoint, UriKind.Absolute, out Uri? address) && address.Scheme is "http" or "https" ? Export(program, instance, sources)
-        : throw new FormatException($"{EndpointVariable} must be a URL such as http://collector:4317");
+        StartAt(Environment.GetEnvironmentVariable(EndpointVariable), program, instance, [.. sources, HttpSource]);
+
+    /// <summary>Fails as the start of an export would. It builds an exporter without sources, which sends nothing.</summary>
+    /// <param name="environment">Has the endpoint. The SDK reads its other variables from the process.</param>
+    /// <exception cref="FormatException">A variable cannot be understood.</exception>
+    public static void Check(Func<string, string?> environment) => StartAt(environment(EndpointVariable), "check", "check", [])?.Dispose();
+
+    private static IDisposable? StartAt(string? endpoint, string program, string instance, string[] sources)
+    {
+        if (string.IsNullOrEmpty(endpoint))
+        {
+            return null;
+        }
+
+        if (!Uri.TryCreate(endpoint, UriKind.Absolute, out Uri? address) || address.Scheme is not ("http" or "https"))
+        {
+            throw new FormatException($"{EndpointVariable} must be a URL such as http://collector:4317");
+        }
+
+        try
+        {
+            return Export(program, instance, sources);
+        }
+        catch (Exception failure) when (failure is ArgumentException or NotSupportedException or InvalidOperationException or IOException)
+        {
+            throw new FormatException($"an OTEL_ environment variable is invalid: {failure.Message}", failure);
+        }
+    }
 
     // Not inlined: programs that export nothing must not load the SDK.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static TracerProvider Export(string program, string instance, string[] sources) => Sdk.CreateTracerProviderBuilder()
         .SetResourceBuilder(ResourceBuilder.CreateEmpty().AddService(program, serviceInstanceId: instance).AddTelemetrySdk().AddEnvironmentVariableDetector())
-        .AddSource([.. sources, HttpSource])
+        .AddSource(sources)
         .AddProcessor(new OnlyCallsOfSpans())
         .AddOtlpExporter()
         .Build();

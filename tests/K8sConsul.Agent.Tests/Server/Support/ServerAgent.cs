@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Logging;
@@ -53,8 +54,8 @@ internal sealed class ServerAgent(IdleClock clock, string name, params string[] 
             ports { http = {{_ports[0]}} dns = {{_ports[1]}} server = {{RpcPort}} serf_lan = {{GossipPort}} serf_wan = -1 grpc = -1 }
             """);
         ConfigOutcome outcome = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { HclFragments = [common, .. settings] });
-        Assert.True(outcome.Config is not null, outcome.Error);
-        _agent = new ConsulAgent(new AgentSetup(outcome.Config, _log, clock.Time, static _ => Task.FromResult<string?>(null)));
+        PreparedSettings prepared = Preparation.ForStart(outcome, static _ => null);
+        _agent = new ConsulAgent(new AgentSetup(prepared, _log, clock.Time, static _ => Task.FromResult<string?>(null)));
         await _agent.StartAsync(TestContext.Current.CancellationToken);
     }
 

@@ -1,8 +1,9 @@
-using K8sConsul.Go;
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Logging;
 using K8sConsul.Loops;
 
-namespace K8sConsul.Agent.Configuration;
+namespace K8sConsul.Agent.Lifecycle;
 
 /// <summary>
 /// A running agent, as the <c>agent</c> command drives it: start, reloads, at most one leave, shutdown. All calls come one
@@ -67,40 +68,14 @@ public interface IAgentProcessFactory
 /// <summary>What an agent is made with.</summary>
 /// <remarks>The reload serves <c>PUT /v1/agent/reload</c>: it does the same as SIGHUP, and gives null or what is wrong.</remarks>
 public sealed record AgentSetup(
-    RuntimeConfig Config, LogHub Log, TimeProvider Time, Func<CancellationToken, Task<string?>> RequestReload)
+    PreparedSettings Settings, LogHub Log, TimeProvider Time, Func<CancellationToken, Task<string?>> RequestReload)
 {
-    /// <summary>Reads an environment variable; null when it is not set.</summary>
-    public Func<string, string?> Environment { get; init; } = static _ => null;
-
     /// <summary>The standard output, for an audit log there. Its writes must not mix with those of the agent's log.</summary>
     public Stream Output { get; init; } = Stream.Null;
 
     /// <summary>What the last successful reload did not apply.</summary>
     public Func<IReadOnlyList<string>> ReloadWarnings { get; init; } = static () => [];
 
-    /// <summary>Where <see cref="Config"/> is from; null if it cannot be read again.</summary>
+    /// <summary>Where the <see cref="Settings"/> are from; null if they cannot be read again.</summary>
     public ConfigSources? Sources { get; init; }
-}
-
-public enum AgentEnd
-{
-    /// <summary>Exit code 0.</summary>
-    Left,
-
-    /// <summary>Exit code 1.</summary>
-    Failed,
-}
-
-/// <summary>An agent could not do what it was told.</summary>
-public sealed class AgentFailedException : UserErrorException
-{
-    public AgentFailedException(string message)
-        : base(message)
-    {
-    }
-
-    public AgentFailedException(string message, Exception inner)
-        : base(message, inner)
-    {
-    }
 }
