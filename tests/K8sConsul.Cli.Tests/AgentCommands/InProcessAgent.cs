@@ -8,16 +8,17 @@ namespace K8sConsul.Cli.Tests.AgentCommands;
 internal sealed class InProcessAgent : IBackgroundProgram
 {
     /// <summary>The first start compiles the agent. That takes seconds of CPU, and minutes if many tests share one processor.</summary>
-    private static readonly TimeSpan _startTimeout = 5 * Eventually.Timeout;
+    public static readonly TimeSpan StartTimeout = 5 * Eventually.Timeout;
 
     private readonly ObservedOutput _output = new();
     private readonly FakeSignals _signals = new();
     private readonly Task<int> _run;
 
     /// <param name="flags">Those of a server, which SIGTERM ends without a leave.</param>
-    public InProcessAgent(IReadOnlyList<string> flags)
+    /// <param name="environment">Null for none.</param>
+    public InProcessAgent(IReadOnlyList<string> flags, Func<string, string?>? environment = null)
     {
-        var terminal = new Terminal(_output, _output, () => Stream.Null, _ => null, TimeProvider.System);
+        var terminal = new Terminal(_output, _output, () => Stream.Null, environment ?? (_ => null), TimeProvider.System);
         var command = new AgentCommand(terminal, new ConsulAgentFactory(), ConfigHost.System(), () => _signals);
 
         // The command blocks its thread until the agent ends.
@@ -27,11 +28,14 @@ internal sealed class InProcessAgent : IBackgroundProgram
 
     public string Log => _output.Content;
 
+    /// <summary>Ends with the exit code, or with the exception that the program would print with its stack.</summary>
+    public Task<int> Exited => _run;
+
     public Task WaitUntilAsync(string what, Func<Task<bool>> condition) => Eventually.TrueAsync(
         what,
         () => _run.IsCompleted ? throw new InvalidOperationException($"{what}: the agent exited\n{Log}", _run.Exception) : condition(),
         () => Log,
-        _startTimeout);
+        StartTimeout);
 
     public async ValueTask DisposeAsync()
     {
