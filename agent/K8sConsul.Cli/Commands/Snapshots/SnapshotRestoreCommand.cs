@@ -46,7 +46,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal) : ClientCommand(
 
         try
         {
-            using ConsulStream answer = client.Open(SnapshotApi.Restore(file, Http.Query));
+            using ConsulStream answer = Upload(client, file);
             using var body = new StreamReader(answer.Body);
             char[] warning = new char[WarningCharsMax];
             if (body.ReadBlock(warning) is > 0 and int length)
@@ -69,5 +69,12 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal) : ClientCommand(
         }
 
         return ExitCode.Success;
+    }
+
+    private ConsulStream Upload(ConsulClient client, Stream file)
+    {
+        using var progress = new ProgressLine(Terminal, "Sending the snapshot");
+        Stream archive = progress.Track(file, nextStep: "Waiting for the servers to restore the snapshot");
+        return client.Open(SnapshotApi.Restore(archive, Http.Query));
     }
 }

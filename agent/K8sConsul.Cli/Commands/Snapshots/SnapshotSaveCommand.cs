@@ -61,7 +61,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
 
         try
         {
-            using ConsulStream snapshot = client.Open(SnapshotApi.Save(Http.Query));
+            using ConsulStream snapshot = Request(client);
             NoteAge(snapshot.Meta);
             return Save(snapshot, file);
         }
@@ -101,6 +101,12 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         });
         string extension = Path.GetExtension(file);
         return $"{file[..^extension.Length]}-{string.Join('-', values).Replace('/', '_')}{extension}";
+    }
+
+    private ConsulStream Request(ConsulClient client)
+    {
+        using var progress = new ProgressLine(Terminal, "Waiting for the servers to take a snapshot");
+        return client.Open(SnapshotApi.Save(Http.Query));
     }
 
     /// <summary>The file of that name appears only when it is whole and verified.</summary>
@@ -147,7 +153,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         {
             try
             {
-                snapshot.Body.CopyTo(target);
+                using var progress = new ProgressLine(Terminal, "Receiving the snapshot");
+                progress.Track(snapshot.Body).CopyTo(target);
                 target.Flush(flushToDisk: true);
                 return true;
             }
@@ -168,7 +175,12 @@ internal sealed class SnapshotSaveCommand : ClientCommand
             return false;
         }
 
-        SnapshotMeta? meta = SnapshotArchive.TryVerify(saved, out error);
+        SnapshotMeta? meta;
+        using (var progress = new ProgressLine(Terminal, "Verifying the snapshot"))
+        {
+            meta = SnapshotArchive.TryVerify(progress.Track(saved), out error);
+        }
+
         if (meta is null)
         {
             Terminal.Error($"Error verifying snapshot file: {error}");
