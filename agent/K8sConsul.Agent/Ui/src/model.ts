@@ -113,7 +113,10 @@ export function count(number: number, one: string, many = `${one}s`): string {
   return `${numberText(number)} ${number === 1 ? one : many}`;
 }
 
-/** Quicker than by a language's rules, which names do not follow anyway. */
-export function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+export function addressOf(instance: Instance): string {
+  return withPort(instance.Service.Address || instance.Node.Address, instance.Service.Port);
+}
+
+export function withPort(address: string, port: number | undefined): string {
+  return port ? `${address.includes(':') ? `[${address}]` : address}:${port}` : address;
 }

@@ -1,6 +1,7 @@
 import type { FailureTimes } from '../failureTimes';
 import { isMaintenance } from '../health';
-import { compareText, toStatus, type Check } from '../model';
+import { toStatus, type Check } from '../model';
+import { compareNames } from '../order';
 import { TimeSince } from './RelativeTime';
 import { StatusMark } from './Status';
 
@@ -12,7 +13,7 @@ export function Checks({ checks, times }: { checks: readonly Check[]; times: Fai
     return <p class="empty">No checks</p>;
   }
 
-  const sorted = [...checks].sort((a, b) => order.indexOf(a.Status) - order.indexOf(b.Status) || compareText(a.Name, b.Name));
+  const sorted = [...checks].sort((a, b) => order.indexOf(a.Status) - order.indexOf(b.Status) || compareNames(a.Name, b.Name));
   return (
     <ul class="checks">
       {sorted.map((check) => (
@@ -33,7 +34,7 @@ export function Checks({ checks, times }: { checks: readonly Check[]; times: Fai
   );
 }
 
-function Duration({ of, times }: { of: Check; times: FailureTimes }) {
+export function Duration({ of, times }: { of: Check; times: FailureTimes }) {
   const time = times(of);
   return time ? <span class="since"> for {time.isMinimum && 'at least '}<TimeSince time={time.since} /></span> : null;
 }

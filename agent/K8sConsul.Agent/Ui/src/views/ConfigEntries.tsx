@@ -2,6 +2,7 @@
 import { apiPath } from '../api';
 import { useLive } from '../live';
 import { count } from '../model';
+import { sortedByName } from '../order';
 import { JsonBlock } from '../parts/JsonBlock';
 import { emptyText, Loaded, Notice } from '../parts/Notices';
 import { Rows } from '../parts/Rows';
@@ -24,7 +25,7 @@ function EntryList({ datacenter }: { datacenter: string }) {
   const polled = usePolled(datacenter, (signal) => Promise.all(kinds.map((kind) => readKind<ConfigEntry>(datacenter, kind, signal))));
   const live = { ...polled, hasHidden: polled.data?.some((list) => list.hasHidden) ?? false };
   const [text, setText] = useQueryValue('filter');
-  const all = live.data?.flatMap((list) => list.data ?? []) ?? [];
+  const all = live.data?.flatMap((list) => sortedByName(list.data ?? [], nameOf)) ?? [];
   const shown = all.filter((entry) => `${entry.Kind} ${nameOf(entry)}`.toLowerCase().includes(text.toLowerCase()));
   return (
     <>

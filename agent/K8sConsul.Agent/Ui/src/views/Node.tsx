@@ -3,7 +3,8 @@ import { apiPath, readForDisplay, write } from '../api';
 import { useFailureTimes } from '../failureTimes';
 import { healthOfNode, isNodeDown, statusOfChecks } from '../health';
 import { useLive } from '../live';
-import { compareText, urgency, type Check, type Node, type Service, type Session } from '../model';
+import { urgency, type Check, type Node, type Service, type Session } from '../model';
+import { compareNames } from '../order';
 import { Checks } from '../parts/Checks';
 import { DangerButton } from '../parts/Dialog';
 import { Facts, Tags } from '../parts/Facts';
@@ -77,7 +78,8 @@ function ServicesOfNode({ datacenter, services, checks }: { datacenter: string; 
       isInMesh: sidecarIds.length > 0,
       status: statusOfChecks(['', service.ID, ...sidecarIds].flatMap((id) => checksById.get(id) ?? [])),
     }))
-    .sort((a, b) => urgency[a.status] - urgency[b.status] || compareText(a.service.Service, b.service.Service));
+    .sort((a, b) => urgency[a.status] - urgency[b.status] || compareNames(a.service.Service, b.service.Service)
+      || compareNames(a.service.ID, b.service.ID));
   return (
     <Table label="Services" columns={['Service', 'Health', 'ID', 'Port', 'Tags']}>
       {rows.map(({ service, isInMesh, status }) => (

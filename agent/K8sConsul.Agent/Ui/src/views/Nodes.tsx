@@ -2,7 +2,8 @@ import { useMemo } from 'preact/hooks';
 import { apiPath, readForDisplay } from '../api';
 import { healthOfNode, isMaintenance, type Health } from '../health';
 import { useLive } from '../live';
-import { numberText, compareText, count, type Check, type Node } from '../model';
+import { numberText, count, type Check, type Node } from '../model';
+import { compareNames } from '../order';
 import { emptyText, Loaded } from '../parts/Notices';
 import { Rows } from '../parts/Rows';
 import { Search, StatusFilter, countStatuses } from '../parts/Search';
@@ -46,7 +47,7 @@ function withHealth(nodes: Node[], failing: Check[]): ListedNode[] {
       const failingServiceChecks = checks.filter((check) => check.ServiceID && !isMaintenance(check)).length;
       return { ...node, health: healthOfNode(checks), failingServiceChecks };
     })
-    .sort((a, b) => a.health.rank - b.health.rank || compareText(a.Node, b.Node));
+    .sort((a, b) => a.health.rank - b.health.rank || compareNames(a.Node, b.Node));
 }
 
 /** The leader registers the service "consul" on each server. */

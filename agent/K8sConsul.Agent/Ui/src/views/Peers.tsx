@@ -1,6 +1,7 @@
 import { apiPath, readForDisplay } from '../api';
 import { useLive } from '../live';
 import type { Status } from '../model';
+import { compareNames, sortedByName } from '../order';
 import { Facts, Tags } from '../parts/Facts';
 import { Loaded } from '../parts/Notices';
 import { StatusMark } from '../parts/Status';
@@ -38,7 +39,7 @@ export function Peers({ datacenter, name }: { datacenter: string; name: string |
 function PeerList({ datacenter, all }: { datacenter: string; all: Peering[] }) {
   return all.length === 0 ? <p class="empty">This cluster has no peers. To add one, start with <code>consul peering generate-token</code>.</p> : (
     <Table label="Peers" columns={['Peer', 'State', 'Datacenter']}>
-      {all.map((peering) => (
+      {sortedByName(all, (peering) => peering.Name).map((peering) => (
         <tr key={peering.ID}>
           <th scope="row"><a href={to([datacenter, 'peers', peering.Name])}>{peering.Name}</a></th>
           <td><State of={peering} /></td>
@@ -64,7 +65,7 @@ function Peer({ datacenter, peering }: { datacenter: string; peering: Peering | 
       />
       <h2>Services exported to this peer</h2>
       <Loaded live={exported} missing="" needs="service:read">
-        {(services) => services.length === 0 ? <p class="empty">None that you can read.</p> : <Tags tags={services.map((service) => service.Name)} />}
+        {(services) => services.length === 0 ? <p class="empty">None that you can read.</p> : <Tags tags={services.map((service) => service.Name).sort(compareNames)} />}
       </Loaded>
     </>
   );

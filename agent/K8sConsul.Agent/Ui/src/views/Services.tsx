@@ -2,7 +2,8 @@ import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { read } from '../api';
 import { firstServicesPath, servicesPath } from '../first.js';
 import { useFeed } from '../live';
-import { numberText, compareText, count } from '../model';
+import { numberText, count } from '../model';
+import { compareNames } from '../order';
 import { Tags } from '../parts/Facts';
 import { emptyText, Loaded, Notice } from '../parts/Notices';
 import { Rows } from '../parts/Rows';
@@ -67,7 +68,7 @@ function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: Li
   const services = useMemo(
     () => withoutSidecars(all)
       .map((service) => ({ ...service, health: healthWithCalls(service.health, calls.get(service.Name)) }))
-      .sort((a, b) => a.health.rank - b.health.rank || compareText(a.Name, b.Name)),
+      .sort((a, b) => a.health.rank - b.health.rank || compareNames(a.Name, b.Name)),
     [all, calls],
   );
   const [text, setText] = useQueryValue('filter');
@@ -76,7 +77,7 @@ function List({ datacenter, all, isWhole, empty }: { datacenter: string; all: Li
   const search = useInstanceSearch(datacenter, text);
   const isSearching = text !== '' && !search.data && !search.isMissing && !search.error;
   const counts = useMemo(() => countStatuses(services.map((service) => service.health.status)), [services]);
-  const tags = useMemo(() => [...new Set(services.flatMap((service) => service.Tags ?? []))].sort(), [services]);
+  const tags = useMemo(() => [...new Set(services.flatMap((service) => service.Tags ?? []))].sort(compareNames), [services]);
   const shown = useMemo(() => {
     const wanted = text.toLowerCase();
     return services.filter(

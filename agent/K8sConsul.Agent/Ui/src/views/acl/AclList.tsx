@@ -2,7 +2,8 @@ import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { apiPath } from '../../api';
 import { useLive } from '../../live';
-import { compareText, count } from '../../model';
+import { count } from '../../model';
+import { sortedByName } from '../../order';
 import { Loaded } from '../../parts/Notices';
 import { Rows } from '../../parts/Rows';
 import { Search } from '../../parts/Search';
@@ -25,7 +26,7 @@ interface Props<T> {
 export function AclList<T>({ datacenter, kind, one, title, idOf, nameOf, textOf, children }: Props<T>) {
   const live = useLive<T[]>(apiPath(datacenter, ['acl', kind]));
   const [text, setText] = useQueryValue('filter');
-  const all = useMemo(() => [...(live.data ?? [])].sort((a, b) => compareText(nameOf(a), nameOf(b))), [live.data]);
+  const all = useMemo(() => sortedByName(live.data ?? [], nameOf), [live.data]);
   const wanted = text.toLowerCase();
   const shown = all.filter((item) => `${nameOf(item)}\n${idOf(item)}\n${textOf(item)}`.toLowerCase().includes(wanted));
   return (

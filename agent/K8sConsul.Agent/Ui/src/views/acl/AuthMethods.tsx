@@ -1,6 +1,7 @@
 // Auth methods and their binding rules, read-only.
 import { apiPath } from '../../api';
 import { useLive } from '../../live';
+import { sortedByName } from '../../order';
 import { Facts } from '../../parts/Facts';
 import { JsonBlock } from '../../parts/JsonBlock';
 import { Loaded } from '../../parts/Notices';
@@ -32,7 +33,7 @@ export function AuthMethods({ datacenter }: { datacenter: string }) {
       <Loaded live={live} missing="The servers' release has no auth methods." needs="acl:read">
         {(methods) => methods.length === 0 ? <p class="empty">There are no auth methods. Add one with <code>consul acl auth-method create</code>.</p> : (
           <Table label="Auth methods" columns={['Name', 'Type', 'Description']}>
-            {methods.map(({ Name, Type, Description }) => (
+            {sortedByName(methods, (method) => method.Name).map(({ Name, Type, Description }) => (
               <tr key={Name}>
                 <th scope="row"><a href={to([datacenter, 'acls', 'auth-methods', Name])}>{Name}</a></th>
                 <td>{Type}</td>

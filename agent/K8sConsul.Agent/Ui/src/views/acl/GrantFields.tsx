@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { apiPath, messageOf, read } from '../../api';
+import { sortedByName } from '../../order';
 import { Tags } from '../../parts/Facts';
 import { useUnsavedEdit } from '../../unsaved';
 import { grantLabels, nodeLabel, serviceLabel, templateLabel, type Grants, type Link, type TemplatedPolicy } from './grants';
@@ -131,7 +132,7 @@ function Menu<T extends { Name: string }>({ label, choices, error, onChoose }: M
         }}
       >
         <option value="">Add …</option>
-        {choices.map(({ Name }) => <option key={Name} value={Name}>{Name}</option>)}
+        {sortedByName(choices, (choice) => choice.Name).map(({ Name }) => <option key={Name} value={Name}>{Name}</option>)}
       </select>
       {error && <span class="problem">{error}</span>}
     </>

@@ -1,6 +1,7 @@
 // A gateway's listeners, routes and certificates: what its config entries say, beside what its instances report.
 import type { Live } from '../../live';
-import { compareText, count } from '../../model';
+import { count } from '../../model';
+import { compareNames } from '../../order';
 import { HiddenByAcls, Loaded, Notice } from '../../parts/Notices';
 import { StatusMark } from '../../parts/Status';
 import { Table } from '../../parts/Table';
@@ -131,7 +132,7 @@ function Listeners({ datacenter, gateway: { entry }, traffic }: Props) {
 function Routes({ datacenter, name, gateway, traffic }: Props) {
   const rows = gateway.routes
     .map((route) => ({ route, unmet: unmetConditions(route).filter(({ Resource }) => !Resource || Resource.Name === name) }))
-    .sort((a, b) => b.unmet.length - a.unmet.length || compareText(a.route.Name, b.route.Name));
+    .sort((a, b) => b.unmet.length - a.unmet.length || compareNames(a.route.Name, b.route.Name));
   return (
     <>
       <h2>Routes</h2>

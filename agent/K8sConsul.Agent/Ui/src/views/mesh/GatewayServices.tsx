@@ -2,6 +2,7 @@ import { apiPath } from '../../api';
 import { healthOfSummary } from '../../health';
 import { useLive } from '../../live';
 import type { ServiceSummary } from '../../model';
+import { sortedByName } from '../../order';
 import { emptyText, Loaded } from '../../parts/Notices';
 import { StatusIcon } from '../../parts/Status';
 import { Table } from '../../parts/Table';
@@ -18,7 +19,7 @@ export function GatewayServices({ datacenter, name }: { datacenter: string; name
     <Loaded live={live} missing="The servers' release has no gateways." needs="service:read">
       {(services) => services.length === 0 ? <p class="empty">{emptyText(live, 'services', 'This gateway has no services that you can read.')}</p> : (
         <Table label="Services of the gateway" columns={['Service', 'Instances', 'Addresses at the gateway']}>
-          {services.map((service) => ({ ...service, health: healthOfSummary(service) })).map(({ health, ...service }) => (
+          {sortedByName(services, (service) => service.Name).map((service) => ({ ...service, health: healthOfSummary(service) })).map(({ health, ...service }) => (
             <tr key={service.Name}>
               <td><StatusIcon status={health.status} label={health.word} /> <a href={to([datacenter, 'services', service.Name])}>{service.Name}</a></td>
               <td>{service.InstanceCount === 0 ? <b class="critical">{health.text}</b> : health.text}</td>

@@ -1,6 +1,8 @@
+import { useMemo } from 'preact/hooks';
 import { apiPath, readForDisplay } from '../../api';
 import { useLive } from '../../live';
 import { count, numberText } from '../../model';
+import { compareNames } from '../../order';
 import { Loaded } from '../../parts/Notices';
 import { Rows } from '../../parts/Rows';
 import { Search } from '../../parts/Search';
@@ -28,7 +30,8 @@ export function IntentionList({ datacenter, service = '' }: { datacenter: string
   const [text, setText] = useQueryValue('filter');
   const [verdict, setVerdict] = useQueryValue('access');
   const matches = (name: string) => name === service || name === '*';
-  const all = (live.data ?? []).filter((one) => !service || matches(one.DestinationName) || (!one.SourcePeer && matches(one.SourceName)));
+  const sorted = useMemo(() => [...live.data ?? []].sort(byPrecedence), [live.data]);
+  const all = sorted.filter((one) => !service || matches(one.DestinationName) || (!one.SourcePeer && matches(one.SourceName)));
   const wanted = text.toLowerCase();
   const shown = all.filter((one) =>
     (!verdict || verdictOf(one) === verdict) && `${titleOf(one)}\n${one.Description ?? ''}`.toLowerCase().includes(wanted));
@@ -62,6 +65,11 @@ export function IntentionList({ datacenter, service = '' }: { datacenter: string
       )}
     </Loaded>
   );
+}
+
+/** Two intentions of the same precedence never match the same connection, so their order is free. */
+function byPrecedence(a: Intention, b: Intention): number {
+  return (b.Precedence ?? 0) - (a.Precedence ?? 0) || compareNames(titleOf(a), titleOf(b));
 }
 
 /** The servers state their default with the check of any connection whose destination the token may read. */

@@ -3,7 +3,8 @@ import { useMemo, useState } from 'preact/hooks';
 import { apiPath } from '../../api';
 import { healthOfSummary, type Health } from '../../health';
 import { useLive } from '../../live';
-import { compareText, numberText, urgency, type ServiceSummary } from '../../model';
+import { numberText, urgency, type ServiceSummary } from '../../model';
+import { compareNames } from '../../order';
 import { HiddenByAcls, Loaded } from '../../parts/Notices';
 import { Search } from '../../parts/Search';
 import { StatusIcon } from '../../parts/Status';
@@ -218,5 +219,5 @@ function byUrgency(a: Neighbor, b: Neighbor): number {
   const errors = ({ stats }: Neighbor) => stats ? urgency[statusOfErrors(stats)] : urgency.none + 1;
   const access = ({ configured }: Neighbor) => order[configured ? verdictOf(configured) : 'allow'];
   const health = (one: Neighbor) => one.health?.rank ?? 0;
-  return errors(a) - errors(b) || access(a) - access(b) || health(a) - health(b) || compareText(a.name, b.name);
+  return errors(a) - errors(b) || access(a) - access(b) || health(a) - health(b) || compareNames(a.name, b.name);
 }

@@ -42,6 +42,7 @@ export interface Intention {
   Permissions?: Permission[];
   Description?: string;
   Meta?: Record<string, string> | null;
+  Precedence?: number;
 }
 
 export function verdictOf(intention: Intention): Verdict {
