@@ -69,6 +69,19 @@ public sealed class FolderTests(Browser browser, DemoAgent agent)
         Assert.Equal("2", await agent.Http.GetStringAsync($"/v1/kv/proxied-{status}/key?raw"));
     }
 
+    [Fact]
+    public async Task A_folder_shows_the_short_values_that_are_text()
+    {
+        const string Page = """
+            {"Keys":["shown/binary","shown/large","shown/markup"],"More":false,
+             "ShortValues":[{"Key":"shown/binary","Value":"AP8="},{"Key":"shown/markup","Value":"PGI+w7w="}]}
+            """;
+        await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);
+        await tab.Page.RouteAsync("**/v1/kv-list/**", static route => route.FulfillAsync(new() { Body = Page }));
+        await tab.Page.GotoAsync("/ui/dc1/kv/shown/");
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Listitem)).ToHaveTextAsync(["binary", "large", "markup<b>ü"]);
+    }
+
     private async Task FillAsync(string folder, int keys)
     {
         foreach (int[] some in Enumerable.Range(0, keys).Chunk(100))

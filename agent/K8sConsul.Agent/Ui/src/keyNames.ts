@@ -18,6 +18,8 @@ export interface NamePage {
   Keys: string[];
   /** Only of the keys that have any. */
   Details?: KeyDetails[];
+  /** In Base64. The server chooses which values are short, and older ones send none. */
+  ShortValues?: { Key: string; Value: string }[];
   More: boolean;
 }
 

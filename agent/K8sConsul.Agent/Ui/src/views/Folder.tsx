@@ -3,12 +3,14 @@ import { hasAddress, keyAddress } from '../keyAddress';
 import { authorName } from '../keyHistory';
 import { useFolderPage, useKeysBelow, type KeyDetails } from '../keyNames';
 import { count } from '../model';
+import { compareNames } from '../order';
 import { emptyText, Trouble } from '../parts/Notices';
 import { Pages, usePageStart } from '../parts/Pages';
 import { RelativeTime } from '../parts/RelativeTime';
 import { Rows } from '../parts/Rows';
 import { Search } from '../parts/Search';
 import { useQueryValue } from '../router';
+import { decodeValue, textOf } from '../values';
 import { DeleteFolder, ExportFolder } from './FolderActions';
 
 /** A page of a folder's keys and folders, or all keys below it that match a search. */
@@ -22,6 +24,7 @@ export function Folder({ datacenter, folder }: { datacenter: string; folder: str
   const searched = useMemo(() => listed(folder, withEntries(folder, [...names, ...below.data ?? []])), [names, below.data, folder]);
   const shown = useMemo(() => searched.filter((name) => name.slice(folder.length).toLowerCase().includes(text.toLowerCase())), [searched, text, folder]);
   const details = useMemo(() => new Map(page?.Details?.map((one) => [one.Key, one])), [page?.Details]);
+  const values = useMemo(() => new Map(page?.ShortValues?.map((one) => [one.Key, one.Value])), [page?.ShortValues]);
   const isSearching = text !== '' && !below.data && !below.error;
   const isPart = page?.More || start.after !== undefined;
   const none = isPart ? 'There are no more keys.' : emptyText(live, 'keys', 'This folder has no keys.');
@@ -43,7 +46,7 @@ export function Folder({ datacenter, folder }: { datacenter: string; folder: str
           </p>
           {shown.length === 0 ? !isSearching && <p class="empty">{searched.length === 0 ? none : 'No key matches.'}</p> : (
             <Rows items={shown} label="Keys and folders" keyOf={(name) => name}>
-              {(name) => <KeyRow datacenter={datacenter} folder={folder} name={name} details={details.get(name)} />}
+              {(name) => <KeyRow datacenter={datacenter} folder={folder} name={name} value={values.get(name)} details={details.get(name)} />}
             </Rows>
           )}
           {!text && <Pages next={page.More ? page.Keys.at(-1)! : ''} />}
@@ -53,7 +56,17 @@ export function Folder({ datacenter, folder }: { datacenter: string; folder: str
   );
 }
 
-function KeyRow({ datacenter, folder, name, details }: { datacenter: string; folder: string; name: string; details: KeyDetails | undefined }) {
+interface KeyRowProps {
+  datacenter: string;
+  folder: string;
+  name: string;
+  /** In Base64; undefined unless it is short. */
+  value: string | undefined;
+  details: KeyDetails | undefined;
+}
+
+function KeyRow({ datacenter, folder, name, value, details }: KeyRowProps) {
+  const text = value && textOf(decodeValue(value));
   const isFolder = name.endsWith('/');
   return (
     <>
@@ -63,6 +76,7 @@ function KeyRow({ datacenter, folder, name, details }: { datacenter: string; fol
       {hasAddress(name)
         ? <a class="name" href={keyAddress(datacenter, isFolder ? 'list' : 'edit', name)}>{name.slice(folder.length)}</a>
         : <span class="more">{name.slice(folder.length)} (a key with this name is accessible only in a transaction)</span>}
+      {text && <code class="value">{text}</code>}
       {details && <Details of={details} />}
     </>
   );
@@ -88,5 +102,5 @@ function withEntries(folder: string, names: string[]): string[] {
 
 /** Folders come first, and the folder's own key is not in itself. */
 function listed(folder: string, names: string[]): string[] {
-  return names.filter((name) => name !== folder).sort((a, b) => Number(b.endsWith('/')) - Number(a.endsWith('/')) || (a < b ? -1 : 1));
+  return names.filter((name) => name !== folder).sort((a, b) => Number(b.endsWith('/')) - Number(a.endsWith('/')) || compareNames(a, b));
 }
