@@ -18,8 +18,29 @@ public sealed class ListTests(Browser browser, DemoAgent agent)
 
         await tab.Link("sorted-z").ClickAsync();
         await Tab.SeesAsync(tab.Heading("sorted-z"));
-        await Assertions.Expect(tab.Page.Locator(".check.critical")).ToContainTextAsync("Critical for ");
+        await Assertions.Expect(tab.Page.Locator(".instance")).ToContainTextAsync("connection refused for ");
         await agent.PutAsync("/v1/catalog/deregister", """{"Node":"sorted-1"}""");
+    }
+
+    [Fact]
+    public async Task Numbers_in_names_are_sorted_by_their_value()
+    {
+        string[] names = ["n", "n1", "n1-2", "n1-10", "n02", "n2", "n2a", "n10", "n18446744073709551616", "n18446744073709551617", "na"];
+        foreach (string name in names)
+        {
+            await agent.PutAsync("/v1/kv/natural/" + name, string.Empty);
+        }
+
+        await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);
+        await tab.Page.GotoAsync("/ui/dc1/kv/natural/");
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Listitem)).ToHaveTextAsync(names);
+
+        await agent.PutAsync("/v1/catalog/register", """{"Node":"natural-10","Address":"192.0.2.10"}""");
+        await agent.PutAsync("/v1/catalog/register", """{"Node":"natural-9","Address":"192.0.2.9"}""");
+        await tab.Page.GotoAsync("/ui/dc1/nodes?filter=natural-");
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Listitem)).ToContainTextAsync(["natural-9", "natural-10"]);
+        await agent.PutAsync("/v1/catalog/deregister", """{"Node":"natural-10"}""");
+        await agent.PutAsync("/v1/catalog/deregister", """{"Node":"natural-9"}""");
     }
 
     [Fact]

@@ -46,7 +46,7 @@ public sealed class TrafficTests(Browser browser, LiveMesh mesh) : IClassFixture
         await using Tab tab = await OpenAsync("services/api");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("30% of the calls to api, subset v2 failed");
         await Tab.SeesAsync(tab.Page.GetByText("2 of 2 instances healthy, but calls fail"));
-        await Assertions.Expect(tab.Page.Locator(".card", new() { HasText = "Calls fail" })).ToContainTextAsync("api-v2");
+        await Assertions.Expect(tab.Page.Locator("tbody", new() { HasText = "Calls fail" })).ToContainTextAsync("api-v2");
         await Views.JudgeAsync(tab.Page, "failing-instances");
 
         await mesh.CallAsync();

@@ -16,7 +16,7 @@ public sealed class UnhealthyInstanceTests(Browser browser, DemoAgent agent)
         await tab.Link("invoices").ClickAsync();
 
         await tab.Button("Critical").ClickAsync();
-        ILocator instances = tab.Page.GetByRole(AriaRole.List, new PageGetByRoleOptions { Name = "Instances" }).Locator("> li");
+        ILocator instances = tab.Page.Locator(".instance");
         await Assertions.Expect(instances).ToHaveCountAsync(1);
         await Assertions.Expect(instances).ToContainTextAsync("invoices-1");
         await Assertions.Expect(instances).ToContainTextAsync("connection refused");

@@ -2,9 +2,11 @@ import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { apiPath } from '../api';
 import { useFailureTimes, type FailureTimes } from '../failureTimes';
-import { countInstances, healthOfService, isNodeDown, statusOfChecks } from '../health';
+import { countInstances, healthOfService, statusOfChecks } from '../health';
+import { groupInstances, stateOf } from '../instanceGroups';
 import { useLive, type Live } from '../live';
-import { count, urgency, type Instance, type Status } from '../model';
+import { addressOf, count, numberText, withPort, type Instance, type Status } from '../model';
+import { compareNames } from '../order';
 import { Checks } from '../parts/Checks';
 import { Facts, Tags } from '../parts/Facts';
 import { emptyText, Loaded, NotFound, Notice, Trouble } from '../parts/Notices';
@@ -13,6 +15,7 @@ import { StatusMark } from '../parts/Status';
 import { to, usePlace, useQueryValue } from '../router';
 import { withSidecars, type MeshInstance } from '../sidecars';
 import { healthWithCalls, isFailing, statsOf, useTraffic, type Finding, type ServiceTraffic, type Traffic } from '../traffic';
+import { InstanceTable } from './InstanceTable';
 import { GatewayOverview } from './mesh/GatewayOverview';
 import { GatewayServices } from './mesh/GatewayServices';
 import { IntentionList } from './mesh/Intentions';
@@ -46,9 +49,6 @@ const tabsByKind = new Map<string, string[]>([
 
 /** Tabs of Consul's UI, and the tabs that show their content here. */
 const aliases = new Map([['tags', 'instances'], ['upstreams', 'services']]);
-
-/** More of them are drawn when asked for: an instance has no fixed height. */
-const firstMost = 100;
 
 interface Props {
   datacenter: string;
@@ -169,7 +169,7 @@ function InstancesTab({ datacenter, name, parts: [, node, id], instances, traffi
       {node === undefined ? <Instances {...list} instances={all} calls={calls} /> : (
         <>
           <p><a href={to([datacenter, 'services', name, 'instances'])}>All {count(all.length, 'instance')}</a></p>
-          <InstanceList {...list} instances={all.filter(isChosen)} />
+          <InstanceCards {...list} instances={all.filter(isChosen)} />
         </>
       )}
     </>
@@ -184,17 +184,18 @@ interface ListProps {
   findings: Finding[];
 }
 
-function Instances({ instances, calls, ...list }: ListProps & { calls: ServiceTraffic | undefined }) {
+function Instances({ datacenter, instances, times, findings, calls }: ListProps & { calls: ServiceTraffic | undefined }) {
   const [text, setText] = useQueryValue('filter');
   const [status, setStatus] = useQueryValue('status');
-  const [all, setAll] = useQueryValue('all');
   const counts = useMemo(() => countStatuses(instances.map(statusOfInstance)), [instances]);
+  const sorted = useMemo(
+    () => [...instances].sort((a, b) => compareNames(a.Service.ID, b.Service.ID) || compareNames(a.Node.Node, b.Node.Node)),
+    [instances],
+  );
   const shown = useMemo(() => {
     const wanted = text.toLowerCase();
-    return instances
-      .filter((instance) => (!status || statusOfInstance(instance) === status) && (!wanted || textOf(instance).includes(wanted)))
-      .sort((a, b) => urgency[statusOfInstance(a)] - urgency[statusOfInstance(b)]);
-  }, [instances, text, status]);
+    return sorted.filter((instance) => (!status || statusOfInstance(instance) === status) && (!wanted || textOf(instance).includes(wanted)));
+  }, [sorted, text, status]);
   const byChecks = healthOfService(countInstances(instances), instances.some((instance) => instance.Checks.length > 0));
   const health = healthWithCalls(byChecks, calls);
   return (
@@ -204,14 +205,15 @@ function Instances({ instances, calls, ...list }: ListProps & { calls: ServiceTr
         <Search label="Search instances" value={text} onChange={setText} />
         <StatusFilter chosen={status} counts={counts} onChange={setStatus} />
       </div>
-      <p class="count">{shown.length === instances.length ? count(instances.length, 'instance') : `${shown.length} of ${count(instances.length, 'instance')}`}</p>
-      <InstanceList {...list} instances={all ? shown : shown.slice(0, firstMost)} />
-      {!all && shown.length > firstMost && <button type="button" onClick={() => setAll('1')}>Show {shown.length - firstMost} more</button>}
+      <p class="count">{shown.length < instances.length && `${numberText(shown.length)} of `}{count(instances.length, 'instance')}</p>
+      {shown.length === 0 ? <p class="empty">No instance matches.</p>
+        : <InstanceTable datacenter={datacenter} groups={groupInstances(shown, findings)} times={times} />}
     </>
   );
 }
 
-function InstanceList({ datacenter, instances, times, findings }: ListProps) {
+/** Everything about the instances that the address names. */
+function InstanceCards({ datacenter, instances, times, findings }: ListProps) {
   if (instances.length === 0) {
     return <p class="empty">No instance matches.</p>;
   }
@@ -234,7 +236,7 @@ function InstanceList({ datacenter, instances, times, findings }: ListProps) {
               ...instance.Service.Meta,
             }}
           />
-          <details open={statusOfInstance(instance) !== 'passing'}>
+          <details open>
             <summary>{count(instance.Checks.length, 'check')}</summary>
             <Checks checks={instance.Checks} times={times} />
           </details>
@@ -246,16 +248,8 @@ function InstanceList({ datacenter, instances, times, findings }: ListProps) {
 }
 
 function InstanceMark({ instance, findings }: { instance: MeshInstance; findings: Finding[] }) {
-  if (instance.Checks.some(isNodeDown)) {
-    return <StatusMark status="critical" word="Node down" />;
-  }
-
-  const status = statusOfInstance(instance);
-  const proxyId = (instance.Sidecar ?? instance.Service).ID;
-  const finding = findings.find(({ Cases }) => Cases.some((one) => one.Node === instance.Node.Node && one.ProxyId === proxyId));
-  return finding && (status === 'passing' || status === 'none')
-    ? <StatusMark status="warning" word={finding.Degrades ? 'Proxy has a problem' : 'Calls fail'} />
-    : <StatusMark status={status} />;
+  const { status, word } = stateOf(instance, findings);
+  return <StatusMark status={status} word={word} />;
 }
 
 function UpstreamDetails({ datacenter, instance }: { datacenter: string; instance: MeshInstance }) {
@@ -272,18 +266,10 @@ function statusOfInstance(instance: Instance): Status {
   return statusOfChecks(instance.Checks);
 }
 
-function addressOf(instance: Instance): string {
-  return withPort(instance.Service.Address || instance.Node.Address, instance.Service.Port);
-}
-
 /** Where other datacenters and peers reach a mesh gateway. */
 function wanAddressOf({ Service: service }: Instance) {
   const wan = service.Kind === 'mesh-gateway' ? service.TaggedAddresses?.wan : undefined;
   return wan && <code>{withPort(wan.Address, wan.Port)}</code>;
-}
-
-function withPort(address: string, port: number | undefined): string {
-  return port ? `${address.includes(':') ? `[${address}]` : address}:${port}` : address;
 }
 
 function textOf(instance: Instance): string {
