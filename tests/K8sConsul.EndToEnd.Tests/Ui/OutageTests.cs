@@ -50,11 +50,12 @@ public sealed class OutageTests(Browser browser, DemoAgent agent)
             .ToContainTextAsync(cluster.Servers[2].Name);
 
         await cluster.Servers[1].KillAsync();
-        await Tab.SeesAsync(tab.Page.GetByText("dc1 has no leader"));
+        await Tab.SeesAsync(tab.Page.GetByText("dc1 has no leader, so this data"));
         await tab.Page.GotoAsync("/ui/dc1/services");
         await Tab.SeesAsync(tab.Link("consul"));
+        await Assertions.Expect(tab.Field("Diagnosis")).ToContainTextAsync("dc1 is down");
         await tab.Link("See which servers are down, and what to do").ClickAsync();
-        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("consul operator raft recover");
+        await Assertions.Expect(tab.Field("Problems")).ToContainTextAsync("consul operator raft recover");
         await Views.JudgeAsync(tab.Page, "no-quorum");
     }
 

@@ -1,6 +1,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { call, messageOf } from './api';
+import { useDiagnosis, type Diagnosis } from './diagnosis';
 import { agentRoot, datacentersPath } from './first.js';
+import type { Live } from './live';
+import { DiagnosisBanner } from './parts/DiagnosisBanner';
 import { LeaderBanner } from './parts/LeaderBanner';
 import { Login } from './parts/Login';
 import { NotFound, Notice } from './parts/Notices';
@@ -42,6 +45,7 @@ export function App({ loginError }: { loginError: string }) {
   // Another token reloads the view, unless it has an unsaved edit: the user may have logged in to save it.
   const [login, setLogin] = useState({ reloads: 0 });
   useEffect(() => onTokenChange(() => setLogin(({ reloads }) => ({ reloads: hasUnsavedEdit() ? reloads : reloads + 1 }))), []);
+  const diagnosis = useDiagnosis();
   const isSettings = place.parts[0] === 'settings' && !place.parts[1];
   const datacenter = (!isSettings && place.parts[0]) || datacenters[0] || '';
   const page = isSettings ? 'settings' : place.parts[1] || 'services';
@@ -88,12 +92,13 @@ export function App({ loginError }: { loginError: string }) {
           <Login initialError={loginError} />
         </div>
       </header>
+      <DiagnosisBanner diagnosis={section === 'cluster' ? undefined : diagnosis.data} datacenter={datacenter} />
       <main id="main" ref={main} tabindex={-1} key={login.reloads}>
         {datacenter && !isMisrouted && <LeaderBanner datacenter={datacenter} isOnClusterView={section === 'cluster'} />}
         {isMisrouted ? <MisroutedApi /> : error && !datacenter && <Notice kind="error">{error} The page keeps retrying.</Notice>}
         <WriteWarnings />
         {!datacenter ? !error && !isMisrouted && <p class="empty" aria-busy="true">Loading …</p>
-          : <View key={datacenter} datacenter={datacenter} page={page} parts={place.parts.slice(2)} />}
+          : <View key={datacenter} datacenter={datacenter} page={page} parts={place.parts.slice(2)} diagnosis={diagnosis} />}
       </main>
     </>
   );
@@ -103,9 +108,10 @@ interface ViewProps {
   datacenter: string;
   page: string;
   parts: string[];
+  diagnosis: Live<Diagnosis>;
 }
 
-function View({ datacenter, page, parts }: ViewProps) {
+function View({ datacenter, page, parts, diagnosis }: ViewProps) {
   switch (page) {
     case 'nodes':
       return parts[0] ? <NodeView datacenter={datacenter} name={parts[0]} /> : <Nodes datacenter={datacenter} />;
@@ -123,7 +129,7 @@ function View({ datacenter, page, parts }: ViewProps) {
       return <Peers datacenter={datacenter} name={parts[0]} />;
     case 'cluster':
     case 'overview':
-      return <ClusterView datacenter={datacenter} />;
+      return <ClusterView datacenter={datacenter} diagnosis={diagnosis} />;
     case 'settings':
       return <Settings />;
     case 'routing-config':

@@ -32,7 +32,7 @@ let lastWriteAt = -Infinity;
 const writeListeners = new Set<(warnings: string[]) => void>();
 
 /** The page can do without these reads, so a refusal counts as the 404 of an older release. */
-const optionalRoutes = ['/v1/kv-list/', '/v1/kv-ttl/'];
+const optionalRoutes = ['/v1/kv-list/', '/v1/kv-ttl/', '/v1/agent/diagnosis'];
 
 const servedRoutes = new Set<string>();
 

@@ -1,6 +1,8 @@
 import { apiPath } from '../api';
-import { useLive } from '../live';
+import type { Diagnosis } from '../diagnosis';
+import { useLive, type Live } from '../live';
 import { numberText, count, type Status } from '../model';
+import { compareNames, sortedByName } from '../order';
 import { Facts } from '../parts/Facts';
 import { Loaded } from '../parts/Notices';
 import { Rows } from '../parts/Rows';
@@ -8,7 +10,27 @@ import { StatusIcon, StatusMark } from '../parts/Status';
 import { RelativeTime } from '../parts/RelativeTime';
 import { Table } from '../parts/Table';
 import { to } from '../router';
-import { ClusterProblems, isAtMemoryLimit, quorumOf, type Server } from './ClusterProblems';
+import { DiagnosisReport } from './DiagnosisReport';
+
+/** Servers of release 2.0 omit the optional fields, and they are null for a server that did not respond. */
+interface Server {
+  ID: string;
+  Name: string;
+  Address: string;
+  Role: 'leader' | 'follower' | 'candidate' | 'unknown';
+  Voter: boolean;
+  Healthy: boolean;
+  /** The level of Consul's API. */
+  Version: string;
+  Release?: string;
+  Term: number;
+  LastIndex: number;
+  /** Entries behind the leader. */
+  Lag: number;
+  LastContact: string;
+  Disk?: { TotalBytes: number; FreeBytes: number; Full: boolean; Stalled: boolean } | null;
+  Memory?: { DataBytes: number; DataBytesMax: number; LastRefusal: string | null } | null;
+}
 
 interface Member {
   Name: string;
@@ -46,16 +68,17 @@ interface Cluster {
 
 const changesShownMax = 30;
 
-export function ClusterView({ datacenter }: { datacenter: string }) {
+export function ClusterView({ datacenter, diagnosis }: { datacenter: string; diagnosis: Live<Diagnosis> }) {
   const live = useLive<Cluster>(apiPath(datacenter, ['operator', 'cluster']));
   return (
     <>
       <h1>Cluster</h1>
+      <DiagnosisReport live={diagnosis} datacenter={datacenter} />
+      <h2>Servers of {datacenter}</h2>
       <Loaded live={live} missing="The servers' release does not report this." needs="operator:read">
         {(cluster) => (
           <>
             <Summary servers={cluster.Servers ?? []} />
-            <ClusterProblems servers={cluster.Servers ?? []} />
             <Servers datacenter={datacenter} servers={cluster.Servers ?? []} />
             {cluster.Kubernetes && <OperatorState kubernetes={cluster.Kubernetes} />}
             <RoleChanges changes={cluster.RoleChanges ?? []} />
@@ -67,19 +90,19 @@ export function ClusterView({ datacenter }: { datacenter: string }) {
   );
 }
 
+/** It only counts. Whether the datacenter is well is for the diagnosis to say. */
 function Summary({ servers }: { servers: Server[] }) {
   const leader = servers.find((server) => server.Role === 'leader');
   const voters = servers.filter((server) => server.Voter);
   // Health is measured against the leader, so without one it only matters who responds.
   const available = voters.filter((server) => (leader ? server.Healthy : server.Role !== 'unknown')).length;
-  const spare = available - quorumOf(servers);
-  const isDegraded = available < voters.length || servers.some((server) => server.Disk?.Full || server.Disk?.Stalled || isAtMemoryLimit(server));
-  const status: Status = !leader || spare < 0 ? 'critical' : isDegraded ? 'warning' : 'passing';
+  const quorum = Math.floor(voters.length / 2) + 1;
+  const spare = available - quorum;
   return (
-    <p class="summary" role="status">
-      <StatusMark status={status} word={leader ? `${leader.Name} is the leader.` : 'There is no leader.'} />{' '}
+    <p role="status">
+      <b>{leader ? `${leader.Name} is the leader.` : 'There is no leader.'}</b>{' '}
       Voting servers {leader ? 'healthy' : 'responding'}: {available} of {voters.length}.{' '}
-      {!leader || spare < 0 ? `A quorum needs ${quorumOf(servers)}.`
+      {!leader || spare < 0 ? `A quorum needs ${quorum}.`
         : spare === 0 ? 'If one fails, the cluster loses its quorum.'
         : `The cluster tolerates ${count(spare, 'failure')}.`}
     </p>
@@ -90,9 +113,8 @@ function Servers({ datacenter, servers }: { datacenter: string; servers: Server[
   const hasLeader = servers.some((server) => server.Role === 'leader');
   return (
     <div class="servers">
-      <h2>Servers</h2>
       <Table label="Servers" columns={['Server', 'Role', 'Health', 'Raft log', 'Disk', 'Data in memory', 'Release']}>
-        {servers.map((server) => (
+        {sortedByName(servers, (server) => server.Name).map((server) => (
           <tr key={server.ID || server.Name}>
             <th scope="row"><a href={to([datacenter, 'nodes', server.Name])}>{server.Name}</a><small>{server.Address}</small></th>
             <td><span class={`role ${server.Role}`}>{server.Role}</span>{!server.Voter && <small>non-voter</small>}</td>
@@ -100,7 +122,6 @@ function Servers({ datacenter, servers }: { datacenter: string; servers: Server[
               {server.Role === 'unknown' ? <StatusMark status="critical" word="Not responding" />
                 : server.Disk?.Full ? <StatusMark status="critical" word="Disk full" />
                 : server.Disk?.Stalled ? <StatusMark status="critical" word="Disk stalled" />
-                : isAtMemoryLimit(server) ? <StatusMark status="critical" word="At memory limit" />
                 : !hasLeader ? <StatusMark status="warning" word="No leader" />
                 : <StatusMark status={server.Healthy ? 'passing' : 'critical'} word={server.Healthy ? 'Healthy' : 'Unhealthy'} />}
               {server.Role !== 'leader' && server.LastContact && <small>last contact {server.LastContact}</small>}
@@ -123,8 +144,9 @@ function ServerFigures({ server }: { server: Server }) {
       <td>
         {Memory && (
           <>
-            {isAtMemoryLimit(server) ? <b class="critical">{bytesText(Memory.DataBytes)}</b> : bytesText(Memory.DataBytes)}
+            {bytesText(Memory.DataBytes)}
             <small>limit {bytesText(Memory.DataBytesMax)}</small>
+            {Memory.LastRefusal && <small>refused a write <RelativeTime time={Memory.LastRefusal} /></small>}
           </>
         )}
       </td>
@@ -165,7 +187,7 @@ function RoleChanges({ changes }: { changes: RoleChange[] }) {
 /** Those that need attention come first. */
 function Members({ datacenter, members }: { datacenter: string; members: Member[] }) {
   const rank = (member: Member) => (member.Status === 'failed' ? 0 : member.Suspect ? 1 : member.Status === 'alive' ? 3 : 2);
-  const sorted = [...members].sort((a, b) => rank(a) - rank(b) || (a.Name < b.Name ? -1 : 1));
+  const sorted = [...members].sort((a, b) => rank(a) - rank(b) || compareNames(a.Name, b.Name));
   return (
     <>
       <h2>Members</h2>
