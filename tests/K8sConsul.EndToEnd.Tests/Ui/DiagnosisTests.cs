@@ -3,17 +3,20 @@ using Microsoft.Playwright;
 
 namespace K8sConsul.Ui.Tests;
 
-/// <summary>How the page shows a diagnosis. The browser replaces the agent's, and <see cref="OutageTests"/> has a real one.</summary>
+/// <summary>How the page shows a diagnosis. The browser replaces most of them, and <see cref="OutageTests"/> has a real outage.</summary>
 public sealed class DiagnosisTests(Browser browser, DemoAgent agent)
 {
     private const string Route = "**/v1/agent/diagnosis*";
     private const string Markup = "The proxy <img src=x> has no certificate.";
 
+    private static readonly object _notice = Problem("notice", "UDP is blocked at worker-1.", string.Empty, "Open port 8301.");
+
     private static readonly object[] _problems =
     [
         Problem("degraded", Markup, "The CA refuses to sign.", "Check the CA's provider.", "Calls to api fail."),
+        new { Severity = "degraded", Symptom = "Calls to api fail.", IsEffect = true },
         Problem("degraded", "The disk of server-1 is nearly full.", string.Empty, "Enlarge the volume."),
-        Problem("notice", "UDP is blocked at worker-1.", string.Empty, "Open port 8301."),
+        _notice,
     ];
 
     private static readonly object _denied = Part("acl", "The token lacks acl:read.", isDenied: true);
@@ -43,10 +46,12 @@ public sealed class DiagnosisTests(Browser browser, DemoAgent agent)
     [Theory]
     [InlineData("well")]
     [InlineData("unknown")]
-    public async Task Notices_and_parts_that_the_token_may_not_see_give_no_banner(string status)
+    public async Task Notices_and_parts_that_the_token_or_the_release_hides_give_no_banner(string status)
     {
+        object unsupported = Part("disk", "An older release does not report it.", isDenied: false);
+
         // The view Cluster proves that the diagnosis has arrived.
-        await using Tab tab = await OpenAsync("dc1/cluster", Diagnosis(status, [_problems[2]], [_denied]));
+        await using Tab tab = await OpenAsync("dc1/cluster", Diagnosis(status, [_notice], [_denied, unsupported]));
         await Tab.SeesAsync(tab.Page.GetByText("The token lacks acl:read."));
         await tab.Link("Nodes").ClickAsync();
         await Tab.SeesAsync(tab.Heading("Nodes"));
@@ -56,8 +61,9 @@ public sealed class DiagnosisTests(Browser browser, DemoAgent agent)
     [Fact]
     public async Task A_check_that_failed_gives_a_banner_until_the_diagnosis_cannot_be_renewed()
     {
-        await using Tab tab = await OpenAsync("dc1/settings", Diagnosis("unknown", [], [_denied, _failed]));
-        await Assertions.Expect(Banner(tab)).ToContainTextAsync("Not checked (relay): The source did not respond.");
+        object problem = Problem("unknown", "These parts could not be checked: relay.", "The source did not respond.", "Start it.");
+        await using Tab tab = await OpenAsync("dc1/settings", Diagnosis("unknown", [problem], [_denied, _failed]));
+        await Assertions.Expect(Banner(tab)).ToContainTextAsync("dc1 is not fully checkedThese parts could not be checked: relay.");
 
         await tab.Page.RouteAsync(Route, static route => route.FulfillAsync(new() { Status = 500, Body = "Out of memory" }));
         await Assertions.Expect(Banner(tab)).ToHaveCountAsync(0);
@@ -75,6 +81,17 @@ public sealed class DiagnosisTests(Browser browser, DemoAgent agent)
         await tab.Link("Cluster").ClickAsync();
         await Assertions.Expect(tab.Field("Diagnosis")).ToContainTextAsync("This diagnosis is of home");
         await Assertions.Expect(tab.Field("Servers")).ToContainTextAsync("server-1");
+    }
+
+    [Fact]
+    public async Task A_visitor_without_a_token_gets_no_banner_from_the_real_diagnosis()
+    {
+        await using Tab tab = await browser.OpenAsync(agent.Address);
+        await tab.Page.GotoAsync("/ui/dc1/cluster");
+        await Tab.SeesAsync(tab.Heading("Not checked"));
+        await tab.Link("Nodes").ClickAsync();
+        await Tab.SeesAsync(tab.Heading("Nodes"));
+        Assert.Equal(0, await Banner(tab).CountAsync());
     }
 
     private static ILocator Banner(Tab tab) => tab.Page.Locator(".banner");

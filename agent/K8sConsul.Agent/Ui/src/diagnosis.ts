@@ -14,6 +14,8 @@ export interface Problem {
   /** Empty if it is not known. */
   Cause: string;
   NextStep: string;
+  /** It is also among the effects of another problem. */
+  IsEffect: boolean;
   /** What else fails for the same cause. */
   Effects: { Part: string; Kind: string; Symptom: string }[];
 }
@@ -24,16 +26,15 @@ export interface Part {
   Summary: string;
   /** Why the part was not checked; empty if it was. */
   NotChecked: string;
-  /** It was not checked because the token may not see it. */
-  IsDenied: boolean;
 }
 
 export interface Diagnosis {
   Status: Exclude<Severity, 'notice'>;
   Headline: string;
   Datacenter: string;
+  /** What only other agents know, as the end of a sentence; usually empty. */
   NotChecked: string;
-  /** With the notices. */
+  /** With the notices and the effects. */
   Problems: Problem[];
   Parts: Part[];
 }
@@ -55,11 +56,11 @@ function readDiagnosis(signal: AbortSignal): Promise<Diagnosis | undefined> {
   return read<Diagnosis>('/v1/agent/diagnosis', { signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) });
 }
 
-export function isNotice(problem: Problem): boolean {
-  return problem.Severity === 'notice';
+/** One for each cause. A check that has failed is among them, but not one that the token may not make or an older release lacks. */
+export function problemsOf({ Problems }: Diagnosis): Problem[] {
+  return Problems.filter((problem) => !problem.IsEffect && problem.Severity !== 'notice');
 }
 
-/** The parts whose check has failed. A part that the token may not see is no reason to warn its user. */
-export function failedParts({ Parts }: Diagnosis): Part[] {
-  return Parts.filter((part) => part.NotChecked && !part.IsDenied);
+export function noticesOf({ Problems }: Diagnosis): Problem[] {
+  return Problems.filter((problem) => !problem.IsEffect && problem.Severity === 'notice');
 }

@@ -1,21 +1,21 @@
-import { failedParts, isNotice, type Diagnosis } from '../diagnosis';
+import { problemsOf, type Diagnosis } from '../diagnosis';
 import { count } from '../model';
 import { to } from '../router';
 import { SeverityMark } from './SeverityMark';
 
 /** The first problem of the agent's datacenter, above every view. `datacenter` is the one that the view shows. */
 export function DiagnosisBanner({ diagnosis, datacenter }: { diagnosis: Diagnosis | undefined; datacenter: string }) {
-  const [first, ...others] = diagnosis ? warningsOf(diagnosis) : [];
+  const [first, ...others] = diagnosis ? problemsOf(diagnosis) : [];
   // A screen reader announces a change only in a region that was there before.
   return (
     <div aria-live="polite">
-      {diagnosis && first !== undefined && (
+      {diagnosis && first && (
         <section class={`banner ${diagnosis.Status}`} aria-label="Diagnosis">
           <div>
             <SeverityMark severity={diagnosis.Status} word={titleOf(diagnosis)} />
             <p>
               {diagnosis.Datacenter !== datacenter && <b>This is the agent's own datacenter, not {datacenter}. </b>}
-              {first}
+              {first.Symptom}
             </p>
             <a href={to([diagnosis.Datacenter, 'cluster'])}>
               {others.length > 0 ? `See ${count(others.length + 1, 'problem')}` : 'See what to do'}
@@ -30,15 +30,4 @@ export function DiagnosisBanner({ diagnosis, datacenter }: { diagnosis: Diagnosi
 /** It names the datacenter, because a bare "Degraded" would seem to be about the service or node below it. */
 function titleOf({ Datacenter, Status }: Diagnosis): string {
   return `${Datacenter} is ${Status === 'unknown' ? 'not fully checked' : Status}`;
-}
-
-function warningsOf(diagnosis: Diagnosis): string[] {
-  switch (diagnosis.Status) {
-    case 'well':
-      return [];
-    case 'unknown':
-      return failedParts(diagnosis).map((part) => `Not checked (${part.Name}): ${part.NotChecked}`);
-    default:
-      return diagnosis.Problems.filter((problem) => !isNotice(problem)).map((problem) => problem.Symptom);
-  }
 }

@@ -1,5 +1,5 @@
 // The agent's diagnosis in full.
-import { isNotice, type Diagnosis, type Part, type Problem } from '../diagnosis';
+import { noticesOf, problemsOf, type Diagnosis, type Part, type Problem } from '../diagnosis';
 import type { Live } from '../live';
 import { count } from '../model';
 import { Loaded, Notice } from '../parts/Notices';
@@ -21,10 +21,10 @@ export function DiagnosisReport({ live, datacenter }: { live: Live<Diagnosis>; d
               </Notice>
             )}
             <p class="summary" role="status"><SeverityMark severity={diagnosis.Status} word={diagnosis.Headline} /></p>
-            {diagnosis.NotChecked && <p class="muted">{diagnosis.NotChecked}</p>}
-            <Problems label="Problems" problems={diagnosis.Problems.filter((problem) => !isNotice(problem))} />
-            <Problems label="Notices" problems={diagnosis.Problems.filter(isNotice)} />
+            <Problems label="Problems" problems={problemsOf(diagnosis)} />
+            <Problems label="Notices" problems={noticesOf(diagnosis)} />
             <UncheckedParts parts={diagnosis.Parts.filter((part) => part.NotChecked)} />
+            {diagnosis.NotChecked && <p>Not checked: {diagnosis.NotChecked}</p>}
             <CheckedParts parts={diagnosis.Parts.filter((part) => !part.NotChecked)} />
           </>
         )}
