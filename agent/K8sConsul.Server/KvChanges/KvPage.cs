@@ -14,13 +14,17 @@ namespace K8sConsul.Server.KvChanges;
 /// <param name="hasEntries">False if the caller wants only names.</param>
 internal sealed class KvPage(string prefix, string separator, int limit, bool hasEntries)
 {
+    /// <summary>About what fits beside a name in one row of a list.</summary>
+    private const int ShortValueBytesMax = 100;
+
     private readonly List<string> _names = [];
     private readonly List<KvRecord> _entries = [];
     private readonly List<KeyDetailsJson> _details = [];
+    private readonly List<KvRecord> _shortValues = [];
     private long _bytes;
     private bool _hasMore;
 
-    /// <summary>Whether the caller also wants the lock, the deadline and the last change of each key.</summary>
+    /// <summary>Whether the caller also wants the lock, the deadline and the last change of each key, and the short values.</summary>
     public bool HasDetails { get; init; }
 
     public bool IsFilteredByAcls { get; private set; }
@@ -48,10 +52,22 @@ internal sealed class KvPage(string prefix, string separator, int limit, bool ha
             json.Name("Details"u8);
             RecordJson.WriteList(
                 json, _details, static (json, details) => GeneratedJson.Write(json, details, KvHistoryJsonContext.Default.KeyDetailsJson));
+            json.Name("ShortValues"u8);
+            RecordJson.WriteList(json, _shortValues, WriteShortValue);
         }
 
         json.Name("More"u8);
         json.Bool(_hasMore);
+        json.EndObject();
+    }
+
+    private static void WriteShortValue(GoJsonWriter json, KvRecord entry)
+    {
+        json.BeginObject();
+        json.Name("Key"u8);
+        json.String(entry.Key);
+        json.Name("Value"u8);
+        json.String(Convert.ToBase64String(entry.Value));
         json.EndObject();
     }
 
@@ -90,6 +106,12 @@ internal sealed class KvPage(string prefix, string separator, int limit, bool ha
             {
                 _details.Add(details);
                 _bytes += entry.Key.Length + details.Message.Length;
+            }
+
+            if (HasDetails && entry.Value.Length is > 0 and <= ShortValueBytesMax)
+            {
+                _shortValues.Add(entry);
+                _bytes += entry.Key.Length + entry.Value.Length;
             }
         }
 

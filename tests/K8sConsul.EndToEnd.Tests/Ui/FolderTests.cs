@@ -72,12 +72,10 @@ public sealed class FolderTests(Browser browser, DemoAgent agent)
     [Fact]
     public async Task A_folder_shows_the_short_values_that_are_text()
     {
-        const string Page = """
-            {"Keys":["shown/binary","shown/large","shown/markup"],"More":false,
-             "ShortValues":[{"Key":"shown/binary","Value":"AP8="},{"Key":"shown/markup","Value":"PGI+w7w="}]}
-            """;
+        await agent.PutAsync("/v1/txn", """[{"KV":{"Verb":"set","Key":"shown/binary","Value":"AP8="}}]""");
+        await agent.PutAsync("/v1/kv/shown/large", new string('x', 101));
+        await agent.PutAsync("/v1/kv/shown/markup", "<b>ü");
         await using Tab tab = await browser.OpenAsync(agent.Address, DemoAgent.Manager);
-        await tab.Page.RouteAsync("**/v1/kv-list/**", static route => route.FulfillAsync(new() { Body = Page }));
         await tab.Page.GotoAsync("/ui/dc1/kv/shown/");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Listitem)).ToHaveTextAsync(["binary", "large", "markup<b>ü"]);
     }

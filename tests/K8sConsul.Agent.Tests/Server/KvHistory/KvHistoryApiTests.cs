@@ -272,6 +272,17 @@ public sealed class KvHistoryApiTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_details_of_a_list_have_only_the_short_values()
+    {
+        await PutAsync(("empty", string.Empty), ("long", new string('x', 101)), ("longest-short", new string('x', 100)), ("short", "1"));
+
+        JsonArray values = (await _agent.JsonAsync("GET kv-list/?keys&details"))["ShortValues"]!.AsArray();
+
+        Assert.Equal(["longest-short", "short"], values.Select(static one => one.Text("Key")));
+        Assert.Equal("MQ==", values[1].Text("Value"));
+    }
+
+    [Fact]
     public async Task Deadlines_are_listed_for_readers_and_a_key_expires()
     {
         string reader = await _agent.TokenAsync("""key_prefix "a" { policy = "read" }""");
