@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Grpc.Net;
+using K8sConsul.Go;
 using K8sConsul.Posix;
 
 namespace K8sConsul.Agent.Lifecycle.Preparing;
