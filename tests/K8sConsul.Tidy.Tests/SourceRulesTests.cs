@@ -45,6 +45,9 @@ public sealed partial class SourceRulesTests
         "agent/K8sConsul.Server/Subscriptions/TrackedToken.cs",
         "agent/K8sConsul.Server/Subscriptions/TrackedToken.cs",
 
+        // The log is applied synchronously, and waits here only while the heap is nearly full.
+        "agent/K8sConsul.Server/Consensus/RaftHost.Memory.cs",
+
         // A template is executed synchronously.
         "agent/Templates/K8sConsul.TemplateRunner/Language/MachineFunctions.cs",
     ];

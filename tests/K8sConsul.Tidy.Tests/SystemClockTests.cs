@@ -23,7 +23,6 @@ public sealed partial class SystemClockTests
 
         // They poll the process's memory limit and heap, and for the end of a garbage collection.
         "agent/K8sConsul.Cli/Commands/Agent/AgentRun.cs",
-        "agent/K8sConsul.Cli/Commands/Agent/AgentRun.cs",
         "agent/K8sConsul.Server/Api/Memory/RuntimeHeap.cs",
 
         // At exit, they wait until the log is written and the sockets are closed.

@@ -39,7 +39,7 @@ public sealed partial class RaftHost
     private static void MakeRoomWithinEntry(MemoryPressure pressure)
     {
         // Applying cannot await. This blocks only while the heap is nearly full, and the pool adds a thread for a blocked task at once.
-        _ = pressure.MakeRoomAsync(bytes: 0).AsTask().GetAwaiter().GetResult();
+        pressure.MakeRoomAsync(bytes: 0).AsTask().GetAwaiter().GetResult();
     }
 
     private ValueTask MakeRoomAsync(ReadOnlySpan<RaftEntry> entries)

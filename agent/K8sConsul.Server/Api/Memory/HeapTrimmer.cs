@@ -10,7 +10,7 @@ namespace K8sConsul.Api.Memory;
 /// </remarks>
 public static class HeapTrimmer
 {
-    /// <summary>An agent that allocates or deletes more than this in one <see cref="Period"/> is under load.</summary>
+    /// <summary>An agent that allocates or deletes more than this in one <see cref="_period"/> is under load.</summary>
     private const long LoadBytes = 32 * 1024 * 1024;
 
     /// <summary>Without load, the young generation is collected when it has reached this size.</summary>
@@ -19,12 +19,12 @@ public static class HeapTrimmer
     /// <summary>The runtime releases a free region after it has been unused for 20 collections.</summary>
     private const int AgeingCollections = 24;
 
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _period = TimeSpan.FromSeconds(10);
 
     /// <summary>Compacting stops all threads for a few times as long as marking takes, and Raft's heartbeats must not be late.</summary>
-    private static readonly TimeSpan MarkingMax = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan _markingMax = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan AgeingInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan _ageingInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Runs until it is cancelled, and then completes normally.</summary>
     /// <param name="supersededBytes">Returns the sum of all data that was replaced or deleted. A large deletion allocates little.</param>
@@ -38,7 +38,7 @@ public static class HeapTrimmer
             while (true)
             {
                 long before = heap.TotalAllocatedBytes;
-                await Task.Delay(Period, time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(_period, time, cancellationToken).ConfigureAwait(false);
                 long allocated = heap.TotalAllocatedBytes;
                 long superseded = supersededBytes();
                 bool hasLoad = allocated - before > LoadBytes || superseded - supersededBefore > LoadBytes;
@@ -67,7 +67,7 @@ public static class HeapTrimmer
     {
         long started = time.GetTimestamp();
         await heap.CollectAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (time.GetElapsedTime(started) <= MarkingMax)
+        if (time.GetElapsedTime(started) <= _markingMax)
         {
             heap.Compact();
             return;
@@ -75,7 +75,7 @@ public static class HeapTrimmer
 
         for (int i = 0; i < AgeingCollections; i++)
         {
-            await Task.Delay(AgeingInterval, time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(_ageingInterval, time, cancellationToken).ConfigureAwait(false);
             heap.CollectYoung();
         }
     }

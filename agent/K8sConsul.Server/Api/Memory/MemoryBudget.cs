@@ -16,8 +16,8 @@ public sealed class MemoryBudget
     /// <summary>A body is held as it arrived, decoded, as a log entry, and in the message to each follower.</summary>
     public const int BytesPerBodyByte = 4;
 
-    /// <summary>The beginnings of the paths of the writes that keep a cluster working. Agents send check results as registrations.</summary>
-    private static readonly string[] EssentialPaths =
+    /// <summary>Path prefixes of the writes that keep a cluster working. Agents send check results as registrations.</summary>
+    private static readonly string[] _essentialPaths =
         ["/v1/agent/check/update/", "/v1/catalog/register", "/v1/catalog/deregister", "/v1/session/", "/v1/acl/login"];
 
     private readonly IHeap _heap;
@@ -82,7 +82,7 @@ public sealed class MemoryBudget
     /// <summary>Gives the large body of an essential write memory that other writes cannot take.</summary>
     /// <returns>Null if the write is not essential, or that memory is in use. The body is then admitted to <see cref="Writes"/>.</returns>
     public MemoryLease? TryAdmitEssentialWrite(string path, long bytes) =>
-        Array.Exists(EssentialPaths, start => path.StartsWith(start, StringComparison.Ordinal)) ? _essentialWrites.TryAcquire(bytes) : null;
+        Array.Exists(_essentialPaths, start => path.StartsWith(start, StringComparison.Ordinal)) ? _essentialWrites.TryAcquire(bytes) : null;
 
     /// <summary>Admits work that only makes later reads faster. Nothing gives way for it.</summary>
     /// <returns>Null if the memory is not free at once.</returns>

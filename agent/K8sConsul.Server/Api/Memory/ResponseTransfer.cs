@@ -225,7 +225,8 @@ public sealed class ResponseTransfer : IDisposable
 
     private static bool IsRead(string method) => method is "GET" or "HEAD";
 
-    private static long BytesFor(ApiResponse response, bool compresses) => response.HeldBytes + TransportBytes + (compresses ? GzipBytes : 0);
+    private static long BytesFor(ApiResponse response, bool compresses) =>
+        response.HeldBytes + TransportBytes + (compresses ? GzipBytes : 0);
 
     private async ValueTask SendPiecesAsync(ReadOnlyMemory<byte> bytes, PieceWriter write, StallWatch watch)
     {
