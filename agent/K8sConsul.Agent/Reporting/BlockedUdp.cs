@@ -26,11 +26,12 @@ internal static class BlockedUdp
     {
         string[] errors =
         [
-            .. from member in wan.All
-               where member.Status == MemberStatus.Alive
-               group member by member.Tag("dc") into servers
-               where servers.Count() > 1 && servers.All(server => tcpOnly.Contains(server.Name))
-               select $"the servers of {servers.Key}, such as {servers.First().Address}, respond over TCP but not over UDP",
+            .. wan.All
+                .Where(static member => member.Status == MemberStatus.Alive)
+                .GroupBy(static member => member.Tag("dc"), StringComparer.Ordinal)
+                .Where(servers => servers.Count() > 1 && servers.All(server => tcpOnly.Contains(server.Name)))
+                .Select(static servers =>
+                    $"the servers of {servers.Key}, such as {servers.First().Address}, respond over TCP but not over UDP"),
         ];
         return errors.Length > 0 ? string.Join("; ", errors) : null;
     }
@@ -39,8 +40,18 @@ internal static class BlockedUdp
     private static string? FindError(GossipPool pool) => pool.UdpFault switch
     {
         UdpFault.None => null,
+        _ when OnlyPeerOf(pool) is { } peer =>
+            $"UDP is blocked between {pool.LocalMember.Address} and {peer.Address}, at either end, although TCP works",
         UdpFault.NothingArrives => $"no UDP packet arrives at {pool.LocalMember.Address}, although other members respond over TCP",
         UdpFault.NobodyResponds => $"no member responds to UDP packets from {pool.LocalMember.Address}, although they respond over TCP",
         _ => throw new UnreachableException(),
     };
+
+    /// <returns>Null if there is a third member, whose probes show at which end UDP is blocked.</returns>
+    private static Member? OnlyPeerOf(GossipPool pool)
+    {
+        string self = pool.LocalMember.Name;
+        Member[] peers = [.. pool.Members.All.Where(member => member.Status == MemberStatus.Alive && member.Name != self).Take(2)];
+        return peers.Length == 1 ? peers[0] : null;
+    }
 }

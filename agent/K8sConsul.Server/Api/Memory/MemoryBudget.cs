@@ -82,7 +82,9 @@ public sealed class MemoryBudget
     /// <summary>Gives the large body of an essential write memory that other writes cannot take.</summary>
     /// <returns>Null if the write is not essential, or that memory is in use. The body is then admitted to <see cref="Writes"/>.</returns>
     public MemoryLease? TryAdmitEssentialWrite(string path, long bytes) =>
-        Array.Exists(_essentialPaths, start => path.StartsWith(start, StringComparison.Ordinal)) ? _essentialWrites.TryAcquire(bytes) : null;
+        Array.Exists(_essentialPaths, start => path.StartsWith(start, StringComparison.Ordinal))
+            ? _essentialWrites.TryAcquire(bytes)
+            : null;
 
     /// <summary>Admits work that only makes later reads faster. Nothing gives way for it.</summary>
     /// <returns>Null if the memory is not free at once.</returns>
