@@ -267,6 +267,24 @@ public sealed class DataGauge
     /// <summary>Whether so much fits beside the data of this agent for a while, whatever other servers hold.</summary>
     public ValueTask<bool> HasRoomForAsync(long bytes) => HasRoomAsync(() => bytes - Volatile.Read(ref _bytesAtOthers));
 
+    /// <summary>The same, but nothing gives way. It is for work whose size, and not the state of the heap, may be the obstacle.</summary>
+    public async ValueTask<bool> FitsAsync(long bytes)
+    {
+        if (bytes > Shares.RestoreBytesMax)
+        {
+            return false;
+        }
+
+        long neededBytes = bytes - Volatile.Read(ref _bytesAtOthers);
+        if (Refresh() + neededBytes <= Shares.RestoreBytesMax)
+        {
+            return true;
+        }
+
+        await CollectAsync().ConfigureAwait(false);
+        return ConfirmedBytes + neededBytes <= Shares.RestoreBytesMax;
+    }
+
     /// <param name="neededBytes">It is called after each measurement.</param>
     private async ValueTask<bool> HasRoomAsync(Func<long> neededBytes)
     {

@@ -89,11 +89,14 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
             return null;
         }
 
-        // A body that needs more than the share gets all of it, so such bodies take turns.
+        // Bodies that need more than most of the share take turns, and leave the rest of it to smaller ones.
         RequestPool pool = budget.Decoding;
-        MemoryLease lease = await pool.AcquireAsync(Math.Min(bytes, pool.CapacityBytes), heldBytes: 0, cancellationToken)
+        MemoryLease lease = await pool.AcquireAsync(Math.Min(bytes, pool.CapacityBytes * 3 / 4), heldBytes: 0, cancellationToken)
             .ConfigureAwait(false);
-        if (!await budget.Data.HasRoomForAsync(bytes).ConfigureAwait(false))
+
+        // The token may not have been checked yet. A body that exceeds the share could make others give way on an empty heap.
+        ValueTask<bool> fits = bytes <= pool.CapacityBytes ? budget.Data.HasRoomForAsync(bytes) : budget.Data.FitsAsync(bytes);
+        if (!await fits.ConfigureAwait(false))
         {
             lease.Dispose();
             pool.OnRefused?.Invoke();
