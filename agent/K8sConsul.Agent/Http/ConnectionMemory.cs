@@ -4,26 +4,14 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace K8sConsul.Agent.Http;
 
-/// <summary>Subjects a connection to the memory pressure: it waits while the heap is nearly full, and gives way while it is idle.</summary>
+/// <summary>Lets a connection give way to memory pressure while it is idle.</summary>
 internal sealed class ConnectionMemory(MemoryHold hold, TimeProvider time)
 {
     /// <summary>The buffers and objects of a connection without a request.</summary>
     private const int IdleBytes = 16 * 1024;
 
-    /// <summary>The connection may be that of a session's renewal or of a liveness probe.</summary>
-    private static readonly TimeSpan _waitMax = TimeSpan.FromSeconds(2);
-
     public static Func<ConnectionDelegate, ConnectionDelegate> Guard(MemoryPressure pressure, TimeProvider time) =>
         next => connection => ServeAsync(connection, next, pressure, time);
-
-    /// <summary>A connection allocates before its first request is admitted, and thousands can arrive at once.</summary>
-    public static async Task WaitAsync(MemoryPressure pressure, TimeProvider time)
-    {
-        // The connections before this one are queued in the thread pool, and have not allocated yet.
-        await Task.Yield();
-        Task room = pressure.WaitForRoomAsync(CancellationToken.None).AsTask();
-        await room.WaitAsync(_waitMax, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
 
     /// <summary>Only HTTP/1 tells this. An HTTP/2 connection always counts as idle, and closes after its streams have ended.</summary>
     public void SetIdle(bool isIdle)

@@ -156,7 +156,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         var transport = new SocketTransportOptions { CreateBoundListenSocket = Bind, MaxReadBufferSize = MemoryBudget.SmallBytesMax };
         _kestrel = new KestrelServer(
             Microsoft.Extensions.Options.Options.Create(options),
-            new KestrelTransport(transport, _time, _logger) { WaitForRoom = () => ConnectionMemory.WaitAsync(_budget.Pressure, _time) },
+            new KestrelTransport(transport, _time, _logger) { WaitForRoom = new AcceptPace(_budget.Pressure, _time).WaitAsync },
             _loggers);
         try
         {
