@@ -27,7 +27,7 @@ public sealed partial class BackgroundTaskTests
         // The task is one step of work, and not a loop. Whoever needs its result next gets its failure, or starts it again.
         "AclCache", "CertificateStore", "ChildProcess", "DataGauge", "Departure", "Departure.Drain", "GossipPool.Commands", "InputBuffer",
         "ListenerSet", "LocalRegistry.Disk", "MemoryPressure", "OutageReadiness", "RecentClocks", "RuleFindings", "SharedBody",
-        "SharedDiagnoses", "TemplateRun", "TrackedToken",
+        "TemplateRun", "TrackedToken",
 
         // A command waits for the task. If the renewal of a session ends, the lock is given up.
         "AgentRun", "DebugCollector", "KeptSession",

@@ -55,6 +55,25 @@ public sealed class SharedDiagnosesTests
         await other.InTimeAsync();
     }
 
+    [Fact]
+    public async Task A_known_token_waits_behind_only_one_of_many_new_ones()
+    {
+        await GetAsync("a").InTimeAsync();
+        _time.Advance(TimeSpan.FromMinutes(1));
+        var reading = new TaskCompletionSource();
+        _reading = reading.Task;
+        Task[] invented = [.. Enumerable.Range(0, 20).Select(number => GetAsync($"invented-{number}"))];
+        Task<DiagnosisReport?> known = GetAsync("a");
+
+        reading.SetResult();
+        await _time.AdvanceWhenArmedAsync(TimeSpan.FromMilliseconds(200));
+        await _time.AdvanceWhenArmedAsync(TimeSpan.FromMilliseconds(200));
+
+        Assert.NotNull(await known.InTimeAsync());
+        Assert.Equal(4, _made);
+        Assert.False(invented[^1].IsCompleted);
+    }
+
     private Task<DiagnosisReport?> GetAsync(string token, TimeSpan duration = default)
     {
         return _shared.GetAsync(token, DiagnoseAsync, TestContext.Current.CancellationToken);
