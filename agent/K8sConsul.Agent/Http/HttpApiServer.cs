@@ -548,7 +548,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         {
             if (path.StartsWith(blocked, StringComparison.Ordinal) || KvPaths.AsKeyPath(path).StartsWith(blocked, StringComparison.Ordinal))
             {
-                return ApiResponse.Text(403, "Endpoint is blocked by agent configuration");
+                return ApiResponse.Text(403, HttpApiOptions.BlockedText);
             }
         }
 
@@ -577,7 +577,9 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
             AcceptsStream = true,
         };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-        return await InvokeAsync(route, route.Find(request.Method)!, request, stop.Token).ConfigureAwait(false);
+        ApiResponse response = await InvokeAsync(route, route.Find(request.Method)!, request, stop.Token).ConfigureAwait(false);
+        bool hasNoToken = caller.Token is "" or TokenRecord.AnonymousSecret || caller.Token == Options.DefaultToken;
+        return hasNoToken ? response.WithoutHeader(ApiResponse.FilteredByAclsHeader) : response;
     }
 
     /// <returns>The refusal, or null if the request may go on.</returns>

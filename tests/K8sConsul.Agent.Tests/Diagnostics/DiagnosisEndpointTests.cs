@@ -38,6 +38,7 @@ public sealed class DiagnosisEndpointTests
 
         Assert.Contains("ledger", diagnosis, StringComparison.Ordinal);
         Assert.DoesNotContain("no pong", diagnosis, StringComparison.Ordinal);
+        Assert.DoesNotContain("check-failed", diagnosis, StringComparison.Ordinal);
     }
 
     private static async Task<OurAgent> StartAsync(string settings)

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
+using Grpc.Core;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
-using K8sConsul.State.Acl;
 
 namespace K8sConsul.Agent.Diagnostics.Serving;
 
@@ -14,9 +14,22 @@ internal delegate ValueTask<ApiResponse> ReadOnBehalf(ApiRequest caller, string 
 /// <summary>Reads the agent's own API for a caller, who thus learns nothing that it could not read itself.</summary>
 internal sealed class InProcessReader(ApiRequest caller, ReadOnBehalf serve, MemoryBudget budget) : IAgentReader
 {
-    private const int BodyBytesMax = 16 * 1024 * 1024;
+    /// <summary>A body is decoded outside the budget, and several are read at once.</summary>
+    private int BodyBytesMax => (int)Math.Min(16 * 1024 * 1024, budget.Shares.HeapBytes / 48);
 
     public async Task<Observed<byte[]>> ReadAsync(AgentRead read, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadWholeAsync(read, cancellationToken).ConfigureAwait(false);
+        }
+        catch (RpcException failure)
+        {
+            return new(null, Gap.Unreadable(failure.Status.Detail));
+        }
+    }
+
+    private async Task<Observed<byte[]>> ReadWholeAsync(AgentRead read, CancellationToken cancellationToken)
     {
         ApiResponse served = await serve(caller, "/v1/" + read.Path, ApiQuery.Of([.. read.Parameters]), cancellationToken)
             .ConfigureAwait(false);
@@ -28,16 +41,14 @@ internal sealed class InProcessReader(ApiRequest caller, ReadOnBehalf serve, Mem
             : new(null, Gap.OfRefusal(response.Status, Encoding.UTF8.GetString(response.Body.Span), read.Permission));
     }
 
-    private QueryMeta MetaOf(ApiResponse response)
+    private static QueryMeta MetaOf(ApiResponse response)
     {
-        // As on the HTTP port, a caller without a token is not told that a list was filtered.
-        bool hasToken = caller.Token is not ("" or TokenRecord.AnonymousSecret);
         return new QueryMeta
         {
             LastIndex = Number("X-Consul-Index"),
             LastContact = TimeSpan.FromMilliseconds(Number("X-Consul-LastContact")),
             KnownLeader = Header("X-Consul-KnownLeader") is "true",
-            IsFilteredByAcls = hasToken && Header(ApiResponse.FilteredByAclsHeader) is "true",
+            IsFilteredByAcls = Header(ApiResponse.FilteredByAclsHeader) is "true",
         };
 
         string? Header(string name) =>
