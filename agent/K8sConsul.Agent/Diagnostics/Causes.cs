@@ -57,7 +57,7 @@ internal static class Causes
 
     private static bool ExpiredCertificate(Problem cause, Problem effect) =>
         cause is { Part: "certificates", IsRootCause: true }
-        && (effect.Error == ErrorKind.Certificate || (effect.Kind == JobKinds.TlsFiles.Name && IsAtSameNodes(cause, effect)))
+        && (effect.Error == ErrorKind.ExpiredCertificate || (effect.Kind == JobKinds.TlsFiles.Name && IsAtSameNodes(cause, effect)))
         && effect.Part is not ("mesh" or "gateways" or "peerings");
 
     private static bool BlockedDisk(Problem cause, Problem effect)
@@ -68,14 +68,14 @@ internal static class Causes
             return true;
         }
 
-        if (isOfServer && (effect.Error == ErrorKind.DiskFull || Is(effect, Names(JobKinds.Commit, JobKinds.Read))))
+        if (isOfServer && (effect.Error == ErrorKind.ServerDiskFull || Is(effect, Names(JobKinds.Commit, JobKinds.Read))))
         {
             return effect.Part != "disk" || IsAtSameNodes(cause, effect);
         }
 
         bool isOfDisk = isOfServer || Is(cause, Names(JobKinds.DataDirectory, JobKinds.RaftLog));
         bool needsDisk = Is(effect, _diskWork) || Is(effect, JobKinds.Commit.Name)
-            || effect.Error is ErrorKind.DiskFull or ErrorKind.ReadOnlyDisk;
+            || effect.Error is ErrorKind.DiskFull or ErrorKind.ServerDiskFull or ErrorKind.ReadOnlyDisk;
         return isOfDisk && needsDisk && IsAtSameNodes(cause, effect);
     }
 
@@ -123,7 +123,8 @@ internal static class Causes
         && (Is(effect, FindingNames.Silent, "service-down") || (effect.Part == "agents" && WaitsForServers(effect)))
         && IsAtSameNodes(cause, effect);
 
-    private static bool FailingService(Problem cause, Problem effect) => Covers(cause.FailingServices, effect.NeededServices);
+    private static bool FailingService(Problem cause, Problem effect) =>
+        cause.Kind != effect.Kind && Covers(cause.FailingServices, effect.NeededServices);
 
     private static bool Issuing(Problem cause, Problem effect)
     {
@@ -132,8 +133,12 @@ internal static class Causes
         return causeStage >= 0
             && Array.IndexOf(_issuing, effect.Kind) > causeStage
             && !Is(cause, JobKinds.ProxyCertificate.Name)
-            && (isOfCa ? effect.Error != ErrorKind.Denied : IsAtSameNodes(cause, effect));
+            && (isOfCa ? effect.Error != ErrorKind.Denied && IsAboutCertificate(effect) : IsAtSameNodes(cause, effect));
     }
+
+    /// <summary>A proxy has other reasons not to be ready.</summary>
+    private static bool IsAboutCertificate(Problem problem) =>
+        !Is(problem, JobKinds.ProxyReady.Name) || problem.Cause.Contains("certificate", StringComparison.OrdinalIgnoreCase);
 
     private static bool LostDatacenter(Problem cause, Problem effect) =>
         Is(cause, JobKinds.DatacenterDown.Name)
@@ -153,10 +158,11 @@ internal static class Causes
         && effect.Cause.Contains(cause.Cause.TrimEnd('.'), StringComparison.Ordinal)
         && IsAtSameNodes(cause, effect);
 
-    /// <summary>Whether it is work that fails without a leader. A denial shows that a server did answer, so it has another cause.</summary>
+    /// <summary>Whether it is work that fails without a leader. A denial, or an error of the machine, shows another cause.</summary>
     private static bool WaitsForServers(Problem problem)
     {
-        if (problem.Error is ErrorKind.Denied or ErrorKind.RegistrationDenied || Is(problem, _outages))
+        bool isLocal = problem.Error is ErrorKind.DiskFull or ErrorKind.ReadOnlyDisk or ErrorKind.OpenFiles;
+        if (isLocal || problem.Error is ErrorKind.Denied or ErrorKind.RegistrationDenied || Is(problem, _outages))
         {
             return false;
         }

@@ -26,11 +26,17 @@ public static class ErrorAdvice
     private static readonly string[] _ownCalls =
         [JobKinds.Rpc.Name, JobKinds.Sync.Name, JobKinds.Report.Name, JobKinds.Views.Name, JobKinds.AgentCertificate.Name];
 
+    /// <summary>The jobs that may write to another disk than that of the data directory.</summary>
+    private static readonly string[] _ownFiles =
+    [
+        JobKinds.Audit.Name, JobKinds.AuditLoss.Name, JobKinds.AccessLog.Name, JobKinds.WatchHandler.Name, JobKinds.LoggedError.Name,
+    ];
+
     /// <returns>Null unless an agent's call to a server has failed because of its certificate, or that of the server.</returns>
     public static string? ForAgentTls(ErrorKind error) => error switch
     {
         ErrorKind.NoCertificate => ConfigureAgentToken,
-        ErrorKind.Certificate => CheckAgentCa,
+        ErrorKind.Certificate or ErrorKind.ExpiredCertificate => CheckAgentCa,
         _ => null,
     };
 
@@ -48,7 +54,9 @@ public static class ErrorAdvice
 
         return error switch
         {
-            ErrorKind.DiskFull => "Free space on the disk of that agent's data directory, or enlarge it.",
+            ErrorKind.ServerDiskFull => "Free space on the disks of the servers' data directories, or enlarge them.",
+            ErrorKind.DiskFull when !_ownFiles.Contains(job, StringComparer.Ordinal) =>
+                "Free space on the disk of that agent's data directory, or enlarge it.",
             ErrorKind.ReadOnlyDisk => "Mount that disk for writing. The kernel's log says whether an error has made it read-only.",
             ErrorKind.OpenFiles => "Raise that process's limit on open files, or find the client that holds the connections.",
             _ => null,
@@ -60,7 +68,8 @@ public static class ErrorAdvice
     {
         ErrorKind.Refused or ErrorKind.Timeout =>
             "Check that the called proxy runs, and that the firewalls let the caller's machine connect to its port.",
-        ErrorKind.Certificate => "Run \"consul status\" to check the CA and the clocks, and read the logs of both proxies.",
+        ErrorKind.Certificate or ErrorKind.ExpiredCertificate =>
+            "Run \"consul status\" to check the CA and the clocks, and read the logs of both proxies.",
         _ => "Read the logs of both proxies, and run \"consul connect proxy status\" beside each.",
     };
 

@@ -23,6 +23,9 @@ public enum ErrorKind
     /// <summary>A certificate of a peer is not accepted.</summary>
     Certificate,
 
+    /// <summary>A certificate of a peer has expired, or is not valid yet.</summary>
+    ExpiredCertificate,
+
     /// <summary>An agent with <c>auto_encrypt</c> has not been given a certificate.</summary>
     NoCertificate,
 
@@ -31,6 +34,10 @@ public enum ErrorKind
 
     WrongDatacenter,
     Memory,
+
+    /// <summary>A server has refused a write, because its own disk is full.</summary>
+    ServerDiskFull,
+
     DiskFull,
     ReadOnlyDisk,
     OpenFiles,
