@@ -66,12 +66,12 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
     }
 
     /// <summary>What the proxies of a service or a gateway have reported to the leader.</summary>
-    public IReadOnlyList<PartFinding> ProxyFindings(string service)
+    public TrafficSummary? ProxyReports(string service)
     {
         try
         {
             byte[] summary = client.Send(ProxyApi.Traffic(service, options)).Value;
-            return JsonSerializer.Deserialize(summary, OutcomeJson.Default.TrafficSummary)?.Findings ?? [];
+            return JsonSerializer.Deserialize(summary, OutcomeJson.Default.TrafficSummary);
         }
         catch (JsonException invalid)
         {

@@ -13,14 +13,14 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
     /// <returns>None if the proxies report no failure.</returns>
     public List<Finding> Run()
     {
-        List<PartFinding> findings;
+        TrafficSummary?[] reports;
         try
         {
             // The leader has only the reports of its own datacenter.
             IEnumerable<string> called = chain.Targets.Values
                 .Where(target => target.Peer.Length == 0 && target.Datacenter == chain.Datacenter)
                 .Select(static target => target.Service);
-            findings = [.. called.Prepend(source).Distinct(StringComparer.Ordinal).SelectMany(reader.ProxyFindings)];
+            reports = [.. called.Prepend(source).Distinct(StringComparer.Ordinal).Select(reader.ProxyReports)];
         }
         catch (ConsulException failure)
         {
@@ -28,20 +28,44 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
             return [new(Severity.Warning, "reports", text, $"Run `consul connect proxy status` beside each proxy of {source}.")];
         }
 
-        PartFinding[] ofCalls = [.. findings.Select(WithCasesOfThisCall).Where(static finding => finding.Cases.Count > 0)];
-        bool mostFail = Array.Exists(ofCalls, static finding => finding.Name == JobKinds.Upstream.Name && finding.Degrades)
-            && ofCalls.Where(static finding => finding.Name == JobKinds.Upstream.Name)
-                .SelectMany(static finding => finding.Cases)
-                .All(static found => found.Failed > found.Succeeded);
-        return
+        PartFinding[] ofCalls =
+        [
+            .. reports.SelectMany(static report => report?.Findings ?? [])
+                .Select(WithCasesOfThisCall)
+                .Where(static finding => finding.Cases.Count > 0),
+        ];
+        FindingCase[] failing =
+        [
+            .. ofCalls.Where(static finding => finding.Name == JobKinds.Upstream.Name && finding.Degrades)
+                .SelectMany(static finding => finding.Cases),
+        ];
+        (long failed, long calls) = CountCalls(reports[0], failing);
+        bool mostFail = failed * 2 > calls;
+        List<Finding> findings =
         [
             .. Diagnosis.OfReports(PartFinding.InOrder(ofCalls.Where(static finding => finding.Degrades)))
                 .Select(problem => Describe(problem, mostFail)),
             .. ofCalls.Where(static finding => finding.Name == JobKinds.Ejection.Name).SelectMany(static one => one.Cases).Select(Describe),
         ];
+        if (mostFail && failing.Length == 0)
+        {
+            // The run of failures may be too short or over, or the leader's list has only the caller's other upstreams.
+            string text = $"the proxies of {source} could not deliver {failed} of their {calls} calls in the last minute";
+            findings.Add(new Finding(Severity.Warning, "calls", text, ErrorAdvice.ForUpstream(ErrorKind.Other)));
+        }
+
+        return findings;
     }
 
-    /// <param name="mostFail">Whether each proxy that reports failed calls has more of those than successful ones.</param>
+    /// <summary>A proxy whose calls work has no case, so the cases count only if the traffic is not known.</summary>
+    private (long Failed, long Calls) CountCalls(TrafficSummary? ofSource, FindingCase[] failing)
+    {
+        EdgeTraffic[] edges = [.. (ofSource?.Edges ?? []).Where(edge => edge.Source == source && IsCalled(edge.Destination.Split('@')[0]))];
+        return edges.Length > 0
+            ? (edges.Sum(static edge => edge.Stats.Failed), edges.Sum(static edge => edge.Stats.Calls))
+            : (failing.Sum(static found => found.Failed), failing.Sum(static found => found.Failed + found.Succeeded));
+    }
+
     private static Finding Describe(Problem problem, bool mostFail)
     {
         bool isOfCalls = problem.Kind == JobKinds.Upstream.Name;
