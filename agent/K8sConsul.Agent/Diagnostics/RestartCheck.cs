@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Diagnostics.Checks;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Settings;
@@ -74,14 +75,29 @@ internal sealed class RestartCheck(Func<RuntimeConfig> config, ConfigSources? so
             return;
         }
 
-        if (_ownSources is { } own)
-        {
-            RuntimeConfig? wanted = own.Loader.Load(own.Inputs).Config;
-            _configurationError = wanted is null ? InvalidConfiguration : null;
-            _wantedTls = wanted?.Tls;
-        }
-
+        ConfigOutcome? loaded = _ownSources?.Loader.Load(_ownSources.Inputs);
+        _wantedTls = loaded?.Config?.Tls;
         _filesError = FindFilesError(_wantedTls ?? config().Tls);
+        if (loaded is not null)
+        {
+            // Faulty TLS files fail the preparation too, but have a finding of their own.
+            bool isValid = loaded.Config is not null && (_filesError is not null || CanPrepare(loaded));
+            _configurationError = isValid ? null : InvalidConfiguration;
+        }
+    }
+
+    /// <summary>The environment has passed at the start, and cannot change.</summary>
+    private static bool CanPrepare(ConfigOutcome loaded)
+    {
+        try
+        {
+            Preparation.ForStart(loaded, environment: static _ => null);
+            return true;
+        }
+        catch (AgentFailedException)
+        {
+            return false;
+        }
     }
 
     /// <summary>The kubelet keeps the files of a ConfigMap or a Secret behind a link of this name.</summary>

@@ -26,6 +26,16 @@ public sealed class RestartCheckTests : IDisposable
         _other.Dispose();
     }
 
+    [Fact]
+    public void A_setting_that_only_the_preparation_of_the_start_refuses_is_reported()
+    {
+        (RestartCheck check, _, _) = Start(isServer: false);
+
+        File.AppendAllText(_authority.PathOf("agent.hcl"), "\nlog_level = \"verbose\"\n");
+
+        Assert.Equal("configuration", Assert.Single(FailuresOf(check)).Name);
+    }
+
     [Theory]
     [InlineData("ca.pem", "tls-files", "the agent's CA does not accept its certificate")]
     [InlineData("own-key.pem", "tls-files", "private key does not match public key")]
