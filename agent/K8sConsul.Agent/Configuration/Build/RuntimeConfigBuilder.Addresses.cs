@@ -221,7 +221,14 @@ internal sealed partial class RuntimeConfigBuilder
 
     private IPAddress? ReadAddress(string key)
     {
-        return _values.Address(key, Text(key));
+        string text = Text(key);
+        if (!_host.RunsAgent && _values.MatchesSeveral(text))
+        {
+            _host.Refuse($"{key}: the template {GoText.Quote(text)} matches several addresses", _warnings);
+            return null;
+        }
+
+        return _values.Address(key, text);
     }
 
     /// <summary>The service's own addresses, or the client addresses; none where the port is off, but for unix sockets.</summary>

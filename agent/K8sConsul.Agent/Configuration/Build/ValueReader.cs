@@ -164,6 +164,8 @@ internal sealed class ValueReader(AddressTemplate templates)
     /// <summary>Whether the text is a valid template that gives no address on this machine.</summary>
     public bool MatchesNothing(string text) => IsTemplate(text) && TryExpand(text, out string[] words, out _) && words.Length == 0;
 
+    public bool MatchesSeveral(string text) => IsTemplate(text) && TryExpand(text, out string[] words, out _) && words.Length > 1;
+
     private string[] Words(string name, string? text)
     {
         if (string.IsNullOrEmpty(text))

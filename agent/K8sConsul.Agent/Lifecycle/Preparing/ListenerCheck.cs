@@ -77,9 +77,15 @@ internal static class ListenerCheck
     /// <summary>Other systems than Linux let a wildcard and a single address share a port.</summary>
     private static bool Overlap(IPEndPoint one, IPEndPoint other)
     {
-        if (one.Port != other.Port || one.Port == PortConfig.AnyFree || one.AddressFamily != other.AddressFamily)
+        if (one.Port != other.Port || one.Port == PortConfig.AnyFree)
         {
             return false;
+        }
+
+        if (one.AddressFamily != other.AddressFamily)
+        {
+            // The wildcard of IPv6 takes the addresses of IPv4 too.
+            return HostSystem.UsesLinuxCalls && (one.Address.Equals(IPAddress.IPv6Any) || other.Address.Equals(IPAddress.IPv6Any));
         }
 
         bool hasWildcard = IpText.IsAny(one.Address) || IpText.IsAny(other.Address);

@@ -74,7 +74,7 @@ internal sealed class AgentCommand : Command
 
         if (_validate.Value)
         {
-            return Validate(settings);
+            return Validate(settings, [.. loaded.Warnings, .. settings.Warnings]);
         }
 
         // The log and the audit log write from two threads, and a pipe keeps only small writes whole.
@@ -106,13 +106,14 @@ internal sealed class AgentCommand : Command
         }
     }
 
-    private int Validate(PreparedSettings settings)
+    private int Validate(PreparedSettings settings, List<string> warnings)
     {
         if (MachineCheck.FindError(settings, Terminal.Clock) is { } mistake)
         {
             return Refuse(mistake);
         }
 
+        warnings.ForEach(warning => Terminal.Error(warning));
         Terminal.Print("Configuration is valid!");
         return ExitCode.Success;
     }
