@@ -13,6 +13,7 @@ public sealed class TrialTests
     [InlineData("state: {running: {}}, lastState: {terminated: {exitCode: 78}}", 600, true, "Refused")]
     [InlineData("state: {terminated: {exitCode: 137, reason: OOMKilled}}", 1, true, "Refused")]
     [InlineData("state: {terminated: {exitCode: 78, message: 'open /consul/data/tls.key'}}", 1, true, "Skipped")]
+    [InlineData("state: {terminated: {exitCode: 78, message: \"does not contain the agent's own address\"}}", 1, true, "Skipped")]
     [InlineData("state: {terminated: {exitCode: 69}}", 1, true, "Skipped")]
     [InlineData("state: {waiting: {reason: CreateContainerConfigError}}", 1, true, "Refused")]
     [InlineData("state: {waiting: {reason: ImagePullBackOff}}", 600, true, "Refused")]

@@ -67,6 +67,8 @@ internal sealed record TrialResult(TrialVerdict Verdict, string Cause = "")
             { Reason: "OOMKilled" } when isAgent => new TrialResult(TrialVerdict.Refused, "the memory limit is too low for a start"),
             { Message: { } output } when output.Contains("/consul/data/", StringComparison.Ordinal) =>
                 new TrialResult(TrialVerdict.Skipped, $"it lacks the files of the data directory ({OneLine(output)})"),
+            { Message: { } output } when output.Contains("does not contain the agent's own address", StringComparison.Ordinal) =>
+                new TrialResult(TrialVerdict.Skipped, $"its address may differ from those of the cluster's pods ({OneLine(output)})"),
             { ExitCode: TrialJob.RefusedExitCode } end when isAgent => new TrialResult(TrialVerdict.Refused, OneLine(end.Message)),
             var end => new TrialResult(TrialVerdict.Skipped, $"{container.Name} exited with {end.ExitCode} ({OneLine(end.Message)})"),
         };
