@@ -130,6 +130,11 @@ internal static class ErrorHints
             return ForCertificate(cause);
         }
 
+        if (cause.StartsWith("reading the response: ", StringComparison.Ordinal))
+        {
+            return "The agent ended its response early. Try again, and check the agent's log.";
+        }
+
         if (Has(cause, "server gave HTTP response to HTTPS client"))
         {
             return $"This port serves plain HTTP. Give the agent's HTTPS port in {GiveAddress}, or use http:// and unset CONSUL_HTTP_SSL.";

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Sockets;
+using Google.Protobuf;
 using Grpc.Core;
 using K8sConsul.Grpc.Net;
 
@@ -45,7 +46,7 @@ public static class GrpcFailure
                 case HttpProtocolException reset when reset.Message.Contains("reset the stream", StringComparison.Ordinal):
                     // Only the text tells a stream's end from the connection's.
                     return new Status(CodeOf(reset.ErrorCode), $"stream terminated by RST_STREAM with error code: {NameOf(reset.ErrorCode)}", cause);
-                case HttpRequestException or IOException or SocketException:
+                case (HttpRequestException or IOException or SocketException) and not InvalidProtocolBufferException:
                     broken ??= cause;
                     break;
             }

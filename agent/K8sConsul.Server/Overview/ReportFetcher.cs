@@ -1,5 +1,6 @@
 using Grpc.Core;
 using K8sConsul.Go;
+using K8sConsul.Grpc;
 using K8sConsul.Gossip;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
@@ -58,7 +59,7 @@ public sealed class ReportFetcher(ServerReporter own, ServerId self, RpcPool poo
         }
         catch (RpcException failure)
         {
-            return (null, failure.Status.Detail);
+            return (null, PeerFailure.Describe(failure, server.RpcAddress.ToString()));
         }
         catch (ConsensusException failure)
         {

@@ -256,7 +256,7 @@ public sealed class ConsulClient : IDisposable
     private ConsulException ExplainBody(TransportRequest request, Exception failure)
     {
         return GoNetError.FindReason(failure) is { } reason
-            ? Explain(request, reason, failure)
+            ? Explain(request, $"reading the response: {reason}", failure)
             : new ConsulException(failure.Message, failure);
     }
 
