@@ -86,8 +86,11 @@ internal sealed partial class ClusterJoin(
     {
         if (plan.Pool == gossip.Wan)
         {
-            agent.Jobs.Job(JobKinds.WanJoin).Record(failure);
+            // Another list of addresses may have worked, or the other datacenter may have joined this one.
+            agent.Jobs.Probe(JobKinds.WanJoin, () => plan.Pool.Members.All.Any(IsOfOtherDatacenter) ? null : failure);
         }
+
+        bool IsOfOtherDatacenter(Member member) => member.Status == MemberStatus.Alive && member.Tag("dc") != agent.Source.Datacenter;
     }
 
     /// <summary><c>retry_max</c> does not apply here, because an outage of the servers would then end every agent.</summary>

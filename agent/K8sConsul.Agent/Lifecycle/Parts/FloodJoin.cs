@@ -62,7 +62,7 @@ internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, Goss
             LogFailed(address, error);
 
             // A server that was only starting joins by itself, long before the next attempt here.
-            agent.Jobs.Probe(JobKinds.WanJoin, () => IsMissing(address) ? error : null, "own datacenter");
+            agent.Jobs.Probe(JobKinds.WanJoin, () => IsMissing(address) ? error : null, subject: address.Split('/')[0]);
         }
     }
 
