@@ -59,14 +59,14 @@ public sealed class DiagnosisTests(Browser browser, DemoAgent agent)
     }
 
     [Fact]
-    public async Task A_check_that_failed_gives_a_banner_until_the_diagnosis_cannot_be_renewed()
+    public async Task A_check_that_failed_gives_a_banner_and_so_does_a_diagnosis_that_cannot_be_renewed()
     {
         object problem = Problem("unknown", "These parts could not be checked: relay.", "The source did not respond.", "Start it.");
         await using Tab tab = await OpenAsync("dc1/settings", Diagnosis("unknown", [problem], [_denied, _failed]));
         await Assertions.Expect(Banner(tab)).ToContainTextAsync("dc1 is not fully checkedThese parts could not be checked: relay.");
 
         await tab.Page.RouteAsync(Route, static route => route.FulfillAsync(new() { Status = 500, Body = "Out of memory" }));
-        await Assertions.Expect(Banner(tab)).ToHaveCountAsync(0);
+        await Assertions.Expect(Banner(tab)).ToContainTextAsync("The agent's diagnosis cannot be read");
         await tab.Link("Cluster").ClickAsync();
         await Assertions.Expect(tab.Field("Diagnosis")).ToContainTextAsync("Out of memory");
     }
@@ -79,7 +79,7 @@ public sealed class DiagnosisTests(Browser browser, DemoAgent agent)
         await Assertions.Expect(Banner(tab).GetByRole(AriaRole.Link)).ToHaveAttributeAsync("href", "/ui/home/cluster");
 
         await tab.Link("Cluster").ClickAsync();
-        await Assertions.Expect(tab.Field("Diagnosis")).ToContainTextAsync("This diagnosis is of home");
+        await Assertions.Expect(tab.Field("Diagnosis")).ToContainTextAsync("This agent diagnoses only its own datacenter, home.");
         await Assertions.Expect(tab.Field("Servers")).ToContainTextAsync("server-1");
     }
 

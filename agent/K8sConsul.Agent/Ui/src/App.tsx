@@ -92,7 +92,7 @@ export function App({ loginError }: { loginError: string }) {
           <Login initialError={loginError} />
         </div>
       </header>
-      <DiagnosisBanner diagnosis={section === 'cluster' ? undefined : diagnosis.data} datacenter={datacenter} />
+      <DiagnosisBanner live={section === 'cluster' ? undefined : diagnosis} datacenter={datacenter} />
       <main id="main" ref={main} tabindex={-1} key={login.reloads}>
         {datacenter && !isMisrouted && <LeaderBanner datacenter={datacenter} isOnClusterView={section === 'cluster'} />}
         {isMisrouted ? <MisroutedApi /> : error && !datacenter && <Notice kind="error">{error} The page keeps retrying.</Notice>}

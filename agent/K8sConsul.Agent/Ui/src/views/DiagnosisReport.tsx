@@ -12,14 +12,13 @@ export function DiagnosisReport({ live, datacenter }: { live: Live<Diagnosis>; d
   return (
     <section class="diagnosis" aria-label="Diagnosis">
       <Loaded live={live} missing={missing}>
-        {(diagnosis) => (
+        {(diagnosis) => diagnosis.Datacenter !== datacenter ? (
+          <Notice>
+            This agent diagnoses only its own datacenter, <b>{diagnosis.Datacenter}</b>. For the diagnosis of {datacenter}, open the web UI
+            of one of its agents, or run <code>consul status</code> there.
+          </Notice>
+        ) : (
           <>
-            {diagnosis.Datacenter !== datacenter && (
-              <Notice>
-                This diagnosis is of <b>{diagnosis.Datacenter}</b>, the datacenter of this agent. For that of {datacenter}, open the web UI of
-                one of its agents, or run <code>consul status</code> there.
-              </Notice>
-            )}
             <p class="summary" role="status"><SeverityMark severity={diagnosis.Status} word={diagnosis.Headline} /></p>
             <Problems label="Problems" problems={problemsOf(diagnosis)} />
             <Problems label="Notices" problems={noticesOf(diagnosis)} />
