@@ -3,7 +3,6 @@ using K8sConsul.Agent.Api;
 using K8sConsul.Agent.Audit;
 using K8sConsul.Agent.Certificates;
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Events;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Lifecycle.Preparing;

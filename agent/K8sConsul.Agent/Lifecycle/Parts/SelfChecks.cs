@@ -3,6 +3,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Agent.Hosting;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Reporting;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Api.Tokens;

@@ -1,9 +1,9 @@
 using K8sConsul.Agent.Configuration;
-using K8sConsul.Agent.Diagnostics;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Outcomes;
 
-namespace K8sConsul.Agent.Tests.Diagnostics;
+namespace K8sConsul.Agent.Tests.Lifecycle;
 
 /// <summary>Files change under an agent that runs with mutual TLS.</summary>
 public sealed class RestartCheckTests : IDisposable

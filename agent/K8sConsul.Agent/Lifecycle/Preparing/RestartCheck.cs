@@ -1,12 +1,12 @@
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Diagnostics.Checks;
-using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Settings;
 using K8sConsul.Timing;
 
-namespace K8sConsul.Agent.Diagnostics;
+namespace K8sConsul.Agent.Lifecycle.Preparing;
 
 /// <summary>
 /// Finds what works only because the agent is running: files that it could not start with, and certificates that only its open
