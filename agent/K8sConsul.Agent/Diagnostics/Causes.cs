@@ -123,8 +123,9 @@ internal static class Causes
         && (Is(effect, FindingNames.Silent, "service-down") || (effect.Part == "agents" && WaitsForServers(effect)))
         && IsAtSameNodes(cause, effect);
 
+    /// <summary>Two proxies of one service that fail at the same job with different errors do not explain each other.</summary>
     private static bool FailingService(Problem cause, Problem effect) =>
-        cause.Kind != effect.Kind && Covers(cause.FailingServices, effect.NeededServices);
+        (cause.Kind != effect.Kind || JobKinds.Find(cause.Kind) is null) && Covers(cause.FailingServices, effect.NeededServices);
 
     private static bool Issuing(Problem cause, Problem effect)
     {

@@ -6,9 +6,6 @@ namespace K8sConsul.Agent.Http;
 /// <summary>What of the HTTP API the configuration decides. Immutable; a reload swaps it.</summary>
 public sealed record HttpApiOptions
 {
-    /// <summary>The body of the refusal for <see cref="BlockEndpoints"/>.</summary>
-    internal const string BlockedText = "Endpoint is blocked by agent configuration";
-
     public const int HeaderBytesUsual = 1024 * 1024;
 
     /// <summary>Indent every answer, as <c>-dev</c> does.</summary>

@@ -548,7 +548,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         {
             if (path.StartsWith(blocked, StringComparison.Ordinal) || KvPaths.AsKeyPath(path).StartsWith(blocked, StringComparison.Ordinal))
             {
-                return ApiResponse.Text(403, HttpApiOptions.BlockedText);
+                return ApiResponse.Text(403, "Endpoint is blocked by agent configuration");
             }
         }
 

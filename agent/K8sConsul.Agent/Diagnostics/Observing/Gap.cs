@@ -1,4 +1,3 @@
-using K8sConsul.Agent.Http;
 using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Agent.Diagnostics.Observing;
@@ -36,7 +35,7 @@ public sealed record Gap(GapKind Kind, string Reason)
     {
         (_, RefusalCode.PermissionDenied) => Denied(permission),
         (_, RefusalCode.TokenNotFound) => new Gap(GapKind.Denied, "the token does not exist or has expired"),
-        (403, _) when body == HttpApiOptions.BlockedText => new Gap(GapKind.Denied, "the agent's block_endpoints forbids the read"),
+        (403, _) => new Gap(GapKind.Denied, body.Length > 0 ? body : "the read is forbidden"),
         (401, _) => new Gap(GapKind.Disabled, "ACLs are disabled"),
         (404, _) => OlderRelease("the agent"),
         _ when body.Length == 0 => new Gap(GapKind.Failed, $"the agent responded with status {Phrases.Number(status)}"),
