@@ -27,12 +27,15 @@ internal static class Views
         await page.EmulateMediaAsync(new PageEmulateMediaOptions { ColorScheme = ColorScheme.Light });
         await AssertAccessibleAsync(page, name);
         await RecordAsync(page, name);
+        await SaveForReviewAsync(page, $"{name}-light");
         await page.EmulateMediaAsync(new PageEmulateMediaOptions { ColorScheme = ColorScheme.Dark });
         AssertNothingSerious(name, await page.RunAxe(_colours));
+        await SaveForReviewAsync(page, $"{name}-dark");
 
         PageViewportSizeResult wide = page.ViewportSize!;
         await page.SetViewportSizeAsync(NarrowWidth, wide.Height);
         Assert.True(await page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= innerWidth"), $"{name} is wider than a screen of {NarrowWidth} pixels");
+        await SaveForReviewAsync(page, $"{name}-narrow");
         await page.SetViewportSizeAsync(wide.Width, wide.Height);
     }
 
@@ -43,6 +46,14 @@ internal static class Views
         Assert.Empty(result.Violations
             .Where(static found => _serious.Contains(found.Impact, StringComparer.Ordinal))
             .SelectMany(found => found.Nodes.Select(node => $"{name}: {found.Id}: {found.Help}: {node.Html}")));
+
+    private static async Task SaveForReviewAsync(IPage page, string name)
+    {
+        if (Environment.GetEnvironmentVariable("K8SCONSUL_PICTURES") is { Length: > 0 } folder)
+        {
+            await page.ScreenshotAsync(new PageScreenshotOptions { Path = Path.Combine(folder, name + ".png") });
+        }
+    }
 
     private static async Task RecordAsync(IPage page, string name)
     {
