@@ -1,7 +1,7 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Outcomes;
 
-namespace K8sConsul.Agent.Reporting;
+namespace K8sConsul.Agent.Lifecycle.Preparing;
 
 /// <summary>
 /// Reports what the last reload has not applied, until a restart or another reload does. A reload by a signal or by a changed file has no
