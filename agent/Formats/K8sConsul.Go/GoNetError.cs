@@ -20,6 +20,9 @@ public static class GoNetError
         SocketException socket => Text(socket.SocketErrorCode),
         TimeoutException or OperationCanceledException => "timed out",
         EndOfStreamException or HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } => "connection closed",
+
+        // A connection that the peer has closed is disposed while a write is on its way.
+        ObjectDisposedException closed when closed.ObjectName.StartsWith("System.Net.", StringComparison.Ordinal) => "connection closed",
         _ => FindReason(failure.InnerException),
     };
 

@@ -64,7 +64,7 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
                 }
                 catch (Exception e) when (e is AuthenticationException or IOException or OperationCanceledException)
                 {
-                    refusal ??= OpenSslHandshake.IsMissingCertificate(e) ? NoCertificate : GoNetError.Reason(e);
+                    refusal ??= OpenSslHandshake.IsMissingCertificate(e) ? NoCertificate : ReasonOf(e);
                     LogHandshakeFailed(logger, context.RemoteEndPoint, refusal);
                     return;
                 }
@@ -93,6 +93,10 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
             }
         }
     }
+
+    /// <summary>A handshake reports the end of the stream as an <see cref="IOException"/> without a cause.</summary>
+    private static string ReasonOf(Exception failure) =>
+        failure is IOException { InnerException: null } ? "connection closed" : GoNetError.Reason(failure);
 
     private static string Describe(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors) =>
         certificate is null ? NoCertificate : TlsDialer.Describe(string.Empty, certificate, chain, errors);
