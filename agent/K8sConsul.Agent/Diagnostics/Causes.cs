@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Diagnostics.Checks;
 using K8sConsul.Outcomes;
 
 namespace K8sConsul.Agent.Diagnostics;
@@ -23,8 +24,8 @@ internal static class Causes
     /// <summary>Each says whether the first problem explains the second.</summary>
     private static readonly Func<Problem, Problem, bool>[] _rules =
     [
-        Outage, ExpiredCertificate, BlockedDisk, FullMemory, CutOffAgent, AgentToken, TakenNodeId, LostNode, FailingService, Issuing,
-        LostDatacenter, WrongClock, SameError,
+        Outage, ExpiredCertificate, ForeignCertificate, BlockedDisk, FullMemory, CutOffAgent, AgentToken, ServiceToken, TakenNodeId,
+        LostNode, Failover, FailingService, StoppedProxy, Issuing, LostDatacenter, WrongClock, SameError,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -59,6 +60,13 @@ internal static class Causes
         cause is { Part: "certificates", IsRootCause: true }
         && (effect.Error == ErrorKind.ExpiredCertificate || (effect.Kind == JobKinds.TlsFiles.Name && IsAtSameNodes(cause, effect)))
         && effect.Part is not ("mesh" or "gateways" or "peerings");
+
+    /// <summary>The servers close the connections of such an agent without saying why.</summary>
+    private static bool ForeignCertificate(Problem cause, Problem effect) =>
+        Is(cause, JobKinds.TlsFiles.Name)
+        && cause.Error == ErrorKind.Certificate
+        && Is(effect, "no-leader", "server-silent", JobKinds.Rpc.Name)
+        && IsAtSameNodes(cause, effect);
 
     private static bool BlockedDisk(Problem cause, Problem effect)
     {
@@ -111,6 +119,15 @@ internal static class Causes
         return (isAgentToken && needsToken) || (cause is { Kind: FindingNames.Silent, Part: "agents" } && Is(effect, "agent-unregistered"));
     }
 
+    /// <summary>A proxy usually has the token with which its service was registered.</summary>
+    private static bool ServiceToken(Problem cause, Problem effect) =>
+        cause.Error == ErrorKind.RegistrationDenied
+        && effect.Part == "mesh"
+        && (Is(effect, FindingNames.Silent) || effect.Error == ErrorKind.Denied)
+        && IsAtSameNodes(cause, effect)
+        && effect.FailingServices.Count > 0
+        && effect.FailingServices.All(proxy => Mentions(cause, ServedBy(proxy)));
+
     private static bool TakenNodeId(Problem cause, Problem effect) =>
         Is(cause, "node-id-taken", JobKinds.DuplicateAgent.Name)
         && (Is(effect, _registrationWork) || Is(effect, JobKinds.Sync.Name, JobKinds.DuplicateAgent.Name))
@@ -122,6 +139,17 @@ internal static class Causes
         Is(cause, "agent-failed", "server-silent")
         && (Is(effect, FindingNames.Silent, "service-down") || (effect.Part == "agents" && WaitsForServers(effect)))
         && IsAtSameNodes(cause, effect);
+
+    /// <summary>The requests that waited during the election have failed. Such a finding degrades only while it goes on.</summary>
+    private static bool Failover(Problem cause, Problem effect) =>
+        Is(cause, "server-silent") && effect.Severity == Severity.Notice && Is(effect, Names(JobKinds.Commit, JobKinds.Read));
+
+    /// <summary>The catalog may not know yet that the instances behind such a proxy cannot be called.</summary>
+    private static bool StoppedProxy(Problem cause, Problem effect) =>
+        Is(cause, FindingNames.Silent)
+        && Is(effect, Names(JobKinds.Upstream, JobKinds.Ejection))
+        && effect.Error == ErrorKind.Refused
+        && Covers([.. cause.FailingServices.Select(ServedBy)], effect.NeededServices);
 
     /// <summary>Two proxies of one service that fail at the same job with different errors do not explain each other.</summary>
     private static bool FailingService(Problem cause, Problem effect) =>
@@ -169,9 +197,17 @@ internal static class Causes
         }
 
         return problem.Error == ErrorKind.NoLeader
+            || problem.IsFromOldData
             || JobKinds.Find(problem.Kind) is { NeedsLeader: true }
             || problem is { Kind: FindingNames.Silent or "agent-unregistered", Part: "agents" };
     }
+
+    private static string ServedBy(string proxy) =>
+        proxy.EndsWith(ServiceCheck.SidecarSuffix, StringComparison.Ordinal) ? proxy[..^ServiceCheck.SidecarSuffix.Length] : proxy;
+
+    /// <summary>Whether the error has the name of the service or of its sidecar as a word.</summary>
+    private static bool Mentions(Problem problem, string service) =>
+        service.Length > 0 && problem.Cause.Split(' ', ':').Select(ServedBy).Contains(service, StringComparer.Ordinal);
 
     private static bool IsAtSameNodes(Problem cause, Problem effect) => Covers(cause.Nodes, effect.Nodes);
 

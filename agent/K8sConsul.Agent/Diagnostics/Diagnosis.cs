@@ -7,6 +7,8 @@ namespace K8sConsul.Agent.Diagnostics;
 /// <summary>What the observations mean: a pure function of them.</summary>
 public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string Name, PartStatus Status)> Parts)
 {
+    private const string RunAgain = "Run this again. If nothing changes, correct what the error names, and read the agent's log.";
+
     /// <summary>In the order of the screen. Causes come before their effects.</summary>
     private static readonly (string Name, Func<Observations, PartStatus> Check)[] _checks =
     [
@@ -127,7 +129,7 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
             Severity.Unknown,
             $"These parts could not be checked: {string.Join(", ", same)}.",
             Phrases.Sentence(same.Key.Reason),
-            same.Key.NextStep ?? "Run this again. If nothing changes, correct what the error names, and read the agent's log.")
+            same.Key.NextStep ?? (same.Key.Kind == GapKind.NoResponse ? ErrorAdvice.CheckWayToServers : RunAgain))
         {
             Part = same.First(),
         });

@@ -6,12 +6,17 @@ namespace K8sConsul.Agent.Diagnostics;
 public static class ErrorAdvice
 {
     public const string SetAgentToken = "Create a token with \"consul acl token create -node-identity=NODE:DATACENTER\", "
-        + "and give it to that agent with \"consul acl set-agent-token agent SECRET\".";
+        + "put it in acl.tokens.agent in that agent's configuration, and send the agent SIGHUP. If the agent has "
+        + "acl.enable_token_persistence, run \"consul acl set-agent-token agent SECRET\" there instead.";
 
     public const string OpenRpcPort = "Open port 8300 of the servers for TCP in the firewalls on the way. If it is open, check their load.";
 
     public const string CheckRelaySource =
         "Check that HashiCorp's servers run and have a leader, and that migration.source names their HTTP API.";
+
+    /// <summary>What fails although the agent responds.</summary>
+    public const string CheckWayToServers = "Run this again. If nothing changes, run it at a server, and check the network between this "
+        + "agent and the servers: port 8300, and whether large packets pass (MTU).";
 
     /// <summary>Such an agent cannot verify the token of <c>consul reload</c> or <c>consul acl set-agent-token</c>.</summary>
     private const string ConfigureAgentToken =
@@ -40,6 +45,11 @@ public static class ErrorAdvice
         _ => null,
     };
 
+    /// <param name="server">The server whose certificate the others do not accept.</param>
+    public static string ReplaceServerCertificate(string server) =>
+        $"Give {server} a certificate from the cluster's CA with \"consul tls cert create -server\", and send it SIGHUP. "
+        + "If it has one, check ca_file and the datacenter's name on all servers.";
+
     /// <returns>Null unless the error of a read through an agent names its cause.</returns>
     public static string? ForRead(ErrorKind error) => error == ErrorKind.Relay ? CheckRelaySource : ForAgentTls(error);
 
@@ -54,6 +64,8 @@ public static class ErrorAdvice
 
         return error switch
         {
+            ErrorKind.Certificate when job == JobKinds.TlsFiles.Name =>
+                "Install a certificate that the cluster's CA has signed, or correct ca_file. Then send that agent SIGHUP.",
             ErrorKind.ServerDiskFull => "Free space on the disks of the servers' data directories, or enlarge them.",
             ErrorKind.DiskFull when !_ownFiles.Contains(job, StringComparer.Ordinal) =>
                 "Free space on the disk of that agent's data directory, or enlarge it.",
@@ -76,7 +88,8 @@ public static class ErrorAdvice
     private static string? ForOwnCall(string job, ErrorKind error) => error switch
     {
         ErrorKind.Denied when job != JobKinds.Views.Name => SetAgentToken,
-        ErrorKind.RegistrationDenied => "Register that service or check again, with a valid token that may write it.",
+        ErrorKind.RegistrationDenied =>
+            "Register that service or check again, with a valid token that may write it. If it has a proxy, start that with the token too.",
         ErrorKind.Memory => "Delete data, or raise the memory limit of all servers.",
         ErrorKind.Refused => "Start the server that the error names. If it runs, open its port 8300 for TCP in the firewalls on the way.",
         ErrorKind.Timeout when job == JobKinds.Rpc.Name => OpenRpcPort,

@@ -26,6 +26,9 @@ public enum ErrorKind
     /// <summary>A certificate of a peer has expired, or is not valid yet.</summary>
     ExpiredCertificate,
 
+    /// <summary>A server accepts the caller's certificate, but not as that of a server.</summary>
+    NoServerCertificate,
+
     /// <summary>An agent with <c>auto_encrypt</c> has not been given a certificate.</summary>
     NoCertificate,
 

@@ -12,6 +12,7 @@ public static class ErrorKinds
         ("(auto_encrypt)", ErrorKind.NoCertificate),
         ("x509: certificate has expired", ErrorKind.ExpiredCertificate),
         ("x509: ", ErrorKind.Certificate),
+        ("only servers may call this method", ErrorKind.NoServerCertificate),
         ("ACLs deny the service", ErrorKind.RegistrationDenied),
         ("ACLs deny the check", ErrorKind.RegistrationDenied),
         ("ACLs deny ", ErrorKind.Denied),

@@ -31,6 +31,10 @@ public sealed class CausesTests
     [InlineData("ca-upkeep@s1|proxy-ready@a/web=it has no certificate", "ca-upkeep(proxy-ready)")]
     [InlineData("ca-upkeep@s1|proxy-ready@a/web=its port is in use", "ca-upkeep proxy-ready")]
     [InlineData($"rpc@a={Refused}|logged-error@a=too many open files", "rpc logged-error")]
+    [InlineData("sync@a=ACLs deny the check service:db:1: ACL not found|proxy-config@a/db=ACL not found", "sync(proxy-config)")]
+    [InlineData("sync@a=ACLs deny the service db2: ACL not found|proxy-config@a/db=ACL not found", "sync proxy-config")]
+    [InlineData("tls-files@a=x509: certificate signed by unknown authority|rpc@a=connection closed", "tls-files(rpc)")]
+    [InlineData($"tls-files@a=private key does not match public key|rpc@a={Refused}", "tls-files rpc")]
     [InlineData("datacenter-down@s1|datacenter@s1", "datacenter-down(datacenter)")]
     [InlineData("audit@a=the file cannot be opened|logged-error@a=audit: the file cannot be opened", "audit(logged-error)")]
     [InlineData("audit@a=failed|watch-program@a=failed", "watch-program audit")]
@@ -115,6 +119,18 @@ public sealed class CausesTests
 
         Assert.StartsWith(advice, next, StringComparison.Ordinal);
         Assert.Equal(hasKubectl, next.Contains("kubectl", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_service_that_is_down_in_old_data_is_an_effect_of_the_lost_leader()
+    {
+        Observations seen = Seen("") with
+        {
+            Leader = new(string.Empty),
+            Services = new(new CatalogOverview([new ServiceTotals("db", Instances: 1, Critical: 1)], []), Gap.OutOfDate),
+        };
+
+        Assert.Equal("no-leader(service-down)", Shape(seen));
     }
 
     [Fact]

@@ -61,7 +61,9 @@ internal static class QuorumCheck
             return new PartStatus($"no leader, {voters}", [problem], Gap: null);
         }
 
-        int spare = cluster.SpareVoters;
+        // A voter that receives nothing confirms nothing.
+        int stuck = cluster.Servers.Count(static server => server is { IsVoter: true, Responds: true } && IsStuck(server));
+        int spare = cluster.SpareVoters - stuck;
         string tolerance = spare switch
         {
             < 0 => "may lose its quorum",
@@ -87,7 +89,7 @@ internal static class QuorumCheck
                 Severity.Down,
                 NoLeader,
                 $"The server that responded knows no leader. Details are missing: {gap.Reason}.",
-                "Start the servers that are down. For details, run \"consul status\" on each server, with a token that has operator:read.");
+                "If servers are down, start them. For details, run \"consul status\" on each server, with a token that has operator:read.");
             return new PartStatus("no leader", [IsolationProblems.OfJoin(seen) ?? leaderless], gap);
         }
 
@@ -154,6 +156,13 @@ internal static class QuorumCheck
 
         string error =
             Array.Find(silent, static server => server.Error.Length > 0) is { } first ? $" {first.Name}: {first.Error}" : string.Empty;
+        string[] present = [.. cluster.Servers.Where(static server => server.Responds).Select(static server => server.Name)];
+        if (present is [var self] && ErrorKinds.Of(error) == ErrorKind.NoServerCertificate)
+        {
+            string refusal = $"The other servers run, but refuse the certificate of {self}.{error}";
+            return new Problem("no-leader", Severity.Down, NoLeader, refusal, ErrorAdvice.ReplaceServerCertificate(self));
+        }
+
         string cause =
             $"The quorum is lost: {Phrases.Number(cluster.QuorumSize)} of {Phrases.Count(cluster.VoterCount, "voter")} are needed. "
             + $"No response from {Phrases.List([.. silent.Select(static server => server.Name)])}.{error}";
@@ -175,6 +184,9 @@ internal static class QuorumCheck
             $"Gossip reports {Phrases.List(alive)} as alive, so run \"consul status\" there. {CheckSilentServer}{start}")
         {
             Error = alive.Length == silent.Length ? ErrorKinds.Of(error) : ErrorKind.Other,
+
+            // If all others run, they may well have a leader, and only these servers are cut off.
+            Nodes = alive.Length == silent.Length ? present : [],
         };
     }
 
@@ -213,7 +225,8 @@ internal static class QuorumCheck
             Severity.Degraded,
             $"Server {server.Name} is behind the leader.",
             lag + age,
-            "After a restart, wait for it to catch up. Otherwise check its CPU, its disk and its network.");
+            "After a restart, wait for it to catch up. Otherwise check its CPU, its disk and its network. If it responds but receives no "
+            + "entries, the network may drop large packets (MTU).");
     }
 
     /// <summary>Autopilot's threshold of 200 ms decides about promotions. A busy server misses it often, which must page nobody.</summary>
@@ -226,6 +239,8 @@ internal static class QuorumCheck
 
         return server.Age is not { } age || age > Observations.AgeMax || (age > _busyAgeMax && server.Lag > LagMax);
     }
+
+    private static bool IsStuck(OverviewServer server) => server.Age > Observations.AgeMax && IsBehind(server);
 
     /// <summary>Autopilot removes a failed server, so the number of voters is soon the only sign of the failure.</summary>
     private static IEnumerable<Problem> SizeProblems(ClusterOverview cluster, Observations seen)
@@ -321,12 +336,15 @@ internal static class QuorumCheck
         if (cluster.IsAliveInGossip(server))
         {
             string error = server.Error.Length > 0 ? server.Error : "no response";
+            string next = ErrorKinds.Of(error) == ErrorKind.Certificate
+                ? ErrorAdvice.ReplaceServerCertificate(server.Name)
+                : $"Run \"consul status\" on {server.Name}. {CheckSilentServer}";
             return new Problem(
                 "server-silent",
                 Severity.Degraded,
                 symptom,
                 $"Gossip reports it as alive, but a call to {server.Address} failed: {error}",
-                $"Run \"consul status\" on {server.Name}. {CheckSilentServer}");
+                next);
         }
 
         return new Problem(

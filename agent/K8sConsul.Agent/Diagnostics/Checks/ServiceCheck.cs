@@ -60,7 +60,8 @@ internal static class ServiceCheck
 
         // A failing agent or proxy takes services down, which in turn fails their callers.
         int rank = FindingNames.RankOf(JobKinds.Delivery.Name);
-        return new PartStatus(summary, [.. problems.Select(problem => problem with { Rank = rank })], gap);
+        bool isOld = seen.Services.Gap == Gap.OutOfDate;
+        return new PartStatus(summary, [.. problems.Select(problem => problem with { Rank = rank, IsFromOldData = isOld })], gap);
     }
 
     /// <summary>Whoever names a service with <c>-service</c> needs a healthy instance of it now.</summary>

@@ -12,6 +12,8 @@ public sealed record Gap(GapKind Kind, string Reason)
 
     public static Gap Relayed { get; } = new(GapKind.Unsupported, "not checked while the servers relay to HashiCorp's Consul");
 
+    public static Gap OutOfDate { get; } = new(GapKind.Failed, "the data may be out of date");
+
     public static Gap OlderRelease(string who) => new(GapKind.Unsupported, $"not reported by {who} (release before 2.1)");
 
     public static Gap Denied(string permission) => new(GapKind.Denied, $"the token lacks {permission}");
@@ -28,7 +30,7 @@ public sealed record Gap(GapKind Kind, string Reason)
 
         // Only reads of the replicated state have an index.
         bool isStale = meta.LastIndex > 0 && (!meta.KnownLeader || meta.LastContact > Observations.AgeMax);
-        return isStale ? new Gap(GapKind.Failed, "the data may be out of date") : null;
+        return isStale ? OutOfDate : null;
     }
 
     public static Gap OfRefusal(int status, string body, string permission) => (status, RefusalTexts.CodeOf(status, body)) switch

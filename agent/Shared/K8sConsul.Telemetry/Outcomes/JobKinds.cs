@@ -8,7 +8,7 @@ public static class JobKinds
     public static readonly JobKind TlsFiles = new(
         "tls-files",
         "certificates",
-        "The TLS files cannot be used, so the next restart would fail.",
+        "The TLS files cannot be used, so an agent that starts with them fails.",
         "Correct the files that the error names. The agent keeps its loaded certificates until then.")
     { IsLasting = true };
 
