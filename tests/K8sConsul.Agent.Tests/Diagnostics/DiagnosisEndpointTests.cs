@@ -27,6 +27,7 @@ public sealed class DiagnosisEndpointTests
         Assert.DoesNotContain("ledger", anonymous, StringComparison.Ordinal);
         JsonNode? services = JsonNode.Parse(anonymous)!["Parts"]!.AsArray().Single(part => (string?)part!["Name"] == "services");
         Assert.True((bool)services!["IsDenied"]!);
+        Assert.Equal("dc1", (string?)JsonNode.Parse(anonymous)!["Datacenter"]);
     }
 
     [Fact]

@@ -66,9 +66,12 @@ public sealed record Observations
         .SelectMany(static finding => finding.Cases, static (_, found) => found.Error)
         .FirstOrDefault(static error => error.Length > 0);
 
-    /// <summary>Empty if nothing that was read names it.</summary>
-    public string Datacenter =>
-        Agent.Value?.Datacenter ?? AgentMembers.Value?.FirstOrDefault()?.Tags.GetValueOrDefault("dc") ?? string.Empty;
+    /// <summary>Empty if nothing that was read names it, and the observer does not know it.</summary>
+    public string Datacenter
+    {
+        get => field ?? Agent.Value?.Datacenter ?? AgentMembers.Value?.FirstOrDefault()?.Tags.GetValueOrDefault("dc") ?? string.Empty;
+        init;
+    }
 
     /// <summary>The lowest <c>bootstrap_expect</c> that a live server announces; 0 if none does.</summary>
     public int ExpectedServers => (AgentMembers.Value ?? [])

@@ -6,7 +6,7 @@ namespace K8sConsul.Agent.Diagnostics.Serving;
 
 /// <summary><c>GET /v1/agent/diagnosis</c>, which Consul does not have: what <c>consul status</c> would show to the caller.</summary>
 /// <remarks>It is open, because it must work without a server that could verify the token. Each of its reads checks that token.</remarks>
-internal sealed class DiagnosisEndpoint(ReadOnBehalf serve, MemoryBudget budget, TimeProvider time)
+internal sealed class DiagnosisEndpoint(string datacenter, ReadOnBehalf serve, MemoryBudget budget, TimeProvider time)
 {
     private readonly SharedDiagnoses _shared = new(time);
 
@@ -26,6 +26,9 @@ internal sealed class DiagnosisEndpoint(ReadOnBehalf serve, MemoryBudget budget,
     private async Task<DiagnosisReport> DiagnoseAsync(ApiRequest caller)
     {
         using var observer = new Observer(new InProcessReader(caller, serve, budget), Observer.DefaultTimeout, time);
-        return new DiagnosisReport(Diagnosis.Of(await observer.ObserveAsync().ConfigureAwait(false), skipped: []));
+        Observations seen = await observer.ObserveAsync().ConfigureAwait(false);
+
+        // The names of datacenters are public, and the web UI must know whose diagnosis it shows.
+        return new DiagnosisReport(Diagnosis.Of(seen with { Datacenter = datacenter }, skipped: []));
     }
 }

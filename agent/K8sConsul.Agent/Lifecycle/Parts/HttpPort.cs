@@ -45,7 +45,7 @@ internal sealed partial class HttpPort : IAgentPart
         [
             .. new AgentEndpoints(control, agent.Logs, new ForceLeave(control, cluster, agent.Time).HandleAsync, agent.Time).Routes(),
             .. poolRoutes,
-            new DiagnosisEndpoint(ReadOnBehalfAsync, agent.Memory, agent.Time).Route(),
+            new DiagnosisEndpoint(agent.Source.Datacenter, ReadOnBehalfAsync, agent.Memory, agent.Time).Route(),
             .. new MetricsEndpoint(agent.Telemetry.Registry, new ProcessFigures(), node).Routes(),
             .. new AgentTokenEndpoints(agent.Tokens, node, TokensChanged).Routes(),
             .. new LocalServiceEndpoints(local.Registry, local.Sync, agent.Memory.Data, node).Routes(),
