@@ -108,7 +108,7 @@ public sealed class PermissionTests
             .Append(new RegistratorReportEndpoint(null!).Route())
             .Append(new AgentReporter("n1", null!, null!, null!, null!, null!, null!).Route())
             .Append(new AgentStatusEndpoint(null!, null!, null!, null!, null!).Route())
-            .Append(new DiagnosisEndpoint(null!, null!, null!).Route())
+            .Append(new DiagnosisEndpoint("dc1", null!, null!, null!).Route())
             .SelectMany(route => route.Operations.Select(operation => (route, operation)));
 
     private static async Task PrepareAsync(HttpClient http)
