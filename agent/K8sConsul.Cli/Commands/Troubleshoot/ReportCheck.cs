@@ -39,31 +39,37 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
             .. ofCalls.Where(static finding => finding.Name == JobKinds.Upstream.Name && finding.Degrades)
                 .SelectMany(static finding => finding.Cases),
         ];
-        (long failed, long calls) = CountCalls(reports[0], failing);
-        bool mostFail = failed * 2 > calls;
-        List<Finding> findings =
+        TrafficStats[] traffic =
+        [
+            .. (reports[0]?.Edges ?? [])
+                .Where(edge => edge.Source == source && IsCalled(edge.Destination.Split('@')[0]))
+                .Select(static edge => edge.Stats),
+        ];
+        bool mostFail = MakeMostCalls(failing, traffic);
+        return
         [
             .. Diagnosis.OfReports(PartFinding.InOrder(ofCalls.Where(static finding => finding.Degrades)))
                 .Select(problem => Describe(problem, mostFail)),
             .. ofCalls.Where(static finding => finding.Name == JobKinds.Ejection.Name).SelectMany(static one => one.Cases).Select(Describe),
+            .. failing.Length == 0 ? DescribeUnlisted(traffic) : [],
         ];
-        if (mostFail && failing.Length == 0)
-        {
-            // The run of failures may be too short or over, or the leader's list has only the caller's other upstreams.
-            string text = $"the proxies of {source} could not deliver {failed} of their {calls} calls in the last minute";
-            findings.Add(new Finding(Severity.Warning, "calls", text, ErrorAdvice.ForUpstream(ErrorKind.Other)));
-        }
-
-        return findings;
     }
 
-    /// <summary>A proxy whose calls work has no case, so the cases count only if the traffic is not known.</summary>
-    private (long Failed, long Calls) CountCalls(TrafficSummary? ofSource, FindingCase[] failing)
+    /// <summary>The failing proxies count with their successes, because an outage may be younger than a report's minute.</summary>
+    /// <param name="traffic">Of all the caller's proxies. One whose calls work has no case.</param>
+    internal static bool MakeMostCalls(FindingCase[] failing, TrafficStats[] traffic)
     {
-        EdgeTraffic[] edges = [.. (ofSource?.Edges ?? []).Where(edge => edge.Source == source && IsCalled(edge.Destination.Split('@')[0]))];
-        return edges.Length > 0
-            ? (edges.Sum(static edge => edge.Stats.Failed), edges.Sum(static edge => edge.Stats.Calls))
-            : (failing.Sum(static found => found.Failed), failing.Sum(static found => found.Failed + found.Succeeded));
+        double ofOthers = traffic.Sum(static stats => stats.Calls * stats.SuccessRate) - failing.Sum(static found => found.Succeeded);
+        return failing.Length > 0 && failing.Sum(static found => found.Failed + found.Succeeded) > ofOthers;
+    }
+
+    /// <summary>The run of failures may be too short or over, or the leader's list has only the caller's other upstreams.</summary>
+    private Finding[] DescribeUnlisted(TrafficStats[] traffic)
+    {
+        long failed = traffic.Sum(static stats => stats.Failed);
+        long calls = traffic.Sum(static stats => stats.Calls);
+        string text = $"the proxies of {source} could not deliver {failed} of their {calls} calls in the last minute";
+        return failed * 2 > calls ? [new(Severity.Warning, "calls", text, ErrorAdvice.ForUpstream(ErrorKind.Other))] : [];
     }
 
     private static Finding Describe(Problem problem, bool mostFail)
