@@ -8,6 +8,9 @@ namespace K8sConsul.Cli.Commands.Troubleshoot;
 /// <summary>Shows what the proxies on both sides have really seen, in the words of <c>consul status</c>.</summary>
 internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryChain chain)
 {
+    /// <summary>Fewer calls may all have met one short interruption.</summary>
+    private const int UnlistedCallsMin = 10;
+
     private const string EjectionFix = "Read the log of that instance. The proxy tries it again after 30 seconds, and later each time.";
 
     /// <returns>None if the proxies report no failure.</returns>
@@ -69,7 +72,8 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
         long failed = traffic.Sum(static stats => stats.Failed);
         long calls = traffic.Sum(static stats => stats.Calls);
         string text = $"the proxies of {source} could not deliver {failed} of their {calls} calls in the last minute";
-        return failed * 2 > calls ? [new(Severity.Warning, "calls", text, ErrorAdvice.ForUpstream(ErrorKind.Other))] : [];
+        Severity severity = failed == calls && calls >= UnlistedCallsMin ? Severity.Failure : Severity.Warning;
+        return failed * 2 > calls ? [new(severity, "calls", text, ErrorAdvice.ForUpstream(ErrorKind.Other))] : [];
     }
 
     private static Finding Describe(Problem problem, bool mostFail)
