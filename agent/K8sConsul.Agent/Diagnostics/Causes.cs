@@ -66,6 +66,7 @@ internal static class Causes
         Is(cause, JobKinds.TlsFiles.Name)
         && cause.Error == ErrorKind.Certificate
         && Is(effect, "no-leader", "server-silent", JobKinds.Rpc.Name)
+        && effect.Error is not (ErrorKind.Refused or ErrorKind.Timeout)
         && IsAtSameNodes(cause, effect);
 
     private static bool BlockedDisk(Problem cause, Problem effect)
@@ -142,7 +143,9 @@ internal static class Causes
 
     /// <summary>The requests that waited during the election have failed. Such a finding degrades only while it goes on.</summary>
     private static bool Failover(Problem cause, Problem effect) =>
-        Is(cause, "server-silent") && effect.Severity == Severity.Notice && Is(effect, Names(JobKinds.Commit, JobKinds.Read));
+        Is(cause, "server-silent")
+        && effect is { Severity: Severity.Notice, Error: ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout }
+        && Is(effect, Names(JobKinds.Commit, JobKinds.Read));
 
     /// <summary>The catalog may not know yet that the instances behind such a proxy cannot be called.</summary>
     private static bool StoppedProxy(Problem cause, Problem effect) =>

@@ -35,6 +35,7 @@ public sealed class CausesTests
     [InlineData("sync@a=ACLs deny the service db2: ACL not found|proxy-config@a/db=ACL not found", "sync proxy-config")]
     [InlineData("tls-files@a=x509: certificate signed by unknown authority|rpc@a=connection closed", "tls-files(rpc)")]
     [InlineData($"tls-files@a=private key does not match public key|rpc@a={Refused}", "tls-files rpc")]
+    [InlineData($"tls-files@a=x509: certificate signed by unknown authority|rpc@a={Refused}", "tls-files rpc")]
     [InlineData("datacenter-down@s1|datacenter@s1", "datacenter-down(datacenter)")]
     [InlineData("audit@a=the file cannot be opened|logged-error@a=audit: the file cannot be opened", "audit(logged-error)")]
     [InlineData("audit@a=failed|watch-program@a=failed", "watch-program audit")]

@@ -159,8 +159,8 @@ internal static class QuorumCheck
         string[] present = [.. cluster.Servers.Where(static server => server.Responds).Select(static server => server.Name)];
         if (present is [var self] && ErrorKinds.Of(error) == ErrorKind.NoServerCertificate)
         {
-            string refusal = $"The other servers run, but refuse the certificate of {self}.{error}";
-            return new Problem("no-leader", Severity.Down, NoLeader, refusal, ErrorAdvice.ReplaceServerCertificate(self));
+            string replace = ErrorAdvice.ReplaceServerCertificate(self, cluster.Kubernetes is not null);
+            return new Problem("no-leader", Severity.Down, NoLeader, $"Another server refuses the certificate of {self}.{error}", replace);
         }
 
         string cause =
@@ -337,7 +337,7 @@ internal static class QuorumCheck
         {
             string error = server.Error.Length > 0 ? server.Error : "no response";
             string next = ErrorKinds.Of(error) == ErrorKind.Certificate
-                ? ErrorAdvice.ReplaceServerCertificate(server.Name)
+                ? ErrorAdvice.ReplaceServerCertificate(server.Name, cluster.Kubernetes is not null)
                 : $"Run \"consul status\" on {server.Name}. {CheckSilentServer}";
             return new Problem(
                 "server-silent",
