@@ -88,9 +88,11 @@ public sealed class Preparation
         RefuseIf(FindProtocolError());
         RefuseIf(WatchDefinition.FindError(_config), "watches");
         DnsConfiguration? dns = PrepareDns();
-        CheckGossip(restart);
         CheckServices();
         CheckHttp();
+
+        // The operator's trial gives no verdict if only its own address is refused, so that check comes last.
+        CheckGossip(restart);
         return tls is null ? null : new PreparedSettings(_config, level, restart, tls, dns, _warnings);
     }
 
