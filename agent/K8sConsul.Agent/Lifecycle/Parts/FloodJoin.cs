@@ -28,7 +28,11 @@ internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, Goss
         {
             // In the WAN pool of HashiCorp's servers, this one would get the requests of their other datacenters.
             MemberList ours = await foreign.WithoutDoubtfulAsync(lan.Members).WaitAsync(cancellationToken).ConfigureAwait(false);
-            foreach (string address in Missing(ours, wan.Members, agent.Source.Datacenter))
+            string[] missing = [.. Missing(ours, wan.Members, agent.Source.Datacenter)];
+
+            // The job without a subject is that of the join between datacenters.
+            agent.Jobs.Retain(JobKinds.WanJoin, [string.Empty, .. missing.Select(NameOf)]);
+            foreach (string address in missing)
             {
                 await _guard.TryAsync(address, () => JoinAsync(address, cancellationToken), cancellationToken).ConfigureAwait(false);
             }
@@ -62,9 +66,11 @@ internal sealed partial class FloodJoin(AgentContext agent, GossipPool lan, Goss
             LogFailed(address, error);
 
             // A server that was only starting joins by itself, long before the next attempt here.
-            agent.Jobs.Probe(JobKinds.WanJoin, () => IsMissing(address) ? error : null, subject: address.Split('/')[0]);
+            agent.Jobs.Probe(JobKinds.WanJoin, () => IsMissing(address) ? error : null, NameOf(address));
         }
     }
+
+    private static string NameOf(string address) => address.Split('/')[0];
 
     private bool IsMissing(string address) =>
         Missing(lan.Members, wan.Members, agent.Source.Datacenter).Contains(address, StringComparer.Ordinal);
