@@ -14,6 +14,9 @@ internal delegate ValueTask<ApiResponse> ReadOnBehalf(ApiRequest caller, string 
 /// <summary>Reads the agent's own API for a caller, who thus learns nothing that it could not read itself.</summary>
 internal sealed class InProcessReader(ApiRequest caller, ReadOnBehalf serve, MemoryBudget budget) : IAgentReader
 {
+    private static readonly Gap _tooLarge =
+        new(GapKind.Failed, "a list is too large for this agent's memory") { NextStep = "Run \"consul status\", which has no such limit." };
+
     /// <summary>A body is decoded outside the budget, and several are read at once.</summary>
     private int BodyBytesMax => (int)Math.Min(16 * 1024 * 1024, budget.Shares.HeapBytes / 48);
 
@@ -33,9 +36,15 @@ internal sealed class InProcessReader(ApiRequest caller, ReadOnBehalf serve, Mem
     {
         ApiResponse served = await serve(caller, "/v1/" + read.Path, ApiQuery.Of([.. read.Parameters]), cancellationToken)
             .ConfigureAwait(false);
-        using ApiResponse response = served.IsComplete
-            ? served
-            : await ResponseTransfer.CollectAsync(budget, served, "GET", BodyBytesMax, cancellationToken).ConfigureAwait(false);
+        bool isStreamed = !served.IsComplete;
+        using ApiResponse response = isStreamed
+            ? await ResponseTransfer.CollectAsync(budget, served, "GET", BodyBytesMax, cancellationToken).ConfigureAwait(false)
+            : served;
+        if ((isStreamed && response.Status == 503) || response.Body.Length > BodyBytesMax)
+        {
+            return new(null, _tooLarge);
+        }
+
         return response.Status == 200
             ? new(response.Body.ToArray(), Gap.OfSuccess(MetaOf(response), read.Permission))
             : new(null, Gap.OfRefusal(response.Status, Encoding.UTF8.GetString(response.Body.Span), read.Permission));
