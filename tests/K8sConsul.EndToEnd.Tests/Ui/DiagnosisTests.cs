@@ -79,7 +79,8 @@ public sealed class DiagnosisTests(Browser browser, DemoAgent agent)
         await Assertions.Expect(Banner(tab).GetByRole(AriaRole.Link)).ToHaveAttributeAsync("href", "/ui/home/cluster");
 
         await tab.Link("Cluster").ClickAsync();
-        await Assertions.Expect(tab.Field("Diagnosis")).ToContainTextAsync("This agent diagnoses only its own datacenter, home.");
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync("diagnoses only its own datacenter, home.");
+        await Assertions.Expect(Banner(tab)).ToContainTextAsync("home is down");
         await Assertions.Expect(tab.Field("Servers")).ToContainTextAsync("server-1");
     }
 

@@ -50,6 +50,7 @@ export function App({ loginError }: { loginError: string }) {
   const datacenter = (!isSettings && place.parts[0]) || datacenters[0] || '';
   const page = isSettings ? 'settings' : place.parts[1] || 'services';
   const section = aliases.get(page) ?? page;
+  const isDiagnosisInView = section === 'cluster' && (diagnosis.data?.Datacenter ?? datacenter) === datacenter;
   useEffect(() => {
     if (datacenter && !isSettings && !place.parts[1]) {
       navigate(to([datacenter, 'services']), true);
@@ -92,7 +93,7 @@ export function App({ loginError }: { loginError: string }) {
           <Login initialError={loginError} />
         </div>
       </header>
-      <DiagnosisBanner live={section === 'cluster' ? undefined : diagnosis} datacenter={datacenter} />
+      <DiagnosisBanner live={isDiagnosisInView ? undefined : diagnosis} datacenter={datacenter} />
       <main id="main" ref={main} tabindex={-1} key={login.reloads}>
         {datacenter && !isMisrouted && <LeaderBanner datacenter={datacenter} isOnClusterView={section === 'cluster'} />}
         {isMisrouted ? <MisroutedApi /> : error && !datacenter && <Notice kind="error">{error} The page keeps retrying.</Notice>}
