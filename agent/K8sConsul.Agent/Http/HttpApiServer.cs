@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Grpc.Core;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Audit;
@@ -231,6 +232,11 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         catch (ReaderStalledException)
         {
             LogStalled(SafePath(context), context.ClientAddress);
+            mustAbort = true;
+        }
+        catch (RpcException broken) when (response.HasStarted)
+        {
+            LogBrokenOff(SafePath(context), broken.Status.Detail);
             mustAbort = true;
         }
         catch (Exception failure)
@@ -712,6 +718,9 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
 
     [LoggerMessage(LogEvents.HttpRequestFailed, LogLevel.Error, "Request error: method={Method} url={Path}")]
     private partial void LogFailed(string method, string path, Exception error);
+
+    [LoggerMessage(2005, LogLevel.Warning, "A server has not completed a forwarded response: url={Path} error={Error}")]
+    private partial void LogBrokenOff(string path, string error);
 
     [LoggerMessage(2002, LogLevel.Debug, "Request finished: method={Method} url={Url} from={From} latency={Latency}")]
     private partial void LogFinished(string method, string url, string from, string latency);
