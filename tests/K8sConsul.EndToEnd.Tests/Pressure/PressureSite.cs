@@ -98,6 +98,13 @@ internal sealed class PressureSite : IAsyncDisposable
                 }
             }
         }
+
+        // The other servers reserve memory for those registrations until gossip tells them that they are gone.
+        foreach (AgentProcess server in Servers)
+        {
+            await UntilAsync($"{server.Name} reserves nothing", async () =>
+                !(await server.Http.GetStringAsync("/v1/agent/members")).Contains("registered_mib", StringComparison.Ordinal));
+        }
     }
 
     /// <summary>As <see cref="Eventually"/>, but it fails as soon as an agent has exited.</summary>
