@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using System.Text.Json.Nodes;
 using K8sConsul.Agent.Tests.Requests;
 using K8sConsul.Contracts.Snapshot;
@@ -21,6 +22,10 @@ public sealed class MixedClusterWriteTests : IDisposable
     private const int KeptEvery = 4;
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false }) { Timeout = Eventually.Timeout };
+
+    /// <summary>Takes the beginning of a response. That of a transaction with many reads can exceed a gigabyte.</summary>
+    private readonly byte[] _beginning = new byte[16 * 1024 * 1024];
+
     private string _holder = string.Empty;
     private int _cases;
     private int _accepted;
@@ -174,8 +179,10 @@ public sealed class MixedClusterWriteTests : IDisposable
 
         // The server closes the connection without reading a body that is too large.
         request.Headers.ExpectContinue = generated.Body.Length > 16 * 1024;
-        using HttpResponseMessage response = await _http.SendAsync(request);
-        return new Reply((int)response.StatusCode, await response.Content.ReadAsStringAsync());
+        using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        await using Stream body = await response.Content.ReadAsStreamAsync();
+        int length = await body.ReadAtLeastAsync(_beginning, _beginning.Length, throwOnEndOfStream: false).AsTask().InTimeAsync();
+        return new Reply((int)response.StatusCode, Encoding.UTF8.GetString(_beginning, 0, length));
     }
 
     /// <summary>Servers compare their states only within a release, so this compares the snapshots of all.</summary>
