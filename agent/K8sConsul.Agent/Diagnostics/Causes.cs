@@ -24,8 +24,8 @@ internal static class Causes
     /// <summary>Each says whether the first problem explains the second.</summary>
     private static readonly Func<Problem, Problem, bool>[] _rules =
     [
-        Outage, ExpiredCertificate, ForeignCertificate, BlockedDisk, FullMemory, CutOffAgent, AgentToken, ServiceToken, TakenNodeId,
-        LostNode, Failover, FailingService, StoppedProxy, Issuing, LostDatacenter, WrongClock, SameError,
+        Outage, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, CutOffAgent, AgentToken, ServiceToken,
+        TakenNodeId, SameDuplicate, LostNode, UnwellServer, FailingService, StoppedProxy, Issuing, LostDatacenter, WrongClock, SameError,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -62,9 +62,8 @@ internal static class Causes
         && effect.Part is not ("mesh" or "gateways" or "peerings");
 
     /// <summary>The servers close the connections of such an agent without saying why.</summary>
-    private static bool ForeignCertificate(Problem cause, Problem effect) =>
-        Is(cause, JobKinds.TlsFiles.Name)
-        && cause.Error == ErrorKind.Certificate
+    private static bool OwnCertificate(Problem cause, Problem effect) =>
+        cause is { Part: "certificates" } and ({ IsRootCause: true } or { Error: ErrorKind.Certificate })
         && Is(effect, "no-leader", "server-silent", JobKinds.Rpc.Name)
         && effect.Error is not (ErrorKind.Refused or ErrorKind.Timeout)
         && IsAtSameNodes(cause, effect);
@@ -97,6 +96,12 @@ internal static class Causes
 
         return Is(cause, "memory-limit") && effect.Error == ErrorKind.Memory;
     }
+
+    /// <summary>A configuration that cannot be opened is reported without its error.</summary>
+    private static bool NoDescriptors(Problem cause, Problem effect) =>
+        cause.Error == ErrorKind.OpenFiles
+        && (effect.Error == ErrorKind.OpenFiles || Is(effect, JobKinds.Configuration.Name))
+        && IsAtSameNodes(cause, effect);
 
     private static bool CutOffAgent(Problem cause, Problem effect) =>
         Is(cause, Names(JobKinds.Rpc, JobKinds.AgentCertificate)) && WaitsForServers(effect) && IsAtSameNodes(cause, effect);
@@ -135,17 +140,34 @@ internal static class Causes
         && (IsAtSameNodes(cause, effect) || Is(effect, JobKinds.DuplicateAgent.Name))
         && cause.Kind != effect.Kind;
 
+    /// <summary>Each of the two agents takes the other for the copy, so their errors have the same words in another order.</summary>
+    private static bool SameDuplicate(Problem cause, Problem effect) =>
+        Is(cause, JobKinds.DuplicateAgent.Name) && cause.Kind == effect.Kind && WordsOf(cause).SetEquals(WordsOf(effect));
+
     /// <summary>The leader keeps the last report of such a node for a while, and its services count as critical.</summary>
     private static bool LostNode(Problem cause, Problem effect) =>
         Is(cause, "agent-failed", "server-silent")
-        && (Is(effect, FindingNames.Silent, "service-down") || (effect.Part == "agents" && WaitsForServers(effect)))
+        && (Is(effect, FindingNames.Silent, "service-down", JobKinds.GossipUdp.Name)
+            || (effect.Part == "agents" && WaitsForServers(effect)))
         && IsAtSameNodes(cause, effect);
 
-    /// <summary>The requests that waited during the election have failed. Such a finding degrades only while it goes on.</summary>
-    private static bool Failover(Problem cause, Problem effect) =>
-        Is(cause, "server-silent")
-        && effect is { Severity: Severity.Notice, Error: ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout }
-        && Is(effect, Names(JobKinds.Commit, JobKinds.Read));
+    /// <summary>Requests have failed until an election, or until their agents chose another server. Such a finding is a notice.</summary>
+    private static bool UnwellServer(Problem cause, Problem effect)
+    {
+        if (effect.Severity != Severity.Notice || !Is(cause, "server-silent", "server-behind"))
+        {
+            return false;
+        }
+
+        if (Is(effect, JobKinds.Rpc.Name))
+        {
+            return cause.Nodes.Any(server => Mentions(effect, server));
+        }
+
+        return Is(effect, Names(JobKinds.Commit, JobKinds.Read))
+            && effect.Error is ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout
+            && (Is(cause, "server-silent") || IsAtSameNodes(cause, effect));
+    }
 
     /// <summary>The catalog may not know yet that the instances behind such a proxy cannot be called.</summary>
     private static bool StoppedProxy(Problem cause, Problem effect) =>
@@ -208,9 +230,11 @@ internal static class Causes
     private static string ServedBy(string proxy) =>
         proxy.EndsWith(ServiceCheck.SidecarSuffix, StringComparison.Ordinal) ? proxy[..^ServiceCheck.SidecarSuffix.Length] : proxy;
 
-    /// <summary>Whether the error has the name of the service or of its sidecar as a word.</summary>
-    private static bool Mentions(Problem problem, string service) =>
-        service.Length > 0 && problem.Cause.Split(' ', ':').Select(ServedBy).Contains(service, StringComparer.Ordinal);
+    /// <summary>Whether the error has the name as a word. That of a sidecar stands for its service.</summary>
+    private static bool Mentions(Problem problem, string name) =>
+        name.Length > 0 && WordsOf(problem).Select(ServedBy).Contains(name, StringComparer.Ordinal);
+
+    private static HashSet<string> WordsOf(Problem problem) => new(problem.Cause.TrimEnd('.').Split(' ', ':'), StringComparer.Ordinal);
 
     private static bool IsAtSameNodes(Problem cause, Problem effect) => Covers(cause.Nodes, effect.Nodes);
 

@@ -49,7 +49,7 @@ public static class ErrorAdvice
     public static string ReplaceServerCertificate(string server, bool isOnKubernetes) => isOnKubernetes
         ? $"Check that the Secret which {server} mounts has a server's certificate from the cluster's CA. \"kubectl describe "
             + "consulcluster\" says whether the operator is replacing it."
-        : $"Give {server} a certificate from the cluster's CA with \"consul tls cert create -server\", and send it SIGHUP. "
+        : $"Give {server} a valid certificate from the cluster's CA with \"consul tls cert create -server\", and send it SIGHUP. "
             + "If it has one, check ca_file and the datacenter's name on all servers.";
 
     /// <returns>Null unless the error of a read through an agent names its cause.</returns>

@@ -36,6 +36,9 @@ public sealed class CausesTests
     [InlineData("tls-files@a=x509: certificate signed by unknown authority|rpc@a=connection closed", "tls-files(rpc)")]
     [InlineData($"tls-files@a=private key does not match public key|rpc@a={Refused}", "tls-files rpc")]
     [InlineData($"tls-files@a=x509: certificate signed by unknown authority|rpc@a={Refused}", "tls-files rpc")]
+    [InlineData("accept@a=too many open files|configuration@a=not valid|configuration@b=broken", "accept(configuration) configuration")]
+    [InlineData("duplicate-agent@s1=a has the name of b|duplicate-agent@a=b has the name of a", "duplicate-agent(duplicate-agent)")]
+    [InlineData("duplicate-agent@s1=a has the name of b|duplicate-agent@s2=c has the name of d", "duplicate-agent duplicate-agent")]
     [InlineData("datacenter-down@s1|datacenter@s1", "datacenter-down(datacenter)")]
     [InlineData("audit@a=the file cannot be opened|logged-error@a=audit: the file cannot be opened", "audit(logged-error)")]
     [InlineData("audit@a=failed|watch-program@a=failed", "watch-program audit")]
@@ -132,6 +135,20 @@ public sealed class CausesTests
         };
 
         Assert.Equal("no-leader(service-down)", Shape(seen));
+    }
+
+    [Fact]
+    public void An_agent_that_the_others_take_for_failed_is_not_told_to_start()
+    {
+        Observations seen = Seen("gossip-udp@a") with
+        {
+            Agent = new(new AgentReport("a", "dc1")),
+            AgentMembers = new([new AgentMember { Name = "a", Addr = "172.17.0.1", Port = 8301, Status = (int)MemberStatus.Failed }]),
+        };
+
+        Problem problem = Assert.Single(Diagnosis.Of(seen, skipped: []).Problems());
+
+        Assert.StartsWith("It runs, but the other agents cannot reach the address", problem.Cause, StringComparison.Ordinal);
     }
 
     [Fact]

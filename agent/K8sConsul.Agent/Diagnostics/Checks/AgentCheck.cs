@@ -48,18 +48,9 @@ internal static class AgentCheck
         // The check of the quorum reports the servers.
         OverviewMember[] others =
             [.. members.Where(member => seen.Cluster.Value?.Servers.Exists(server => server.Name == member.Name) != true)];
-        string[] failed = [.. others.Where(static member => member.HasFailed).Select(static member => member.Name)];
-        if (failed.Length > 0)
+        if (Array.FindAll(others, static member => member.HasFailed) is { Length: > 0 } failed)
         {
-            yield return new Problem(
-                "agent-failed",
-                Severity.Degraded,
-                $"{Phrases.Count(failed.Length, "agent has", "agents have")} failed: {Phrases.List(failed)}.",
-                "The agent has stopped, or its machine is unreachable. Its services count as critical.",
-                $"Start the agent again. If its machine is gone for good, {RemovalAdvice.ForAgent(failed[0], seen)}.")
-            {
-                Nodes = failed,
-            };
+            yield return Failed(failed, seen);
         }
 
         string[] suspects =
@@ -73,6 +64,33 @@ internal static class AgentCheck
                 "The agent has missed a gossip probe. It counts as failed unless it responds within seconds.",
                 "Run this again in a minute. If it keeps happening, check the machine's load, and port 8301 for TCP and UDP.");
         }
+    }
+
+    private static Problem Failed(OverviewMember[] members, Observations seen)
+    {
+        string[] names = Array.ConvertAll(members, static member => member.Name);
+        string address = members[0].Address.Length > 0 ? $"the address {members[0].Address}" : "the address that it advertises";
+        var problem = new Problem(
+            "agent-failed",
+            Severity.Degraded,
+            $"{Phrases.Count(names.Length, "agent has", "agents have")} failed: {Phrases.List(names)}.",
+            "The agent has stopped, or its machine is unreachable. Its services count as critical.",
+            $"Start the agent again. If its machine is gone for good, {RemovalAdvice.ForAgent(names[0], seen)}. "
+            + $"If {names[0]} runs, the others cannot reach {address}, so check its advertise_addr and the firewalls.")
+        {
+            Nodes = names,
+        };
+        if (names is [var only] && only == seen.Agent.Value?.Name)
+        {
+            return problem with
+            {
+                Cause = $"It runs, but the other agents cannot reach {address}. Its services count as critical.",
+                NextStep = "If that address is wrong, correct advertise_addr or bind_addr, and restart the agent. "
+                    + "Otherwise open that port for TCP and UDP.",
+            };
+        }
+
+        return problem;
     }
 
     private static IEnumerable<Problem> Denials(Observations seen, List<OverviewMember> members)

@@ -79,7 +79,7 @@ internal static class IsolationProblems
     }
 
     /// <returns>Each with the address of its RPC port.</returns>
-    private static string[] LiveServers(Observations seen) =>
+    public static string[] LiveServers(Observations seen) =>
     [
         .. from member in seen.AgentMembers.Value ?? []
            where member.ToOverview().IsAlive && member.Tags.GetValueOrDefault("role") == ConsulTags.ServerRole

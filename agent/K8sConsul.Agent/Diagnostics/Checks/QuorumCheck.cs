@@ -90,6 +90,12 @@ internal static class QuorumCheck
                 NoLeader,
                 $"The server that responded knows no leader. Details are missing: {gap.Reason}.",
                 "If servers are down, start them. For details, run \"consul status\" on each server, with a token that has operator:read.");
+            if (seen.Agent.Value is { } agent && IsolationProblems.LiveServers(seen).Length > 1)
+            {
+                // The others may well have a leader.
+                leaderless = leaderless with { Nodes = [agent.Name] };
+            }
+
             return new PartStatus("no leader", [IsolationProblems.OfJoin(seen) ?? leaderless], gap);
         }
 
@@ -226,7 +232,7 @@ internal static class QuorumCheck
             $"Server {server.Name} is behind the leader.",
             lag + age,
             "After a restart, wait for it to catch up. Otherwise check its CPU, its disk and its network. If it responds but receives no "
-            + "entries, the network may drop large packets (MTU).");
+            + "entries, the network may lose packets, or drop large ones (MTU).");
     }
 
     /// <summary>Autopilot's threshold of 200 ms decides about promotions. A busy server misses it often, which must page nobody.</summary>
@@ -336,7 +342,7 @@ internal static class QuorumCheck
         if (cluster.IsAliveInGossip(server))
         {
             string error = server.Error.Length > 0 ? server.Error : "no response";
-            string next = ErrorKinds.Of(error) == ErrorKind.Certificate
+            string next = ErrorKinds.Of(error) is ErrorKind.Certificate or ErrorKind.ExpiredCertificate
                 ? ErrorAdvice.ReplaceServerCertificate(server.Name, cluster.Kubernetes is not null)
                 : $"Run \"consul status\" on {server.Name}. {CheckSilentServer}";
             return new Problem(
@@ -352,6 +358,7 @@ internal static class QuorumCheck
             Severity.Degraded,
             symptom,
             "Its process has stopped, or its machine is unreachable.",
-            $"Start it again. If it is lost for good, {RemovalAdvice.ForServer(server, seen)} and add a new server.");
+            "Start it again. If it has stopped by itself, the end of its log says why. "
+            + $"If it is lost for good, {RemovalAdvice.ForServer(server, seen)} and add a new server.");
     }
 }

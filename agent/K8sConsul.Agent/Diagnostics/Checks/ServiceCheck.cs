@@ -76,7 +76,7 @@ internal static class ServiceCheck
                 Maintenance,
                 Severity.Notice,
                 $"{Phrases.Count(paused.Length, "service is", "services are")} in maintenance: {NamesOf(paused)}.",
-                "All instances are in maintenance, or their nodes are.",
+                $"All instances are in maintenance, or their nodes are.{NodesInMaintenance(seen)}",
                 "To end it, run \"consul maint -disable\" on each node, with -service=ID for an instance.");
         }
 
@@ -96,6 +96,17 @@ internal static class ServiceCheck
         {
             yield return Starting([.. starting[CausesMax..].SelectMany(static same => same)], failure: string.Empty);
         }
+    }
+
+    private static string NodesInMaintenance(Observations seen)
+    {
+        string[] nodes =
+        [
+            .. (seen.CriticalChecks.Value ?? [])
+                .Where(static check => check.CheckID == HealthCheck.NodeMaintenanceId)
+                .Select(static check => check.Node),
+        ];
+        return nodes.Length > 0 ? $" These nodes are: {Phrases.List(nodes)}." : string.Empty;
     }
 
     private static Problem Starting(ServiceTotals[] services, string failure) => new(
