@@ -511,9 +511,19 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
                 ClaimAllowance(context, apiRequest.Token);
             }
 
-            ApiResponse response = memory.IsBlocking
-                ? await InvokeBlockingAsync(route, operation, apiRequest, memory, stop.Token).ConfigureAwait(false)
-                : await InvokeAsync(route, operation, apiRequest, stop.Token).ConfigureAwait(false);
+            ApiResponse response;
+            using MemoryHold? hold = memory.IsBlocking ? memory.HoldBlocking(apiRequest, stop) : null;
+            try
+            {
+                response = hold is null || await memory.MayBeginAsync(hold).ConfigureAwait(false)
+                    ? await InvokeAsync(route, operation, apiRequest, stop.Token).ConfigureAwait(false)
+                    : MemoryHold.Refusal().ToResponse();
+            }
+            catch (OperationCanceledException) when (hold is { HasGivenWay: true })
+            {
+                response = MemoryHold.Refusal().ToResponse();
+            }
+
             audited?.NoteResponse(response);
             if (route.AddedInRelease is { } release && response is { Status: 404, Body.IsEmpty: true })
             {
@@ -623,10 +633,6 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
             ? ApiResponse.EmptyWithStatus(417).WithHeader("Connection", "close")
             : null;
     }
-
-    private ValueTask<ApiResponse> InvokeBlockingAsync(
-        ApiRoute route, ApiOperation operation, ApiRequest apiRequest, RequestMemory memory, CancellationToken cancellationToken) =>
-        memory.RunBlockingAsync(apiRequest, stop => InvokeAsync(route, operation, apiRequest, stop), cancellationToken);
 
     private ValueTask<ApiResponse> InvokeAsync(
         ApiRoute route, ApiOperation operation, ApiRequest apiRequest, CancellationToken cancellationToken) =>

@@ -3,26 +3,36 @@ namespace K8sConsul.Api.Memory;
 /// <summary>A request's registration with <see cref="MemoryPressure"/>. Dispose it when the request no longer holds its memory.</summary>
 public sealed class MemoryHold : IDisposable
 {
-    // It is not disposed, because it may be cancelled at the same moment. It holds neither a timer nor a wait handle.
-    private readonly CancellationTokenSource _ended = new();
-    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    // One that it has created is not disposed, because it may be cancelled at the same moment. It holds neither a timer nor a wait handle.
+    private readonly CancellationTokenSource _ended;
     private readonly CancellationTokenRegistration _link;
     private readonly MemoryPressure _pressure;
-    private volatile bool _hasGivenWay;
+
+    /// <summary>Null until the holder is told to give way. Most never are.</summary>
+    private TaskCompletionSource? _released;
+
+    private bool _isDisposed;
 
     internal MemoryHold(MemoryPressure pressure, HolderKind kind, long? supersededAtStart, CancellationToken cancellationToken)
+        : this(pressure, kind, new CancellationTokenSource())
+    {
+        SupersededAtStart = supersededAtStart;
+        _link = cancellationToken.UnsafeRegister(static ended => ((CancellationTokenSource)ended!).Cancel(), _ended);
+    }
+
+    /// <param name="ended">The request's own source, which saves every blocking query a further one.</param>
+    internal MemoryHold(MemoryPressure pressure, HolderKind kind, CancellationTokenSource ended)
     {
         _pressure = pressure;
+        _ended = ended;
         Kind = kind;
-        SupersededAtStart = supersededAtStart;
         Node = new LinkedListNode<MemoryHold>(this);
-        _link = cancellationToken.UnsafeRegister(static ended => ((CancellationTokenSource)ended!).Cancel(), _ended);
     }
 
     /// <summary>Cancelled when the request must give way, and with the request's own token.</summary>
     public CancellationToken Token => _ended.Token;
 
-    public bool HasGivenWay => _hasGivenWay;
+    public bool HasGivenWay => Volatile.Read(ref _released) is not null;
 
     /// <summary>About what the holder keeps while it waits. It only decides who gives way, and is subtracted from no measurement.</summary>
     public long WaitingBytes { get; set; }
@@ -42,17 +52,32 @@ public sealed class MemoryHold : IDisposable
 
     public void Dispose()
     {
-        if (_released.TrySetResult())
+        if (!Interlocked.Exchange(ref _isDisposed, true))
         {
             _link.Unregister();
             _pressure.Release(this);
+            Volatile.Read(ref _released)?.TrySetResult();
         }
     }
 
     /// <summary>Completes when the holder has ended.</summary>
-    internal Task GiveWayAsync()
+    internal async Task GiveWayAsync()
     {
-        _hasGivenWay = true;
-        return Task.WhenAll(_ended.CancelAsync(), _released.Task);
+        Interlocked.CompareExchange(ref _released, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), null);
+        if (Volatile.Read(ref _isDisposed))
+        {
+            return;
+        }
+
+        try
+        {
+            await _ended.CancelAsync().ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException) when (Volatile.Read(ref _isDisposed))
+        {
+            // The request has just ended, and disposed its source.
+        }
+
+        await _released.Task.ConfigureAwait(false);
     }
 }

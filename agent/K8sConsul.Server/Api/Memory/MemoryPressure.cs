@@ -91,13 +91,11 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     public MemoryHold Hold(HolderKind kind, bool keepsState, CancellationToken cancellationToken)
     {
         var hold = new MemoryHold(this, kind, keepsState ? SupersededBytes : null, cancellationToken);
-        lock (_lock)
-        {
-            _holds.AddLast(hold.Node);
-        }
-
-        return hold;
+        return List(hold);
     }
+
+    /// <summary>The same for a request that keeps no state. It gives way by cancelling its source, which must outlive the hold.</summary>
+    internal MemoryHold Hold(HolderKind kind, CancellationTokenSource ended) => List(new MemoryHold(this, kind, ended));
 
     /// <summary>Counts records that only older versions of the state still have.</summary>
     public void NoteSuperseded(long bytes) => Interlocked.Add(ref _supersededBytes, bytes);
@@ -121,41 +119,13 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
     public ValueTask<bool> MakeRoomAsync(long bytes) => HasRoom(bytes) ? new(true) : HasRoomAfterReliefAsync(bytes, CancellationToken.None);
 
     /// <summary>The same before a new connection is served, a blocking query is evaluated, or a piece of a response is produced.</summary>
-    public async ValueTask WaitForRoomAsync(CancellationToken cancellationToken)
-    {
-        // Thousands of requests may wait for one relief. Each looks again, because those before it may have used up the room.
-        bool isFreed = true;
-        while (isFreed && !HasRoom(bytes: 0))
-        {
-            isFreed = await HasRoomAfterReliefAsync(bytes: 0, cancellationToken).ConfigureAwait(false);
-        }
-    }
+    public ValueTask WaitForRoomAsync(CancellationToken cancellationToken) =>
+        HasRoom(bytes: 0) ? ValueTask.CompletedTask : WaitForReliefAsync(cancellationToken);
 
     /// <summary>The same for a new request. It holds memory while it waits, so only a bounded number do.</summary>
     /// <returns>False if too many are waiting.</returns>
-    internal async ValueTask<bool> WaitToBeginAsync(HolderKind kind, CancellationToken cancellationToken)
-    {
-        if (HasRoom(bytes: 0))
-        {
-            return true;
-        }
-
-        try
-        {
-            if (Interlocked.Increment(ref _newcomers) > Rule.NewcomersMax(kind))
-            {
-                return false;
-            }
-
-            await HasRoomAfterReliefAsync(bytes: 0, cancellationToken).ConfigureAwait(false);
-            await WaitForRoomAsync(cancellationToken).ConfigureAwait(false);
-            return true;
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _newcomers);
-        }
-    }
+    internal ValueTask<bool> WaitToBeginAsync(HolderKind kind, CancellationToken cancellationToken) =>
+        HasRoom(bytes: 0) ? new(true) : WaitAsNewcomerAsync(kind, cancellationToken);
 
     /// <summary>Looks at the heap after each collection. It runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -212,6 +182,16 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         {
             Interlocked.Increment(ref _releases);
         }
+    }
+
+    private MemoryHold List(MemoryHold hold)
+    {
+        lock (_lock)
+        {
+            _holds.AddLast(hold.Node);
+        }
+
+        return hold;
     }
 
     private void Unlist(MemoryHold hold)
@@ -276,6 +256,36 @@ public sealed class MemoryPressure(IHeap heap, TimeProvider time)
         }
 
         return rule.HasHeavyHolders(bytesByKind);
+    }
+
+    private async ValueTask WaitForReliefAsync(CancellationToken cancellationToken)
+    {
+        // Thousands of requests may wait for one relief. Each looks again, because those before it may have used up the room.
+        bool isFreed;
+        do
+        {
+            isFreed = await HasRoomAfterReliefAsync(bytes: 0, cancellationToken).ConfigureAwait(false);
+        }
+        while (isFreed && !HasRoom(bytes: 0));
+    }
+
+    private async ValueTask<bool> WaitAsNewcomerAsync(HolderKind kind, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _newcomers) > Rule.NewcomersMax(kind))
+            {
+                return false;
+            }
+
+            await HasRoomAfterReliefAsync(bytes: 0, cancellationToken).ConfigureAwait(false);
+            await WaitForRoomAsync(cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _newcomers);
+        }
     }
 
     private async ValueTask<bool> HasRoomAfterReliefAsync(long bytes, CancellationToken cancellationToken)

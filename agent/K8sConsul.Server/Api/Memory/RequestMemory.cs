@@ -121,25 +121,26 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
     public async ValueTask<ApiResponse> RunBlockingAsync(
         ApiRequest request, Func<CancellationToken, ValueTask<ApiResponse>> run, CancellationToken cancellationToken)
     {
-        bool isForKeys = request.Path.StartsWith(KeysPath, StringComparison.Ordinal);
-        HolderKind kind = isForKeys ? HolderKind.KeyWatch : HolderKind.BlockingQuery;
-        using MemoryHold hold = budget.Pressure.Hold(kind, keepsState: false, cancellationToken);
-        _waiting = hold;
-        NoteResult(bytes: 0);
+        using MemoryHold hold = Watch(budget.Pressure.Hold(KindOf(request), keepsState: false, cancellationToken));
         try
         {
-            if (!await budget.Pressure.WaitToBeginAsync(kind, hold.Token).ConfigureAwait(false))
-            {
-                return MemoryHold.Refusal().ToResponse();
-            }
-
-            return await run(hold.Token).ConfigureAwait(false);
+            return await MayBeginAsync(hold).ConfigureAwait(false)
+                ? await run(hold.Token).ConfigureAwait(false)
+                : MemoryHold.Refusal().ToResponse();
         }
         catch (OperationCanceledException) when (hold.HasGivenWay)
         {
             return MemoryHold.Refusal().ToResponse();
         }
     }
+
+    /// <summary>For a caller that takes the steps of <see cref="RunBlockingAsync"/> itself, which saves a tenth of the cost.</summary>
+    /// <param name="stop">It is cancelled if the query must give way.</param>
+    public MemoryHold HoldBlocking(ApiRequest request, CancellationTokenSource stop) => Watch(budget.Pressure.Hold(KindOf(request), stop));
+
+    /// <summary>Waits while the heap is nearly full.</summary>
+    /// <returns>False if too many new queries are waiting.</returns>
+    public ValueTask<bool> MayBeginAsync(MemoryHold hold) => budget.Pressure.WaitToBeginAsync(hold.Kind, hold.Token);
 
     /// <summary>Notes what a blocking query has allocated for its result, which it may keep while it waits.</summary>
     public void NoteResult(long bytes) => _waiting?.WaitingBytes = WaitingRequestBytes + bytes;
@@ -180,6 +181,16 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
         _leases = null;
         _leasedBytes = 0;
         Bytes = 0;
+    }
+
+    private static HolderKind KindOf(ApiRequest request) =>
+        request.Path.StartsWith(KeysPath, StringComparison.Ordinal) ? HolderKind.KeyWatch : HolderKind.BlockingQuery;
+
+    private MemoryHold Watch(MemoryHold hold)
+    {
+        _waiting = hold;
+        NoteResult(bytes: 0);
+        return hold;
     }
 
     private Func<long, long>? LimitFor(long bytes) => _pool is null ? HeadMemory.LimitFor(bytes, IsBlocking) : null;
