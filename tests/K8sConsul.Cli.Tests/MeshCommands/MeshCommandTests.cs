@@ -321,9 +321,7 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
         using HttpResponseMessage response = await _agent.Http.PutAsync("/v1/agent/connect/report", report);
         response.EnsureSuccessStatusCode();
 
-        await Eventually.TrueAsync(
-            "the report reaches the leader",
-            async () => (await _agent.Http.GetStringAsync("/v1/operator/findings")).Contains("annex", StringComparison.Ordinal));
+        // The agent knows the report at once, and the leader some seconds later.
         await ExpectAsync(Command, 1, "(?s)First thing to fix: A proxy cannot deliver.*9 of 9 failed.*connection refused.*firewalls");
     }
 

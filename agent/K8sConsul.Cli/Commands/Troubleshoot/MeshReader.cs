@@ -79,6 +79,29 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
         }
     }
 
+    /// <summary>What the proxies beside the agent have reported to it. The leader learns that some seconds later.</summary>
+    /// <returns>Null if the caller is in another datacenter, the token lacks <c>agent:read</c>, or the agent is too old.</returns>
+    public Assessment? AgentFindings()
+    {
+        if (callerDatacenter.Length > 0)
+        {
+            return null;
+        }
+
+        try
+        {
+            return JsonSerializer.Deserialize(client.Send(ProxyApi.AgentFindings()).Value, OutcomeJson.Default.Assessment);
+        }
+        catch (ConsulException refused) when (refused.StatusCode is 403 or 404)
+        {
+            return null;
+        }
+        catch (JsonException invalid)
+        {
+            throw new ConsulException($"the response is invalid: {invalid.Message}", invalid);
+        }
+    }
+
     /// <returns>Null if the gateway has no config entry.</returns>
     public ApiGatewayEntries? ApiGateway(string name)
     {

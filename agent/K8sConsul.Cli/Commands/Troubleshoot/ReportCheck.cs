@@ -16,14 +16,17 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
     /// <returns>None if the proxies report no failure.</returns>
     public List<Finding> Run()
     {
+        // The leader has only the reports of its own datacenter.
+        IEnumerable<string> called = chain.Targets.Values
+            .Where(target => target.Peer.Length == 0 && target.Datacenter == chain.Datacenter)
+            .Select(static target => target.Service);
+        string[] services = [.. called.Prepend(source).Distinct(StringComparer.Ordinal)];
         TrafficSummary?[] reports;
+        Assessment? ofAgent;
         try
         {
-            // The leader has only the reports of its own datacenter.
-            IEnumerable<string> called = chain.Targets.Values
-                .Where(target => target.Peer.Length == 0 && target.Datacenter == chain.Datacenter)
-                .Select(static target => target.Service);
-            reports = [.. called.Prepend(source).Distinct(StringComparer.Ordinal).Select(reader.ProxyReports)];
+            reports = Array.ConvertAll(services, reader.ProxyReports);
+            ofAgent = reader.AgentFindings();
         }
         catch (ConsulException failure)
         {
@@ -31,9 +34,11 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
             return [new(Severity.Warning, "reports", text, $"Run `consul connect proxy status` beside each proxy of {source}.")];
         }
 
+        var ofLeader = new Assessment { Findings = [.. reports.SelectMany(static report => report?.Findings ?? [])] };
+        var local = new Assessment { Findings = [.. (ofAgent?.Findings ?? []).Select(finding => WithCasesOf(services, finding))] };
         PartFinding[] ofCalls =
         [
-            .. reports.SelectMany(static report => report?.Findings ?? [])
+            .. Assessment.Merge(ofLeader, local)!.Findings
                 .Select(WithCasesOfThisCall)
                 .Where(static finding => finding.Cases.Count > 0),
         ];
@@ -85,6 +90,12 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
             isOfCalls ? "calls" : "proxy",
             $"{problem.Symptom} {problem.Cause}".TrimEnd(),
             isOfCalls ? ErrorAdvice.ForUpstream(problem.Error) : problem.NextStep);
+    }
+
+    private static PartFinding WithCasesOf(string[] services, PartFinding finding)
+    {
+        FindingCase[] cases = [.. finding.Cases.Where(found => services.Contains(found.Service, StringComparer.Ordinal))];
+        return finding with { Cases = cases, Count = cases.Length };
     }
 
     /// <summary>Leaves out what concerns the caller's other upstreams, and those of the called service.</summary>

@@ -83,6 +83,9 @@ public static class ProxyApi
             .With("service", service)
             .With(options);
 
+    /// <summary>What the agent has found about itself and its proxies. Agents before 2.2 respond with 404.</summary>
+    internal static ConsulRequest<byte[]> AgentFindings() => new("GET", "/v1/agent/findings", static answer => answer.RequireOk().Body);
+
     /// <summary>Lets the agent answer a <see cref="Health"/> request with the changes of each list. Agents before 2.3 ignore it.</summary>
     /// <param name="known">For each target, the <c>Hash</c> of its last result, or the empty string.</param>
     internal static ConsulRequest<byte[]> WithHashes(ConsulRequest<byte[]> health, IEnumerable<string> known) =>
