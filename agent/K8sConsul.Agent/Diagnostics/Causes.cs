@@ -24,8 +24,9 @@ internal static class Causes
     /// <summary>Each says whether the first problem explains the second.</summary>
     private static readonly Func<Problem, Problem, bool>[] _rules =
     [
-        Outage, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, CutOffAgent, AgentToken, ServiceToken,
-        TakenNodeId, SameDuplicate, LostNode, UnwellServer, FailingService, StoppedProxy, Issuing, LostDatacenter, WrongClock, SameError,
+        Outage, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, CutOffAgent, DeniedCertificate, RefusedMember,
+        Isolation, AgentToken, ServiceToken, TakenNodeId, SameDuplicate, LostNode, UnwellServer, FailingService, StoppedProxy, Issuing,
+        LostDatacenter, WrongClock, SameError,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -100,11 +101,25 @@ internal static class Causes
     /// <summary>A configuration that cannot be opened is reported without its error.</summary>
     private static bool NoDescriptors(Problem cause, Problem effect) =>
         cause.Error == ErrorKind.OpenFiles
+        && !Is(cause, JobKinds.TlsFiles.Name)
         && (effect.Error == ErrorKind.OpenFiles || Is(effect, JobKinds.Configuration.Name))
         && IsAtSameNodes(cause, effect);
 
     private static bool CutOffAgent(Problem cause, Problem effect) =>
         Is(cause, Names(JobKinds.Rpc, JobKinds.AgentCertificate)) && WaitsForServers(effect) && IsAtSameNodes(cause, effect);
+
+    /// <summary>The denial shows that a server has answered. An agent calls none until it has its certificate.</summary>
+    private static bool DeniedCertificate(Problem cause, Problem effect) =>
+        Is(cause, JobKinds.AgentCertificate.Name)
+        && cause.Error == ErrorKind.Denied
+        && Is(effect, "no-server")
+        && IsAtSameNodes(cause, effect);
+
+    private static bool RefusedMember(Problem cause, Problem effect) =>
+        Is(cause, JobKinds.Rejoin.Name) && Is(effect, "agent-failed", "server-silent") && Covers([.. WordsOf(cause)], effect.Nodes);
+
+    /// <summary>A server that is cut off takes all other members for failed.</summary>
+    private static bool Isolation(Problem cause, Problem effect) => cause.MayBeCutOff && Is(effect, "agent-failed");
 
     private static bool AgentToken(Problem cause, Problem effect)
     {
@@ -234,7 +249,8 @@ internal static class Causes
     private static bool Mentions(Problem problem, string name) =>
         name.Length > 0 && WordsOf(problem).Select(ServedBy).Contains(name, StringComparer.Ordinal);
 
-    private static HashSet<string> WordsOf(Problem problem) => new(problem.Cause.TrimEnd('.').Split(' ', ':'), StringComparer.Ordinal);
+    private static HashSet<string> WordsOf(Problem problem) =>
+        new(problem.Cause.TrimEnd('.').Split(' ', ':', '(', ')'), StringComparer.Ordinal);
 
     private static bool IsAtSameNodes(Problem cause, Problem effect) => Covers(cause.Nodes, effect.Nodes);
 

@@ -26,6 +26,9 @@ public sealed record Problem(string Kind, Severity Severity, string Symptom, str
     /// <summary>Whether it was found in the data of a server that has lost the leader, and may have ended long ago.</summary>
     public bool IsFromOldData { get; init; }
 
+    /// <summary>Whether the server that has found it reaches no other member, and so may be the only one with a fault.</summary>
+    public bool MayBeCutOff { get; init; }
+
     /// <summary>Where it was seen. An empty name stands for those that are not known.</summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 

@@ -151,6 +151,33 @@ public sealed class CausesTests
         Assert.StartsWith("It runs, but the other agents cannot reach the address", problem.Cause, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData($"agent-certificate@a={Denied}", "agent-certificate(no-server)")]
+    [InlineData($"agent-certificate@a={Refused}", "no-server(agent-certificate)")]
+    public void A_denied_certificate_explains_why_an_agent_reaches_no_server(string findings, string expected)
+    {
+        Observations seen = Seen(findings) with
+        {
+            Leader = new(null, new Gap(GapKind.NoResponse, "no response within 5s")),
+            Agent = new(new AgentReport("a", "dc1")),
+        };
+
+        Assert.Equal(expected, Shape(seen));
+    }
+
+    [Theory]
+    [InlineData("a", "rejoin(agent-failed)")]
+    [InlineData("b", "agent-failed rejoin")]
+    public void An_agent_that_gossip_refuses_is_not_a_second_problem(string refused, string expected)
+    {
+        Observations seen = Seen($"rejoin@s1=gossip refuses 10.0.0.5 (formerly {refused}): wrong key") with
+        {
+            AgentMembers = new([new AgentMember { Name = "a", Status = (int)MemberStatus.Failed }]),
+        };
+
+        Assert.Equal(expected, Shape(seen));
+    }
+
     [Fact]
     public void A_check_that_has_failed_gives_its_cause()
     {

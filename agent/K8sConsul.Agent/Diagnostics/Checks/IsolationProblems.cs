@@ -61,14 +61,28 @@ internal static class IsolationProblems
         ErrorKind kind = ErrorKinds.Of(error);
         string[] alive = LiveServers(seen);
         string nextStep = gap.NextStep ?? ErrorAdvice.ForAgentTls(kind) ?? StepWithoutCause(seen);
-        if (alive.Length > 0 && kind is ErrorKind.Refused or ErrorKind.Timeout)
+        if (LacksTls(seen))
+        {
+            error = $"{Phrases.Sentence(error)} The servers use TLS, and this agent has no CA.";
+            nextStep = "Give this agent the TLS settings of the other clients, such as ca_file and auto_encrypt, and restart it. "
+                + "If the servers do not require TLS, check port 8300 in the firewalls on the way.";
+        }
+        else if (alive.Length > 0 && kind is ErrorKind.Refused or ErrorKind.Timeout)
         {
             error = $"{Phrases.Sentence(error)} Gossip reports these servers as alive: {Phrases.List(alive)}.";
             nextStep = ErrorAdvice.OpenRpcPort;
         }
 
-        return new Problem("no-server", Severity.Down, "The agent reaches no server.", error, nextStep) { Error = kind };
+        return new Problem("no-server", Severity.Down, "The agent reaches no server.", error, nextStep)
+        {
+            Error = kind,
+            Nodes = [seen.Agent.Value?.Name ?? string.Empty],
+        };
     }
+
+    private static bool LacksTls(Observations seen) =>
+        seen.Agent.Value is { Certificates.Count: 0 }
+        && (seen.AgentMembers.Value ?? []).Exists(static member => member.ToOverview().IsAlive && member.Tags.ContainsKey("use_tls"));
 
     private static string StepWithoutCause(Observations seen)
     {

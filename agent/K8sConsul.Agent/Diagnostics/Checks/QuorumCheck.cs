@@ -17,6 +17,9 @@ internal static class QuorumCheck
         "Bring the missing servers back with their volumes, and they will elect a leader. Only if they are lost for good, "
         + "set the annotation k8sconsul.io/recover-quorum of the ConsulCluster to its UID.";
 
+    private const string AskElsewhere = "This server reaches no other agent, so it may be cut off itself. First run \"consul status\" on "
+        + "another machine. If that has a leader, repair this server's network, and do nothing else. Otherwise:";
+
     private const string FinishRecovery =
         "If the recovery was meant to keep all of these servers, stop them, run \"consul operator raft recover\" with the same names on "
         + "every survivor, and start them. Otherwise stop the servers that it gave up, and start them only with empty data directories.";
@@ -177,7 +180,8 @@ internal static class QuorumCheck
         {
             // The command for a recovery needs a stopped server, which has no container to run it in.
             string recovery = cluster.Kubernetes is null ? RestartOrRecover : RestartOrAnnotate;
-            return new Problem("no-leader", Severity.Down, NoLeader, cause, recovery);
+            var lost = new Problem("no-leader", Severity.Down, NoLeader, cause, recovery);
+            return IsAlone(cluster) ? lost with { NextStep = $"{AskElsewhere} {recovery}", MayBeCutOff = true } : lost;
         }
 
         // A recovery would give up the data of servers that still run.
@@ -195,6 +199,11 @@ internal static class QuorumCheck
             Nodes = alive.Length == silent.Length ? present : [],
         };
     }
+
+    /// <summary>Client agents rarely fail together with the other servers.</summary>
+    private static bool IsAlone(ClusterOverview cluster) =>
+        cluster.Members.Count(static member => member.IsAlive) == 1
+        && cluster.Members.Exists(static member => member is { IsServer: false, HasFailed: true });
 
     private static IEnumerable<Problem> ServerProblems(ClusterOverview cluster, Observations seen, string tolerance)
     {
@@ -353,12 +362,31 @@ internal static class QuorumCheck
                 next);
         }
 
+        if (ClientInPlaceOf(server, cluster) is { } client)
+        {
+            return new Problem(
+                "server-silent",
+                Severity.Degraded,
+                symptom,
+                $"Its address {server.Address} is now that of {client.Name}, which runs as a client agent.",
+                $"If {client.Name} is meant to be that server, set \"server = true\" in its configuration, and restart it. "
+                + $"Otherwise {RemovalAdvice.ForServer(server, seen)} and add a new server.");
+        }
+
         return new Problem(
             "server-silent",
             Severity.Degraded,
             symptom,
             "Its process has stopped, or its machine is unreachable.",
-            "Start it again. If it has stopped by itself, the end of its log says why. "
+            "Start it again. If it has stopped by itself, the end of its log says why. If it runs, check its network. "
             + $"If it is lost for good, {RemovalAdvice.ForServer(server, seen)} and add a new server.");
+    }
+
+    /// <returns>Null unless the only member at the server's IP address is a live client agent.</returns>
+    private static OverviewMember? ClientInPlaceOf(OverviewServer server, ClusterOverview cluster)
+    {
+        string host = server.Address[..(server.Address.LastIndexOf(':') + 1)];
+        List<OverviewMember> there = cluster.Members.FindAll(member => member.Address.StartsWith(host, StringComparison.Ordinal));
+        return host.Length > 0 && there is [{ IsServer: false, IsAlive: true } client] ? client : null;
     }
 }
