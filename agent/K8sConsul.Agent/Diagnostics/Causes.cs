@@ -64,7 +64,8 @@ internal static class Causes
 
     /// <summary>The servers close the connections of such an agent without saying why.</summary>
     private static bool OwnCertificate(Problem cause, Problem effect) =>
-        cause is { Part: "certificates" } and ({ IsRootCause: true } or { Error: ErrorKind.Certificate })
+        (cause is { Part: "certificates", IsRootCause: true }
+            || (Is(cause, JobKinds.TlsFiles.Name) && cause.Error == ErrorKind.Certificate))
         && Is(effect, "no-leader", "server-silent", JobKinds.Rpc.Name)
         && effect.Error is not (ErrorKind.Refused or ErrorKind.Timeout)
         && IsAtSameNodes(cause, effect);

@@ -86,7 +86,7 @@ internal static class AgentCheck
             {
                 Cause = $"It runs, but the other agents cannot reach {address}. Its services count as critical.",
                 NextStep = "If that address is wrong, correct advertise_addr or bind_addr, and restart the agent. "
-                    + "Otherwise open that port for TCP and UDP.",
+                    + "Otherwise open its gossip port, 8301 by default, for TCP and UDP.",
             };
         }
 

@@ -6,6 +6,9 @@ namespace K8sConsul.Agent.Diagnostics.Checks;
 /// <summary>Explains why the agent that is asked has no server: it cannot join, or its calls fail.</summary>
 internal static class IsolationProblems
 {
+    private const string AddTls =
+        "This agent has no TLS settings. If the servers use TLS, give it ca_file and auto_encrypt, and restart it.";
+
     /// <returns>Null if the agent has joined, or does not tell.</returns>
     public static Problem? OfJoin(Observations seen)
     {
@@ -61,16 +64,13 @@ internal static class IsolationProblems
         ErrorKind kind = ErrorKinds.Of(error);
         string[] alive = LiveServers(seen);
         string nextStep = gap.NextStep ?? ErrorAdvice.ForAgentTls(kind) ?? StepWithoutCause(seen);
-        if (LacksTls(seen))
-        {
-            error = $"{Phrases.Sentence(error)} The servers use TLS, and this agent has no CA.";
-            nextStep = "Give this agent the TLS settings of the other clients, such as ca_file and auto_encrypt, and restart it. "
-                + "If the servers do not require TLS, check port 8300 in the firewalls on the way.";
-        }
-        else if (alive.Length > 0 && kind is ErrorKind.Refused or ErrorKind.Timeout)
+        if (alive.Length > 0 && kind is ErrorKind.Refused or ErrorKind.Timeout)
         {
             error = $"{Phrases.Sentence(error)} Gossip reports these servers as alive: {Phrases.List(alive)}.";
-            nextStep = ErrorAdvice.OpenRpcPort;
+
+            // A server that requires TLS closes any other connection, and the agent tries again until the read's deadline.
+            bool mayLackTls = kind == ErrorKind.Timeout && seen.Agent.Value is { Certificates.Count: 0 };
+            nextStep = mayLackTls ? $"{ErrorAdvice.OpenRpcPort} {AddTls}" : ErrorAdvice.OpenRpcPort;
         }
 
         return new Problem("no-server", Severity.Down, "The agent reaches no server.", error, nextStep)
@@ -79,10 +79,6 @@ internal static class IsolationProblems
             Nodes = [seen.Agent.Value?.Name ?? string.Empty],
         };
     }
-
-    private static bool LacksTls(Observations seen) =>
-        seen.Agent.Value is { Certificates.Count: 0 }
-        && (seen.AgentMembers.Value ?? []).Exists(static member => member.ToOverview().IsAlive && member.Tags.ContainsKey("use_tls"));
 
     private static string StepWithoutCause(Observations seen)
     {

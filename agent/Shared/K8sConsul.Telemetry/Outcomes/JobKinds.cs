@@ -142,8 +142,8 @@ public static class JobKinds
         "duplicate-agent",
         "agents",
         "Two running agents have the same name or node ID, so one of them is refused, and its services are not in the catalog.",
-        "Stop the newer one, which a server's error names first. Empty its data directory, give it a node name and a node ID of its own, "
-        + "and start it again.")
+        "Stop the one whose address \"consul members\" on the leader does not list. Empty its data directory, give it a node name and a "
+        + "node ID of its own, and start it again.")
     { IsLasting = true };
 
     public static readonly JobKind OwnCluster = new(
@@ -285,7 +285,7 @@ public static class JobKinds
         "tokens",
         "A token of an agent is refused, or permits none of its work.",
         "If the token exists, give it a policy. Otherwise create one, put it in acl.tokens in the agent's configuration, "
-        + "and send the agent SIGHUP.")
+        + "and send the agent SIGHUP. If the agent persists tokens, use \"consul acl set-agent-token\" instead.")
     { IsLasting = true, NeedsLeader = true, PatienceSeconds = 30 };
 
     public static readonly JobKind DeletedManagementToken = new(
