@@ -80,7 +80,7 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
     }
 
     /// <summary>What the proxies beside the agent have reported to it. The leader learns that some seconds later.</summary>
-    /// <returns>Null if the caller is in another datacenter, the token lacks <c>agent:read</c>, or the agent is too old.</returns>
+    /// <returns>Null if the caller is in another datacenter, or the read fails, as it does without <c>agent:read</c>.</returns>
     public Assessment? AgentFindings()
     {
         if (callerDatacenter.Length > 0)
@@ -92,13 +92,10 @@ internal sealed class MeshReader(ConsulClient client, QueryOptions options, stri
         {
             return JsonSerializer.Deserialize(client.Send(ProxyApi.AgentFindings()).Value, OutcomeJson.Default.Assessment);
         }
-        catch (ConsulException refused) when (refused.StatusCode is 403 or 404)
+        catch (Exception failure) when (failure is ConsulException or JsonException)
         {
+            // The leader's reports have the same, only later.
             return null;
-        }
-        catch (JsonException invalid)
-        {
-            throw new ConsulException($"the response is invalid: {invalid.Message}", invalid);
         }
     }
 

@@ -22,11 +22,9 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
             .Select(static target => target.Service);
         string[] services = [.. called.Prepend(source).Distinct(StringComparer.Ordinal)];
         TrafficSummary?[] reports;
-        Assessment? ofAgent;
         try
         {
             reports = Array.ConvertAll(services, reader.ProxyReports);
-            ofAgent = reader.AgentFindings();
         }
         catch (ConsulException failure)
         {
@@ -34,14 +32,10 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
             return [new(Severity.Warning, "reports", text, $"Run `consul connect proxy status` beside each proxy of {source}.")];
         }
 
-        var ofLeader = new Assessment { Findings = [.. reports.SelectMany(static report => report?.Findings ?? [])] };
-        var local = new Assessment { Findings = [.. (ofAgent?.Findings ?? []).Select(finding => WithCasesOf(services, finding))] };
-        PartFinding[] ofCalls =
-        [
-            .. Assessment.Merge(ofLeader, local)!.Findings
-                .Select(WithCasesOfThisCall)
-                .Where(static finding => finding.Cases.Count > 0),
-        ];
+        // The merge shortens each list of cases, so the others are left out first.
+        Assessment ofLeader = OfThisCall(reports.SelectMany(static report => report?.Findings ?? []));
+        Assessment ofAgent = OfThisCall((reader.AgentFindings()?.Findings ?? []).Select(finding => WithCasesOf(services, finding)));
+        IReadOnlyList<PartFinding> ofCalls = Assessment.Merge(ofLeader, ofAgent)!.Findings;
         FindingCase[] failing =
         [
             .. ofCalls.Where(static finding => finding.Name == JobKinds.Upstream.Name && finding.Degrades)
@@ -68,7 +62,10 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
     internal static bool MakeMostCalls(FindingCase[] failing, TrafficStats[] traffic)
     {
         double ofOthers = traffic.Sum(static stats => stats.Calls * stats.SuccessRate) - failing.Sum(static found => found.Succeeded);
-        return failing.Length > 0 && failing.Sum(static found => found.Failed + found.Succeeded) > ofOthers;
+
+        // The list of cases is shortened, so the traffic may show more failures than they do.
+        bool mostHaveFailed = traffic.Sum(static stats => stats.Failed) * 2 > traffic.Sum(static stats => stats.Calls);
+        return failing.Length > 0 && (mostHaveFailed || failing.Sum(static found => found.Failed + found.Succeeded) > ofOthers);
     }
 
     /// <summary>The run of failures may be too short or over, or the leader's list has only the caller's other upstreams.</summary>
@@ -97,6 +94,9 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
         FindingCase[] cases = [.. finding.Cases.Where(found => services.Contains(found.Service, StringComparer.Ordinal))];
         return finding with { Cases = cases, Count = cases.Length };
     }
+
+    private Assessment OfThisCall(IEnumerable<PartFinding> findings) =>
+        new() { Findings = [.. findings.Select(WithCasesOfThisCall).Where(static finding => finding.Cases.Count > 0)] };
 
     /// <summary>Leaves out what concerns the caller's other upstreams, and those of the called service.</summary>
     private PartFinding WithCasesOfThisCall(PartFinding finding)
