@@ -29,6 +29,11 @@ public sealed class PressureTests : IAsyncDisposable
         return RunAsync(Enumerable.Range(seed.Value, Episodes).Select(next => Episode.FromSeed(next, agents: 4)));
     }
 
+    [Theory]
+    [InlineData(377692638)] // Thousands of connections and blocking queries arrive at a client agent that is full.
+    [InlineData(990984313)] // A generated write meets idle connections at a server.
+    public Task An_episode_that_once_stopped_an_agent_does_not(int seed) => RunAsync([Episode.FromSeed(seed, agents: 4)]);
+
     [Fact]
     public Task Slow_readers_at_every_server_block_no_write() =>
         RunAsync([new Episode(40, 100_000, LoadsComeFirst: false, Disturbance.None, AtEachServer(LoadKind.SlowLists))]);
