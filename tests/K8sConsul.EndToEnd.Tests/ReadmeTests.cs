@@ -187,7 +187,7 @@ public sealed class ReadmeTests
         {
             ShellResult help = await shell.RunAsync($"consul {command} -h");
             Assert.Equal(0, help.ExitCode);
-            Assert.StartsWith($"Usage: consul {command}", help.Output, StringComparison.Ordinal);
+            Assert.StartsWith($"Usage: consul {command.Split(" -")[0]}", help.Output, StringComparison.Ordinal);
         }
     }
 
