@@ -52,6 +52,6 @@ internal static partial class GuidePage
         string.Concat(heading.Where(static c => char.IsLetterOrDigit(c) || c is ' ' or '-' or '_').Select(char.ToLowerInvariant))
             .Replace(' ', '-');
 
-    [GeneratedRegex(@"continues\s+\[[^\]]+\]\((?<page>[^)#]+\.md)(#(?<section>[^)]+))?\)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"continues\s+\[[^\]]+\]\((?<page>[^)#]+\.md)(#(?<section>[^)]+))?\)", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Continuation();
 }

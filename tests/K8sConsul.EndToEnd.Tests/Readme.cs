@@ -44,9 +44,9 @@ internal static partial class Readme
 
     private static string Text(string page) => File.ReadAllText(Checkout.File(page));
 
-    [GeneratedRegex("^```(?<language>[a-z]*)\n(?<lines>.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("^```(?<language>[a-z]*)\n(?<lines>.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Fence();
 
-    [GeneratedRegex("`consul (?<command>[a-z][a-z -]*)`", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("`consul (?<command>[a-z][a-z -]*)`", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Span();
 }

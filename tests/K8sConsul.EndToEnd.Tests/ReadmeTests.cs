@@ -227,7 +227,7 @@ public sealed class ReadmeTests
             async () =>
             {
                 result = await shell.RunAsync(command, ("CONSUL_HTTP_ADDR", agent.Address + ":8500"));
-                return result.ExitCode == 0 && Regex.IsMatch(result.Output, expected, RegexOptions.None, TimeSpan.FromSeconds(1));
+                return result.ExitCode == 0 && Regex.IsMatch(result.Output, expected, RegexOptions.None, TimeSpan.FromMinutes(1));
             },
             () => result + agent.Log,
             _longestForming);

@@ -99,15 +99,15 @@ public sealed partial class ManualTests
 
     private static string Prose(string page) => Fence().Replace(File.ReadAllText(page), string.Empty);
 
-    [GeneratedRegex(@"\]\((?<target>[^)\s]+)\)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\]\((?<target>[^)\s]+)\)", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Link();
 
-    [GeneratedRegex("^#+ (?<text>.+)$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("^#+ (?<text>.+)$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Heading();
 
-    [GeneratedRegex("^```.*?^```$", RegexOptions.Multiline | RegexOptions.Singleline, 1000)]
+    [GeneratedRegex("^```.*?^```$", RegexOptions.Multiline | RegexOptions.Singleline, 60_000)]
     private static partial Regex Fence();
 
-    [GeneratedRegex(@"(?<![\w/])docs/[a-z/-]{2,}\.md(#[a-z0-9_-]+)?", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<![\w/])docs/[a-z/-]{2,}\.md(#[a-z0-9_-]+)?", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex PagePath();
 }

@@ -46,12 +46,12 @@ public sealed partial class MetricsPageTests
     private static IEnumerable<string> NamesIn(Regex declaration, IEnumerable<string> files) =>
         files.SelectMany(file => declaration.Matches(File.ReadAllText(file))).Select(static match => match.Groups["name"].Value);
 
-    [GeneratedRegex("""^ +"(?<name>[^"]+)" =>""", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""^ +"(?<name>[^"]+)" =>""", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex HelpEntry();
 
-    [GeneratedRegex("""(Create|New)(Counter|Gauge|Histogram)\(\s*([\w.]+ \+ )?"(?<name>\w+)["]""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""(Create|New)(Counter|Gauge|Histogram)\(\s*([\w.]+ \+ )?"(?<name>\w+)["]""", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex PrometheusInstrument();
 
-    [GeneratedRegex("""\.(Counter|Gauge|Sample)\(\s*"(?<name>[^"]+)"[,)]""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""\.(Counter|Gauge|Sample)\(\s*"(?<name>[^"]+)"[,)]""", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex AgentInstrument();
 }

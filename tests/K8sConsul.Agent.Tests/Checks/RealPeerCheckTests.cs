@@ -143,9 +143,9 @@ public sealed partial class RealPeerCheckTests
         "(read|write) tcp [^ ]+: ((read|write): (broken pipe|connection reset by peer)|use of closed network connection)|transport is closing"
             + "|connection error: desc = \"transport: failed to write client preface: [^\"]*\"",
         RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
+        matchTimeoutMilliseconds: 60_000)]
     private static partial Regex Broken();
 
-    [GeneratedRegex(" tcp 127\\.0\\.0\\.1:[0-9]+->", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(" tcp 127\\.0\\.0\\.1:[0-9]+->", RegexOptions.None, matchTimeoutMilliseconds: 60_000)]
     private static partial Regex OwnPort();
 }

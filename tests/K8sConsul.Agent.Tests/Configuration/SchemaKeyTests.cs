@@ -268,7 +268,7 @@ public sealed class SchemaKeyTests
     /// <summary>Whether the agent does more with a property than showing it.</summary>
     private static bool IsRead(string property, string sources)
     {
-        return Regex.IsMatch(sources, $@"\.{property[(property.LastIndexOf('.') + 1)..]}\b", RegexOptions.None, TimeSpan.FromSeconds(5));
+        return Regex.IsMatch(sources, $@"\.{property[(property.LastIndexOf('.') + 1)..]}\b", RegexOptions.None, TimeSpan.FromMinutes(1));
     }
 
     private static string ReadSources([CallerFilePath] string caller = "")

@@ -125,9 +125,9 @@ public sealed partial class DevCommandTests
             RedirectStandardError = true,
         })!;
 
-    [GeneratedRegex(@"/\S+/(server|client)-\d\.log", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"/\S+/(server|client)-\d\.log", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex LogPath();
 
-    [GeneratedRegex(@"(?<=\s)\d+(?=  /)", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"(?<=\s)\d+(?=  /)", RegexOptions.None, 60_000)]
     private static partial Regex ProcessId();
 }

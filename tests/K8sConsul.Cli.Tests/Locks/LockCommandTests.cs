@@ -201,6 +201,6 @@ public sealed partial class LockCommandTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
     }
 
-    [GeneratedRegex(@"pid \d+", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"pid \d+", RegexOptions.None, 60_000)]
     private static partial Regex Number();
 }

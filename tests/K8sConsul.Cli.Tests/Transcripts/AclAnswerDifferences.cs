@@ -119,7 +119,7 @@ internal static partial class AclAnswerDifferences
         return string.Concat(records.Select(record => record.TrimEnd('\n') + "\n").Order(StringComparer.Ordinal));
     }
 
-    [GeneratedRegex("(?<head>(Create|Modify) ?Index\"?: +|reset index: )\\d+", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("(?<head>(Create|Modify) ?Index\"?: +|reset index: )\\d+", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Index();
 
     /// <summary>What releases after 1.8.7 add: the read-only policy in lists, and two rules of global-management.</summary>
@@ -130,14 +130,14 @@ internal static partial class AclAnswerDifferences
     private static partial Regex LaterBuiltinRules();
 
     /// <summary>Not the year 1, which stands for no time.</summary>
-    [GeneratedRegex(@"[1-9]\d{3}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(\.\d+)?(Z| \+0000 UTC)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"[1-9]\d{3}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(\.\d+)?(Z| \+0000 UTC)", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Time();
 
-    [GeneratedRegex(@"\b[0-9a-f]{64}\b", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\b[0-9a-f]{64}\b", RegexOptions.None, 60_000)]
     private static partial Regex Hash();
 
     /// <summary>The test's names, and Consul's own IDs, have zeros in the middle.</summary>
-    [GeneratedRegex("[0-9a-f]{8}-(?!0000-0000-0000-)([0-9a-f]{4}-){3}[0-9a-f]{12}", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("[0-9a-f]{8}-(?!0000-0000-0000-)([0-9a-f]{4}-){3}[0-9a-f]{12}", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex UnnamedId();
 
     [GeneratedRegex(

@@ -108,17 +108,17 @@ internal static partial class HelpSkeleton
         skeleton.Append(line).Append('\n');
     }
 
-    [GeneratedRegex(@"^ {4}(?<name>[a-z-]+) {4,}(?<label>\S.*)\n", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    [GeneratedRegex(@"^ {4}(?<name>[a-z-]+) {4,}(?<label>\S.*)\n", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 60_000)]
     private static partial Regex SubcommandRow();
 
     /// <summary>With its description: one line in the list behind a mistake, and an empty one more in a help.</summary>
-    [GeneratedRegex(@"^  -(?<name>[a-z-]+)[ =]?.*\n +\t?~.*\n\n?", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    [GeneratedRegex(@"^  -(?<name>[a-z-]+)[ =]?.*\n +\t?~.*\n\n?", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 60_000)]
     private static partial Regex FlagRow();
 
     /// <summary>The real program lists the two groups in the other order.</summary>
     [GeneratedRegex(@"(?<own>Command Options(\n+ .*)+)\n\n(?<http>HTTP API Options(\n+ .*)+)", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex OwnOptionsFirst();
 
-    [GeneratedRegex(@" \(default .*\)$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@" \(default .*\)$", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Default();
 }

@@ -87,40 +87,40 @@ internal sealed partial class Normaliser
         return Figure().Replace(text, "${head}{n}");
     }
 
-    [GeneratedRegex(@"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}(Z|[+-]\d{4})", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}(Z|[+-]\d{4})", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Time();
 
-    [GeneratedRegex("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Uuid();
 
-    [GeneratedRegex(@" \(line \d+[^)]*\)", RegexOptions.None, 1000)]
+    [GeneratedRegex(@" \(line \d+[^)]*\)", RegexOptions.None, 60_000)]
     private static partial Regex Place();
 
-    [GeneratedRegex(@"\.tmp\d+", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\.tmp\d+", RegexOptions.None, 60_000)]
     private static partial Regex Temporary();
 
-    [GeneratedRegex(@"consul-debug-\d+", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"consul-debug-\d+", RegexOptions.None, 60_000)]
     private static partial Regex DebugFolder();
 
-    [GeneratedRegex(@"(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{43}=(?![A-Za-z0-9+/=])", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{43}=(?![A-Za-z0-9+/=])", RegexOptions.None, 60_000)]
     private static partial Regex Key();
 
-    [GeneratedRegex(@"(?<head>(CreateIndex|ModifyIndex|Index|Term|Size) +|""(Create|Modify)Index"": |to index )\d+", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<head>(CreateIndex|ModifyIndex|Index|Term|Size) +|""(Create|Modify)Index"": |to index )\d+", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Index();
 
-    [GeneratedRegex(@"\d+-\d+-\d{13}", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\d+-\d+-\d{13}", RegexOptions.None, 60_000)]
     private static partial Regex SnapshotId();
 
-    [GeneratedRegex(@"(?m)(^ +""[^""\n]*"",?$\n?){2,}", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?m)(^ +""[^""\n]*"",?$\n?){2,}", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex TextLines();
 
-    [GeneratedRegex("(?<=Event ID: )[0-9a-f-]{36}", RegexOptions.None, 1000)]
+    [GeneratedRegex("(?<=Event ID: )[0-9a-f-]{36}", RegexOptions.None, 60_000)]
     private static partial Regex EventId();
 
     /// <summary>Of the agent, as <c>consul info</c> shows it.</summary>
-    [GeneratedRegex(@"(?m)(?<=^\tversion = )(go|\.NET ).*$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?m)(?<=^\tversion = )(go|\.NET ).*$", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex RuntimeVersion();
 
-    [GeneratedRegex(@"(?m)^(?<head>\t[a-z_]+ = )\d+$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?m)^(?<head>\t[a-z_]+ = )\d+$", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Figure();
 }

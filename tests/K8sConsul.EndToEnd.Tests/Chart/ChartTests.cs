@@ -234,6 +234,6 @@ public sealed partial class ChartTests
         }
     }
 
-    [GeneratedRegex("^ {0,2}(?<name>[A-Za-z]+):", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("^ {0,2}(?<name>[A-Za-z]+):", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Key();
 }

@@ -35,6 +35,6 @@ public sealed partial class CrdTests
         Manifest.Parse(Helm.Run("template", Charts.Path, "--kube-version", version, "--show-only", "templates/crds.yaml"))
             .SelectMany(crd => crd.Flatten());
 
-    [GeneratedRegex(@"\w+(?=\()", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"\w+(?=\()", RegexOptions.None, 60_000)]
     private static partial Regex Call();
 }

@@ -65,6 +65,6 @@ internal sealed partial class Manifest(YamlNode document)
     private static YamlNode? Child(YamlNode? within, string key) =>
         (within as YamlMappingNode)?.FirstOrDefault(entry => ((YamlScalarNode)entry.Key).Value == key).Value;
 
-    [GeneratedRegex("""\["(?<key>[^"]+)"\]|\[(?<key>[^=\]]+)=(?<value>[^\]]+)\]|\[(?<index>[0-9]+)\]|(?<key>[^.\[\]]+)""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""\["(?<key>[^"]+)"\]|\[(?<key>[^=\]]+)=(?<value>[^\]]+)\]|\[(?<index>[0-9]+)\]|(?<key>[^.\[\]]+)""", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Step();
 }

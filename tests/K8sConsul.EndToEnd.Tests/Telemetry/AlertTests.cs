@@ -164,6 +164,6 @@ public sealed partial class AlertTests
         exp_samples = new[] { new { labels = "{}", value = expected } },
     };
 
-    [GeneratedRegex("^ *- alert: (?<name>.+)$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("^ *- alert: (?<name>.+)$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex AlertName();
 }

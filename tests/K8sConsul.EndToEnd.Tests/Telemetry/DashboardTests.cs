@@ -74,6 +74,6 @@ public sealed partial class DashboardTests
     /// <summary>Thresholds and the labels of particular problems would need every problem to be staged.</summary>
     private static string WithoutCondition(string query) => Condition().Replace(query, string.Empty);
 
-    [GeneratedRegex(@" > [\d.]+$|(?<=_status_problems""), [^}]+", RegexOptions.None, 1000)]
+    [GeneratedRegex(@" > [\d.]+$|(?<=_status_problems""), [^}]+", RegexOptions.None, 60_000)]
     private static partial Regex Condition();
 }

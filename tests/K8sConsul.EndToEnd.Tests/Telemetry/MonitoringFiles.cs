@@ -44,10 +44,10 @@ internal static partial class MonitoringFiles
         return panel.GetProperty("panels").EnumerateArray().SelectMany(QueriesOf);
     }
 
-    [GeneratedRegex("_mesh_|consul_proxy_|_status_problems|consul_jobs", RegexOptions.None, 1000)]
+    [GeneratedRegex("_mesh_|consul_proxy_|_status_problems|consul_jobs", RegexOptions.None, 60_000)]
     private static partial Regex NeedsMeshOrProblem();
 
     /// <summary>The names in <c>by (…)</c> and after <c>$labels.</c> are labels.</summary>
-    [GeneratedRegex("""\{__name__=~"[^"]+"(,[^}]*)?\}|(?<!by \([^)]*|\$labels\.)\b(consul|k8sconsul|registrator|process)_\w+""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""\{__name__=~"[^"]+"(,[^}]*)?\}|(?<!by \([^)]*|\$labels\.)\b(consul|k8sconsul|registrator|process)_\w+""", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Metric();
 }

@@ -35,7 +35,7 @@ internal sealed partial class Normaliser
     {
         foreach ((string port, string role) in _ports)
         {
-            transcript = Regex.Replace(transcript, $@"\b{port}\b", $"<{role}>", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(5));
+            transcript = Regex.Replace(transcript, $@"\b{port}\b", $"<{role}>", RegexOptions.CultureInvariant, TimeSpan.FromMinutes(1));
         }
 
         var uuids = new List<string>();

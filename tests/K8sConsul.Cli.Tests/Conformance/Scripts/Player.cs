@@ -232,7 +232,7 @@ internal sealed partial class Player
         string shown = text.ToString();
         foreach (string mask in step.Masks)
         {
-            shown = Regex.Replace(shown, mask, "<masked>", RegexOptions.CultureInvariant | RegexOptions.Multiline, TimeSpan.FromSeconds(5));
+            shown = Regex.Replace(shown, mask, "<masked>", RegexOptions.CultureInvariant | RegexOptions.Multiline, TimeSpan.FromMinutes(1));
         }
 
         return shown;
