@@ -55,6 +55,20 @@ public sealed class Preparation
         return preparation.Prepare(preparation.ReadEnvironment(environment))!;
     }
 
+    /// <returns>Why <see cref="ForStart"/> would fail, or null.</returns>
+    public static string? FindStartError(ConfigOutcome loaded, Func<string, string?> environment)
+    {
+        try
+        {
+            ForStart(loaded, environment);
+            return null;
+        }
+        catch (AgentFailedException refused)
+        {
+            return refused.Message;
+        }
+    }
+
     /// <summary>Judges without this machine's environment. No agent can be built from the result.</summary>
     public static FileVerdict JudgeFiles(ConfigOutcome loaded, DateTimeOffset now)
     {

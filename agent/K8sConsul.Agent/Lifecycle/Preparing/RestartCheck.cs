@@ -87,18 +87,7 @@ internal sealed class RestartCheck(Func<RuntimeConfig> config, ConfigSources? so
     }
 
     /// <summary>The environment has passed at the start, and cannot change.</summary>
-    private static bool CanPrepare(ConfigOutcome loaded)
-    {
-        try
-        {
-            Preparation.ForStart(loaded, environment: static _ => null);
-            return true;
-        }
-        catch (AgentFailedException)
-        {
-            return false;
-        }
-    }
+    private static bool CanPrepare(ConfigOutcome loaded) => Preparation.FindStartError(loaded, environment: static _ => null) is null;
 
     /// <summary>The kubelet keeps the files of a ConfigMap or a Secret behind a link of this name.</summary>
     private static bool IsMountedByKubelet(string path) =>

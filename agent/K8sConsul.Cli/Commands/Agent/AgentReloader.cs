@@ -97,18 +97,7 @@ internal sealed class AgentReloader(
     }
 
     /// <summary>A mistake in a key that waits for a restart does not fail the reload, but the restart would fail.</summary>
-    private string? FindStartError(ConfigOutcome outcome)
-    {
-        try
-        {
-            Preparation.ForStart(outcome, environment);
-            return null;
-        }
-        catch (AgentFailedException refused)
-        {
-            return refused.Message;
-        }
-    }
+    private string? FindStartError(ConfigOutcome outcome) => Preparation.FindStartError(outcome, environment);
 
     /// <summary>The caller of the reload is also told the warnings that the start did not have. The log has those already.</summary>
     /// <param name="obstacle">Why a restart would fail, or null.</param>
