@@ -148,7 +148,7 @@ internal static class Causes
         && (Is(effect, FindingNames.Silent) || effect.Error == ErrorKind.Denied)
         && IsAtSameNodes(cause, effect)
         && effect.FailingServices.Count > 0
-        && effect.FailingServices.All(proxy => Mentions(cause, ServedBy(proxy)));
+        && effect.FailingServices.All(proxy => Mentions(cause, ServiceCheck.ServedBy(proxy)));
 
     private static bool TakenNodeId(Problem cause, Problem effect) =>
         Is(cause, "node-id-taken", JobKinds.DuplicateAgent.Name)
@@ -190,7 +190,7 @@ internal static class Causes
         Is(cause, FindingNames.Silent)
         && Is(effect, Names(JobKinds.Upstream, JobKinds.Ejection))
         && effect.Error == ErrorKind.Refused
-        && Covers([.. cause.FailingServices.Select(ServedBy)], effect.NeededServices);
+        && Covers([.. cause.FailingServices.Select(ServiceCheck.ServedBy)], effect.NeededServices);
 
     /// <summary>Two proxies of one service that fail at the same job with different errors do not explain each other.</summary>
     private static bool FailingService(Problem cause, Problem effect) =>
@@ -243,12 +243,9 @@ internal static class Causes
             || problem is { Kind: FindingNames.Silent or "agent-unregistered", Part: "agents" };
     }
 
-    private static string ServedBy(string proxy) =>
-        proxy.EndsWith(ServiceCheck.SidecarSuffix, StringComparison.Ordinal) ? proxy[..^ServiceCheck.SidecarSuffix.Length] : proxy;
-
     /// <summary>Whether the error has the name as a word. That of a sidecar stands for its service.</summary>
     private static bool Mentions(Problem problem, string name) =>
-        name.Length > 0 && WordsOf(problem).Select(ServedBy).Contains(name, StringComparer.Ordinal);
+        name.Length > 0 && WordsOf(problem).Select(ServiceCheck.ServedBy).Contains(name, StringComparer.Ordinal);
 
     private static HashSet<string> WordsOf(Problem problem) =>
         new(problem.Cause.TrimEnd('.').Split(' ', ':', '(', ')'), StringComparer.Ordinal);

@@ -64,6 +64,10 @@ internal static class ServiceCheck
         return new PartStatus(summary, [.. problems.Select(problem => problem with { Rank = rank, IsFromOldData = isOld })], gap);
     }
 
+    /// <returns>The name itself, unless it is that of a sidecar.</returns>
+    public static string ServedBy(string name) =>
+        name.EndsWith(SidecarSuffix, StringComparison.Ordinal) ? name[..^SidecarSuffix.Length] : name;
+
     /// <summary>Whoever names a service with <c>-service</c> needs a healthy instance of it now.</summary>
     private static bool IsExcused(ServiceTotals service, Observations seen) =>
         (service.IsInMaintenance || service.IsStarting) && !seen.ExpectedServices.Contains(service.Name, StringComparer.OrdinalIgnoreCase);
@@ -201,12 +205,12 @@ internal static class ServiceCheck
     {
         HealthCheck? own = Array.Find(failing, static check => check.Type != AliasType);
         Problem problem = ProblemOf(Down, [service], Quote(own ?? failing[0]));
-        if (!service.Name.EndsWith(SidecarSuffix, StringComparison.Ordinal))
+        string served = ServedBy(service.Name);
+        if (served == service.Name)
         {
             return problem;
         }
 
-        string served = service.Name[..^SidecarSuffix.Length];
         return own is null
             ? problem with { NeededServices = [served] }
             : problem with { NeededServices = [service.Name], FailingServices = [service.Name, served] };
