@@ -134,7 +134,7 @@ public sealed class RequestMemory(MemoryBudget budget) : IDisposable
         }
     }
 
-    /// <summary>For a caller that takes the steps of <see cref="RunBlockingAsync"/> itself, which saves a tenth of the cost.</summary>
+    /// <summary>For a caller that takes the steps of <see cref="RunBlockingAsync"/> itself, which saves allocations.</summary>
     /// <param name="stop">It is cancelled if the query must give way.</param>
     public MemoryHold HoldBlocking(ApiRequest request, CancellationTokenSource stop) => Watch(budget.Pressure.Hold(KindOf(request), stop));
 
