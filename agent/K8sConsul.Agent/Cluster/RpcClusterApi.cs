@@ -42,6 +42,12 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// </summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(400);
 
+    /// <summary>
+    /// How long a probe is repeated once its error names a cause. That error must reach <c>consul status</c> within its five seconds,
+    /// because an agent without a server can verify no token, and so tells it nothing else.
+    /// </summary>
+    private static readonly TimeSpan ProbeHold = TimeSpan.FromSeconds(3.5);
+
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(3);
 
     private readonly RpcPool _pool;
@@ -112,6 +118,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         var backoff = new ExponentialBackoff(holdTimeout / HoldFraction, holdTimeout);
         int retries = 0;
         string failure = "No known Consul servers";
+        bool hasTimedOut = false;
 
         // Reports must not use up the applications' limit, and must get through when it is exceeded.
         if (!request.Path.StartsWith(ReportSchedule.Path, StringComparison.Ordinal) && !TryStartCall())
@@ -150,6 +157,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                 {
                     _failures.Increment();
                     failure = ErrorOf(error, server);
+                    hasTimedOut |= error.StatusCode == StatusCode.DeadlineExceeded;
                     _order.MoveToEnd(server);
                     if (choice.InUse is null || choice.InUse == _cluster.Current.InUse)
                     {
@@ -174,7 +182,8 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             }
 
             TimeSpan wait = backoff.Pause(retries++);
-            if ((servers.Count == 0 && !mustWait) || _time.GetElapsedTime(started) + wait > holdTimeout)
+            TimeSpan nextAttempt = _time.GetElapsedTime(started) + wait;
+            if ((servers.Count == 0 && !mustWait) || nextAttempt > HoldOf(request, holdTimeout, hasTimedOut))
             {
                 string? cause = KnownServers == 0 ? _lan.ForeignServers?.LastFound ?? _cluster.Current.WhyNoServers : null;
                 return Unreached(cause is null ? failure : $"{failure}: {cause}");
@@ -298,6 +307,13 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     internal static bool ShowsOutdatedServer(ApiRequest request, ApiResponse response, string localDatacenter) =>
         (response.Code == RefusalCode.NoLeader || ResponseAge.Of(response) > AgeMax) && IsForOwnDatacenter(request, localDatacenter);
 
+    /// <summary>How long a request is repeated. A server that misses the short timeout of a probe may only be busy.</summary>
+    internal static TimeSpan HoldOf(ApiRequest request, TimeSpan configured, bool hasTimedOut) =>
+        IsProbe(request) && !hasTimedOut && configured > ProbeHold ? ProbeHold : configured;
+
+    private static bool IsProbe(ApiRequest request) =>
+        request.Path == "/v1/status/leader" && request.Query.Has("probe") && !request.Query.Has("dc");
+
     private static bool IsForOwnDatacenter(ApiRequest request, string localDatacenter) =>
         !request.Query.Has("peer") && (request.Query["dc"] is not { Length: > 0 } datacenter || datacenter == localDatacenter);
 
@@ -307,7 +323,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// </summary>
     private static TimeSpan? TimeoutFor(ApiRequest request, RuntimeConfig config)
     {
-        if (request.Path == "/v1/status/leader" && request.Query.Has("probe") && !request.Query.Has("dc"))
+        if (IsProbe(request))
         {
             return ProbeTimeout;
         }

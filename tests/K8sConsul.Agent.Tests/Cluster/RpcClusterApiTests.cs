@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Cluster;
+using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Agent.Dns;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
@@ -32,6 +33,18 @@ public sealed class RpcClusterApiTests
         Assert.Equal(leaves, RpcClusterApi.ShowsOutdatedServer(Request(query), response, "dc1"));
     }
 
+    [Theory]
+    [InlineData("probe", false, true)]
+    [InlineData("probe", true, false)]
+    [InlineData("probe&dc=dc2", false, false)]
+    [InlineData("", false, false)]
+    public void Only_a_probe_whose_error_names_a_cause_ends_before_the_status_does(string query, bool hasTimedOut, bool endsEarly)
+    {
+        TimeSpan hold = RpcClusterApi.HoldOf(Request(query, "/v1/status/leader"), TimeSpan.FromSeconds(7), hasTimedOut);
+
+        Assert.Equal(endsEarly, hold < Observer.DefaultTimeout);
+    }
+
     [Fact]
     public void DNS_accepts_the_stored_state_of_a_restarted_server_by_default()
     {
@@ -43,10 +56,10 @@ public sealed class RpcClusterApiTests
     private static ApiResponse ResponseOfAge(TimeSpan age) =>
         ApiResponse.Empty().WithMeta(new ReadMeta(1, KnownLeader: false, age, "stale"));
 
-    private static ApiRequest Request(string query) => new()
+    private static ApiRequest Request(string query, string path = "/v1/catalog/nodes") => new()
     {
         Method = "GET",
-        Path = "/v1/catalog/nodes",
+        Path = path,
         Query = ApiQuery.Parse(query)!,
         Source = new ApiSource("client", "dc1", "127.0.0.1"),
     };
