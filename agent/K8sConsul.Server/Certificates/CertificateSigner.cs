@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Go;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Timing;
@@ -102,7 +103,11 @@ internal sealed partial class CertificateSigner(
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
-            LogBroken(connection.RemoteEndPoint, failure.Message);
+            // A client that does not accept this server's certificate closes the connection before it asks.
+            string reason = failure is EndOfStreamException or OperationCanceledException
+                ? "the client has closed the connection"
+                : GoNetError.Reason(failure);
+            LogBroken(connection.RemoteEndPoint, limit.IsCancellationRequested ? "i/o timeout" : reason);
         }
     }
 
