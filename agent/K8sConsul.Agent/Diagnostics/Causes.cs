@@ -25,8 +25,8 @@ internal static class Causes
     private static readonly Func<Problem, Problem, bool>[] _rules =
     [
         Outage, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, CutOffAgent, DeniedCertificate, RefusedMember,
-        Isolation, AgentToken, ServiceToken, TakenNodeId, SameDuplicate, LostNode, UnwellServer, FailingService, StoppedProxy, Issuing,
-        LostDatacenter, WrongClock, SameError,
+        Isolation, AgentToken, ServiceToken, DeniedService, NoConnections, TakenNodeId, SameDuplicate, LostNode, UnwellServer,
+        FailingService, StoppedProxy, Issuing, LostDatacenter, WrongClock, SameError,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -149,6 +149,19 @@ internal static class Causes
         && IsAtSameNodes(cause, effect)
         && effect.FailingServices.Count > 0
         && effect.FailingServices.All(proxy => Mentions(cause, ServiceCheck.ServedBy(proxy)));
+
+    private static bool DeniedService(Problem cause, Problem effect) =>
+        cause.Error == ErrorKind.RegistrationDenied
+        && effect.Error == ErrorKind.NoSuchService
+        && effect.NeededServices.Count > 0
+        && effect.NeededServices.All(service => Mentions(cause, service));
+
+    /// <summary>All programs of a machine share the limit, because they connect from its loopback address.</summary>
+    private static bool NoConnections(Problem cause, Problem effect) =>
+        cause.Error == ErrorKind.ConnectionLimit
+        && effect.Part is "mesh" or "gateways"
+        && Is(effect, FindingNames.Silent)
+        && IsAtSameNodes(cause, effect);
 
     private static bool TakenNodeId(Problem cause, Problem effect) =>
         Is(cause, "node-id-taken", JobKinds.DuplicateAgent.Name)

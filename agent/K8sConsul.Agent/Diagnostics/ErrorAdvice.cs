@@ -27,6 +27,12 @@ public static class ErrorAdvice
         "The agent does not accept the server's certificate. Check that its ca_file has the CA that signed that certificate, that the "
         + "certificate is valid, and the agent's clock. Then send the agent SIGHUP, or restart it.";
 
+    private const string RegisterUpstream = "Compare the upstream's name with \"consul catalog services\". If the name is right, register "
+        + "that service with its sidecar, and run \"consul status\" on its node if it does not appear.";
+
+    private const string CorrectInstanceAddress = "The proxy of another service responds at that address. Register the instance and its "
+        + "sidecar with an address at which other machines reach them, or deregister the instance if it is gone.";
+
     /// <summary>The jobs in which an agent calls the servers in its own name.</summary>
     private static readonly string[] _ownCalls =
         [JobKinds.Rpc.Name, JobKinds.Sync.Name, JobKinds.Report.Name, JobKinds.Views.Name, JobKinds.AgentCertificate.Name];
@@ -64,6 +70,11 @@ public static class ErrorAdvice
             return advice;
         }
 
+        if (job == JobKinds.Upstream.Name && error is ErrorKind.NoSuchService or ErrorKind.OtherService)
+        {
+            return ForUpstream(error);
+        }
+
         return error switch
         {
             ErrorKind.Certificate when job == JobKinds.TlsFiles.Name =>
@@ -82,6 +93,8 @@ public static class ErrorAdvice
     {
         ErrorKind.Refused or ErrorKind.Timeout =>
             "Check that the called proxy runs, and that the firewalls let the caller's machine connect to its port.",
+        ErrorKind.NoSuchService => RegisterUpstream,
+        ErrorKind.OtherService => CorrectInstanceAddress,
         ErrorKind.Certificate or ErrorKind.ExpiredCertificate =>
             "Run \"consul status\" to check the CA and the clocks, and read the logs of both proxies.",
         _ => "Read the logs of both proxies, and run \"consul connect proxy status\" beside each.",

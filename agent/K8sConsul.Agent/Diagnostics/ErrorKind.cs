@@ -14,6 +14,18 @@ public enum ErrorKind
     /// <summary>A connection or a call got no response.</summary>
     Timeout,
 
+    /// <summary>A server has accepted the connection, and then closed it.</summary>
+    Closed,
+
+    /// <summary>An agent closes connections because of <c>http_max_conns_per_client</c>.</summary>
+    ConnectionLimit,
+
+    /// <summary>The catalog has no instance of a proxy's upstream.</summary>
+    NoSuchService,
+
+    /// <summary>The proxy of another service responds at the address of an instance.</summary>
+    OtherService,
+
     /// <summary>ACLs deny an agent's token, or do not know it.</summary>
     Denied,
 

@@ -12,6 +12,9 @@ public static class ErrorKinds
         ("(auto_encrypt)", ErrorKind.NoCertificate),
         ("x509: certificate has expired", ErrorKind.ExpiredCertificate),
         ("x509: ", ErrorKind.Certificate),
+        (", but the peer is spiffe:", ErrorKind.OtherService),
+        (": no such service", ErrorKind.NoSuchService),
+        ("exceeds http_max_conns_per_client", ErrorKind.ConnectionLimit),
         ("only servers may call this method", ErrorKind.NoServerCertificate),
         ("ACLs deny the service", ErrorKind.RegistrationDenied),
         ("ACLs deny the check", ErrorKind.RegistrationDenied),
@@ -32,6 +35,7 @@ public static class ErrorKinds
         ("timed out", ErrorKind.Timeout),
         ("no response", ErrorKind.Timeout),
         ("deadline", ErrorKind.Timeout),
+        ("lost the connection to ", ErrorKind.Closed),
     ];
 
     public static ErrorKind Of(string error) =>

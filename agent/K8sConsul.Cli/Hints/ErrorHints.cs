@@ -162,7 +162,8 @@ internal static class ErrorHints
 
         return isTls
             ? $"The agent ended the connection. It may require a valid client certificate. {GiveCertificate}"
-            : $"The connection ended without a valid response. Check the agent's log, and that {GiveAddress} names its HTTP port.";
+            : $"The connection ended without a valid response. Check the agent's log, and that {GiveAddress} names its HTTP port. "
+                + "An agent also closes the connections that exceed its limits.http_max_conns_per_client.";
     }
 
     private static string ForCertificate(string cause)

@@ -42,6 +42,8 @@ public sealed class CausesTests
     [InlineData("datacenter-down@s1|datacenter@s1", "datacenter-down(datacenter)")]
     [InlineData("audit@a=the file cannot be opened|logged-error@a=audit: the file cannot be opened", "audit(logged-error)")]
     [InlineData("audit@a=failed|watch-program@a=failed", "watch-program audit")]
+    [InlineData("sync@a=ACLs deny the service db: no|upstream@b/web/db=db: no such service", "sync(upstream)")]
+    [InlineData("sync@a=ACLs deny the service db2: no|upstream@b/web/db=db: no such service", "sync upstream")]
     public void Reports_are_grouped_only_with_evidence(string findings, string expected) => Assert.Equal(expected, Shape(Seen(findings)));
 
     [Theory]
@@ -103,6 +105,8 @@ public sealed class CausesTests
     [InlineData($"sync@a=ACLs deny the node: {Denied}", "set-agent-token")]
     [InlineData($"sync@a=ACLs deny the service db: {Denied}", "Register that service")]
     [InlineData("http@a=No space left on device", "Free space")]
+    [InlineData("upstream@a/web/db=db: no such service", "consul catalog services")]
+    [InlineData("upstream@a/web/db=expected db in dc1, but the peer is spiffe://x/svc/web", "an address at which other machines")]
     [InlineData("rpc@a=something new", "The job's advice.")]
     public void The_advice_follows_the_error(string finding, string advice) =>
         Assert.Contains(advice, Assert.Single(Diagnosis.Of(Seen(finding), skipped: []).Problems()).NextStep, StringComparison.Ordinal);
@@ -123,6 +127,44 @@ public sealed class CausesTests
 
         Assert.StartsWith(advice, next, StringComparison.Ordinal);
         Assert.Equal(hasKubectl, next.Contains("kubectl", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("this agent cannot ask a server for its certificate: x509: certificate signed by unknown authority", "its ca_file")]
+    [InlineData("lost the connection to server s1 at 10.0.0.1:8300: connection reset by peer", "If the servers use TLS")]
+    [InlineData("cannot connect to server s1 at 10.0.0.1:8300: connection refused", "open their port 8300")]
+    public void An_agent_that_can_verify_no_token_still_gets_advice_for_its_error(string error, string advice)
+    {
+        Observations seen = Seen("") with { Leader = new(null, Gap.OfRefusal(500, error, "no permission")) };
+
+        Assert.Contains(advice, Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).NextStep, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_server_that_is_alone_is_not_told_to_remove_the_others()
+    {
+        Observations seen = Seen("") with
+        {
+            Leader = new(string.Empty),
+            AgentMembers = new(
+            [
+                new AgentMember { Name = "s1", Status = (int)MemberStatus.Alive },
+                new AgentMember { Name = "a", Status = (int)MemberStatus.Failed },
+            ]),
+        };
+
+        Assert.Equal("no-leader(agent-failed)", Shape(seen));
+    }
+
+    [Theory]
+    [InlineData("a", "rate-limit(silent)")]
+    [InlineData("b", "rate-limit silent")]
+    public void A_limit_on_connections_explains_the_silent_proxies_of_its_agent(string node, string expected)
+    {
+        PartFinding limit = Parse("rate-limit@a=closed a connection, because its client exceeds http_max_conns_per_client");
+        PartFinding silent = Parse($"silent@{node}/web") with { Area = "mesh" };
+
+        Assert.Equal(expected, Shape(Seen("") with { LeaderFindings = new(new Assessment { Findings = [limit, silent] }) }));
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace K8sConsul.Agent.Configuration.Definitions;
 /// <summary>Derives the registration of a sidecar proxy from the <c>sidecar_service</c> of its parent.</summary>
 internal static class Sidecars
 {
-    private const string Suffix = "-sidecar-proxy";
+    public const string Suffix = "-sidecar-proxy";
     private const string Loopback = "127.0.0.1";
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 

@@ -9,6 +9,9 @@ internal static class IsolationProblems
     private const string AddTls =
         "This agent has no TLS settings. If the servers use TLS, give it ca_file and auto_encrypt, and restart it.";
 
+    private const string CompareTls = "A server has closed the connection, and its log says why. If the servers use TLS, this agent "
+        + "needs their CA in ca_file, and auto_encrypt or a certificate of its own.";
+
     /// <returns>Null if the agent has joined, or does not tell.</returns>
     public static Problem? OfJoin(Observations seen)
     {
@@ -63,14 +66,18 @@ internal static class IsolationProblems
         string error = gap.Kind == GapKind.NoResponse && seen.OwnRpcError is { } reported ? reported : gap.Reason;
         ErrorKind kind = ErrorKinds.Of(error);
         string[] alive = LiveServers(seen);
-        string nextStep = gap.NextStep ?? ErrorAdvice.ForAgentTls(kind) ?? StepWithoutCause(seen);
-        if (alive.Length > 0 && kind is ErrorKind.Refused or ErrorKind.Timeout)
+        bool lacksTls = seen.Agent.Value is { Certificates.Count: 0 };
+        string nextStep = gap.NextStep ?? ErrorAdvice.ForAgentTls(kind) ?? StepWithoutCause(seen, kind);
+        if (kind == ErrorKind.Closed)
+        {
+            nextStep = lacksTls ? AddTls : CompareTls;
+        }
+        else if (alive.Length > 0 && kind is ErrorKind.Refused or ErrorKind.Timeout)
         {
             error = $"{Phrases.Sentence(error)} Gossip reports these servers as alive: {Phrases.List(alive)}.";
 
-            // A server that requires TLS closes any other connection, and the agent tries again until the read's deadline.
-            bool mayLackTls = kind == ErrorKind.Timeout && seen.Agent.Value is { Certificates.Count: 0 };
-            nextStep = mayLackTls ? $"{ErrorAdvice.OpenRpcPort} {AddTls}" : ErrorAdvice.OpenRpcPort;
+            // A server that requires TLS closes any other connection, and an agent of 2.4 tries again until the read's deadline.
+            nextStep = kind == ErrorKind.Timeout && lacksTls ? $"{ErrorAdvice.OpenRpcPort} {AddTls}" : ErrorAdvice.OpenRpcPort;
         }
 
         return new Problem("no-server", Severity.Down, "The agent reaches no server.", error, nextStep)
@@ -80,8 +87,13 @@ internal static class IsolationProblems
         };
     }
 
-    private static string StepWithoutCause(Observations seen)
+    private static string StepWithoutCause(Observations seen, ErrorKind error)
     {
+        if (error == ErrorKind.Refused)
+        {
+            return $"{StartServers(seen)} If they run, open their port 8300 for TCP in the firewalls on the way.";
+        }
+
         // Without a server, the agent can verify no token but its recovery token, so it does not tell why it cannot join.
         string look = seen.Agent.HasValue ? "read this agent's log." : "read this agent's log, or pass its agent_recovery token.";
         return $"{StartServers(seen)} If they run, {look} If the log says \"No installed keys\", the gossip key is wrong. "

@@ -98,6 +98,10 @@ internal static class QuorumCheck
                 // The others may well have a leader.
                 leaderless = leaderless with { Nodes = [agent.Name] };
             }
+            else if (IsAlone(seen.Members().Value ?? []))
+            {
+                leaderless = leaderless with { NextStep = $"{AskElsewhere} {leaderless.NextStep}", MayBeCutOff = true };
+            }
 
             return new PartStatus("no leader", [IsolationProblems.OfJoin(seen) ?? leaderless], gap);
         }
@@ -181,7 +185,7 @@ internal static class QuorumCheck
             // The command for a recovery needs a stopped server, which has no container to run it in.
             string recovery = cluster.Kubernetes is null ? RestartOrRecover : RestartOrAnnotate;
             var lost = new Problem("no-leader", Severity.Down, NoLeader, cause, recovery);
-            return IsAlone(cluster) ? lost with { NextStep = $"{AskElsewhere} {recovery}", MayBeCutOff = true } : lost;
+            return IsAlone(cluster.Members) ? lost with { NextStep = $"{AskElsewhere} {recovery}", MayBeCutOff = true } : lost;
         }
 
         // A recovery would give up the data of servers that still run.
@@ -201,9 +205,9 @@ internal static class QuorumCheck
     }
 
     /// <summary>Client agents rarely fail together with the other servers.</summary>
-    private static bool IsAlone(ClusterOverview cluster) =>
-        cluster.Members.Count(static member => member.IsAlive) == 1
-        && cluster.Members.Exists(static member => member is { IsServer: false, HasFailed: true });
+    private static bool IsAlone(List<OverviewMember> members) =>
+        members.Count(static member => member.IsAlive) == 1
+        && members.Exists(static member => member is { IsServer: false, HasFailed: true });
 
     private static IEnumerable<Problem> ServerProblems(ClusterOverview cluster, Observations seen, string tolerance)
     {

@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Outcomes;
 
@@ -103,7 +104,7 @@ internal static class ReportedProblems
     private static string DeliveredServiceOf(FindingCase found) => found.Part == SidecarKind ? found.Service : found.Subject;
 
     private static string RegisteredNameOf(FindingCase found) =>
-        found is { Part: SidecarKind, Service.Length: > 0 } ? found.Service + ServiceCheck.SidecarSuffix : found.Service;
+        found is { Part: SidecarKind, Service.Length: > 0 } ? found.Service + Sidecars.Suffix : found.Service;
 
     private static string UnlistedText(int unlisted, bool hasMore)
     {

@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Outcomes;
@@ -9,8 +10,6 @@ namespace K8sConsul.Agent.Diagnostics.Checks;
 /// <summary>Whether each service has a healthy instance. As in DNS, an instance with a warning counts as healthy.</summary>
 internal static class ServiceCheck
 {
-    public const string SidecarSuffix = "-sidecar-proxy";
-
     private const string Down = "service-down";
 
     private const string AliasType = "alias";
@@ -66,7 +65,7 @@ internal static class ServiceCheck
 
     /// <returns>The name itself, unless it is that of a sidecar.</returns>
     public static string ServedBy(string name) =>
-        name.EndsWith(SidecarSuffix, StringComparison.Ordinal) ? name[..^SidecarSuffix.Length] : name;
+        name.EndsWith(Sidecars.Suffix, StringComparison.Ordinal) ? name[..^Sidecars.Suffix.Length] : name;
 
     /// <summary>Whoever names a service with <c>-service</c> needs a healthy instance of it now.</summary>
     private static bool IsExcused(ServiceTotals service, Observations seen) =>
