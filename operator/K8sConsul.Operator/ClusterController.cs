@@ -57,12 +57,13 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         var objects = new ObjectApplier(api, layout => IsAtRest(layout.Cluster), time);
         var fitter = new PodFitter(api, events);
         var trial = new TemplateTrial(api, objects);
+        var pods = new PodStopper(api);
         var forwarder = new DnsForwarder(api, time);
         _reader = new ClusterReader(api, consul, time);
         _finalizer = new ClusterFinalizer(api, forwarder);
         _mesh = new MeshReconciler(api, consul, objects, time);
         _warnings = new ExpiringCache(TimeSpan.FromMinutes(1), time);
-        var hibernation = new HibernationReconciler(api, trial);
+        var hibernation = new HibernationReconciler(api, trial, pods);
         var requests = new RequestReconciler(api);
         _whileHibernated = [hibernation, requests];
         _reconcilers =
@@ -74,18 +75,15 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new ObjectsReconciler("ServiceAccounts", objects, ClusterObjects.ServiceAccounts, Workloads.All),
             new ObjectsReconciler("RegistratorRbac", objects, ClusterObjects.RegistratorRbac),
             new WanServiceReconciler(api, objects),
-            new AclSecretReconciler(api, consul),
-            new AclReconciler(consul, time),
-            new GossipReconciler(api, consul),
-            new TlsReconciler(api, consul, objects, time),
+            new CredentialReconciler(api, consul, new CredentialWriter(api, consul, objects, pods, time), time),
             new LabelReconciler(api, time),
 
             // The workloads.
             hibernation,
             new StatefulSetReconciler(api, objects, fitter, trial),
-            new AgentReconciler(api, objects, fitter, trial),
+            new AgentReconciler(api, objects, fitter, trial, pods),
             requests,
-            new ServerReconciler(api, consul),
+            new ServerReconciler(api, consul, pods),
             new VolumeReconciler(api),
 
             // Nothing above depends on these.
@@ -242,10 +240,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
-            context.Block(reconciler.BlockedByFailure(context));
-            IEnumerable<Exception> causes = failure is AggregateException several ? several.InnerExceptions : [failure];
-            context.Failures.AddRange(causes.Select(cause => Problem.Of(reconciler.Name, cause)));
-            context.IsPolling |= failure is KubeApiException { IsConflict: true };
+            context.Fail(reconciler.Name, failure, reconciler.BlockedByFailure(context));
         }
     }
 

@@ -1,4 +1,4 @@
-using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Credentials;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Tests;
@@ -61,7 +61,7 @@ public sealed class CertificatePlanTests
         var server = new ServerPod { Name = "server", NotReadyFor = ServerPlan.LostAfter, IsPending = isPending };
         Consensus? consensus = isHealthy is { } healthy ? new Consensus { Peers = [new() { Name = "server", IsHealthy = healthy }] } : null;
 
-        Assert.Equal(isSkipped, CertificateStore.IsSkipped(server, consensus));
+        Assert.Equal(isSkipped, CertificateDelivery.IsSkipped(server, consensus));
     }
 
     [Theory]

@@ -50,6 +50,8 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             ? new AgentAccess(token, authorities ?? string.Empty, ClusterCertificates.RoleName(cluster.Spec, isServer))
             : AgentAccess.Plain with { Token = token };
 
+    public static bool IsServer(V1Pod pod) => pod.Metadata.Label(ClusterLayout.ComponentLabel) == "server";
+
     public static bool HasCertificate(V1Pod pod) => ClusterCertificates.StageOf(pod.Metadata) != TlsStage.Off;
 
     private AgentRollout RolloutOf(ClusterState state)

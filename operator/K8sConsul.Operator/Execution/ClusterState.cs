@@ -51,6 +51,12 @@ public sealed record ClusterState
         Layout.Primary is not { } primary
         || Cluster.Status?.Federation?.Datacenters?.Any(other => other.Name == primary && other.Servers > 0) == true;
 
+    /// <summary>The address of a server that can write tokens, or null. A server without ACLs might be the leader.</summary>
+    public string? AclServer =>
+        PresentServerPods.All(static pod => ClusterTokens.ModeOf(pod.Metadata) != AccessMode.Off) && IsPrimaryJoined
+            ? Consul?.Address
+            : null;
+
     /// <summary>Whether other datacenters or HashiCorp's agents use the gossip key. This operator does not know their copies.</summary>
     public bool IsKeyShared => Cluster.Status?.Federation?.Datacenters is { Count: > 0 } || Cluster.Spec.Migration is not null;
 

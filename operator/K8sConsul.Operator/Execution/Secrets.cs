@@ -28,32 +28,10 @@ internal static class Secrets
     /// <exception cref="ReconcileException">The Secret does not exist.</exception>
     public static async Task<V1Secret> RequireSecretAsync(
         this KubeApi api, ClusterLayout layout, string name, CancellationToken cancellation) =>
-        await api.GetSecretAsync(layout, name, cancellation)
-        ?? throw new ReconcileException("SecretMissing", $"the Secret {name} does not exist: create it, or correct its name in the spec");
+        await api.GetSecretAsync(layout, name, cancellation) ?? throw Missing(name);
 
-    /// <summary>Creates a Secret that lives as long as the servers' volumes.</summary>
-    public static Task<V1Secret> CreateRetainedSecretAsync(
-        this KubeApi api, ClusterLayout layout, string name, string component, (string, string)[] entries, CancellationToken cancellation)
-    {
-        var created = new V1Secret { Metadata = layout.OwnerlessMetadata(layout.Namespace, name, component), Data = Data(entries) };
-        return api.CreateAsync(KubeResources.Secrets, created, cancellation);
-    }
-
-    /// <summary>Gets such a Secret, which the user may have created in advance, or null.</summary>
-    public static async Task<V1Secret?> GetRetainedSecretAsync(
-        this KubeApi api, ClusterLayout layout, string name, string component, CancellationToken cancellation)
-    {
-        V1Secret? secret = await api.GetSecretAsync(layout, name, cancellation);
-        if (secret is null || !Ownership.IsOwned(secret, layout.Name, component)
-            || Ownership.RetentionPatch(secret.Metadata) is not { } patch)
-        {
-            return secret;
-        }
-
-        // An earlier release created it with the label by which Argo CD tracks objects.
-        patch["metadata"]!["labels"] = new JsonObject { [ClusterLayout.InstanceLabel] = null };
-        return await api.MergeAsync(KubeResources.Secrets, layout.Namespace, name, patch, cancellation);
-    }
+    public static ReconcileException Missing(string name) =>
+        new("SecretMissing", $"the Secret {name} does not exist: create it, or correct its name in the spec");
 
     /// <summary>Changes all entries at once, unless the Secret changed since it was read. A null value removes an entry.</summary>
     public static Task<V1Secret> UpdateSecretAsync(

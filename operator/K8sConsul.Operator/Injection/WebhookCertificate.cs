@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using k8s.Models;
 using K8sConsul.Contracts.Certificates;
+using K8sConsul.Operator.Credentials;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
@@ -31,7 +32,7 @@ internal sealed record WebhookCertificate(IssuedCertificate Pair, string Ca, str
             return this;
         }
 
-        var from = new DateTimeOffset(now - CertificateStore.ClockSkew);
+        var from = new DateTimeOffset(now - CertificateDelivery.ClockSkew);
         IssuedCertificate root = CertificateAuthority.Create(Days, [], from);
         CertificateWish wish = endpoint.Address is { } direct
             ? new(OperatorIdentity.Name, [], [direct.Address], [], Days)

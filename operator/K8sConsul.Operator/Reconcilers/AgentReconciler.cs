@@ -8,7 +8,8 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Writes the agents' DaemonSet and configuration. It also carries out <see cref="RolloutPlan"/>.</summary>
-internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFitter fitter, TemplateTrial trial) : ISubReconciler
+internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFitter fitter, TemplateTrial trial, PodStopper pods)
+    : ISubReconciler
 {
     public string Name => "Agents";
 
@@ -74,11 +75,7 @@ internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFit
     private async Task ReplaceAsync(ReconcileContext context, CancellationToken cancellationToken)
     {
         IReadOnlyList<AgentPod> outdated = context.State.AgentRollout.Replace;
-        foreach (AgentPod pod in outdated)
-        {
-            await api.DeleteAsync(KubeResources.Pods, context.Layout.Namespace, pod.Name, cancellationToken, pod.Uid);
-        }
-
+        await pods.StopAsync(context, context.State.AgentPods.Where(pod => outdated.Any(it => it.Uid == pod.Uid())), cancellationToken);
         if (outdated.Count > 0)
         {
             context.Events.Add((Operations.UpdateAgents, "outdated agents are replaced, although some nodes are unavailable"));

@@ -1,3 +1,4 @@
+using K8sConsul.Operator.Execution;
 using K8sConsul.Outcomes;
 
 namespace K8sConsul.Operator.Reconcilers;

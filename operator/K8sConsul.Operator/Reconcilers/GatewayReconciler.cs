@@ -49,7 +49,7 @@ internal sealed class GatewayReconciler(KubeApi api, IConsulGateway consul, Obje
         var identities = MeshIdentities.Of(context.Cluster);
         if (identities.HasAcls)
         {
-            if (AclReconciler.ServerOf(context.State) is not { } server)
+            if (context.State.AclServer is not { } server)
             {
                 return GatewayReport.WaitingForServers;
             }

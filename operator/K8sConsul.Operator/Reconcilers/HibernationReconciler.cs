@@ -10,7 +10,7 @@ namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Carries out <see cref="Hibernate"/>, and starts the agents after it. Servers return as after any scale to zero.</summary>
 /// <remarks>It only patches the workloads. They keep their stages and templates, and an invalid spec prevents neither direction.</remarks>
-internal sealed class HibernationReconciler(KubeApi api, TemplateTrial trial) : ISubReconciler
+internal sealed class HibernationReconciler(KubeApi api, TemplateTrial trial, PodStopper pods) : ISubReconciler
 {
     /// <summary>The phase, and the reason of the conditions.</summary>
     public const string Hibernated = "Hibernated";
@@ -62,7 +62,7 @@ internal sealed class HibernationReconciler(KubeApi api, TemplateTrial trial) : 
     {
         if (context.State.Servers is not { } servers)
         {
-            await api.DeletePodsAsync(context.State.ServerPods, cancellationToken);
+            await pods.StopAsync(context, context.State.ServerPods, cancellationToken);
         }
         else if (servers.Spec.Replicas > 0)
         {

@@ -1,13 +1,6 @@
-namespace K8sConsul.Operator.Reconcilers;
+using K8sConsul.Operator.Planning;
 
-[Flags]
-internal enum Workloads
-{
-    None = 0,
-    Servers = 1,
-    Agents = 2,
-    All = Servers | Agents,
-}
+namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>One concern of a ConsulCluster. It is idempotent, and throws when it fails.</summary>
 internal interface ISubReconciler

@@ -34,7 +34,7 @@ internal sealed class MeshCaReconciler(IConsulGateway consul, TimeProvider time)
         }
 
         // Servers read Vault's files only after they have been restarted with the new settings.
-        string? server = context.Layout.Access == AccessStage.Off ? context.State.Consul?.Address : AclReconciler.ServerOf(context.State);
+        string? server = context.Layout.Access == AccessStage.Off ? context.State.Consul?.Address : context.State.AclServer;
         bool hasTemplate = !context.IsPlanStale && !context.IsBlocked(Workloads.Servers);
         if (server is null || !hasTemplate || context.Step is not Rest || context.State.Observed.Pods.Any(pod => pod.IsOutdated))
         {

@@ -1,6 +1,7 @@
 using k8s.Models;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Reconcilers;

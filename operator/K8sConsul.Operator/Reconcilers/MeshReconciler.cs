@@ -111,7 +111,7 @@ internal sealed class MeshReconciler(KubeApi api, IConsulGateway consul, ObjectA
             return true;
         }
 
-        if (AclReconciler.ServerOf(context.State) is not { } server)
+        if (context.State.AclServer is not { } server)
         {
             return false;
         }

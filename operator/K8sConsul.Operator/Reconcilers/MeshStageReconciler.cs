@@ -2,6 +2,7 @@ using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Entities.Injection;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 

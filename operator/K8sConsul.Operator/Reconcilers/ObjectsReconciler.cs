@@ -1,6 +1,7 @@
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
 

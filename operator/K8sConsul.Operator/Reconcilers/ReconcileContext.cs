@@ -1,4 +1,5 @@
 using k8s.Models;
+using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
@@ -82,7 +83,14 @@ internal sealed class ReconcileContext
 
     public StatusReports Reports { get; }
 
-    public V1Secret? AclSecret { get; set; }
+    /// <param name="name">See <see cref="ISubReconciler.Name"/>.</param>
+    public void Fail(string name, Exception failure, Workloads blocked)
+    {
+        Block(blocked);
+        IEnumerable<Exception> causes = failure is AggregateException several ? several.InnerExceptions : [failure];
+        Failures.AddRange(causes.Select(cause => Problem.Of(name, cause)));
+        IsPolling |= failure is KubeApiException { IsConflict: true };
+    }
 
     public void Block(Workloads workloads) => _blocked |= workloads;
 

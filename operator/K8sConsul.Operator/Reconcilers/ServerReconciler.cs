@@ -7,7 +7,7 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Carries out the step of the <see cref="ClusterPlan"/>. A step may be repeated or interrupted.</summary>
-internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISubReconciler
+internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul, PodStopper pods) : ISubReconciler
 {
     public string Name => "Servers";
 
@@ -19,7 +19,7 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISu
         }
         else if (CarriesOut(context))
         {
-            await ExecuteAsync(context.Step, context.State, cancellation);
+            await ExecuteAsync(context, cancellation);
             context.Record(context.Step);
         }
     }
@@ -39,24 +39,25 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISu
         _ => true,
     };
 
-    private Task ExecuteAsync(Step step, ClusterState state, CancellationToken cancellation)
+    private Task ExecuteAsync(ReconcileContext context, CancellationToken cancellation)
     {
+        ClusterState state = context.State;
         ClusterLayout layout = state.Layout;
-        return step switch
+        return context.Step switch
         {
             CreateServers create => ScaleAsync(state, create.Replicas, cancellation),
             AddServer add => ScaleAsync(state, add.Replicas, cancellation),
             RemoveServer remove => RemoveAsync(state, remove, cancellation),
-            ReplaceServer replace => ReplaceAsync(state, replace, cancellation),
+            ReplaceServer replace => ReplaceAsync(context, replace, cancellation),
             TransferLeadership transfer => consul.TransferLeadershipAsync(AddressOf(state), transfer.ToId, cancellation),
-            RestartServer restart => api.DeleteAsync(KubeResources.Pods, layout.Namespace, restart.Name, cancellation, restart.Uid),
+            RestartServer restart => StopAsync(context, restart.Uid, cancellation),
             ForgetMember forget => consul.ForgetAsync(AddressOf(state), forget.Name, cancellation),
             SetMinQuorum set => consul.SetMinQuorumAsync(AddressOf(state), set.Servers, cancellation),
             DeleteVolume delete => DeleteClaimAsync(state, delete.Claim, cancellation),
             DiscardClaim discard => DeleteClaimAsync(state, discard.Claim, cancellation),
             RestartBootstrap => api.DeleteAsync(
                 KubeResources.StatefulSets, layout.Namespace, layout.ServersName, cancellation, state.Servers!.Metadata.Uid, "Foreground"),
-            _ => throw new UnreachableException(step.ToString()),
+            _ => throw new UnreachableException(context.Step.ToString()),
         };
     }
 
@@ -71,24 +72,24 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul) : ISu
         await ScaleAsync(state, remove.Replicas, cancellation);
     }
 
-    private async Task ReplaceAsync(ClusterState state, ReplaceServer replace, CancellationToken cancellationToken)
+    private async Task ReplaceAsync(ReconcileContext context, ReplaceServer replace, CancellationToken cancellationToken)
     {
+        ClusterState state = context.State;
         if (replace.PeerId is not null)
         {
             await consul.RemovePeerAsync(AddressOf(state), replace.PeerId, cancellationToken);
         }
 
         await DeleteClaimAsync(state, replace.Claim, cancellationToken);
-        if (replace.PodUid is not null)
-        {
-            await api.DeleteAsync(KubeResources.Pods, state.Layout.Namespace, replace.Name, cancellationToken, replace.PodUid);
-        }
-
+        await StopAsync(context, replace.PodUid, cancellationToken);
         if (state.Cluster.Metadata.Annotation(ReplacementPlan.RequestAnnotation) is not null)
         {
             await api.RemoveAnnotationAsync(state.Cluster, ReplacementPlan.RequestAnnotation, cancellationToken);
         }
     }
+
+    private Task StopAsync(ReconcileContext context, string? uid, CancellationToken cancellationToken) =>
+        pods.StopAsync(context, context.State.ServerPods.Where(pod => pod.Metadata.Uid == uid), cancellationToken);
 
     private Task ScaleAsync(ClusterState state, int replicas, CancellationToken cancellation) =>
         api.ScaleAsync(KubeResources.StatefulSets, state.Servers!, replicas, cancellation);

@@ -1,4 +1,5 @@
 using K8sConsul.Entities;
+using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Forwarding;
 using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Planning;

@@ -101,7 +101,7 @@ internal sealed class SelfServiceReconciler(
             Unassigned = unassigned,
         };
 
-        if (state.Token.Length > 0 && AclReconciler.ServerOf(state) is not null)
+        if (state.Token.Length > 0 && state.AclServer is not null)
         {
             await new AclSync(context).RunAsync();
         }

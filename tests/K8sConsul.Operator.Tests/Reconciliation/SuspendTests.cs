@@ -23,7 +23,9 @@ public sealed class SuspendTests
         using var server = new SimulatedApiServer(_time);
         using KubeApi api = server.Connect();
         _cluster.Spec.Tls.Mode = "auto";
-        var reconciler = new TlsReconciler(api, new ScriptedConsul(), new ObjectApplier(api, static _ => true, _time), _time);
+        var consul = new ScriptedConsul();
+        var writer = new CredentialWriter(api, consul, new ObjectApplier(api, static _ => true, _time), new PodStopper(api), _time);
+        var reconciler = new CredentialReconciler(api, consul, writer, _time);
         string name = Context().Layout.ServerCertificateSecretName;
 
         await AssertRenewsAsync(reconciler, () => server.Find(KubeResources.Secrets, name)!);

@@ -61,7 +61,7 @@ internal sealed class S3Credentials(Func<string, string> variable)
             WebIdentityToken = (await File.ReadAllTextAsync(tokenFile, cancellationToken).ConfigureAwait(false)).Trim(),
             DurationSeconds = 3600,
         };
-        Credentials issued = (await client.AssumeRoleWithWebIdentityAsync(request, cancellationToken).ConfigureAwait(false)).Credentials;
+        Amazon.SecurityToken.Model.Credentials issued = (await client.AssumeRoleWithWebIdentityAsync(request, cancellationToken).ConfigureAwait(false)).Credentials;
         return new SessionAWSCredentials(issued.AccessKeyId, issued.SecretAccessKey, issued.SessionToken);
     }
 }

@@ -2,7 +2,7 @@ using K8sConsul.Contracts.Client;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Objects;
 
-namespace K8sConsul.Operator.Reconcilers;
+namespace K8sConsul.Operator.Execution;
 
 /// <summary>Something that the user should know, for a condition and a Warning Event.</summary>
 /// <param name="Cause">An unexpected exception, whose stack trace is logged.</param>

@@ -1,20 +1,19 @@
 using k8s.Models;
 using K8sConsul.Contracts.Certificates;
-using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 
-namespace K8sConsul.Operator.Reconcilers;
+namespace K8sConsul.Operator.Credentials;
 
 /// <summary>tls.mode secret: takes certificates, or a CA to issue them, from the user's Secrets.</summary>
 /// <remarks>Pods mount validated copies, so a broken or deleted Secret does not reach them, and a new CA can be staged.</remarks>
-internal sealed class ProvidedCertificates(KubeApi api, CertificateStore store)
+internal static class ProvidedCertificates
 {
     /// <returns>False while it waits for pods.</returns>
-    public async Task<bool> ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
+    public static bool Plan(CredentialPlan plan, MountedCertificates mounted)
     {
-        ClusterState state = context.State;
+        ClusterState state = plan.State;
         TlsSpec tls = state.Cluster.Spec.Tls;
         string[] copies = [state.Layout.ServerCertificateSecretName, state.Layout.AgentCertificateSecretName];
         if (copies.FirstOrDefault(name => name == tls.ServerSecretName || name == tls.AgentSecretName) is { } taken)
@@ -22,51 +21,50 @@ internal sealed class ProvidedCertificates(KubeApi api, CertificateStore store)
             throw ReconcileException.InvalidSpec($"tls: the operator writes the Secret {taken}; give yours another name");
         }
 
-        MountedCertificates mounted = await store.ReadAsync(state.Layout, cancellation);
-        CertificateSet wanted = await WantedAsync(state, mounted, cancellation);
+        CertificateSet wanted = WantedOf(plan, mounted);
         if (wanted.Servers != mounted.Servers?.Pair || (wanted.Agents is not null && wanted.Agents != mounted.Agents?.Pair))
         {
-            if (await store.InstallAsync(state, mounted, wanted, cancellation))
+            if (CertificateDelivery.Install(plan, mounted, wanted))
             {
-                context.Events.Add(("ChangeCertificates", "servers and agents get new certificates"));
+                plan.Add(new RecordEvent(CertificateDelivery.EventReason, "servers and agents get new certificates"));
             }
 
             return false;
         }
 
-        bool isLoaded = await store.LoadAsync(state, mounted, cancellation);
+        bool isLoaded = CertificateDelivery.Load(plan, mounted);
         if (isLoaded && wanted.Bundle != mounted.Servers.TrustedCas)
         {
-            await store.ChangeTrustAsync(state, wanted, cancellation);
-            context.Events.Add(("ChangeCertificates", "servers and agents restart with the new CA bundle"));
+            CertificateDelivery.ChangeTrust(plan, wanted);
+            plan.Add(new RecordEvent(CertificateDelivery.EventReason, "servers and agents restart with the new CA bundle"));
         }
 
         return isLoaded;
     }
 
-    private async Task<CertificateSet> WantedAsync(ClusterState state, MountedCertificates mounted, CancellationToken cancellation)
+    private static CertificateSet WantedOf(CredentialPlan plan, MountedCertificates mounted)
     {
+        ClusterState state = plan.State;
         TlsSpec tls = state.Cluster.Spec.Tls;
         string bundle = CertificateCheck.Bundle(tls switch
         {
-            { CaCert: { } ca } => await EntryAsync(ca.SecretName, ca.SecretKey ?? ClusterCertificates.CertificateEntry),
-            { ServerSecretName: { Length: > 0 } name } => await EntryAsync(name, ClusterCertificates.CaBundleEntry),
+            { CaCert: { } ca } => Entry(ca.SecretName, ca.SecretKey ?? ClusterCertificates.CertificateEntry),
+            { ServerSecretName: { Length: > 0 } name } => Entry(name, ClusterCertificates.CaBundleEntry),
             _ => throw ReconcileException.InvalidSpec("tls.mode secret needs tls.serverSecretName, or tls.caCert and tls.caKey"),
         });
         bool hasAgents = state.Cluster.Spec.Agents is { Enabled: true, Join: null or [] };
         return new CertificateSet(
             bundle,
-            await PairAsync(tls.ServerSecretName, mounted.Servers, isServer: true),
-            hasAgents ? await PairAsync(tls.AgentSecretName, mounted.Agents, isServer: false) : null);
+            Pair(tls.ServerSecretName, mounted.Servers, isServer: true),
+            hasAgents ? Pair(tls.AgentSecretName, mounted.Agents, isServer: false) : null);
 
-        async Task<string> EntryAsync(string secret, string entry) =>
-            (await api.RequireSecretAsync(state.Layout, secret, cancellation)).RequiredEntry(entry);
+        string Entry(string secret, string entry) => plan.RequiredSecret(secret).RequiredEntry(entry);
 
-        async Task<IssuedCertificate> PairAsync(string? secretName, CertificateInUse? present, bool isServer)
+        IssuedCertificate Pair(string? secretName, CertificateInUse? present, bool isServer)
         {
             if (!string.IsNullOrEmpty(secretName))
             {
-                V1Secret secret = await api.RequireSecretAsync(state.Layout, secretName, cancellation);
+                V1Secret secret = plan.RequiredSecret(secretName);
                 var pair = new IssuedCertificate(
                     secret.RequiredEntry(ClusterCertificates.CertificateEntry), secret.RequiredEntry(ClusterCertificates.KeyEntry));
                 return Validated(state, pair, bundle, isServer, $"the certificate in the Secret {secretName}");
@@ -74,11 +72,12 @@ internal sealed class ProvidedCertificates(KubeApi api, CertificateStore store)
 
             SecretEntrySpec key = tls.CaKey ?? throw ReconcileException.InvalidSpec(
                 $"tls.mode secret needs tls.{(isServer ? "server" : "agent")}SecretName or tls.caKey");
-            string caKey = await EntryAsync(key.SecretName, key.SecretKey ?? ClusterCertificates.KeyEntry);
+            string caKey = Entry(key.SecretName, key.SecretKey ?? ClusterCertificates.KeyEntry);
             return present is { Certificate.HasWantedNames: true } && !present.Certificate.Validity.IsDue(new DateTimeOffset(state.Now))
                 && CertificateCheck.ErrorOf(present.Pair, bundle, state.Now) is null
                     ? present.Pair
-                    : Validated(state, CertificateStore.Issue(state, bundle, caKey, isServer), bundle, isServer, "a certificate of the CA");
+                    : Validated(
+                        state, CertificateDelivery.Issue(state, bundle, caKey, isServer), bundle, isServer, "a certificate of the CA");
         }
     }
 
