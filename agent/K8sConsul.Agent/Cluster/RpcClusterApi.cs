@@ -48,6 +48,9 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// </summary>
     private static readonly TimeSpan ProbeHold = TimeSpan.FromSeconds(3.5);
 
+    /// <summary>An agent calls a server every few seconds, so after this long without a response, a timeout is no accident.</summary>
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(3);
 
     private readonly RpcPool _pool;
@@ -67,6 +70,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     private readonly Counter _failures;
     private readonly Counter _exceeded;
     private volatile bool _hasReachedServer;
+    private long _reachedAt;
     private Task _rebalancing = Task.CompletedTask;
 
     public RpcClusterApi(
@@ -86,6 +90,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         _lan = lan;
         _cluster = cluster;
         _time = time;
+        _reachedAt = time.GetTimestamp();
         _pool = new RpcPool(time, tls, source.Datacenter);
         _sender = new ApiForwarder(_pool, memory, _time);
         _forwarder = new WatchedForwarder(_sender, source);
@@ -118,7 +123,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         var backoff = new ExponentialBackoff(holdTimeout / HoldFraction, holdTimeout);
         int retries = 0;
         string failure = "No known Consul servers";
-        bool hasTimedOut = false;
+        bool mayBeBusy = false;
 
         // Reports must not use up the applications' limit, and must get through when it is exceeded.
         if (!request.Path.StartsWith(ReportSchedule.Path, StringComparison.Ordinal) && !TryStartCall())
@@ -134,7 +139,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             bool mustWait = _tls.AwaitsCertificate;
             ClientChoice choice = _cluster.Current;
             IReadOnlyList<string> servers = mustWait ? [] : _order.Arrange(choice.Addresses);
-            failure = mustWait ? WhyNoCertificate() : failure;
+            failure = mustWait && choice.Addresses.Count > 0 ? WhyNoCertificate() : failure;
             foreach (string server in servers)
             {
                 try
@@ -157,7 +162,8 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
                 {
                     _failures.Increment();
                     failure = ErrorOf(error, server);
-                    hasTimedOut |= error.StatusCode == StatusCode.DeadlineExceeded;
+                    mayBeBusy |= error.StatusCode == StatusCode.DeadlineExceeded
+                        && _time.GetElapsedTime(Volatile.Read(ref _reachedAt)) < SilenceMax;
                     _order.MoveToEnd(server);
                     if (choice.InUse is null || choice.InUse == _cluster.Current.InUse)
                     {
@@ -183,7 +189,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
             TimeSpan wait = backoff.Pause(retries++);
             TimeSpan nextAttempt = _time.GetElapsedTime(started) + wait;
-            if ((servers.Count == 0 && !mustWait) || nextAttempt > HoldOf(request, holdTimeout, hasTimedOut))
+            if ((servers.Count == 0 && !mustWait) || nextAttempt > HoldOf(request, holdTimeout, mayBeBusy))
             {
                 string? cause = KnownServers == 0 ? _lan.ForeignServers?.LastFound ?? _cluster.Current.WhyNoServers : null;
                 return Unreached(cause is null ? failure : $"{failure}: {cause}");
@@ -257,6 +263,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     {
         work.Succeeded();
         _hasReachedServer = true;
+        Volatile.Write(ref _reachedAt, _time.GetTimestamp());
     }
 
     /// <summary>Requests fail until an agent has joined, which is no fault. If it never does, its syncs and reports show that.</summary>
@@ -308,8 +315,8 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         (response.Code == RefusalCode.NoLeader || ResponseAge.Of(response) > AgeMax) && IsForOwnDatacenter(request, localDatacenter);
 
     /// <summary>How long a request is repeated. A server that misses the short timeout of a probe may only be busy.</summary>
-    internal static TimeSpan HoldOf(ApiRequest request, TimeSpan configured, bool hasTimedOut) =>
-        IsProbe(request) && !hasTimedOut && configured > ProbeHold ? ProbeHold : configured;
+    internal static TimeSpan HoldOf(ApiRequest request, TimeSpan configured, bool mayBeBusy) =>
+        IsProbe(request) && !mayBeBusy && configured > ProbeHold ? ProbeHold : configured;
 
     private static bool IsProbe(ApiRequest request) =>
         request.Path == "/v1/status/leader" && request.Query.Has("probe") && !request.Query.Has("dc");

@@ -38,9 +38,9 @@ public sealed class RpcClusterApiTests
     [InlineData("probe", true, false)]
     [InlineData("probe&dc=dc2", false, false)]
     [InlineData("", false, false)]
-    public void Only_a_probe_whose_error_names_a_cause_ends_before_the_status_does(string query, bool hasTimedOut, bool endsEarly)
+    public void Only_a_probe_whose_error_names_a_cause_ends_before_the_status_does(string query, bool mayBeBusy, bool endsEarly)
     {
-        TimeSpan hold = RpcClusterApi.HoldOf(Request(query, "/v1/status/leader"), TimeSpan.FromSeconds(7), hasTimedOut);
+        TimeSpan hold = RpcClusterApi.HoldOf(Request(query, "/v1/status/leader"), TimeSpan.FromSeconds(7), mayBeBusy);
 
         Assert.Equal(endsEarly, hold < Observer.DefaultTimeout);
     }
