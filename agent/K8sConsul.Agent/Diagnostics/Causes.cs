@@ -25,8 +25,8 @@ internal static class Causes
     private static readonly Func<Problem, Problem, bool>[] _rules =
     [
         Outage, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, CutOffAgent, DeniedCertificate, RefusedMember,
-        Isolation, AgentToken, ServiceToken, DeniedService, NoConnections, TakenNodeId, SameDuplicate, LostNode, UnwellServer,
-        FailingService, StoppedProxy, Issuing, LostDatacenter, WrongClock, SameError,
+        Isolation, NoAcls, AgentToken, ServiceToken, UnknownProxy, DeniedService, NoConnections, TakenNodeId, SameDuplicate, LostNode,
+        UnwellServer, FailingService, StoppedProxy, Issuing, LostDatacenter, WrongClock, SameError,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -119,8 +119,15 @@ internal static class Causes
     private static bool RefusedMember(Problem cause, Problem effect) =>
         Is(cause, JobKinds.Rejoin.Name) && Is(effect, "agent-failed", "server-silent") && Covers([.. WordsOf(cause)], effect.Nodes);
 
-    /// <summary>A server that is cut off takes all other members for failed.</summary>
-    private static bool Isolation(Problem cause, Problem effect) => cause.MayBeCutOff && Is(effect, "agent-failed");
+    /// <summary>A server that is cut off takes all other members for failed. No server can be removed without a leader.</summary>
+    private static bool Isolation(Problem cause, Problem effect) =>
+        Is(effect, "agent-failed") && (cause.MayBeCutOff || (Is(cause, "no-leader") && effect.IsOfServers));
+
+    private static bool NoAcls(Problem cause, Problem effect) =>
+        Is(cause, DefaultPolicyProblems.Kind)
+        && effect.Part == "agents"
+        && Is(effect, FindingNames.Silent, JobKinds.Report.Name)
+        && IsAtSameNodes(cause, effect);
 
     private static bool AgentToken(Problem cause, Problem effect)
     {
@@ -149,6 +156,14 @@ internal static class Causes
         && IsAtSameNodes(cause, effect)
         && effect.FailingServices.Count > 0
         && effect.FailingServices.All(proxy => Mentions(cause, ServiceCheck.ServedBy(proxy)));
+
+    /// <summary>The leader cannot name a proxy whose registration is denied, and lists those of all nodes in one finding.</summary>
+    private static bool UnknownProxy(Problem cause, Problem effect) =>
+        cause.Error == ErrorKind.RegistrationDenied
+        && effect is { Part: "mesh", Kind: FindingNames.Silent }
+        && effect.FailingServices.Contains(string.Empty, StringComparer.Ordinal)
+        && effect.FailingServices.All(proxy => proxy.Length == 0 || Mentions(cause, ServiceCheck.ServedBy(proxy)))
+        && Covers(effect.Nodes, cause.Nodes);
 
     private static bool DeniedService(Problem cause, Problem effect) =>
         cause.Error == ErrorKind.RegistrationDenied
@@ -202,7 +217,7 @@ internal static class Causes
     private static bool StoppedProxy(Problem cause, Problem effect) =>
         Is(cause, FindingNames.Silent)
         && Is(effect, Names(JobKinds.Upstream, JobKinds.Ejection))
-        && effect.Error == ErrorKind.Refused
+        && effect.Error is ErrorKind.Refused or ErrorKind.Timeout
         && Covers([.. cause.FailingServices.Select(ServiceCheck.ServedBy)], effect.NeededServices);
 
     /// <summary>Two proxies of one service that fail at the same job with different errors do not explain each other.</summary>

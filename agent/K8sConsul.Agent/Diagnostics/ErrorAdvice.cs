@@ -47,6 +47,7 @@ public static class ErrorAdvice
     public static string? ForAgentTls(ErrorKind error) => error switch
     {
         ErrorKind.NoCertificate => ConfigureAgentToken,
+        ErrorKind.NoSigning => "Set auto_encrypt.allow_tls on all servers, and restart them one at a time.",
         ErrorKind.Certificate or ErrorKind.ExpiredCertificate => CheckAgentCa,
         _ => null,
     };
@@ -79,6 +80,9 @@ public static class ErrorAdvice
         {
             ErrorKind.Certificate when job == JobKinds.TlsFiles.Name =>
                 "Install a certificate that the cluster's CA has signed, or correct ca_file. Then send that agent SIGHUP.",
+            ErrorKind.UnknownDatacenter when job == JobKinds.ProxyConfig.Name =>
+                "Compare that datacenter with \"consul catalog datacenters\". Correct it in the upstream or in the service-resolver that "
+                + "names it, or join it.",
             ErrorKind.ServerDiskFull => "Free space on the disks of the servers' data directories, or enlarge them.",
             ErrorKind.DiskFull when !_ownFiles.Contains(job, StringComparer.Ordinal) =>
                 "Free space on the disk of that agent's data directory, or enlarge it.",
@@ -104,7 +108,8 @@ public static class ErrorAdvice
     {
         ErrorKind.Denied when job != JobKinds.Views.Name => SetAgentToken,
         ErrorKind.RegistrationDenied =>
-            "Register that service or check again, with a valid token that may write it. If it has a proxy, start that with the token too.",
+            "Register that service or check again, with a valid token that may write it. If it has a proxy, start that with the token too. "
+            + "A token is not found if it was deleted, has expired, or is newer than a snapshot that was restored.",
         ErrorKind.Memory => "Delete data, or raise the memory limit of all servers.",
         ErrorKind.Refused => "Start the server that the error names. If it runs, open its port 8300 for TCP in the firewalls on the way.",
         ErrorKind.Timeout when job == JobKinds.Rpc.Name => OpenRpcPort,

@@ -47,6 +47,12 @@ public enum ErrorKind
     /// <summary>A server cannot pass a request on to HashiCorp's Consul.</summary>
     Relay,
 
+    /// <summary>The servers lack <c>auto_encrypt.allow_tls</c>.</summary>
+    NoSigning,
+
+    /// <summary>No server of the datacenter that a request names is known.</summary>
+    UnknownDatacenter,
+
     WrongDatacenter,
     Memory,
 

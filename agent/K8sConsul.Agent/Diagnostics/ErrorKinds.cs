@@ -9,6 +9,8 @@ public static class ErrorKinds
     [
         ("part of wrong datacenter", ErrorKind.WrongDatacenter),
         ("relaying to HashiCorp's Consul at", ErrorKind.Relay),
+        ("No path to datacenter", ErrorKind.UnknownDatacenter),
+        ("set auto_encrypt.allow_tls", ErrorKind.NoSigning),
         ("(auto_encrypt)", ErrorKind.NoCertificate),
         ("x509: certificate has expired", ErrorKind.ExpiredCertificate),
         ("x509: ", ErrorKind.Certificate),

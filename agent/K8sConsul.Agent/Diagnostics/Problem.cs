@@ -29,6 +29,9 @@ public sealed record Problem(string Kind, Severity Severity, string Symptom, str
     /// <summary>Whether the server that has found it reaches no other member, and so may be the only one with a fault.</summary>
     public bool MayBeCutOff { get; init; }
 
+    /// <summary>Whether all its nodes are servers.</summary>
+    public bool IsOfServers { get; init; }
+
     /// <summary>Where it was seen. An empty name stands for those that are not known.</summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 

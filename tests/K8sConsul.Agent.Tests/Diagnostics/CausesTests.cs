@@ -44,6 +44,7 @@ public sealed class CausesTests
     [InlineData("audit@a=failed|watch-program@a=failed", "watch-program audit")]
     [InlineData("sync@a=ACLs deny the service db: no|upstream@b/web/db=db: no such service", "sync(upstream)")]
     [InlineData("sync@a=ACLs deny the service db2: no|upstream@b/web/db=db: no such service", "sync upstream")]
+    [InlineData("silent@a/db|upstream@b/web/db=connect to 10.0.0.5:21000: timed out", "silent(upstream)")]
     public void Reports_are_grouped_only_with_evidence(string findings, string expected) => Assert.Equal(expected, Shape(Seen(findings)));
 
     [Theory]
@@ -107,6 +108,7 @@ public sealed class CausesTests
     [InlineData("http@a=No space left on device", "Free space")]
     [InlineData("upstream@a/web/db=db: no such service", "consul catalog services")]
     [InlineData("upstream@a/web/db=expected db in dc1, but the peer is spiffe://x/svc/web", "an address at which other machines")]
+    [InlineData("proxy-config@a/web=No path to datacenter", "service-resolver")]
     [InlineData("rpc@a=something new", "The job's advice.")]
     public void The_advice_follows_the_error(string finding, string advice) =>
         Assert.Contains(advice, Assert.Single(Diagnosis.Of(Seen(finding), skipped: []).Problems()).NextStep, StringComparison.Ordinal);
@@ -133,6 +135,8 @@ public sealed class CausesTests
     [InlineData("this agent cannot ask a server for its certificate: x509: certificate signed by unknown authority", "its ca_file")]
     [InlineData("lost the connection to server s1 at 10.0.0.1:8300: connection reset by peer", "If the servers use TLS")]
     [InlineData("cannot connect to server s1 at 10.0.0.1:8300: connection refused", "open their port 8300")]
+    [InlineData("no response from server s1 at 10.0.0.1:8300: context deadline exceeded", "open their port 8300")]
+    [InlineData("the server does not sign certificates: set auto_encrypt.allow_tls there", "Set auto_encrypt.allow_tls")]
     public void An_agent_that_can_verify_no_token_still_gets_advice_for_its_error(string error, string advice)
     {
         Observations seen = Seen("") with { Leader = new(null, Gap.OfRefusal(500, error, "no permission")) };

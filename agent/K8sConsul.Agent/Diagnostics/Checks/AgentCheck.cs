@@ -79,6 +79,7 @@ internal static class AgentCheck
             + $"If {names[0]} runs, the others cannot reach {address}, so check its advertise_addr and the firewalls.")
         {
             Nodes = names,
+            IsOfServers = Array.TrueForAll(members, static member => member.IsServer),
         };
         if (names is [var only] && only == seen.Agent.Value?.Name)
         {

@@ -67,7 +67,7 @@ internal static class IsolationProblems
         ErrorKind kind = ErrorKinds.Of(error);
         string[] alive = LiveServers(seen);
         bool lacksTls = seen.Agent.Value is { Certificates.Count: 0 };
-        string nextStep = gap.NextStep ?? ErrorAdvice.ForAgentTls(kind) ?? StepWithoutCause(seen, kind);
+        string nextStep = gap.NextStep ?? ErrorAdvice.ForAgentTls(kind) ?? StepWithoutCause(seen, gap, kind);
         if (kind == ErrorKind.Closed)
         {
             nextStep = lacksTls ? AddTls : CompareTls;
@@ -87,9 +87,9 @@ internal static class IsolationProblems
         };
     }
 
-    private static string StepWithoutCause(Observations seen, ErrorKind error)
+    private static string StepWithoutCause(Observations seen, Gap gap, ErrorKind error)
     {
-        if (error == ErrorKind.Refused)
+        if (gap.Kind != GapKind.NoResponse && error is ErrorKind.Refused or ErrorKind.Timeout)
         {
             return $"{StartServers(seen)} If they run, open their port 8300 for TCP in the firewalls on the way.";
         }
@@ -97,7 +97,8 @@ internal static class IsolationProblems
         // Without a server, the agent can verify no token but its recovery token, so it does not tell why it cannot join.
         string look = seen.Agent.HasValue ? "read this agent's log." : "read this agent's log, or pass its agent_recovery token.";
         return $"{StartServers(seen)} If they run, {look} If the log says \"No installed keys\", the gossip key is wrong. "
-            + "Otherwise run \"consul status\" on a server, and check retry_join, the certificates, and the ports 8300 and 8301.";
+            + "Otherwise run \"consul status\" on a server, and check retry_join, the datacenter's name, the certificates, "
+            + "and the ports 8300 and 8301.";
     }
 
     /// <returns>Each with the address of its RPC port.</returns>
