@@ -23,7 +23,7 @@ internal static class PodPlacement
         selector.TryAdd(OperatingSystemLabel, "linux");
         template.Spec.NodeSelector = selector;
 
-        // A backup or a restore is not tried again, so it keeps its node until it ends.
+        // A backup or a restore would be lost halfway, so it keeps its node until it ends.
         if (template.Spec.RestartPolicy != "Never")
         {
             MarkScratchVolumes(template);

@@ -16,9 +16,14 @@ public sealed class BackupController(KubeApi api, EventRecorder events, string o
 {
     private const string InvalidSpec = "InvalidSpec";
 
+    /// <summary>The reason of the condition while a backup whose pod was evicted waits to be repeated.</summary>
+    private const string Interrupted = "Interrupted";
+
     // Secrets and claims are not watched, so a backup that waits for its time checks them at these intervals.
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ObstacleInterval = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
     private readonly SnapshotJobs _jobs = new(api, events, ownImage, platform);
     private readonly BackupVolume _volume = new(api, events);
@@ -52,7 +57,10 @@ public sealed class BackupController(KubeApi api, EventRecorder events, string o
             return null;
         }
 
-        status.Next = Due(schedule, status.LastAttempt, backup.Metadata.CreationTimestamp ?? now);
+        bool isInterrupted = status.Conditions?.Any(ready => ready.Reason == Interrupted) == true;
+        status.Next = isInterrupted
+            ? status.LastAttempt + RepeatInterval
+            : Due(schedule, status.LastAttempt, backup.Metadata.CreationTimestamp ?? now);
         status.ClaimName = (LocationOf(backup) as VolumeLocation)?.ClaimName;
         if (status.Next <= now)
         {
@@ -213,7 +221,8 @@ public sealed class BackupController(KubeApi api, EventRecorder events, string o
                 [.. progress.Snapshots.Select(kept => status.Snapshots?.FirstOrDefault(old => old.File == kept.File) ?? kept)];
         }
 
-        await WriteAsync(backup, progress.Phase, progress.Message, cancellation).ConfigureAwait(false);
+        string? reason = progress.IsInterrupted ? Interrupted : null;
+        await WriteAsync(backup, progress.Phase, progress.Message, cancellation, reason).ConfigureAwait(false);
         if (progress.Phase == Running)
         {
             return;
@@ -232,6 +241,11 @@ public sealed class BackupController(KubeApi api, EventRecorder events, string o
     {
         ConsulBackupStatus status = backup.Status!;
         var conditions = new Conditions(status.Conditions, backup.Metadata.Generation, time.GetUtcNow().UtcDateTime);
+        if (phase is Failed or Pending && status.Conditions?.Any(ready => ready.Reason == Interrupted) == true)
+        {
+            reason ??= Interrupted;
+        }
+
         bool isBlocked = phase == Failed || (phase == Pending && message is not null);
         conditions.Set("Ready", status.LastSuccess is not null && !isBlocked, reason ?? phase, message ?? phase);
         (status.Phase, status.Message, status.Conditions) = (phase, message, conditions.All);

@@ -173,6 +173,11 @@ public sealed class RestoreController(KubeApi api, EventRecorder events, string 
         }
 
         await WriteAsync(restore, progress.Phase, progress.Phase, progress.Message, cancellation).ConfigureAwait(false);
+        if (progress.IsJobRunning)
+        {
+            // Its pod would hold the volume until the deadline.
+            await api.DeleteAsync(KubeResources.Jobs, restore.Metadata.NamespaceProperty, job, cancellation).ConfigureAwait(false);
+        }
     }
 
     private async Task NotifyClusterAsync(ConsulRestore restore, CancellationToken cancellation)

@@ -79,7 +79,7 @@ public sealed record SnapshotJob(
             Metadata = Metadata(cluster),
             Spec = new V1JobSpec
             {
-                // A restore must not run twice, and a backup has its schedule.
+                // A restore must not run twice, and a backup is repeated with the address of the present leader.
                 BackoffLimit = 0,
                 ActiveDeadlineSeconds = 3600,
                 Template = new V1PodTemplateSpec { Metadata = new V1ObjectMeta { Labels = LabelsOf(Owner.Metadata, cluster) }, Spec = pod },

@@ -19,7 +19,14 @@ internal static class SnapshotPhase
 }
 
 /// <param name="Message">Why it failed, or what it waits for.</param>
-internal sealed record JobProgress(string Phase, string? Message, IReadOnlyList<SnapshotStatus> Snapshots);
+internal sealed record JobProgress(string Phase, string? Message, IReadOnlyList<SnapshotStatus> Snapshots)
+{
+    /// <summary>It has failed because its pod was evicted or deleted.</summary>
+    public bool IsInterrupted { get; init; }
+
+    /// <summary>The work has ended, but the Job has not, because a sidecar that was injected into its pod keeps running.</summary>
+    public bool IsJobRunning { get; init; }
+}
 
 /// <summary>Checks what a <see cref="SnapshotJob"/> needs, and follows its progress.</summary>
 internal sealed class SnapshotJobs(KubeApi api, EventRecorder events, string image, Platform platform)
@@ -70,17 +77,7 @@ internal sealed class SnapshotJobs(KubeApi api, EventRecorder events, string ima
             .ListAsync(KubeResources.Pods, owner.NamespaceProperty, new Selection("job-name=" + name), cancellation)
             .ConfigureAwait(false);
         V1Pod? pod = pods.Items.FirstOrDefault(candidate => IsOwnedBy(candidate.Metadata, job.Metadata));
-        V1ContainerState? state = pod?.Status?.ContainerStatuses?.FirstOrDefault(container => container.Name == "snapshot")?.State;
-        string? output = state?.Terminated?.Message?.Trim();
-        string? unscheduled = pod?.Status?.Conditions?.FirstOrDefault(condition => condition.Type == "PodScheduled")?.Message;
-        return job.Status?.Conditions?.FirstOrDefault(condition => condition is { Type: "Complete" or "Failed", Status: "True" }) switch
-        {
-            null when pod is null => new(SnapshotPhase.Running, $"the Job {name} has no pod yet: see its Events", []),
-            null => new(SnapshotPhase.Running, state?.Waiting?.Message ?? unscheduled, []),
-            { Type: "Complete" } when SnapshotReport.Read(output) is { Count: > 0 } report => new(SnapshotPhase.Succeeded, null, report),
-            { Type: "Complete" } => new(SnapshotPhase.Succeeded, "the Job succeeded, but the report of its pod is lost", []),
-            var failed => new(SnapshotPhase.Failed, output ?? $"the Job failed: {state?.Terminated?.Reason ?? failed.Message}", []),
-        };
+        return ProgressOf(job, pod);
     }
 
     /// <returns>Null, or the object that a Job needs for this storage and that is missing.</returns>
@@ -119,6 +116,36 @@ internal sealed class SnapshotJobs(KubeApi api, EventRecorder events, string ima
                 ? null
                 : $"there is no Secret {name} with {string.Join(" and ", entries)}";
         }
+    }
+
+    /// <summary>The snapshot's own container decides, and the Job only if that has not ended.</summary>
+    private static JobProgress ProgressOf(V1Job job, V1Pod? pod)
+    {
+        V1ContainerState? state = pod?.Status?.ContainerStatuses?.FirstOrDefault(container => container.Name == "snapshot")?.State;
+        V1JobCondition? end = job.Status?.Conditions?.FirstOrDefault(it => it is { Type: "Complete" or "Failed", Status: "True" });
+        if (end is null && state?.Terminated is null)
+        {
+            string? unscheduled = pod?.Status?.Conditions?.FirstOrDefault(condition => condition.Type == "PodScheduled")?.Message;
+            string? message = pod is null ? $"the Job {job.Name()} has no pod yet: see its Events" : state?.Waiting?.Message ?? unscheduled;
+            return new JobProgress(SnapshotPhase.Running, message, []);
+        }
+
+        string? output = state?.Terminated?.Message?.Trim();
+        bool isJobRunning = end is null && pod?.Status?.ContainerStatuses?.Any(static it => it.State?.Terminated is null) == true;
+        if (state?.Terminated?.ExitCode == 0 || end?.Type == "Complete")
+        {
+            IReadOnlyList<SnapshotStatus> report = SnapshotReport.Read(output);
+            string? loss = report.Count > 0 ? null : "the Job succeeded, but the report of its pod is lost";
+            return new JobProgress(SnapshotPhase.Succeeded, loss, report) { IsJobRunning = isJobRunning };
+        }
+
+        bool isDisrupted = pod is null or { Metadata.DeletionTimestamp: not null }
+            || pod.Status?.Conditions?.Any(static condition => condition is { Type: "DisruptionTarget", Status: "True" }) == true;
+        return new JobProgress(SnapshotPhase.Failed, output ?? $"the Job failed: {state?.Terminated?.Reason ?? end?.Message}", [])
+        {
+            IsInterrupted = isDisrupted && end?.Reason != "DeadlineExceeded",
+            IsJobRunning = isJobRunning,
+        };
     }
 
     private static bool IsOwnedBy(V1ObjectMeta part, V1ObjectMeta owner) =>

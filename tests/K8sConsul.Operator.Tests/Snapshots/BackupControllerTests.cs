@@ -27,6 +27,34 @@ public sealed class BackupControllerTests : SnapshotTest
         Assert.NotEqual(first, Assert.Single(await ListAsync(KubeResources.Jobs)).Metadata.Name);
     }
 
+    [Theory]
+    [InlineData(true, "Succeeded")]
+    [InlineData(false, "Failed")]
+    public async Task A_backup_ends_although_an_injected_sidecar_keeps_running(bool succeeded, string phase)
+    {
+        ConsulBackup backup = await CreateBackupAsync("prod", new());
+
+        await FinishAsync((await ReconcileAsync(backup)).Job, succeeded, """[{"file": "a"}]""", hasSidecar: true);
+
+        Assert.Equal(phase, (await ReconcileAsync(backup)).Phase);
+        Assert.Empty(await ListAsync(KubeResources.Jobs));
+    }
+
+    [Theory]
+    [InlineData(null, "Running")]
+    [InlineData("the bucket does not exist", "Failed")]
+    public async Task Only_a_backup_whose_pod_was_evicted_is_repeated_before_its_next_time(string? error, string phase)
+    {
+        ConsulBackup backup = await CreateBackupAsync("prod", new());
+        await FinishAsync((await ReconcileAsync(backup)).Job, succeeded: false, error);
+        await ReconcileAsync(backup);
+        Assert.Equal("Failed", (await ReconcileAsync(backup)).Phase);
+
+        Time.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(phase, (await ReconcileAsync(backup)).Phase);
+    }
+
     [Fact]
     public async Task A_lost_status_starts_no_second_Job()
     {

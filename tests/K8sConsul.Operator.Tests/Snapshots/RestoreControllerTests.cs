@@ -78,4 +78,15 @@ public sealed class RestoreControllerTests : SnapshotTest
         ConsulRestore restore = await CreateRestoreAsync("back", new() { ClaimName = claim, File = file });
         Assert.Equal("InvalidSpec", (await ReconcileAsync(restore)).Conditions![0].Reason);
     }
+
+    [Fact]
+    public async Task A_restore_ends_and_frees_its_volume_although_an_injected_sidecar_keeps_running()
+    {
+        ConsulRestore restore = await CreateRestoreAsync("now");
+
+        await FinishAsync((await ReconcileAsync(restore)).Job, succeeded: true, """[{"file": "a"}]""", hasSidecar: true);
+
+        Assert.Equal("Succeeded", (await ReconcileAsync(restore)).Phase);
+        Assert.Empty(await ListAsync(KubeResources.Jobs));
+    }
 }

@@ -62,7 +62,8 @@ public abstract class SnapshotTest : NamespaceTest
     }
 
     /// <param name="message">The termination message. Null: the pod is gone.</param>
-    protected async Task FinishAsync(string? name, bool succeeded, string? message)
+    /// <param name="hasSidecar">An injected container keeps running, and so does the Job.</param>
+    protected async Task FinishAsync(string? name, bool succeeded, string? message, bool hasSidecar = false)
     {
         V1Job job = await GetAsync(KubeResources.Jobs, name!);
         if (message is not null)
@@ -72,7 +73,17 @@ public abstract class SnapshotTest : NamespaceTest
             metadata.OwnerReferences = [new() { ApiVersion = job.ApiVersion, Kind = job.Kind, Name = name, Uid = job.Metadata.Uid }];
             var state = new V1ContainerState { Terminated = new() { ExitCode = succeeded ? 0 : 1, Message = message } };
             var status = new V1PodStatus { ContainerStatuses = [new() { Name = "snapshot", State = state }] };
+            if (hasSidecar)
+            {
+                status.ContainerStatuses.Add(new() { Name = "sidecar", State = new() { Running = new() } });
+            }
+
             await CreatePodAsync(metadata, status, job.Spec.Template.Spec);
+        }
+
+        if (hasSidecar)
+        {
+            return;
         }
 
         string[] conditions = succeeded ? ["SuccessCriteriaMet", "Complete"] : ["FailureTarget", "Failed"];
