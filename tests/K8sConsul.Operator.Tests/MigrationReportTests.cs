@@ -29,13 +29,18 @@ public sealed class MigrationReportTests
     }
 
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(2, true)]
-    public void Only_a_cluster_that_never_had_the_data_is_advised_to_delete_its_claims(int stage, bool mayHaveData)
+    [InlineData("relaying", 1, false)]
+    [InlineData("switching", 2, true)]
+    [InlineData("returning", 4, true)]
+    [InlineData("relaying", 5, true)]
+    public void Missing_ACLs_have_a_remedy_at_every_stage_which_protects_the_data(string mode, int stage, bool mayHaveData)
     {
-        byte[] response = Encoding.UTF8.GetBytes($$"""{"Mode": "relaying", "Stage": {{stage}} }""");
-        var observed = new Observed { Migration = MigrationResponse.Parse(response), Consensus = new() };
+        byte[] response = Encoding.UTF8.GetBytes($$"""{"Mode": "{{mode}}", "Stage": {{stage}} }""");
+        var consensus = new Consensus { HasForeignServers = true, HasForeignAcls = true };
 
-        Assert.Equal(!mayHaveData, MigrationReport.Of(observed, hasAcls: true).Message.Contains("delete", StringComparison.Ordinal));
+        var report = MigrationReport.Of(new Observed { Migration = MigrationResponse.Parse(response), Consensus = consensus }, hasAcls: false);
+
+        Assert.EndsWith("apply it again", report.Message, StringComparison.Ordinal);
+        Assert.Equal(mayHaveData, report.Message.Contains("check that HashiCorp's servers have all data", StringComparison.Ordinal));
     }
 }

@@ -35,7 +35,8 @@ internal sealed record MigrationReport(bool? IsRelaying, string Reason, string M
 
     private static string StartOver(Observed observed, string purpose) => observed.Migration is { MayHaveData: false }
         ? $". {purpose}, delete the ConsulCluster and its claims, which have no data yet, and apply it again"
-        : "";
+        : $". {purpose}, wait until no switch is in progress, and check that HashiCorp's servers have all data, because the claims may "
+            + "have the only other copy. Then remove the ConsulCluster and its claims, and apply it again";
 
     private static MigrationReport Failure(string reason, string message) => new(false, reason, message) { IsFailure = true };
 }
