@@ -56,8 +56,10 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         _atRest = new ExpiringCache(TimeSpan.FromMinutes(1), time);
         var objects = new ObjectApplier(api, layout => IsAtRest(layout.Cluster), time);
         var fitter = new PodFitter(api, events);
-        var trial = new TemplateTrial(api, objects);
-        var pods = new PodStopper(api);
+        var successors = new SuccessorCheck(api, time);
+        var trial = new TemplateTrial(api, objects, successors);
+        var workloads = new WorkloadWriter(api, objects, fitter, trial, successors);
+        var pods = new PodStopper(api, successors);
         var forwarder = new DnsForwarder(api, time);
         _reader = new ClusterReader(api, consul, time);
         _finalizer = new ClusterFinalizer(api, forwarder);
@@ -80,11 +82,14 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
 
             // The workloads.
             hibernation,
-            new StatefulSetReconciler(api, objects, fitter, trial),
-            new AgentReconciler(api, objects, fitter, trial, pods),
+            new StatefulSetReconciler(api, workloads),
+            new RolloutReconciler(workloads, Workloads.Servers),
+            new AgentReconciler(objects, workloads, trial, pods),
+            new RolloutReconciler(workloads, Workloads.Agents),
             requests,
             new ServerReconciler(api, consul, pods),
             new VolumeReconciler(api),
+            new MissingPodReconciler(successors),
 
             // Nothing above depends on these.
             new ObjectsReconciler("Services", objects, ClusterObjects.Services),

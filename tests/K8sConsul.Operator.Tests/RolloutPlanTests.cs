@@ -48,6 +48,33 @@ public sealed class RolloutPlanTests
         Assert.Empty(rollout.Replace);
     }
 
+    [Theory]
+    [InlineData("rrf", "2", 0)]
+    [InlineData("rff", "12", 2)]
+    [InlineData("fff", "012", 3)]
+    [InlineData("rnn", "12", 0)]
+    public void Failures_on_several_nodes_blame_a_template_that_has_reached_all(string pods, string unavailable, int blamed) =>
+        Assert.Equal(blamed, RolloutPlan.Next(1, Observe(pods, unavailable)).Blamed.Count);
+
+    [Theory]
+    [InlineData("LRR", "", Reach.One, "1")]
+    [InlineData("LrR", "", Reach.One, "")]
+    [InlineData("fRR", "0", Reach.One, "1")]
+    [InlineData("nRR", "", Reach.One, "1")]
+    [InlineData("uRR", "", Reach.One, "")]
+    [InlineData("fRR", "", Reach.None, "")]
+    [InlineData("bRR", "", Reach.None, "")]
+    public void One_agent_is_the_canary_and_only_a_fault_of_the_template_takes_it_back(
+        string pods, string unavailable, Reach next, string replaced)
+    {
+        ObservedAgents observed =
+            Observe(pods, unavailable) with { Rollout = new Rollout { Reach = Reach.One }, CanaryPeriod = TimeSpan.FromMinutes(1) };
+
+        AgentRollout rollout = RolloutPlan.Next(1, observed);
+
+        Assert.Equal((next, replaced), (rollout.Progress!.Reach, string.Concat(rollout.Replace.Select(pod => pod.Node))));
+    }
+
     [Fact]
     public void No_agent_is_stopped_without_a_leader() =>
         Assert.Empty(RolloutPlan.Next(1, Observe("LRR") with { HasLeader = false }).Replace);
@@ -116,6 +143,7 @@ public sealed class RolloutPlanTests
         Node = node,
         IsReady = letter is 'r' or 'R',
         IsOutdated = char.IsUpper(letter),
+        HasCrashed = letter == 'f',
         RequestsMore = letter == 'b',
         Trouble = char.ToLowerInvariant(letter) switch
         {

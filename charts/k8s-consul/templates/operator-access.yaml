@@ -37,6 +37,10 @@ metadata:
   - {apiGroups: [""], resources: [persistentvolumeclaims, services], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, delete]}
+  # Only for dry runs, which show whether a pod's successor would be admitted. The operator can create pods through Jobs anyway.
+  - {apiGroups: [""], resources: [pods], verbs: [create]}
+  # Servers stop through their disruption budget, so that a drain cannot stop a second one at the same moment.
+  - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
   # Pods and sidecars get the requests and limits that their namespace demands.
   - {apiGroups: [""], resources: [limitranges, resourcequotas], verbs: [list, watch]}
   - {apiGroups: [""], resources: [events], verbs: [create, patch]}

@@ -220,11 +220,13 @@ public sealed class KubeApi : IDisposable
         return Read(resource, answer);
     }
 
-    public async Task<T> CreateAsync<T>(KubeResource<T> resource, T entity, CancellationToken cancellation)
+    /// <param name="dryRun">Only asks whether the object would be admitted.</param>
+    public async Task<T> CreateAsync<T>(KubeResource<T> resource, T entity, CancellationToken cancellation, bool dryRun = false)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         ObjectDecoder.WithKind(resource, entity);
-        string path = $"{resource.Path(entity.Metadata.NamespaceProperty)}?fieldManager={Uri.EscapeDataString(FieldManager)}";
+        string path = $"{resource.Path(entity.Metadata.NamespaceProperty)}?fieldManager={Uri.EscapeDataString(FieldManager)}"
+            + (dryRun ? "&dryRun=All" : "");
         return Read(resource, await SendAsync(HttpMethod.Post, path, KubeJson.Serialize(entity), "application/json", cancellation).ConfigureAwait(false));
     }
 
@@ -293,6 +295,21 @@ public sealed class KubeApi : IDisposable
         {
             DeletionSent?.Invoke(resource.Path(inNamespace, name));
         }
+    }
+
+    /// <summary>Deletes a pod unless a PodDisruptionBudget objects.</summary>
+    /// <exception cref="KubeApiException">429: the budget is used up.</exception>
+    public Task EvictAsync(string inNamespace, string name, string uid, CancellationToken cancellationToken)
+    {
+        var eviction = new JsonObject
+        {
+            ["apiVersion"] = "policy/v1",
+            ["kind"] = "Eviction",
+            ["metadata"] = new JsonObject { ["name"] = name, ["namespace"] = inNamespace },
+            ["deleteOptions"] = new JsonObject { ["preconditions"] = new JsonObject { ["uid"] = uid } },
+        };
+        string path = KubeResources.Pods.Path(inNamespace, name, "eviction");
+        return SendAsync(HttpMethod.Post, path, eviction.ToJsonString(), "application/json", cancellationToken);
     }
 
     /// <summary>The server's version, such as "v1.31.2".</summary>

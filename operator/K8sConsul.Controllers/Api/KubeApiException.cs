@@ -22,6 +22,12 @@ public sealed class KubeApiException(string request, HttpStatusCode code, V1Stat
 
     public bool IsForbidden => Code == HttpStatusCode.Forbidden;
 
+    /// <summary>The server's own text, without the request.</summary>
+    public string ServerMessage { get; } = status?.Message ?? text;
+
+    /// <summary>RBAC has refused a creation. An admission policy refuses with the same code, but another text.</summary>
+    public bool LacksPermission => IsForbidden && ServerMessage.Contains(" cannot create resource ", StringComparison.Ordinal);
+
     public bool IsConflict => Code == HttpStatusCode.Conflict;
 
     /// <summary>The resource version is too old to continue from: list again.</summary>

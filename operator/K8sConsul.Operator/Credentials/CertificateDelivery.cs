@@ -10,15 +10,6 @@ namespace K8sConsul.Operator.Credentials;
 internal sealed record MountedCertificates(CertificateInUse? Servers, CertificateInUse? Agents, string? TrustRevision)
 {
     public string Ids => $"{Servers?.Id} {Agents?.Id}";
-
-    public static MountedCertificates Of(ClusterLayout layout, Func<string, V1Secret?> secretOf)
-    {
-        V1Secret? servers = secretOf(layout.ServerCertificateSecretName);
-        return new MountedCertificates(
-            CertificateInUse.Of(servers, CertificateDelivery.WishOf(layout, isServer: true)),
-            CertificateInUse.Of(secretOf(layout.AgentCertificateSecretName), CertificateDelivery.WishOf(layout, isServer: false)),
-            servers?.Metadata.Annotation(ClusterCertificates.TrustAnnotation));
-    }
 }
 
 /// <param name="Bundle">The CAs to trust, in PEM.</param>
@@ -39,9 +30,6 @@ internal static class CertificateDelivery
     /// <summary>Clocks of nodes differ, so certificates are valid from this much earlier.</summary>
     public static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(10);
 
-    public static CertificateWish WishOf(ClusterLayout layout, bool isServer) =>
-        ClusterCertificates.Wish(layout, isServer, CertificateDays);
-
     public static IssuedCertificate Issue(ClusterState state, string caCertificate, string caKey, bool isServer)
     {
         using CertificateAuthority? ca = CertificateAuthority.TryOpen(caCertificate, caKey, out string error);
@@ -57,13 +45,17 @@ internal static class CertificateDelivery
     public static MountedCertificates Mounted(CredentialPlan plan)
     {
         ClusterLayout layout = plan.State.Layout;
-        V1Secret?[] both = [plan.Secret(layout.ServerCertificateSecretName), plan.Secret(layout.AgentCertificateSecretName)];
-        if (both.OfType<V1Secret>().FirstOrDefault(secret => !Ownership.IsOwned(secret, layout.Name, "tls")) is { } foreign)
+        V1Secret? servers = plan.Secret(layout.ServerCertificateSecretName);
+        V1Secret? agents = plan.Secret(layout.AgentCertificateSecretName);
+        if (new[] { servers, agents }.OfType<V1Secret>().FirstOrDefault(it => !Ownership.IsOwned(it, layout.Name, "tls")) is { } foreign)
         {
             throw Ownership.Conflict(foreign, layout.Name);
         }
 
-        return MountedCertificates.Of(layout, plan.Secret);
+        return new MountedCertificates(
+            CertificateInUse.Of(servers, WishOf(layout, isServer: true)),
+            CertificateInUse.Of(agents, WishOf(layout, isServer: false)),
+            servers?.Metadata.Annotation(ClusterCertificates.TrustAnnotation));
     }
 
     /// <returns>False: pods first have to restart to trust the issuer.</returns>
@@ -135,6 +127,9 @@ internal static class CertificateDelivery
         .Where(pod => !state.Observed.Pods.Any(it => it.Name == pod.Metadata.Name && IsSkipped(it, state.Observed.Consensus)))
         .Concat(state.AgentPods.Where(pod => !IsSkipped(pod, state)))
         .Where(ClusterReader.HasCertificate);
+
+    private static CertificateWish WishOf(ClusterLayout layout, bool isServer) =>
+        ClusterCertificates.Wish(layout, isServer, CertificateDays);
 
     private static void Write(CredentialPlan plan, CertificateSet set, string? trustRevision)
     {

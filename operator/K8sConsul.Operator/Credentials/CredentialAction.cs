@@ -23,7 +23,11 @@ internal sealed record RetainSecret(string Name) : CredentialAction;
 internal sealed record PublishCas(string Bundle) : CredentialAction;
 
 /// <summary>Replaces agents whose credentials can no longer be changed while they run.</summary>
-internal sealed record StopAgents(IReadOnlyList<V1Pod> Pods) : CredentialAction;
+internal sealed record StopAgents(IReadOnlyList<V1Pod> Pods) : CredentialAction
+{
+    /// <summary>A later step stops them too, so a failure gives only a warning.</summary>
+    public bool IsRepeated { get; init; }
+}
 
 /// <summary>Tells pods to read their certificates again.</summary>
 internal sealed record ReloadPods(IReadOnlyList<V1Pod> Pods, string? TrustedCas) : CredentialAction;

@@ -1,5 +1,6 @@
 using System.Text;
 using k8s.Models;
+using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
@@ -72,7 +73,8 @@ internal sealed class CredentialPlan
 
     public void Add(CredentialAction action) => _actions.Add(action);
 
-    public V1Secret? Secret(string name) => _secrets.GetValueOrDefault(name);
+    public V1Secret? Secret(string name) =>
+        Seen.Unread.TryGetValue(name, out KubeApiException? failure) ? throw failure : _secrets.GetValueOrDefault(name);
 
     /// <exception cref="ReconcileException">The Secret does not exist.</exception>
     public V1Secret RequiredSecret(string name) => Secret(name) ?? throw Secrets.Missing(name);

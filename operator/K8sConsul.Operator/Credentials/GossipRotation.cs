@@ -146,7 +146,7 @@ internal static class GossipRotation
                 break;
             case GossipStep.Store:
                 // The later steps may wait long for a server. This comes before the write, so that a crash does not skip it.
-                plan.Add(AgentsOutsidePool(plan.State));
+                plan.Add(AgentsOutsidePool(plan.State) with { IsRepeated = true });
                 break;
             case GossipStep.Remove:
                 plan.Add(new ChangeKeyring(step, keys.Former!));

@@ -28,7 +28,7 @@ internal static class GossipSecret
         ClusterState state = seen.State;
         V1Secret? secret = seen.Secrets.GetValueOrDefault(state.Layout.GossipSecretName);
         return state.Consul is not null && IsGenerated(state.Cluster) && Uses(state.Layout.Gossip, state.Layout)
-            && (secret is null || secret.Entry(ProvisionalEntry) is not null);
+            && !seen.Unread.ContainsKey(state.Layout.GossipSecretName) && (secret is null || secret.Entry(ProvisionalEntry) is not null);
     }
 
     /// <exception cref="ReconcileException">It is lost, and the running members cannot be asked for their key.</exception>
@@ -70,7 +70,8 @@ internal static class GossipSecret
             {
                 // People also delete this Secret to get another key, so a rotation follows where one is possible.
                 bool rotates = state is { Layout.Gossip.Stage: GossipStage.On, Cluster.Spec.Federation: null };
-                V1Secret secret = plan.CreateRetained(name, "gossip", rotates ? [(KeyEntry, key), (NextEntry, NewKey())] : [(KeyEntry, key)]);
+                (string, string)[] restored = rotates ? [(KeyEntry, key), (NextEntry, NewKey())] : [(KeyEntry, key)];
+                V1Secret secret = plan.CreateRetained(name, "gossip", restored);
                 ReportRestored(plan, key);
                 return secret;
             }
@@ -81,7 +82,8 @@ internal static class GossipSecret
         LostSecrets.RequireUnused(
             plan, name, pod => Uses(PodGossip.Of(pod.Spec), state.Layout), "The operator restores it as soon as all members respond");
         bool mayBeStored = Uses(state.Layout.Gossip, state.Layout) && state.Observed.Volumes.Any(static volume => !volume.IsUnbound);
-        return plan.CreateRetained(name, "gossip", mayBeStored ? [(KeyEntry, NewKey()), (ProvisionalEntry, "true")] : [(KeyEntry, NewKey())]);
+        (string, string)[] entries = mayBeStored ? [(KeyEntry, NewKey()), (ProvisionalEntry, "true")] : [(KeyEntry, NewKey())];
+        return plan.CreateRetained(name, "gossip", entries);
     }
 
     private static bool Uses(PodGossip gossip, ClusterLayout layout) =>

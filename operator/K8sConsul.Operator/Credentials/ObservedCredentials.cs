@@ -1,6 +1,7 @@
 using k8s.Models;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
@@ -11,8 +12,12 @@ namespace K8sConsul.Operator.Credentials;
 /// <summary>All that the plans of the credentials know. They read nothing else.</summary>
 internal sealed record ObservedCredentials(ClusterState State, Wanted Wanted, ClusterPlan Plan)
 {
-    /// <summary>Has an entry for each of <see cref="SecretNames"/>, which is null if that Secret does not exist.</summary>
+    /// <summary>Those of <see cref="SecretNames"/>. Null: that Secret does not exist.</summary>
     public IReadOnlyDictionary<string, V1Secret?> Secrets { get; init; } = new Dictionary<string, V1Secret?>(StringComparer.Ordinal);
+
+    /// <summary>The Secrets that could not be read. That fails only the plans which need them.</summary>
+    public IReadOnlyDictionary<string, KubeApiException> Unread { get; init; } =
+        new Dictionary<string, KubeApiException>(StringComparer.Ordinal);
 
     /// <summary>Null unless <see cref="GossipCredentials.NeedOf"/> has asked for it, and the members have responded.</summary>
     public KeyringResponse? Keyring { get; init; }

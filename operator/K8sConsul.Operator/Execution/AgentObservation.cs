@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using k8s.Models;
+using K8sConsul.Entities;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
@@ -19,6 +21,7 @@ internal static class AgentObservation
         bool IsOutdated(V1Pod pod) => isCurrent && pod.Metadata.Label(RevisionLabel) != revision;
 
         V1Pod? former = state.AgentPods.FirstOrDefault(pod => IsOutdated(pod) && ClusterReader.IsReady(pod));
+        Wanted wanted = PlanInputs.WantedOf(state.Cluster);
         return new ObservedAgents
         {
             Pods = [.. state.AgentPods.Select(pod => PodOf(pod, IsOutdated(pod), former, state.Now))],
@@ -28,6 +31,12 @@ internal static class AgentObservation
             IsCurrent = isCurrent,
             HasLeader = state.Consul is not null,
             UnavailableNodes = [.. state.Cluster.Status?.UnavailableNodes ?? []],
+            Rollout = state.StoredAgentRollout?.Progress,
+            CanaryPeriod = wanted.CanaryPeriod,
+            IsRetried = wanted.RetriesRollout,
+            AwaitsImage = AwaitsImage(state),
+            ServersSettledFor = state.Observed.Pods.Where(pod => !pod.IsLost && state.Consul is not null)
+                .Select(static pod => pod.IsOutdated ? TimeSpan.Zero : pod.ReadyFor).DefaultIfEmpty().Min(),
         };
     }
 
@@ -44,6 +53,23 @@ internal static class AgentObservation
         return text.EndsWith('%') ? ((number * (agents.Status?.DesiredNumberScheduled ?? 0)) + 99) / 100 : number;
     }
 
+    private static bool AwaitsImage(ClusterState state)
+    {
+        static string? ImageOf(V1PodTemplateSpec? template) => template is null ? null : PodParts.AgentOf(template.Spec).Image;
+
+        // An only server restarts last. A partition or a podTemplate may keep every server from getting the agents' image.
+        ConsulClusterSpec spec = state.Cluster.Spec;
+        bool serverGoesFirst = state.Observed.Replicas > Math.Max(1, spec.Servers.UpdatePartition)
+            && !SetsImage(spec.Servers.PodTemplate) && !SetsImage(spec.Agents.PodTemplate);
+        V1PodTemplateSpec? proven = state.StoredServerRollout is { Progress.IsProven: false } change ? change.Proven : state.ServerTemplate;
+        return serverGoesFirst && state.StoredAgentRollout is { Progress.Reach: Reach.None } agents
+            && ImageOf(agents.Next) != ImageOf(agents.Proven) && ImageOf(agents.Next) != ImageOf(proven);
+    }
+
+    private static bool SetsImage(JsonObject? podTemplate) =>
+        (podTemplate?["spec"] as JsonObject)?["containers"] is JsonArray containers
+        && containers.OfType<JsonObject>().Any(static it => it["name"]?.ToString() == PodParts.AgentContainer && it.ContainsKey("image"));
+
     private static AgentPod PodOf(V1Pod pod, bool isOutdated, V1Pod? former, DateTime now)
     {
         AgentTrouble trouble = PodTrouble.Of(pod, now);
@@ -55,6 +81,10 @@ internal static class AgentObservation
             IsReady = ClusterReader.IsReady(pod),
             IsOutdated = isOutdated,
             NotReadyFor = PodTrouble.NotReadyFor(pod, now),
+            ReadyFor = PodTrouble.ReadyFor(pod, now),
+            Age = now - pod.Metadata.CreationTimestamp ?? TimeSpan.Zero,
+            HasCrashed = PodTrouble.CrashedContainerOf(pod) is not null,
+            Restarts = pod.Status?.ContainerStatuses?.Sum(static container => container.RestartCount) ?? 0,
             Trouble = trouble,
             RequestsMore = trouble == AgentTrouble.NoRoom && (former is null || RequestsMore(pod, former)),
         };

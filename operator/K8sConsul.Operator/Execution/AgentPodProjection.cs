@@ -8,7 +8,6 @@ namespace K8sConsul.Operator.Execution;
 /// <summary>What the operator keeps of an agent's pod, of which each node has one. Reconcilers see no other fields.</summary>
 internal static class AgentPodProjection
 {
-    private const string OwnAnnotations = "k8sconsul.io/";
     private const int MessageCharactersMax = 512;
 
     private static readonly Interner<V1PodTemplateSpec> _templates = new();
@@ -36,10 +35,11 @@ internal static class AgentPodProjection
                 NodeName = pod.Spec.NodeName,
                 Affinity = string.IsNullOrEmpty(pod.Spec.NodeName) ? pod.Spec.Affinity : null,
                 Containers = template.Spec.Containers,
+                PriorityClassName = template.Spec.PriorityClassName,
                 ReadinessGates = template.Spec.ReadinessGates,
                 Volumes = template.Spec.Volumes,
             },
-            Status = pod.Status is { } status ? StatusOf(status, ClusterReader.IsReady(pod)) : null,
+            Status = pod.Status is { } status ? StatusOf(status, isWell: ClusterReader.IsReady(pod) && !HasRestarted(status)) : null,
         };
     }
 
@@ -52,12 +52,13 @@ internal static class AgentPodProjection
             {
                 Labels = pod.Metadata.Labels,
                 Annotations = pod.Metadata.Annotations
-                    ?.Where(static annotation => annotation.Key.StartsWith(OwnAnnotations, StringComparison.Ordinal))
+                    ?.Where(static annotation => annotation.Key.StartsWith(OperatorIdentity.AnnotationPrefix, StringComparison.Ordinal))
                     .ToDictionary(StringComparer.Ordinal),
             },
             Spec = new V1PodSpec
             {
                 Containers = [.. pod.Spec.Containers.Select(ContainerOf)],
+                PriorityClassName = pod.Spec.PriorityClassName,
                 ReadinessGates = pod.Spec.ReadinessGates,
                 Volumes = pod.Spec.Volumes?.Where(static volume => volume.ConfigMap is not null).ToArray(),
             },
@@ -72,17 +73,22 @@ internal static class AgentPodProjection
         Env = container.Env?.Where(static variable => variable.Name is PodParts.LocalConfigVariable or PodGossip.KeyVariable).ToArray(),
     };
 
-    /// <summary>The containers' statuses only explain why a pod is not ready.</summary>
-    private static V1PodStatus StatusOf(V1PodStatus status, bool isReady) => new()
+    private static bool HasRestarted(V1PodStatus status) =>
+        status.ContainerStatuses?.Any(static container => container.LastState?.Terminated is not null) == true;
+
+    /// <summary>The containers' statuses only explain why a pod is not ready, or has restarted.</summary>
+    private static V1PodStatus StatusOf(V1PodStatus status, bool isWell) => new()
     {
         Phase = Shared(status.Phase),
         Reason = status.Reason,
         PodIP = status.PodIP,
         StartTime = status.StartTime,
         Conditions = status.Conditions
-            ?.Where(static condition => condition.Type is "Ready" or "ContainersReady" or "PodScheduled").Select(ConditionOf).ToArray(),
-        InitContainerStatuses = isReady ? null : status.InitContainerStatuses?.Select(ContainerStatusOf).ToArray(),
-        ContainerStatuses = isReady ? null : status.ContainerStatuses?.Select(ContainerStatusOf).ToArray(),
+            ?.Where(condition => condition.Type is "Ready" or "ContainersReady" or "PodScheduled"
+                || (condition.Type == PodTrouble.SandboxCondition && !isWell))
+            .Select(ConditionOf).ToArray(),
+        InitContainerStatuses = isWell ? null : status.InitContainerStatuses?.Select(ContainerStatusOf).ToArray(),
+        ContainerStatuses = isWell ? null : status.ContainerStatuses?.Select(ContainerStatusOf).ToArray(),
     };
 
     private static V1PodCondition ConditionOf(V1PodCondition condition) => new()
@@ -98,6 +104,7 @@ internal static class AgentPodProjection
     {
         Name = Shared(container.Name),
         Image = Shared(container.Image),
+        RestartCount = container.RestartCount,
         State = StateOf(container.State),
         LastState = StateOf(container.LastState),
     };

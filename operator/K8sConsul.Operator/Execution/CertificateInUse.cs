@@ -16,7 +16,8 @@ namespace K8sConsul.Operator.Execution;
 internal sealed record CertificateInUse(string Id, string TrustedCas, Certificate Certificate, IssuedCertificate Pair)
 {
     /// <returns>Null where the Secret is missing or holds something else: it is made again.</returns>
-    public static CertificateInUse? Of(V1Secret? secret, CertificateWish wish)
+    /// <param name="wish">Null: its names do not matter.</param>
+    public static CertificateInUse? Of(V1Secret? secret, CertificateWish? wish)
     {
         if (secret?.Data is not { } data || !data.TryGetValue(ClusterCertificates.CertificateEntry, out byte[]? own)
             || !data.TryGetValue(ClusterCertificates.CaBundleEntry, out byte[]? authorities) || !data.ContainsKey(ClusterCertificates.KeyEntry))
@@ -40,7 +41,7 @@ internal sealed record CertificateInUse(string Id, string TrustedCas, Certificat
                     issuer is null ? "" : IdOf(issuer),
                     [.. trusted.Select(IdOf)],
                     ValidityOf(certificate),
-                    Names(certificate).SetEquals(Names(wish))),
+                    wish is null || Names(certificate).SetEquals(Names(wish))),
                 new IssuedCertificate(Encoding.UTF8.GetString(own), secret.RequiredEntry(ClusterCertificates.KeyEntry)));
         }
         catch (CryptographicException)

@@ -34,7 +34,11 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         state = state with
         {
             Layout = layout with { TrustRevision = certificate?.Metadata.Annotation(ClusterCertificates.TrustAnnotation) },
-            Observed = ObservedOf(state) with { NextServerLacks = await NextServerLacksAsync(state, cancellation) },
+            Observed = ObservedOf(state) with
+            {
+                NextServerLacks = await NextServerLacksAsync(state, cancellation),
+                MissingFor = LackingFor(cluster.Metadata.Uid, "servers", isLacking: LacksServer(state)),
+            },
             AgentPods = await AgentPodsAsync(state, certificate, cancellation),
         };
         state = await ReadConsulAsync(state, certificate.Entry(ClusterCertificates.CaBundleEntry), cancellation);
@@ -66,6 +70,10 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         return RolloutPlan.Next(AgentObservation.MaxUnavailableOf(agents), observed with { MissingFor = missing });
     }
 
+    private static bool LacksServer(ClusterState state) =>
+        state.Servers is { Spec.Replicas: { } replicas, Metadata.DeletionTimestamp: null }
+        && state.ServerPods.Count(pod => OrdinalOf(pod, state.Layout) < replicas) < replicas;
+
     private async Task<ClusterState> ReadObjectsAsync(
         ReadCache source, ConsulCluster cluster, Platform platform, CancellationToken cancellation)
     {
@@ -95,6 +103,8 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             Now = time.GetUtcNow().UtcDateTime,
             Servers = servers,
             Agents = agents,
+            StoredServerRollout = StoredRollout.Of(servers?.Metadata),
+            StoredAgentRollout = StoredRollout.Of(agents?.Metadata),
             ServerPods = [.. pods.Where(pod => OrdinalOf(pod, layout) is not null).OrderBy(pod => OrdinalOf(pod, layout))],
             Claims = [.. claims.Items.Where(claim => Ownership.OrdinalOf(claim, layout) is not null)],
         };
@@ -119,8 +129,8 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
     private async Task<string?> NextServerLacksAsync(ClusterState state, CancellationToken cancellationToken)
     {
         ClusterLayout layout = state.Layout;
-        if (state.Servers?.Spec is not { Replicas: { } next } servers || next >= state.Cluster.Spec.Servers.Replicas
-            || WanObjects.RevisionOf(servers.Template.Metadata) is null)
+        if (state.Servers?.Spec is not { Replicas: { } next } || next >= state.Cluster.Spec.Servers.Replicas
+            || WanObjects.RevisionOf(state.ServerTemplate!.Metadata) is null)
         {
             return null;
         }
@@ -200,7 +210,9 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             Replicas = state.Servers?.Spec.Replicas,
             IsTerminating = state.Servers?.Metadata.DeletionTimestamp is not null,
             HasLostSecret = status?.Conditions?.Any(static condition => condition.Reason == Secrets.LostReason) == true,
-            IsRecovering = Recovery.Of(state.Servers?.Spec.Template.Metadata) is not null,
+            IsRecovering = Recovery.Of(state.ServerTemplate?.Metadata) is not null,
+            Rollout = state.StoredServerRollout is { } stored ? stored.Progress with { Revision = RevisionOf(state) } : null,
+            Now = state.Now,
             KnownReplicas = status?.Members?.Max(member => Ownership.OrdinalOf(member.Name, state.Layout.ServersName) + 1) ?? 0,
             VolumeTemplateSize = template is null ? 0 : SizeOf(template),
             VolumeTemplateClass = template?.Spec.StorageClassName,
@@ -221,9 +233,10 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         Age = state.Now - pod.Metadata.CreationTimestamp ?? TimeSpan.Zero,
         Revision = pod.Metadata.Label("controller-revision-hash") ?? "",
         Placement = PlacementOf(pod.Spec),
-        HasCrashed = PodTrouble.CrashedAgentOf(pod) is not null,
+        HasCrashed = PodTrouble.CrashedContainerOf(pod) is not null,
         CannotStart = PodTrouble.Of(pod, state.Now) is AgentTrouble.Fails or AgentTrouble.NoRoom,
-        IsOutdated = IsOutdated(pod, state.Servers),
+        IsOutdated = IsOutdated(pod, state),
+        HasRecovery = Recovery.Of(pod.Metadata) == Recovery.Of(state.ServerTemplate?.Metadata),
         IsDeleting = pod.Metadata.DeletionTimestamp is not null,
         IsPending = pod.Status?.ContainerStatuses?.Any(it => it is { Name: PodParts.AgentContainer, State.Running: not null }) != true,
         IsUnscheduled = string.IsNullOrEmpty(pod.Spec.NodeName),
@@ -240,11 +253,25 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         Containers = [.. pod.Containers.Select(static container => new V1Container { Resources = container.Resources })],
     });
 
-    /// <summary>While the StatefulSet's controller has not seen the newest template, nobody can tell which pods have it.</summary>
-    private static bool IsOutdated(V1Pod pod, V1StatefulSet? servers) =>
-        servers?.Status?.UpdateRevision is { } revision && servers.Status.ObservedGeneration == servers.Metadata.Generation
-        && pod.Metadata.Label("controller-revision-hash") is { } own && own != revision
-        && !Recovery.IsOnlyDifference(pod, servers);
+    /// <summary>The revision of the wanted template. The StatefulSet's controller names it once it has seen that template.</summary>
+    /// <returns>Null: it is not known yet.</returns>
+    private static string? RevisionOf(ClusterState state)
+    {
+        Rollout? rollout = state.StoredServerRollout?.Progress;
+        bool isNamed = rollout is not { Reach: Reach.None } && state.Servers?.Status?.ObservedGeneration == state.Servers?.Generation();
+        return isNamed ? state.Servers?.Status?.UpdateRevision : rollout?.Revision;
+    }
+
+    /// <summary>Without the revision, a rollout has reached no pod yet. Outside a rollout, nobody can tell which pods have the template.</summary>
+    private static bool IsOutdated(V1Pod pod, ClusterState state)
+    {
+        if (RevisionOf(state) is not { } revision)
+        {
+            return state.StoredServerRollout is not null;
+        }
+
+        return pod.Metadata.Label("controller-revision-hash") is { } own && own != revision && !Recovery.IsOnlyDifference(pod, state.Servers!);
+    }
 
     private static Volume VolumeOf(V1PersistentVolumeClaim claim, ClusterState state) => new()
     {

@@ -17,6 +17,16 @@ public sealed record ClusterState
 
     public V1DaemonSet? Agents { get; init; }
 
+    public StoredRollout? StoredServerRollout { get; init; }
+
+    public StoredRollout? StoredAgentRollout { get; init; }
+
+    /// <summary>The template that all servers are to get. During a rollout, the StatefulSet may have the proven one instead.</summary>
+    public V1PodTemplateSpec? ServerTemplate => StoredServerRollout?.Next ?? Servers?.Spec.Template;
+
+    /// <summary>Likewise for the agents.</summary>
+    public V1PodTemplateSpec? AgentTemplate => StoredAgentRollout?.Next ?? Agents?.Spec.Template;
+
     public IReadOnlyList<V1Pod> ServerPods { get; init; } = [];
 
     /// <summary>Includes terminating pods, which are still members. See <see cref="AgentPodProjection"/> for their fields.</summary>

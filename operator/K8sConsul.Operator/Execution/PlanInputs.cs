@@ -17,6 +17,7 @@ internal static class PlanInputs
             IsHibernated = spec.Hibernated == true,
             UpdatePartition = spec.Servers.UpdatePartition,
             CanaryPeriod = TimeSpan.FromSeconds((spec.Rollout ?? new RolloutSpec()).CanarySeconds),
+            RetriesRollout = cluster.Metadata.Annotation(ServerRollout.RetryAnnotation) is not null,
             VolumeSize = spec.Servers.Storage.Size.ToInt64(),
             StorageClass = spec.Servers.Storage.StorageClassName is { Length: > 0 } name ? name : null,
             DeletesVolumes = spec.Servers.Storage.Retention == "Delete",

@@ -7,6 +7,9 @@ namespace K8sConsul.Operator.Execution;
 /// <summary>Reads from a pod's status why it is not ready. It reads no Node, which namespaced RBAC would not permit. Pure.</summary>
 internal static class PodTrouble
 {
+    /// <summary>Kubernetes has it since 1.29.</summary>
+    public const string SandboxCondition = "PodReadyToStartContainers";
+
     /// <summary>Scheduling, the kubelet's first report and termination normally finish within this time.</summary>
     public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(15);
 
@@ -30,7 +33,7 @@ internal static class PodTrouble
                 return AgentTrouble.NoRoom;
             }
 
-            if (isUnscheduled || ContainersOf(pod).Any(container => Fails(container, NotReadySince(pod, now))))
+            if (isUnscheduled || ContainersOf(pod).Any(container => Fails(pod, container, now)))
             {
                 return AgentTrouble.Fails;
             }
@@ -48,9 +51,18 @@ internal static class PodTrouble
             ? now - since
             : TimeSpan.Zero;
 
-    /// <returns>Consul's container if it has last ended with an error of its own, or null.</returns>
-    public static V1ContainerStatus? CrashedAgentOf(V1Pod pod) => ContainersOf(pod).FirstOrDefault(container =>
-        container.Name == PodParts.AgentContainer && EndOf(container) is { ExitCode: not 0 } && !EndedWithNode(container));
+    /// <summary>The exit code does not matter: a process that its liveness probe stops exits with 0.</summary>
+    /// <returns>A container whose last end was not caused by its node or by the pod's end, or null. Consul's own comes first.</returns>
+    public static V1ContainerStatus? CrashedContainerOf(V1Pod pod)
+    {
+        if (pod.Metadata.DeletionTimestamp is not null || pod.Status?.Phase is "Failed" or "Succeeded")
+        {
+            return null;
+        }
+
+        return pod.Status?.ContainerStatuses?.Where(container => EndOf(container) is not null && !EndedWithNode(pod, container))
+            .MinBy(static container => container.Name != PodParts.AgentContainer);
+    }
 
     /// <summary>See <see cref="ServerPod.IsLost"/>.</summary>
     public static bool IsLost(V1Pod server, DateTime now) => NotReadyFor(server, now) >= ServerPlan.LostAfter && IsNodeLost(server, now);
@@ -71,8 +83,9 @@ internal static class PodTrouble
         return isMarked || isIgnored || isNotStopped;
     }
 
-    /// <summary>Whether the container ended without its runtime seeing how, as it does when the node loses power.</summary>
-    public static bool EndedWithNode(V1ContainerStatus container) => EndOf(container)?.Reason is "Unknown" or "ContainerStatusUnknown";
+    /// <summary>After a loss of power, the runtime has not seen the end. After an orderly restart, the pod has a newer sandbox.</summary>
+    public static bool EndedWithNode(V1Pod pod, V1ContainerStatus container) => EndOf(container) is { } end
+        && (end.Reason is "Unknown" or "ContainerStatusUnknown" || ConditionOf(pod, SandboxCondition)?.LastTransitionTime > end.FinishedAt);
 
     public static bool CannotPull(V1ContainerStatus container) =>
         container.State?.Waiting?.Reason is "ErrImagePull" or "ImagePullBackOff" or "ErrImageNeverPull" or "InvalidImageName";
@@ -84,13 +97,20 @@ internal static class PodTrouble
         (pod.Status?.InitContainerStatuses ?? []).Concat(pod.Status?.ContainerStatuses ?? []);
 
     /// <summary>A container that crashes runs again for a moment after each pause, so its last end counts too.</summary>
-    private static bool Fails(V1ContainerStatus container, DateTime notReadySince) => container.State switch
+    private static bool Fails(V1Pod pod, V1ContainerStatus container, DateTime now)
     {
-        { Waiting.Reason: "CrashLoopBackOff" } or { Terminated.ExitCode: not 0 } => !EndedWithNode(container),
-        { Waiting.Reason: not ("ContainerCreating" or "PodInitializing") } => true,
-        { Running: not null } => !EndedWithNode(container) && EndOf(container) is { ExitCode: not 0 } end && end.FinishedAt > notReadySince,
-        _ => false,
-    };
+        // Only an init container is meant to end.
+        bool hasCrashed = EndOf(container) is { } end && !EndedWithNode(pod, container)
+            && (end.ExitCode != 0 || pod.Status.ContainerStatuses?.Contains(container) == true);
+        return container.State switch
+        {
+            { Waiting.Reason: "CrashLoopBackOff" } => !EndedWithNode(pod, container),
+            { Waiting.Reason: not ("ContainerCreating" or "PodInitializing") } => true,
+            { Terminated: not null } => hasCrashed,
+            { Running: not null } => hasCrashed && EndOf(container)!.FinishedAt > NotReadySince(pod, now),
+            _ => false,
+        };
+    }
 
     private static DateTime NotReadySince(V1Pod pod, DateTime now) =>
         pod.Metadata.DeletionTimestamp ?? ConditionOf(pod, "Ready")?.LastTransitionTime ?? pod.Metadata.CreationTimestamp ?? now;

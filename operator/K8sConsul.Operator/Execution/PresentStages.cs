@@ -8,7 +8,7 @@ namespace K8sConsul.Operator.Execution;
 
 /// <summary>Finds the stages of ACLs, TLS and gossip encryption that a cluster has. No lost object lowers one.</summary>
 /// <remarks>
-/// The StatefulSet's template is the record. Without it, the highest stage in the status, the pods and the DaemonSet counts. Without any
+/// The servers' wanted template is the record. Without it, the highest stage in the status, the pods and the DaemonSet counts. Without any
 /// of those, the spec does.
 /// </remarks>
 internal static class PresentStages
@@ -20,10 +20,10 @@ internal static class PresentStages
 
         // A pod terminates for as long as its node is lost, and may have a stage of TLS that the others left long ago.
         IEnumerable<V1Pod> pods = state.ServerPods.Where(pod => pod.Metadata.DeletionTimestamp is null || status?.Tls?.Stage is null);
-        V1PodTemplateSpec[] servers = state.Servers is { } statefulSet
-            ? [statefulSet.Spec.Template]
+        V1PodTemplateSpec[] servers = state.ServerTemplate is { } template
+            ? [template]
             : [.. pods.Select(pod => new V1PodTemplateSpec { Metadata = pod.Metadata, Spec = pod.Spec })];
-        V1PodTemplateSpec[] all = state is { Servers: null, Agents: { } agents } ? [.. servers, agents.Spec.Template] : servers;
+        V1PodTemplateSpec[] all = state is { Servers: null, AgentTemplate: { } agents } ? [.. servers, agents] : servers;
 
         PodGossip? gossip = all.Select(pod => PodGossip.Of(pod.Spec)).MaxBy(pod => pod.Stage);
         GossipStage gossipStage = Highest(status?.GossipStage, gossip is null ? [] : [gossip.Stage], layout.Gossip.Stage);
@@ -33,7 +33,7 @@ internal static class PresentStages
             Access = AclStageOf(state, servers),
             Tls = Highest(status?.Tls?.Stage, tls, ClusterCertificates.Wanted(state.Cluster.Spec.Tls)),
             Gossip = (gossip is { Stage: not GossipStage.Off } ? gossip : layout.Gossip) with { Stage = gossipStage },
-            Mesh = state.Agents?.Spec.Template.Metadata.Annotation(MeshObjects.IdentitiesAnnotation) is { } mesh
+            Mesh = state.AgentTemplate?.Metadata.Annotation(MeshObjects.IdentitiesAnnotation) is { } mesh
                 ? MeshIdentities.Parse(mesh)
                 : null,
             IsHttpClosed = all.Any(pod => PodParts.AgentOf(pod.Spec).Ports?.Any(port => port.Name == "http") == false),
@@ -47,7 +47,7 @@ internal static class PresentStages
 
         // A DaemonSet that was deleted must not count as one whose agents have their tokens.
         AccessMode? absent = state.Cluster.Spec.Agents.Enabled ? AccessMode.Off : null;
-        AccessMode? agents = state.Agents is null ? absent : ClusterTokens.ModeOf(state.Agents.Spec.Template.Metadata);
+        AccessMode? agents = state.AgentTemplate is null ? absent : ClusterTokens.ModeOf(state.AgentTemplate.Metadata);
         bool hadAcls = state.Cluster.Spec.Acl.Enabled || status?.AccessControl == true || agents == AccessMode.On;
         return Highest(
             status?.AclStage,

@@ -14,8 +14,10 @@ internal sealed record Problem(string Reason, string Message, Exception? Cause =
     /// <summary>It is shown, but does not degrade the cluster.</summary>
     public bool IsNotice { get; init; }
 
+    public static string Shortened(string message) => message[..Math.Min(message.Length, MessageCharactersMax)];
+
     public static Problem Of(string step, Exception failure) => new(
         (failure as ReconcileException)?.Reason ?? step + "Failed",
-        failure.Message[..Math.Min(failure.Message.Length, MessageCharactersMax)],
+        Shortened(failure.Message),
         failure is ReconcileException or KubeApiException or ConsulException ? null : failure);
 }

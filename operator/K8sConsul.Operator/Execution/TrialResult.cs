@@ -27,9 +27,6 @@ internal sealed record TrialResult(TrialVerdict Verdict, string Cause = "")
 
     public static TrialResult Running { get; } = new(TrialVerdict.Running);
 
-    /// <summary>The quotas have admitted a pod of the new size.</summary>
-    public bool HasPod { get; init; }
-
     /// <param name="pod">Null: the Job has none.</param>
     /// <param name="age">That of the Job.</param>
     /// <param name="isImageNew">False: pods already run this image, so a failed pull is the fault of a node or of the registry.</param>

@@ -13,9 +13,6 @@ namespace K8sConsul.Operator.Injection;
 /// </remarks>
 internal sealed class PodFitter(KubeApi api, EventRecorder events)
 {
-    /// <summary>On the workload: its <see cref="FittedAmounts"/>.</summary>
-    public const string Annotation = "k8sconsul.io/fitted-resources";
-
     /// <param name="wanted">A StatefulSet, DaemonSet, Deployment or Job. It is changed in place.</param>
     /// <param name="live">Null if it does not exist yet.</param>
     /// <param name="owner">Gets a Warning for new changes.</param>
@@ -26,7 +23,7 @@ internal sealed class PodFitter(KubeApi api, EventRecorder events)
         V1PodTemplateSpec template = TemplateOf(wanted);
         PodPlacement.AddTo(template);
         var amounts = new FittedAmounts(template);
-        string? recorded = live?.Metadata.Annotation(Annotation);
+        string? recorded = live?.Metadata.Annotation(FittedResources.Annotation);
         bool lacksPod = !HasAllPods(live);
         if (!amounts.Restore(recorded, onlyAdded: lacksPod) || lacksPod)
         {
@@ -34,17 +31,14 @@ internal sealed class PodFitter(KubeApi api, EventRecorder events)
         }
 
         Dictionary<string, string> annotations = metadata.Annotations?.ToDictionary(StringComparer.Ordinal) ?? [];
-        annotations[Annotation] = amounts.ToString();
+        annotations[FittedResources.Annotation] = amounts.ToString();
         metadata.Annotations = annotations;
-        if (amounts.Overrides.Count > 0 && annotations[Annotation] != recorded)
+        if (amounts.Overrides.Count > 0 && annotations[FittedResources.Annotation] != recorded)
         {
             string message = $"to fit the namespace's quotas and limits, in {metadata.Name} {string.Join(", and ", amounts.Overrides)}";
             await events.RecordAsync(owner, "ResourcesChanged", message, isWarning: true, cancellationToken);
         }
     }
-
-    /// <summary>Identifies the template of a workload, as it was before it was fitted.</summary>
-    public static string TemplateHashOf(V1ObjectMeta workload) => workload.Annotation(Annotation)?.Split(' ')[0] ?? "";
 
     private static V1PodTemplateSpec TemplateOf(object workload) => workload switch
     {

@@ -12,12 +12,16 @@ internal static class QuotaRoom
         var added = new V1Pod { Spec = next };
         foreach (V1ResourceQuota quota in quotas.Where(it => it.Spec?.Hard is not null && QuotaScopes.Include(it.Spec, added)))
         {
+            V1Pod[] counted = [.. present.Where(pod => QuotaScopes.Include(quota.Spec, pod))];
             foreach ((string name, ResourceQuantity hard) in quota.Spec.Hard)
             {
-                decimal? growth = AmountOf(next, name) - present.Max(pod => (decimal?)AmountOf(pod.Spec, name));
-                if (growth > 0 && ResourcePolicy.AmountOf(quota.Status?.Used, name) + growth > hard.ToDecimal())
+                decimal growth = AmountOf(next, name) - counted.Select(pod => AmountOf(pod.Spec, name)).DefaultIfEmpty().Max();
+
+                // Without growth, a quota can be short because it was lowered below its present use.
+                if (present.Count > 0 && AmountOf(next, name) > 0
+                    && ResourcePolicy.AmountOf(quota.Status?.Used, name) + growth > hard.ToDecimal())
                 {
-                    return $"the ResourceQuota {quota.Name()} has too little {name} for a larger pod";
+                    return $"the ResourceQuota {quota.Name()} has too little {name}, even without the old pod";
                 }
             }
         }
@@ -26,10 +30,13 @@ internal static class QuotaRoom
     }
 
     /// <param name="name">As a quota has it. A name without a prefix means the requests.</param>
-    private static decimal AmountOf(V1PodSpec pod, string name) => pod.Containers.Sum(container => name.Split('.', 2) switch
+    private static decimal AmountOf(V1PodSpec pod, string name) =>
+        name is "pods" or "count/pods" ? 1 : pod.Containers.Sum(container => AmountOf(container, name));
+
+    private static decimal AmountOf(V1Container container, string name) => name.Split('.', 2) switch
     {
         ["limits", var resource] => ResourcePolicy.AmountOf(container.Resources?.Limits, resource) ?? 0,
         ["requests", var resource] => ResourcePolicy.AmountOf(container.Resources?.Requests, resource) ?? 0,
         _ => ResourcePolicy.AmountOf(container.Resources?.Requests, name) ?? 0,
-    });
+    };
 }

@@ -32,15 +32,21 @@ public static class AgentObjects
         return new DesiredObject<V1DaemonSet>(KubeResources.DaemonSets, new V1DaemonSet
         {
             Metadata = layout.Metadata(layout.AgentsName, "client"),
-            Spec = new V1DaemonSetSpec
-            {
-                Selector = existing?.Spec.Selector ?? new V1LabelSelector { MatchLabels = layout.SelectorLabels("client") },
-                Template = Template(layout, image),
-                UpdateStrategy = layout.Cluster.Spec.Agents.MaxUnavailable is { } pace
-                    ? new V1DaemonSetUpdateStrategy { RollingUpdate = new V1RollingUpdateDaemonSet { MaxUnavailable = pace } }
-                    : null,
-            },
+            Spec = Spec(layout, Template(layout, image), existing, rollout: null),
         });
+    }
+
+    public static V1DaemonSetSpec Spec(ClusterLayout layout, V1PodTemplateSpec template, V1DaemonSet? existing, Rollout? rollout)
+    {
+        bool hasCanary = rollout is { Reach: Reach.One };
+        IntOrString? pace = hasCanary ? 1 : layout.Cluster.Spec.Agents.MaxUnavailable;
+        return new V1DaemonSetSpec
+        {
+            Selector = existing?.Spec.Selector ?? new V1LabelSelector { MatchLabels = layout.SelectorLabels("client") },
+            Template = template,
+            MinReadySeconds = hasCanary ? rollout!.MinReadySeconds : null,
+            UpdateStrategy = pace is null ? null : new() { RollingUpdate = new V1RollingUpdateDaemonSet { MaxUnavailable = pace } },
+        };
     }
 
     public static V1PodTemplateSpec Template(ClusterLayout layout, string image)

@@ -23,6 +23,9 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
     public const string ComponentLabel = "app.kubernetes.io/component";
     public const string ManagedByLabel = "app.kubernetes.io/managed-by";
 
+    /// <summary>The Services send requests only to pods on which it is "true".</summary>
+    public const string DnsLabel = "hasDNS";
+
     public Platform Platform { get; init; } = Platform.Default;
 
     public string ClusterDomain => Cluster.Spec.ClusterDomain ?? Platform.ClusterDomain;
@@ -140,7 +143,7 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
     {
         [NameLabel] = "consul",
         [InstanceLabel] = Instance,
-        ["hasDNS"] = "true",
+        [DnsLabel] = "true",
     };
 
     /// <summary>The labels of an object: those of its selector, whose it is, and the user's.</summary>

@@ -14,14 +14,14 @@ internal sealed class ConfigMaps
 
     private readonly string _plainName;
 
-    /// <summary>What the template and the pods mount, with the template's first.</summary>
+    /// <summary>What the templates and the pods mount, in that order.</summary>
     private readonly (string Name, string? Fingerprint)[] _mounts;
 
-    /// <param name="template">That of the live workload. Null: there is none.</param>
-    public ConfigMaps(string workload, V1PodTemplateSpec? template, IEnumerable<V1Pod> pods)
+    /// <param name="templates">Those that the workload can give to a pod, with the wanted one first.</param>
+    public ConfigMaps(string workload, IEnumerable<V1PodTemplateSpec> templates, IEnumerable<V1Pod> pods)
     {
         _plainName = PlainName(workload);
-        IEnumerable<(string, string?)> ofTemplate = template is null ? [] : MountsOf(template.Metadata, template.Spec);
+        IEnumerable<(string, string?)> ofTemplate = templates.SelectMany(template => MountsOf(template.Metadata, template.Spec));
         _mounts = [.. ofTemplate.Union(pods.SelectMany(pod => MountsOf(pod.Metadata, pod.Spec)))];
     }
 

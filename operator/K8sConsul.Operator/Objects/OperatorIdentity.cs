@@ -8,4 +8,6 @@ public static class OperatorIdentity
 
     /// <summary>Keeps a deleted ConsulCluster until the operator has cleaned up after it.</summary>
     public const string Finalizer = "k8sconsul.io/cleanup";
+
+    public const string AnnotationPrefix = "k8sconsul.io/";
 }

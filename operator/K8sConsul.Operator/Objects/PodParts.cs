@@ -69,7 +69,7 @@ internal static class PodParts
     public static V1ObjectMeta TemplateMetadata(ClusterLayout layout, string component, PodsSpec pods, string fingerprint, PodTls tls)
     {
         Dictionary<string, string> labels = layout.Labels(component);
-        labels["hasDNS"] = "true";
+        labels[ClusterLayout.DnsLabel] = "true";
         Merge(labels, pods.Labels);
         var annotations = new Dictionary<string, string>(StringComparer.Ordinal) { [ConfigAnnotation] = fingerprint };
         if (layout.Cluster.Metadata.Annotations?.TryGetValue(RestartAnnotation, out string? restart) == true)

@@ -83,7 +83,6 @@ public static class ServerObjects
     public static DesiredObject<V1StatefulSet> StatefulSet(
         ClusterLayout layout, string image, int replicas, V1StatefulSet? existing, Recovery? recovery = null, bool isBootstrapped = false)
     {
-        ServersSpec servers = layout.Cluster.Spec.Servers;
         V1PodTemplateSpec template = Template(layout, image);
         string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(KubeJson.Serialize(template))))[..16];
         recovery?.AddTo(template, hash);
@@ -95,23 +94,26 @@ public static class ServerObjects
         return new DesiredObject<V1StatefulSet>(KubeResources.StatefulSets, new V1StatefulSet
         {
             Metadata = layout.Metadata(layout.ServersName, "server", annotations),
-            Spec = new V1StatefulSetSpec
-            {
-                ServiceName = existing?.Spec.ServiceName ?? layout.ServersName,
-
-                // All at once: servers wait for each other before they elect a leader.
-                PodManagementPolicy = existing?.Spec.PodManagementPolicy ?? "Parallel",
-                Replicas = replicas,
-                Selector = existing?.Spec.Selector ?? new V1LabelSelector { MatchLabels = layout.SelectorLabels("server") },
-
-                // The operator restarts pods itself: it knows who leads and whether the others can do without one.
-                UpdateStrategy = new V1StatefulSetUpdateStrategy { Type = "OnDelete" },
-                Template = template,
-                VolumeClaimTemplates = existing?.Spec.VolumeClaimTemplates.Select(Claim).ToList()
-                    ?? [NewClaim(layout.Cluster, servers.Storage)],
-            },
+            Spec = Spec(layout, template, replicas, existing),
         });
     }
+
+    /// <param name="existing">The StatefulSet as it is: some of its fields can never change.</param>
+    public static V1StatefulSetSpec Spec(ClusterLayout layout, V1PodTemplateSpec template, int? replicas, V1StatefulSet? existing) => new()
+    {
+        ServiceName = existing?.Spec.ServiceName ?? layout.ServersName,
+
+        // All at once: servers wait for each other before they elect a leader.
+        PodManagementPolicy = existing?.Spec.PodManagementPolicy ?? "Parallel",
+        Replicas = replicas,
+        Selector = existing?.Spec.Selector ?? new V1LabelSelector { MatchLabels = layout.SelectorLabels("server") },
+
+        // The operator restarts pods itself: it knows who leads and whether the others can do without one.
+        UpdateStrategy = new V1StatefulSetUpdateStrategy { Type = "OnDelete" },
+        Template = template,
+        VolumeClaimTemplates = existing?.Spec.VolumeClaimTemplates.Select(Claim).ToList()
+            ?? [NewClaim(layout.Cluster, layout.Cluster.Spec.Servers.Storage)],
+    };
 
     public static V1PodTemplateSpec Template(ClusterLayout layout, string image)
     {

@@ -73,7 +73,7 @@ internal sealed class TrialJob(ClusterLayout layout, string workload)
         {
             [ClusterLayout.ComponentLabel] = Component,
         };
-        labels.Remove("hasDNS");
+        labels.Remove(ClusterLayout.DnsLabel);
         var annotations = new Dictionary<string, string>(StringComparer.Ordinal) { [TemplateAnnotation] = hash };
         return new DesiredObject<V1Job>(KubeResources.Jobs, new V1Job
         {

@@ -39,7 +39,19 @@ public sealed record AgentRollout
     /// <summary>The nodes whose agent failed independently of a rollout, and has not been ready since. The status keeps them.</summary>
     public IReadOnlyList<string> UnavailableNodes { get; init; } = [];
 
-    public bool IsComplete => IsRolledOut && Starting == 0;
+    /// <summary>See <see cref="ObservedAgents.LacksPods"/>.</summary>
+    public bool LacksPods { get; init; }
+
+    /// <summary>The result of <see cref="AgentCanary.Next"/>.</summary>
+    public Rollout? Progress { get; init; }
+
+    /// <summary>What a change waits for before the first agent gets it, or null.</summary>
+    public string? Obstacle { get; init; }
+
+    /// <summary>Whether the wanted template works, and so can be the one to fall back to during the next change.</summary>
+    public bool IsEstablished { get; init; }
+
+    public bool IsComplete => IsRolledOut && Starting == 0 && Progress is not { Reach: Reach.None };
 
     public bool IsStopped => Blamed.Count > 0 && Outdated > 0;
 

@@ -1,7 +1,7 @@
 namespace K8sConsul.Operator.Planning;
 
 /// <summary>The first server proves a template before the second gets it. Pure.</summary>
-/// <remarks>The pods are the only record: their age, their time of readiness and the last end of their container.</remarks>
+/// <remarks>The pods are the evidence: their age, their time of readiness and the last end of their container.</remarks>
 public static class Canary
 {
     /// <param name="next">The server that would get the template.</param>
@@ -15,6 +15,12 @@ public static class Canary
             return null;
         }
 
+        Rollout? rollout = servers.Observed.Rollout;
+        if (rollout?.Failure is { } failure && !wanted.RetriesRollout)
+        {
+            return new RolloutAbandoned(failure);
+        }
+
         // Without a leader, the quorum may need the change. A pod that lacks a node for another reason must not hold it back.
         Server[] updated =
         [
@@ -23,13 +29,16 @@ public static class Canary
         ];
 
         // An older pod has the template because a change was set back. Its crash of long ago must not prevent that.
-        Server[] canaries = [.. updated.Where(server => server.Pod!.Age <= pod.Age)];
-        if (HasNothingToLose(pod, canaries))
+        Server[] canaries = rollout is null ? [.. updated.Where(server => server.Pod!.Age <= pod.Age)] : [.. updated.Intersect(Of(servers))];
+        Server? crashed = Array.Find(canaries, static server => server.Pod!.HasCrashed);
+
+        // A pod that waits for a cordoned node would start with the failed change as soon as the node returns.
+        if (HasNothingToLose(pod, canaries) && (rollout is null || crashed is null))
         {
             return null;
         }
 
-        if (Array.Find(canaries, static server => server.Pod!.HasCrashed) is { } crashed)
+        if (crashed is not null)
         {
             return new RolloutStopped(crashed.Name);
         }
@@ -47,6 +56,19 @@ public static class Canary
             : new Wait(
                 Operations.Restart, $"{canaries[0].Name} must work with the change for {wanted.CanaryPeriod.TotalSeconds:0} s first");
     }
+
+    /// <summary>The servers that have the present template, and have got it since the rollout began.</summary>
+    public static Server[] Of(ServerSet servers) =>
+    [
+        .. servers.All.Where(server => server.Pod is { IsOutdated: false, IsDeleting: false, IsLost: false } pod
+            && servers.Observed.Rollout?.EarlierPods.Contains(pod.Uid, StringComparer.Ordinal) != true),
+    ];
+
+    public static Server[] Crashed(ServerSet servers) => Array.FindAll(Of(servers), static server => server.Pod!.HasCrashed);
+
+    /// <summary>Whether a server has worked with the present template, and with a leader, for the canary's period.</summary>
+    public static bool HasProof(Wanted wanted, ServerSet servers) => servers.All.Any(server =>
+        server.Pod is { IsOutdated: false, IsDeleting: false } && Proves(server, wanted.CanaryPeriod, hasLeader: true));
 
     /// <summary>For a step that gives the template to further pods at once, such as new servers.</summary>
     public static Wait? ObjectionToAny(Wanted wanted, ServerSet servers) =>

@@ -26,6 +26,19 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
     /// <summary>The step of <see cref="VolumePlan"/>, which stops no server. Null: there is none.</summary>
     public Step? VolumeStep { get; private init; }
 
+    /// <summary>The result of <see cref="ServerRollout.Next"/>.</summary>
+    public Rollout? Rollout { get; private init; }
+
+    /// <summary>The same, for a reconcile that cannot carry out <see cref="Step"/>.</summary>
+    public Rollout? RolloutWithoutStep { get; private init; }
+
+    /// <summary>See <see cref="ServerRollout.IsEstablished"/>.</summary>
+    public bool IsTemplateEstablished { get; private init; }
+
+    /// <summary>All servers have run the quorum recovery, so it leaves the template.</summary>
+    public bool EndsRecovery => Servers.HasLeader
+        && Servers.Observed.Pods.Count(static pod => pod is { IsReady: true, HasRecovery: true }) == Servers.Observed.Replicas;
+
     public KeyringAccess Keyring { get; private init; }
 
     /// <summary>Why the cluster keeps running although it is to be hibernated, or null.</summary>
@@ -59,8 +72,13 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
         (Step? replacement, string? replacementRefusal) = ReplacementPlan.Next(wanted, servers);
         Step step = replacement ?? ServerPlan.Next(wanted, servers);
         var security = SecurityPlan.Of(wanted.Stages, observed, stages, step);
+        Rollout? rollout = ServerRollout.Next(wanted, servers, step);
         return new ClusterPlan(servers, step, security)
         {
+            Rollout = rollout,
+            RolloutWithoutStep = ServerRollout.Next(wanted, servers, step: null),
+            IsTemplateEstablished = ServerRollout.IsEstablished(wanted, servers, rollout),
+
             // The observation is out of date after a step of the servers.
             VolumeStep = step is Rest or Wait or Stuck ? VolumePlan.Next(wanted, observed) : null,
             Keyring = KeyringAccessOf(servers, step),

@@ -13,6 +13,9 @@ public sealed record Wanted
     /// <summary>How long one server must be ready with a template before another gets it.</summary>
     public TimeSpan CanaryPeriod { get; init; }
 
+    /// <summary>The user asks to try a change again that was given up.</summary>
+    public bool RetriesRollout { get; init; }
+
     /// <summary>Bytes.</summary>
     public long VolumeSize { get; init; }
 
@@ -54,6 +57,14 @@ public sealed record Observed
 
     /// <summary>The pod template has a quorum recovery, which not all servers have run.</summary>
     public bool IsRecovering { get; init; }
+
+    /// <summary>The change of the pod template that has not reached all servers. Null: none, or there is nothing to fall back to.</summary>
+    public Rollout? Rollout { get; init; }
+
+    public DateTime Now { get; init; }
+
+    /// <summary>How long the StatefulSet has lacked a pod.</summary>
+    public TimeSpan MissingFor { get; init; }
 
     /// <summary>How many pods it takes to run all Raft peers of the last status.</summary>
     public int KnownReplicas { get; init; }
@@ -115,7 +126,7 @@ public sealed record ServerPod
     /// <summary>Equal for pods that ask the same of the scheduler, apart from their volumes.</summary>
     public string Placement { get; init; } = "";
 
-    /// <summary>Its server has ended with an error at some time, although it may work now.</summary>
+    /// <summary>One of its containers has ended at some time, and not because of its node. It may work now.</summary>
     public bool HasCrashed { get; init; }
 
     /// <summary>It is not ready, and crashes, lacks its image or fits no node.</summary>
@@ -123,6 +134,9 @@ public sealed record ServerPod
 
     /// <summary>Its template or configuration is not the present one.</summary>
     public bool IsOutdated { get; init; }
+
+    /// <summary>It was made with the quorum recovery that the template has.</summary>
+    public bool HasRecovery { get; init; }
 
     public bool IsDeleting { get; init; }
 

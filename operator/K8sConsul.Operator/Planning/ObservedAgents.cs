@@ -20,6 +20,24 @@ public sealed record ObservedAgents
     /// <summary>How long <see cref="Missing"/> has been above zero.</summary>
     public TimeSpan MissingFor { get; init; }
 
+    /// <summary>The change of the pod template that has not reached all agents. Null: none, or there is nothing to fall back to.</summary>
+    public Rollout? Rollout { get; init; }
+
+    /// <summary>See <see cref="Wanted.CanaryPeriod"/>.</summary>
+    public TimeSpan CanaryPeriod { get; init; }
+
+    /// <summary>See <see cref="Wanted.RetriesRollout"/>.</summary>
+    public bool IsRetried { get; init; }
+
+    /// <summary>The change has an image that a server is to prove first.</summary>
+    public bool AwaitsImage { get; init; }
+
+    /// <summary>How long all servers have been ready with their present template.</summary>
+    public TimeSpan ServersSettledFor { get; init; }
+
+    /// <summary>A pod stays missing. While pods are being created, some node lacks one at any moment of a large rollout.</summary>
+    public bool LacksPods => MissingFor >= ServerRollout.MissingLimit && Pods.All(static pod => pod.Age >= ServerRollout.MissingLimit);
+
     /// <summary>How many nodes lack a pod.</summary>
     public int Missing => Math.Max(0, Nodes - Pods.DistinctBy(static pod => pod.Node, StringComparer.Ordinal).Count());
 }
@@ -39,6 +57,18 @@ public sealed record AgentPod
     public bool IsOutdated { get; init; }
 
     public TimeSpan NotReadyFor { get; init; }
+
+    public TimeSpan ReadyFor { get; init; }
+
+    public TimeSpan Age { get; init; }
+
+    /// <summary>See <see cref="ServerPod.HasCrashed"/>.</summary>
+    public bool HasCrashed { get; init; }
+
+    public int Restarts { get; init; }
+
+    /// <summary>It crashes again and again, although it may be ready in between.</summary>
+    public bool IsCrashLooping => HasCrashed && Restarts > 1 && ReadyFor < ServerPlan.LostAfter;
 
     public AgentTrouble Trouble { get; init; }
 

@@ -28,7 +28,10 @@ public static class ReplacementPlan
             return (null, $"to delete the data of {name}, confirm its present volume with {RequestFor(volume.Claim, volume.Uid)}");
         }
 
-        if (servers.Observed.Replicas is null || VolumePlan.Next(wanted, servers.Observed) is ReplaceStatefulSet)
+        // A volume of the former size can grow afterwards, so only its class has to wait for the end of a rollout.
+        Observed observed = servers.Observed;
+        bool awaitsClass = VolumePlan.KeepsStatefulSet(observed) && observed.VolumeTemplateClass != wanted.StorageClass;
+        if (observed.Replicas is null || awaitsClass || VolumePlan.Next(wanted, observed) is ReplaceStatefulSet)
         {
             return (null, "the StatefulSet is not up to date yet");
         }

@@ -16,8 +16,20 @@ public static class RestartPlan
     /// <summary>Restarts a server that is down and that a new pod may repair. That may bring a leader back, so it needs none.</summary>
     public static Step? Repair(Wanted wanted, ServerSet servers)
     {
+        if (Revert(servers) is { } revert)
+        {
+            return revert;
+        }
+
         foreach (Server server in servers.All.Where(static server => server.IsDown))
         {
+            // Without a rollout, any new pod gets the present template anyway.
+            bool keepsTemplate = server.Number < wanted.UpdatePartition && servers.Observed.Rollout is not null;
+            if (keepsTemplate && !server.LosesDataOnStop)
+            {
+                continue;
+            }
+
             string? fault = server switch
             {
                 { Pod.IsOutdated: true } => "does not work and is not up to date",
@@ -50,7 +62,7 @@ public static class RestartPlan
         }
 
         Wait? unproven = Canary.Objection(wanted, servers, next);
-        if (unproven is not RolloutStopped && StopRule.Objection(servers, next, StopKind.Restart) is { } objection)
+        if (unproven is not RolloutFailure && StopRule.Objection(servers, next, StopKind.Restart) is { } objection)
         {
             return new Wait(Operations.Restart, $"{objection}; {Describe(due)}");
         }
@@ -74,6 +86,19 @@ public static class RestartPlan
         return servers.Observed.AreAgentsRolling
             ? new Wait(Operations.Restart, $"{next.Name} is the only server, and restarts after the agents")
             : NewPodFor(next, "is not up to date, and there is no other server");
+    }
+
+    private static Step? Revert(ServerSet servers)
+    {
+        Server? server = ServerRollout.ToRevert(servers).FirstOrDefault(it => StopRule.Objection(servers, it, StopKind.Restart) is null);
+        return server switch
+        {
+            null => null,
+            { IsLeader: true } when servers.Voters > 1 =>
+                servers.TransferLeadership(Operations.Restart, $"{server.Name} leads and is to return to the last proven template"),
+            { LosesDataOnStop: true } => ReplaceServer.Of(server),
+            _ => new RevertServer(server.Name, server.Pod!.Uid),
+        };
     }
 
     private static Step NewPodFor(Server server, string fault) => server.LosesDataOnStop

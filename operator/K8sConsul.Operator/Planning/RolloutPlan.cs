@@ -14,32 +14,38 @@ public static class RolloutPlan
     public static AgentRollout Next(int maxUnavailable, ObservedAgents observed)
     {
         HashSet<string> unavailable = new(observed.UnavailableNodes, StringComparer.Ordinal);
-        bool FailedBefore(AgentPod pod) =>
-            pod.Trouble == AgentTrouble.NodeLost || (pod.Trouble != AgentTrouble.None && unavailable.Contains(pod.Node));
+        bool isChanging = observed.Rollout is { Reach: not Reach.None };
+
+        // During a change, every pod that has it is new, so any crash counts.
+        bool Fails(AgentPod pod) => pod.Trouble != AgentTrouble.None || (isChanging && pod is { HasCrashed: true, IsOutdated: false });
+        bool FailedBefore(AgentPod pod) => pod.Trouble == AgentTrouble.NodeLost || (Fails(pod) && unavailable.Contains(pod.Node));
 
         AgentPod[] pods = [.. observed.Pods.OrderBy(static pod => pod.Node, StringComparer.Ordinal)];
-        int proven = observed.IsCurrent ? pods.Count(static pod => pod is { IsReady: true, IsOutdated: false }) : 0;
+        int proven = observed.IsCurrent ? pods.Count(pod => pod is { IsReady: true, IsOutdated: false } && !Fails(pod)) : 0;
         int outdated = pods.Count(pod => pod.IsOutdated && !FailedBefore(pod));
         bool isRolledOut = proven > 0 && outdated == 0;
 
         // Kubernetes replaces an outdated pod that is not ready, and such a pod says nothing about the template.
-        AgentPod[] suspects = [.. pods.Where(pod => pod is { Trouble: not AgentTrouble.None, IsOutdated: false } && !FailedBefore(pod))];
+        AgentPod[] suspects = [.. pods.Where(pod => !pod.IsOutdated && Fails(pod) && !FailedBefore(pod))];
         bool isTolerated = isRolledOut || (observed.IsCurrent && suspects.Length <= Tolerance(suspects, proven));
-        AgentPod[] blamed = isTolerated ? [] : suspects;
-        AgentPod[] away = [.. pods.Where(FailedBefore), .. isTolerated ? suspects : []];
-        int ready = pods.Count(static pod => pod.IsReady);
-        int starting = observed.Missing + pods.Length - ready - away.Length - blamed.Length;
-
-        bool isFrozen = maxUnavailable > 0 && away.Length >= maxUnavailable;
-        int room = isFrozen && observed.HasLeader && blamed.Length == 0 ? maxUnavailable - starting : 0;
-
-        // An agent that runs without becoming ready may need the new server, and a missing one may need its share of a quota.
-        bool mayNeedServer =
-            blamed.Any(static pod => pod.Trouble == AgentTrouble.NeverReady) || observed.MissingFor >= ServerPlan.LostAfter;
-        bool isRolling = !observed.IsCurrent || starting > 0 || outdated > 0;
-        return new AgentRollout
+        AgentPod[] blamed = [.. isTolerated ? [] : suspects];
+        if (outdated == 0 && observed.IsCurrent)
         {
-            Replace = [.. pods.Where(static pod => pod is { IsReady: true, IsOutdated: true }).Take(room)],
+            blamed = [.. blamed.Union(FailingOnSeveralNodes(pods))];
+        }
+
+        AgentPod[] excused = [.. pods.Where(FailedBefore).Concat(isTolerated ? suspects : []).Except(blamed)];
+        AgentPod[] away = Array.FindAll(excused, static pod => !pod.IsReady);
+        int ready = pods.Count(static pod => pod.IsReady);
+        int starting = observed.Missing + pods.Length - ready - away.Length - blamed.Count(static pod => !pod.IsReady);
+
+        // A canary that has crashed on an excused node is unavailable for Kubernetes, although it is ready.
+        bool hasCanary = observed.Rollout is { Reach: Reach.One };
+        bool isFrozen = maxUnavailable > 0 && (hasCanary ? excused : away).Length >= maxUnavailable;
+        bool mayReplace = isFrozen && observed.HasLeader && blamed.Length == 0 && !(hasCanary && proven > 0);
+        var found = new AgentRollout
+        {
+            Replace = [.. pods.Where(static pod => pod is { IsReady: true, IsOutdated: true }).Take(mayReplace ? maxUnavailable - starting : 0)],
             Away = away,
             Blamed = blamed,
             Absent = away.Concat(pods.Where(static pod => pod.NotReadyFor >= ServerPlan.LostAfter))
@@ -48,9 +54,37 @@ public static class RolloutPlan
             Outdated = outdated,
             Starting = starting,
             IsRolledOut = isRolledOut,
-            HoldsOnlyServer = isRolling && maxUnavailable > 0 && !mayNeedServer,
+            LacksPods = observed.LacksPods,
             UnavailableNodes = UnavailableNodes(observed, pods, unavailable, isRolledOut),
         };
+        return WithCanary(found, maxUnavailable, observed);
+    }
+
+    private static AgentRollout WithCanary(AgentRollout found, int maxUnavailable, ObservedAgents observed)
+    {
+        Rollout? progress = AgentCanary.Next(observed, found);
+
+        // An agent that runs without becoming ready may need the new server, and a missing one may need its share of a quota.
+        bool mayNeedServer = found.Blamed.Any(static pod => pod.Trouble == AgentTrouble.NeverReady)
+            || observed.MissingFor >= ServerPlan.LostAfter || observed.AwaitsImage;
+        bool isHeld = observed.Rollout is { Reach: Reach.None } || progress is { Reach: Reach.None };
+        bool isRolling = !observed.IsCurrent || found.Starting > 0 || found.Outdated > 0 || isHeld;
+        bool works = found.Ready - found.Blamed.Count(static pod => pod.IsReady) > found.Blamed.Count;
+        return found with
+        {
+            Progress = progress,
+            Obstacle = progress is { Reach: Reach.None, Failure: null } ? AgentCanary.Obstacle(observed) : null,
+            IsEstablished = works && !isHeld && (progress is not { Reach: Reach.One } || found.IsRolledOut),
+            HoldsOnlyServer = isRolling && maxUnavailable > 0 && !mayNeedServer,
+        };
+    }
+
+    /// <summary>One node may be at fault. Several that fail in the same way share the template, whatever was known about them.</summary>
+    private static AgentPod[] FailingOnSeveralNodes(AgentPod[] pods)
+    {
+        AgentPod[] failing = Array.FindAll(pods, static pod =>
+            pod is { IsOutdated: false } and ({ Trouble: AgentTrouble.Fails } or { Trouble: AgentTrouble.None, IsCrashLooping: true }));
+        return failing.Length > Math.Max(1, pods.Length / ReadyPerFailure) ? failing : [];
     }
 
     /// <summary>Another pod can take the place of a deleted agent. That is no fault of a template which requests no more.</summary>
@@ -67,9 +101,14 @@ public static class RolloutPlan
         bool IsAdded(AgentPod pod) =>
             pod.Trouble == AgentTrouble.NodeLost || (pod.Trouble != AgentTrouble.None && isRolledOut && observed.HasLeader);
 
+        // A node that kills its agents after a while has a ready one most of the time, and would fail every canary.
+        bool HasRecovered(AgentPod pod) => pod.IsReady
+            && !(pod.HasCrashed && pod.ReadyFor < ServerPlan.LostAfter)
+            && !(observed.Rollout is { Reach: Reach.One } && !pod.IsOutdated);
+
         // A lost node is recognized without the list, so it is the first to be left out.
         IEnumerable<string> unready = pods
-            .Where(pod => !pod.IsReady && (IsAdded(pod) || before.Contains(pod.Node)))
+            .Where(pod => (!pod.IsReady && IsAdded(pod)) || (before.Contains(pod.Node) && !HasRecovered(pod)))
             .OrderBy(static pod => pod.Trouble == AgentTrouble.NodeLost)
             .Select(static pod => pod.Node);
 

@@ -20,9 +20,16 @@ public sealed record WaitForNode(string Reason) : Wait("", Reason);
 /// <summary>A change that cannot begin while a server is unhealthy. The status reports that server first.</summary>
 public sealed record WaitForServers(string Operation, string Reason) : Wait(Operation, Reason);
 
-/// <summary>A server has crashed with the new template, so no other one gets it.</summary>
-public sealed record RolloutStopped(string Name) : Wait(
-    Operations.Restart,
+/// <summary>No further server gets the new template until the user acts.</summary>
+public abstract record RolloutFailure(string Reason) : Wait(Operations.Restart, Reason);
+
+/// <summary>See <see cref="Rollout.Failure"/>.</summary>
+public sealed record RolloutAbandoned(string Cause) : RolloutFailure(
+    $"the servers do not get the change, because {Cause}. Set the change back, or try again with the annotation "
+    + ServerRollout.RetryAnnotation);
+
+/// <summary>A server has crashed with the new template.</summary>
+public sealed record RolloutStopped(string Name) : RolloutFailure(
     $"the other servers are not updated, because {Name} has crashed with the change. Set the change back, or delete that pod to try again");
 
 /// <summary>Waits for what will not come by itself.</summary>
@@ -50,6 +57,12 @@ public sealed record TransferLeadership(string ToId, string ToName, string Opera
 
 /// <summary>Deletes a pod, which comes back with the present template.</summary>
 public sealed record RestartServer(string Name, string Uid, string Reason) : Step(Operations.Restart, Reason)
+{
+    public override bool IsDisruptive => true;
+}
+
+/// <summary>Deletes a pod that must not have the new template. It comes back with the proven one.</summary>
+public sealed record RevertServer(string Name, string Uid) : Step(Operations.Restart, $"{Name} returns to the last proven template")
 {
     public override bool IsDisruptive => true;
 }

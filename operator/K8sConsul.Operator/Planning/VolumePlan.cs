@@ -13,8 +13,7 @@ public static class VolumePlan
         }
 
         // The template first: where volumes cannot grow, a replaced server still gets the new size.
-        if (observed.VolumeTemplateSize != wanted.VolumeSize || observed.VolumeTemplateClass != wanted.StorageClass
-            || observed.HasOutdatedVolumeLabels)
+        if (HasOutdatedTemplate(wanted, observed) && !KeepsStatefulSet(observed))
         {
             return new ReplaceStatefulSet("the StatefulSet is recreated with a new claim template; its pods keep running");
         }
@@ -22,6 +21,12 @@ public static class VolumePlan
         Volume? small = InUse(observed).FirstOrDefault(volume => volume.Size < wanted.VolumeSize);
         return small is null ? null : new GrowVolume(small.Claim, wanted.VolumeSize);
     }
+
+    public static bool HasOutdatedTemplate(Wanted wanted, Observed observed) => observed.VolumeTemplateSize != wanted.VolumeSize
+        || observed.VolumeTemplateClass != wanted.StorageClass || observed.HasOutdatedVolumeLabels;
+
+    /// <summary>The last proven pod template is stored only in the StatefulSet.</summary>
+    public static bool KeepsStatefulSet(Observed observed) => observed.Rollout is { Reach: not Reach.All };
 
     /// <summary>Unbound claims are immutable. They are deleted while no StatefulSet can create them from the old template.</summary>
     public static Step? BeforeCreation(Wanted wanted, Observed observed) => observed.Volumes

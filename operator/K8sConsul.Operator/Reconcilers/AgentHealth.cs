@@ -26,6 +26,11 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
             return new AgentHealth(true, "Disabled", "agents.enabled is false");
         }
 
+        if (GivenUp(state) is { } givenUp)
+        {
+            return new AgentHealth(false, givenUp.Reason, givenUp.Message);
+        }
+
         if (state.Agents?.Status is not { } status || status.ObservedGeneration != state.Agents.Metadata.Generation)
         {
             return new AgentHealth(false, Updating, "the agents' DaemonSet is being updated");
@@ -41,7 +46,9 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
         string count = $"{rollout.Ready} of {desired + status.NumberMisscheduled} agents are ready";
         if (FailureOf(rollout) is { } failing)
         {
-            return new AgentHealth(false, NotReady, $"{count}: {CauseOf(failing, state)}");
+            bool isWidespread = rollout is { Blamed.Count: > 1, Outdated: 0 };
+            string advice = isWidespread ? ". Agents fail on several nodes, so if you have changed their settings, set that back" : "";
+            return new AgentHealth(false, NotReady, $"{count}: {CauseOf(failing, state)}{advice}");
         }
 
         Problem? unavailable = Unavailable(state);
@@ -49,6 +56,11 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
         if (rollout.IsComplete)
         {
             return new AgentHealth(true, unavailable?.Reason ?? "AgentsReady", count + exception);
+        }
+
+        if (CanaryWait(state) is { } wait)
+        {
+            return new AgentHealth(false, Updating, $"{count}; {wait}{exception}");
         }
 
         if (state.AgentPods.Count < desired)
@@ -80,12 +92,46 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
     }
 
     /// <returns>Why working agents do not get the template, or null.</returns>
-    public static Problem? Stopped(ClusterState state) => state.AgentRollout is { IsStopped: true, Blamed: [var first, ..] } rollout
-        ? new Problem(
-            "RolloutStopped",
+    public static Problem? Stopped(ClusterState state)
+    {
+        if (state.AgentRollout is not { IsStopped: true, Blamed: [var first, ..], Progress: not { Failure: not null } } rollout)
+        {
+            return GivenUp(state);
+        }
+
+        string escape = rollout.Progress is null ? "raise agents.maxUnavailable" : "repair it";
+        return new Problem(
+            nameof(RolloutStopped),
             $"{rollout.Outdated} agents are not updated, because the new agent on {first.Node} does not work: {CauseOf(first, state)}. "
-            + "Set the change back, or, if that node is at fault, raise agents.maxUnavailable")
+            + $"Set the change back, or, if that node is at fault, {escape}");
+    }
+
+    /// <summary>The planned state of the rollout. A new failure gets its cause, because the pod that shows it is replaced.</summary>
+    public static Rollout? ProgressOf(ClusterState state)
+    {
+        Rollout? progress = state.AgentRollout.Progress;
+        if (progress is not { FailedNode: { } node } || state.StoredAgentRollout?.Progress.Failure is not null)
+        {
+            return progress;
+        }
+
+        AgentPod? failed = state.AgentRollout.Blamed.FirstOrDefault(pod => pod.Node == node);
+        return failed is null ? progress : progress with { Failure = $"{progress.Failure}: {CauseOf(failed, state, keepsLog: false)}" };
+    }
+
+    private static Problem? GivenUp(ClusterState state) => ProgressOf(state)?.Failure is { } failure
+        ? new Problem(
+            nameof(RolloutStopped),
+            $"the agents do not get the change, because {failure}. Set the change back, or try again with the annotation "
+            + ServerRollout.RetryAnnotation)
         : null;
+
+    private static string? CanaryWait(ClusterState state) => state.AgentRollout switch
+    {
+        { Progress.Reach: Reach.One, Starting: 0 } =>
+            $"one agent must work with the change for {PlanInputs.WantedOf(state.Cluster).CanaryPeriod.TotalSeconds:0} s first",
+        var rollout => rollout.Obstacle,
+    };
 
     /// <summary>If most of the agents that have a node fail, they probably share a cause, and the cluster is not Ready.</summary>
     private static AgentPod? FailureOf(AgentRollout rollout)
@@ -106,7 +152,7 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
 
     private static IEnumerable<AgentPod> OnePerTrouble(IEnumerable<AgentPod> pods) => pods.DistinctBy(static pod => pod.Trouble);
 
-    private static string CauseOf(AgentPod agent, ClusterState state) =>
-        PodDiagnosis.Of(state.AgentPods.First(pod => pod.Metadata.Name == agent.Name), state)
+    private static string CauseOf(AgentPod agent, ClusterState state, bool keepsLog = true) =>
+        PodDiagnosis.OfAgent(state.AgentPods.First(pod => pod.Metadata.Name == agent.Name), state, keepsLog)
         ?? $"{agent.Name} is not ready; check the node {agent.Node} and kubectl logs {agent.Name} -c consul";
 }

@@ -1,15 +1,12 @@
 using k8s.Models;
-using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
-using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
 
-/// <summary>Writes the agents' DaemonSet and configuration. It also carries out <see cref="RolloutPlan"/>.</summary>
-internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFitter fitter, TemplateTrial trial, PodStopper pods)
-    : ISubReconciler
+/// <summary>Renders the agents' DaemonSet and configuration. It also carries out <see cref="RolloutPlan"/>.</summary>
+internal sealed class AgentReconciler(ObjectApplier objects, WorkloadWriter writer, TemplateTrial trial, PodStopper pods) : ISubReconciler
 {
     public string Name => "Agents";
 
@@ -20,47 +17,53 @@ internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFit
             return;
         }
 
-        V1DaemonSet? live = context.State.Agents;
-        var maps = new ConfigMaps(context.Layout.AgentsName, live?.Spec.Template, context.State.AgentPods);
+        ClusterState state = context.State;
+        var workload = new AgentWorkload(state);
+        ConfigMaps maps = workload.ConfigMaps;
         ClusterLayout layout = context.Layout with { AgentsConfigName = maps.NameFor(AgentObjects.Fingerprint(context.Layout)) };
         DesiredObject<V1ConfigMap> configuration = AgentObjects.Configuration(layout);
-        DesiredObject<V1DaemonSet> agents = AgentObjects.DaemonSet(layout, context.Image, live);
+        DesiredObject<V1DaemonSet> agents = AgentObjects.DaemonSet(layout, context.Image, state.Agents);
         if (!context.Cluster.Spec.Agents.Enabled)
         {
+            context.Written |= Workloads.Agents;
             await trial.EndAsync(layout, layout.AgentsName, cancellation);
-            await objects.DeleteConfigMapsAsync(layout, maps.ListedIn(live?.Metadata), "client", cancellation);
+            await objects.DeleteConfigMapsAsync(layout, maps.ListedIn(state.Agents?.Metadata), "client", cancellation);
             await objects.SetAsync(layout, agents, isWanted: false, cancellation);
             await objects.SetAsync(layout, configuration, isWanted: false, cancellation);
             return;
         }
 
-        await fitter.FitAsync(agents.Typed, live, context.Cluster, cancellation);
-        string hash = PodFitter.TemplateHashOf(agents.Typed.Metadata);
-        string? liveHash = live is null ? null : PodFitter.TemplateHashOf(live.Metadata);
-        var next = new NewTemplate(layout.AgentsName, agents.Typed.Spec.Template, configuration.Typed, hash, liveHash);
-        if (!await trial.AdmitsAsync(context, next, Operations.UpdateAgents, cancellation))
+        if (!await writer.AdmitsAsync(context, workload, agents.Typed, configuration.Typed, Operations.UpdateAgents, cancellation))
         {
+            // An only server restarts after the agents.
+            if (context.Plan.Servers.Voters <= 1)
+            {
+                context.MarkPlanStale();
+            }
+
             Report(context);
             return;
         }
 
-        await objects.PruneAsync(layout, maps, layout.AgentsConfigName, agents.Typed.Metadata, live?.Metadata, cancellation);
-        await objects.RemoveForeignProbesAsync(agents, live, static set => set.Spec.Template, cancellation);
-        await objects.ApplyWorkloadAsync(layout, configuration, agents, exists: live is not null, cancellation);
-
-        V1DaemonSet? written = await api.Cache.GetAsync(KubeResources.DaemonSets, layout.Namespace, layout.AgentsName, cancellation);
-        if (written?.Metadata.Generation != live?.Metadata.Generation)
-        {
-            context.NoteAgentsChanged(written);
-        }
-
+        StoredRollout? rollout =
+            workload.RolloutOf(agents.Typed, AgentHealth.ProgressOf(state), FirstOf(context), state.AgentRollout.IsEstablished);
+        V1DaemonSet? written = await writer.WriteAsync(context, workload, agents.Typed, configuration, rollout, cancellation);
+        context.Written |= Workloads.Agents;
+        context.NoteAgentsWritten(written);
         Report(context);
         await ReplaceAsync(context, cancellation);
     }
 
+    /// <summary>How the rollout of a new template begins. Null: it has no canary.</summary>
+    private static Rollout? FirstOf(ReconcileContext context)
+    {
+        bool isRolled = context.State.Agents is { } live && AgentObservation.MaxUnavailableOf(live) > 0;
+        return isRolled && !context.IsNew && context.Wanted.CanaryPeriod > TimeSpan.Zero ? new Rollout() : null;
+    }
+
     private static void Report(ReconcileContext context)
     {
-        context.IsPolling |= AgentHealth.Of(context.State).IsUpdating;
+        context.IsPolling |= AgentHealth.Of(context.State).IsUpdating || context.State.AgentRollout.Progress is { Failure: null };
         if (AgentHealth.Stopped(context.State) is { } stopped)
         {
             context.Refusals.Add(stopped);
@@ -74,10 +77,10 @@ internal sealed class AgentReconciler(KubeApi api, ObjectApplier objects, PodFit
 
     private async Task ReplaceAsync(ReconcileContext context, CancellationToken cancellationToken)
     {
-        IReadOnlyList<AgentPod> outdated = context.State.AgentRollout.Replace;
-        await pods.StopAsync(context, context.State.AgentPods.Where(pod => outdated.Any(it => it.Uid == pod.Uid())), cancellationToken);
+        var outdated = context.State.AgentRollout.Replace.Select(static pod => pod.Uid).ToHashSet(StringComparer.Ordinal);
         if (outdated.Count > 0)
         {
+            await pods.ReplaceAsync(context, context.State.AgentPods.Where(pod => outdated.Contains(pod.Uid())), cancellationToken);
             context.Events.Add((Operations.UpdateAgents, "outdated agents are replaced, although some nodes are unavailable"));
         }
     }

@@ -24,7 +24,11 @@ internal sealed class CertificateProbe(IConsulGateway consul, TimeProvider time)
     public async Task<ObservedCredentials> ObserveAsync(ObservedCredentials seen, CancellationToken cancellationToken)
     {
         string uid = seen.State.Cluster.Metadata.Uid;
-        var mounted = MountedCertificates.Of(seen.State.Layout, name => seen.Secrets.GetValueOrDefault(name));
+        ClusterLayout layout = seen.State.Layout;
+        var mounted = new MountedCertificates(
+            CertificateInUse.Of(seen.Secrets.GetValueOrDefault(layout.ServerCertificateSecretName), wish: null),
+            CertificateInUse.Of(seen.Secrets.GetValueOrDefault(layout.AgentCertificateSecretName), wish: null),
+            TrustRevision: null);
         if (_loaded.Has(uid, mounted.Ids))
         {
             return seen with { LoadedCertificates = mounted.Ids };

@@ -15,7 +15,7 @@ internal sealed class CredentialReconciler(KubeApi api, IConsulGateway consul, C
 
     public string Name => "Credentials";
 
-    public Workloads BlockedByFailure(ReconcileContext context) => Workloads.Servers | context.AllIfNew;
+    public Workloads BlockedByFailure(ReconcileContext context) => Workloads.All;
 
     public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
     {
@@ -73,12 +73,20 @@ internal sealed class CredentialReconciler(KubeApi api, IConsulGateway consul, C
         ClusterState state = context.State;
         var seen = new ObservedCredentials(state, context.Wanted, context.Plan);
         Dictionary<string, V1Secret?> secrets = new(StringComparer.Ordinal);
+        Dictionary<string, KubeApiException> unread = new(StringComparer.Ordinal);
         foreach (string name in seen.SecretNames())
         {
-            secrets[name] = await api.GetSecretAsync(state.Layout, name, cancellationToken);
+            try
+            {
+                secrets[name] = await api.GetSecretAsync(state.Layout, name, cancellationToken);
+            }
+            catch (KubeApiException failure)
+            {
+                unread[name] = failure;
+            }
         }
 
-        seen = seen with { Secrets = secrets };
+        seen = seen with { Secrets = secrets, Unread = unread };
         if (context.Plan.Security.Target.Tls != TlsStage.Off)
         {
             seen = await _certificates.ObserveAsync(seen, cancellationToken);

@@ -39,8 +39,8 @@ internal sealed class CredentialWriter(KubeApi api, IConsulGateway consul, Objec
             case PublishCas(var bundle):
                 await objects.SetAsync(layout, ClusterCertificates.TrustedCas(layout, bundle), isWanted: true, cancellationToken);
                 break;
-            case StopAgents(var agents):
-                await pods.StopAsync(context, agents, cancellationToken);
+            case StopAgents stop:
+                await StopAsync(context, stop, cancellationToken);
                 break;
             case ReloadPods reload:
                 await ReloadAsync(state, reload, cancellationToken);
@@ -81,6 +81,18 @@ internal sealed class CredentialWriter(KubeApi api, IConsulGateway consul, Objec
                 break;
             default:
                 throw new UnreachableException(action.GetType().Name);
+        }
+    }
+
+    private async Task StopAsync(ReconcileContext context, StopAgents stop, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await pods.ReplaceAsync(context, stop.Pods, cancellationToken);
+        }
+        catch (Exception failure) when (stop.IsRepeated && failure is ReconcileException or KubeApiException)
+        {
+            context.Warnings.Add(Problem.Of("Agents", failure));
         }
     }
 

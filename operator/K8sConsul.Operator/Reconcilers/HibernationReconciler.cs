@@ -41,7 +41,7 @@ internal sealed class HibernationReconciler(KubeApi api, TemplateTrial trial, Po
         {
             var pod = new JsonObject { ["nodeSelector"] = new JsonObject { [NodeLabel] = stops ? "true" : null } };
             var patch = new JsonObject { ["spec"] = new JsonObject { ["template"] = new JsonObject { ["spec"] = pod } } };
-            context.NoteAgentsChanged(await api.MergeAsync(KubeResources.DaemonSets, layout.Namespace, agents.Name(), patch, cancellation));
+            context.NoteAgentsWritten(await api.MergeAsync(KubeResources.DaemonSets, layout.Namespace, agents.Name(), patch, cancellation));
         }
 
         if (!stops)

@@ -11,8 +11,8 @@ internal sealed class MigrationReconciler : ISubReconciler
     public string Name => "Migration";
 
     /// <summary>Whether the servers have the setting. The status remembers that while there is no StatefulSet.</summary>
-    public static bool IsConfigured(ClusterState state) => state.Servers is { } servers
-        ? servers.Spec.Template.Metadata.Annotation(MigrationSettings.Annotation) is not null
+    public static bool IsConfigured(ClusterState state) => state.ServerTemplate is { } servers
+        ? servers.Metadata.Annotation(MigrationSettings.Annotation) is not null
         : state.Cluster.Status?.Conditions?.Any(static condition => condition.Type == MigrationReport.Condition) == true;
 
     /// <summary>

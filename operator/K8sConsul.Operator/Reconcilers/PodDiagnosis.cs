@@ -64,7 +64,15 @@ internal static class PodDiagnosis
     public static Problem Of(RolloutStopped stopped, ClusterState state)
     {
         V1Pod pod = state.ServerPods.First(server => server.Name() == stopped.Name);
-        return new Problem(nameof(RolloutStopped), $"{stopped.Reason}. The cause: {Crash(pod, PodTrouble.CrashedAgentOf(pod)!)}");
+        return new Problem(nameof(RolloutStopped), $"{stopped.Reason}. The cause: {Crash(pod, PodTrouble.CrashedContainerOf(pod)!)}");
+    }
+
+    /// <summary>Explains why an agent is blamed, also while it is ready again.</summary>
+    /// <param name="keepsLog">False: the pod is about to be replaced.</param>
+    public static string? OfAgent(V1Pod pod, ClusterState state, bool keepsLog)
+    {
+        string? crash = PodTrouble.CrashedContainerOf(pod) is { } crashed ? Crash(pod, crashed, keepsLog) : null;
+        return keepsLog ? Of(pod, state) ?? crash : crash ?? Of(pod, state);
     }
 
     /// <summary>A volume kept after a scale-down has the gossip keys of that time, which its server prefers to the Secret.</summary>
@@ -89,10 +97,10 @@ internal static class PodDiagnosis
         _ => null,
     };
 
-    private static string Crash(V1Pod pod, V1ContainerStatus container)
+    private static string Crash(V1Pod pod, V1ContainerStatus container, bool keepsLog = true)
     {
         string name = pod.Metadata.Name;
-        if (PodTrouble.EndedWithNode(container))
+        if (PodTrouble.EndedWithNode(pod, container))
         {
             return $"{name} starts again after a restart of the node {pod.Spec.NodeName}";
         }
@@ -103,9 +111,14 @@ internal static class PodDiagnosis
             return $"the container {container.Name} of {name} runs out of memory; raise {MemoryLimitField(pod, container.Name)}";
         }
 
+        if (end?.ExitCode == 0)
+        {
+            return $"the container {container.Name} of {name} was stopped, usually because its liveness probe has failed";
+        }
+
         string lastLine = (end?.Message ?? "").TrimEnd().Split('\n')[^1].Trim();
         string cause = MayBeCause(lastLine) ? $" ({lastLine[..Math.Min(lastLine.Length, LogLineCharactersMax)]})" : "";
-        return $"{name} crashes{cause}; see kubectl logs {name} -c {container.Name} --previous";
+        return $"{name} crashes{cause}" + (keepsLog ? $"; see kubectl logs {name} -c {container.Name} --previous" : "");
     }
 
     /// <summary>The log of a process that was killed ends with whatever it did last.</summary>

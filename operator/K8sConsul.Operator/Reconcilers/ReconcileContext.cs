@@ -65,6 +65,9 @@ internal sealed class ReconcileContext
         || State.Observed.Consensus?.Peers.All(peer => peer.IsHealthy) == false
         || (State.AgentRollout.Replace.Count > 0 && !Cluster.Spec.Paused);
 
+    /// <summary>The workloads that have been written from the spec.</summary>
+    public Workloads Written { get; set; }
+
     /// <summary>Sub-reconcilers that failed. The cluster is not Ready.</summary>
     public List<Problem> Failures { get; } = [];
 
@@ -100,10 +103,34 @@ internal sealed class ReconcileContext
 
     public void MarkPlanStale() => IsPlanStale = true;
 
-    /// <summary>The status must describe the generation of the DaemonSet that was just written.</summary>
-    public void NoteAgentsChanged(V1DaemonSet? written)
+    /// <summary>No server stops until the StatefulSet's controller has seen what was written, because it makes the next pod.</summary>
+    public void NoteServersWritten(V1StatefulSet? written)
     {
-        State = State.With(State.AgentRollout.BeforeNewTemplate()) with { Agents = written };
+        if (State.Servers is not { } before || written is null)
+        {
+            return;
+        }
+
+        var workload = new ServerWorkload(State);
+        if (before.Status?.ObservedGeneration != written.Generation() || workload.HashOf(written) != workload.Hash)
+        {
+            WaitFor(new Wait(Operations.Restart, "the servers' StatefulSet has changed"));
+            MarkPlanStale();
+        }
+    }
+
+    /// <summary>The status must describe the DaemonSet that was just written.</summary>
+    public void NoteAgentsWritten(V1DaemonSet? written)
+    {
+        var workload = new AgentWorkload(State);
+        if (written?.Generation() == State.Agents?.Generation() && (written is null || workload.HashOf(written) == workload.Hash))
+        {
+            return;
+        }
+
+        var stored = StoredRollout.Of(written?.Metadata);
+        AgentRollout agents = State.AgentRollout.BeforeNewTemplate() with { Progress = stored?.Progress };
+        State = State.With(agents) with { Agents = written, StoredAgentRollout = stored };
         MarkPlanStale();
     }
 

@@ -5,7 +5,7 @@ using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
 
-/// <summary>Removes the annotations whose request is refused, so that they cannot destroy data at a later time.</summary>
+/// <summary>Removes the annotations whose request is refused or over, so that they cannot act at a later time.</summary>
 internal sealed class RequestReconciler(KubeApi api) : ISubReconciler
 {
     public string Name => "Requests";
@@ -17,6 +17,13 @@ internal sealed class RequestReconciler(KubeApi api) : ISubReconciler
 
         string? blocked = context.IsBlocked(Workloads.Servers) ? "the StatefulSet is not up to date yet" : null;
         await RefuseAsync(ReplacementPlan.RequestAnnotation, "ReplaceServerRefused", context.Plan.ReplacementRefusal ?? blocked);
+
+        ClusterState state = context.State;
+        bool hasGivenUp = (state.StoredServerRollout?.Progress.Failure ?? state.StoredAgentRollout?.Progress.Failure) is not null;
+        if (context.Wanted.RetriesRollout && !hasGivenUp)
+        {
+            await api.RemoveAnnotationAsync(context.Cluster, ServerRollout.RetryAnnotation, cancellation);
+        }
 
         async Task RefuseAsync(string annotation, string reason, string? refusal)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
@@ -17,9 +18,12 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul, PodSt
         {
             context.Failures.Add(PodDiagnosis.Of(stopped, context.State));
         }
-        else if (CarriesOut(context))
+        else if (context.Step is RolloutAbandoned)
         {
-            await ExecuteAsync(context, cancellation);
+            context.Failures.Add(new Problem(nameof(RolloutStopped), context.Step.Reason));
+        }
+        else if (CarriesOut(context) && await TryExecuteAsync(context, cancellation))
+        {
             context.Record(context.Step);
         }
     }
@@ -39,6 +43,18 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul, PodSt
         _ => true,
     };
 
+    /// <returns>False: a drain has stopped another server since the observation.</returns>
+    private async Task<bool> TryExecuteAsync(ReconcileContext context, CancellationToken cancellationToken)
+    {
+        if (((context.Step as RestartServer)?.Uid ?? (context.Step as RevertServer)?.Uid) is { } uid)
+        {
+            return await pods.RestartAsync(context, context.State.ServerPods.Single(pod => pod.Uid() == uid), cancellationToken);
+        }
+
+        await ExecuteAsync(context, cancellationToken);
+        return true;
+    }
+
     private Task ExecuteAsync(ReconcileContext context, CancellationToken cancellation)
     {
         ClusterState state = context.State;
@@ -50,7 +66,6 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul, PodSt
             RemoveServer remove => RemoveAsync(state, remove, cancellation),
             ReplaceServer replace => ReplaceAsync(context, replace, cancellation),
             TransferLeadership transfer => consul.TransferLeadershipAsync(AddressOf(state), transfer.ToId, cancellation),
-            RestartServer restart => StopAsync(context, restart.Uid, cancellation),
             ForgetMember forget => consul.ForgetAsync(AddressOf(state), forget.Name, cancellation),
             SetMinQuorum set => consul.SetMinQuorumAsync(AddressOf(state), set.Servers, cancellation),
             DeleteVolume delete => DeleteClaimAsync(state, delete.Claim, cancellation),
@@ -75,21 +90,19 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul, PodSt
     private async Task ReplaceAsync(ReconcileContext context, ReplaceServer replace, CancellationToken cancellationToken)
     {
         ClusterState state = context.State;
+        await pods.RequireSuccessorAsync(context, isServer: true, cancellationToken);
         if (replace.PeerId is not null)
         {
             await consul.RemovePeerAsync(AddressOf(state), replace.PeerId, cancellationToken);
         }
 
         await DeleteClaimAsync(state, replace.Claim, cancellationToken);
-        await StopAsync(context, replace.PodUid, cancellationToken);
+        await pods.StopAsync(context, state.ServerPods.Where(pod => pod.Uid() == replace.PodUid), cancellationToken);
         if (state.Cluster.Metadata.Annotation(ReplacementPlan.RequestAnnotation) is not null)
         {
             await api.RemoveAnnotationAsync(state.Cluster, ReplacementPlan.RequestAnnotation, cancellationToken);
         }
     }
-
-    private Task StopAsync(ReconcileContext context, string? uid, CancellationToken cancellationToken) =>
-        pods.StopAsync(context, context.State.ServerPods.Where(pod => pod.Metadata.Uid == uid), cancellationToken);
 
     private Task ScaleAsync(ClusterState state, int replicas, CancellationToken cancellation) =>
         api.ScaleAsync(KubeResources.StatefulSets, state.Servers!, replicas, cancellation);

@@ -45,8 +45,8 @@ internal sealed partial class SpecValidator : ISubReconciler
         }
 
         // Replication would replace this datacenter's policies and global tokens with those of the other one.
-        if (context is { IsNew: false, Layout: { Primary: not null, Access: not AccessStage.Off }, State.Servers: { } servers }
-            && !ClusterTokens.Replicates(servers.Spec.Template.Spec))
+        if (context is { IsNew: false, Layout: { Primary: not null, Access: not AccessStage.Off }, State.ServerTemplate: { } servers }
+            && !ClusterTokens.Replicates(servers.Spec))
         {
             spec.Federation!.PrimaryDatacenter = null;
             context.Refusals.Add(new Problem(

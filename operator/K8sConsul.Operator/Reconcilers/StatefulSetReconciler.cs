@@ -1,14 +1,13 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
-using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Reconcilers;
 
-/// <summary>Writes the servers' StatefulSet and configuration. That restarts no server.</summary>
-internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, PodFitter fitter, TemplateTrial trial) : ISubReconciler
+/// <summary>Renders the servers' StatefulSet and configuration. Writing them restarts no server.</summary>
+internal sealed class StatefulSetReconciler(KubeApi api, WorkloadWriter writer) : ISubReconciler
 {
     public string Name => "StatefulSet";
 
@@ -27,32 +26,30 @@ internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, 
             return;
         }
 
-        var maps = new ConfigMaps(layout.ServersName, state.Servers?.Spec.Template, state.ServerPods);
-        layout = layout with { ServersConfigName = maps.NameFor(ServerObjects.Fingerprint(layout)) };
-        DesiredObject<V1StatefulSet> servers =
-            ServerObjects.StatefulSet(layout, context.Image, replicas.Value, state.Servers, RecoveryOf(context), !context.IsNew);
+        var workload = new ServerWorkload(state);
+        layout = layout with { ServersConfigName = workload.ConfigMaps.NameFor(ServerObjects.Fingerprint(layout)) };
+        V1StatefulSet wanted =
+            ServerObjects.StatefulSet(layout, context.Image, replicas.Value, state.Servers, RecoveryOf(context), !context.IsNew).Typed;
         DesiredObject<V1ConfigMap> configuration = ServerObjects.Configuration(layout, expected: context.IsNew ? replicas : null);
-        await fitter.FitAsync(servers.Typed, state.Servers, context.Cluster, cancellation);
-        string? liveHash = state.Servers is null ? null : HashOf(state.Servers);
-        var next = new NewTemplate(layout.ServersName, servers.Typed.Spec.Template, configuration.Typed, HashOf(servers.Typed), liveHash);
-        if (!await trial.AdmitsAsync(context, next, Operations.Restart, cancellation))
+        if (!await writer.AdmitsAsync(context, workload, wanted, configuration.Typed, Operations.Restart, cancellation))
         {
             // The agents would restart once without the new stages, and again with them.
             context.Block(Workloads.Agents);
+            context.MarkPlanStale();
             return;
         }
 
+        StoredRollout? rollout = workload.RolloutOf(wanted, context.Plan.Rollout, FirstOf(context), context.Plan.IsTemplateEstablished);
         if (context.Step is RecoverQuorum)
         {
             // The consent goes first: after a crash in between, the user is asked again rather than the recovery run twice.
             await api.RemoveAnnotationAsync(context.Cluster, Recovery.ConsentAnnotation, cancellation);
         }
 
-        await objects.PruneAsync(layout, maps, layout.ServersConfigName, servers.Typed.Metadata, state.Servers?.Metadata, cancellation);
-        await objects.RemoveForeignProbesAsync(servers, state.Servers, static set => set.Spec.Template, cancellation);
-        await objects.ApplyWorkloadAsync(layout, configuration, servers, exists: state.Servers is not null, cancellation);
+        V1StatefulSet? written = await writer.WriteAsync(context, workload, wanted, configuration, rollout, cancellation);
         context.Layout = layout;
-
+        context.Written |= Workloads.Servers;
+        context.NoteServersWritten(written);
         if (context.Step is RecoverQuorum || state.Servers is null)
         {
             context.Record(context.Step);
@@ -61,14 +58,20 @@ internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, 
         RecordStage(context, Operations.ChangeAcl, "access control", state.Layout.Access, layout.Access);
         RecordStage(context, Operations.ChangeTls, "TLS", state.Layout.Tls, layout.Tls);
         RecordStage(context, Operations.ChangeGossip, "gossip encryption", state.Layout.Gossip.Stage, layout.Gossip.Stage);
-        if (state.Servers is { } before && (before.Status?.ObservedGeneration != before.Metadata.Generation || liveHash != next.Hash))
-        {
-            context.WaitFor(new Wait(Operations.Restart, "the servers' StatefulSet has changed"));
-            context.MarkPlanStale();
-        }
     }
 
-    /// <summary>The recovery for the template. It makes every server outdated, and ends when all of them have run it.</summary>
+    /// <summary>How the rollout of a new template begins. Null: no server may return with the present one.</summary>
+    private static Rollout? FirstOf(ReconcileContext context)
+    {
+        // The configuration from before the first election would let a server with an empty volume found another cluster.
+        ClusterState state = context.State;
+        bool isFormed = state.Servers?.Metadata.Annotation(ServerObjects.BootstrappedAnnotation) == "true";
+        return isFormed && !state.Observed.IsRecovering && context.Step is not RecoverQuorum
+            ? new Rollout { EarlierPods = [.. state.Observed.Pods.Select(static pod => pod.Uid)] }
+            : null;
+    }
+
+    /// <summary>The recovery for the template. It makes every server outdated.</summary>
     private static Recovery? RecoveryOf(ReconcileContext context)
     {
         if (context.Step is RecoverQuorum recover)
@@ -76,13 +79,8 @@ internal sealed class StatefulSetReconciler(KubeApi api, ObjectApplier objects, 
             return new Recovery(Guid.NewGuid().ToString("N")[..12], recover.Survivor);
         }
 
-        ClusterState state = context.State;
-        var running = Recovery.Of(state.Servers?.Spec.Template.Metadata);
-        int recovered = state.ServerPods.Count(pod => ClusterReader.IsReady(pod) && Recovery.Of(pod.Metadata) == running);
-        return state.Consul is not null && recovered == state.Observed.Replicas ? null : running;
+        return context.Plan.EndsRecovery ? null : Recovery.Of(context.State.ServerTemplate?.Metadata);
     }
-
-    private static string HashOf(V1StatefulSet servers) => servers.Metadata.Annotation(Recovery.BaseTemplateAnnotation) ?? "";
 
     private static void RecordStage(ReconcileContext context, string operation, string subject, Enum before, Enum after)
     {

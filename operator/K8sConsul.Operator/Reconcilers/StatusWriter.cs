@@ -169,7 +169,7 @@ internal static class StatusWriter
         if (context.Failures is [var failure, ..])
         {
             // A refused change may stand for days, and must not hide a server that fails meanwhile.
-            string? other = step is RolloutStopped ? null : diagnosis ?? ServerHealth.Unhealthy(context.State)?.Message;
+            string? other = step is RolloutFailure ? null : diagnosis ?? ServerHealth.Unhealthy(context.State)?.Message;
             string both = other is null ? failure.Message : $"{failure.Message}. Also, {other}";
             return new Summary("Degraded", failure.Reason, both, DegradedBy: failure.Reason);
         }
@@ -184,7 +184,7 @@ internal static class StatusWriter
         if (step.Operation.Length > 0)
         {
             // A staged change also waits for the agents, and so does an only server.
-            bool isStopped = context.State.AgentRollout.IsStopped;
+            bool isStopped = AgentHealth.Stopped(context.State) is not null;
             message += (context.Step is Rest || isStopped) && !agents.IsReady ? $". {agents.Message}" : "";
             string? degradedByAgents = isStopped ? agents.Reason : null;
             return new Summary(step.Operation, NotReady, message, step.Operation, diagnosis is null ? degradedByAgents : "ServersMissing");

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
-using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
 
@@ -12,11 +11,18 @@ namespace K8sConsul.Operator.Reconcilers;
 /// <summary>A pod template that is about to be written.</summary>
 /// <param name="Workload">The name of the StatefulSet or the DaemonSet.</param>
 /// <param name="Hash">Identifies the template.</param>
-/// <param name="LiveHash">That of the workload's present template. Null: the workload does not exist.</param>
-internal sealed record NewTemplate(string Workload, V1PodTemplateSpec Template, V1ConfigMap Configuration, string Hash, string? LiveHash);
+internal sealed record NewTemplate(string Workload, V1PodTemplateSpec Template, V1ConfigMap Configuration, string Hash)
+{
+    /// <summary>The workload has it already, or has had it before the change that is being rolled out.</summary>
+    public required bool IsKnown { get; init; }
+
+    public required bool HasWorkload { get; init; }
+
+    public required Successor Successor { get; init; }
+}
 
 /// <summary>Runs a <see cref="TrialJob"/> before a changed template is written, so that no pod stops for one that cannot start.</summary>
-internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
+internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects, SuccessorCheck successors)
 {
     /// <summary>On the Job: why it has refused the template. That still holds if its next pod cannot run.</summary>
     private const string RefusalAnnotation = "k8sconsul.io/refusal";
@@ -32,18 +38,13 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
             return true;
         }
 
-        TrialResult result = await RunAsync(context.State, next, cancellationToken);
-        if (result is { Verdict: TrialVerdict.Skipped, HasPod: false }
-            && await ShortageAsync(context.State, next, cancellationToken) is { } shortage)
-        {
-            result = new TrialResult(TrialVerdict.Refused, shortage);
-        }
-
+        TrialResult result = await successors.RefusalAsync(context, next.Successor, mayBeCached: true, cancellationToken) is { } refusal
+            ? new TrialResult(TrialVerdict.Refused, refusal)
+            : await RunAsync(context.State, next, cancellationToken);
         switch (result.Verdict)
         {
             case TrialVerdict.Running:
                 context.WaitFor(new Wait(operation, $"a Job tries the change of {next.Workload}"));
-                context.MarkPlanStale();
                 return false;
             case TrialVerdict.Refused:
                 throw new ReconcileException(
@@ -68,12 +69,12 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
     /// <summary>A missing workload is created at once, unless a change was on trial when it was deleted.</summary>
     private async Task<bool> IsNeededAsync(ReconcileContext context, NewTemplate next, CancellationToken cancellationToken)
     {
-        if (next.Hash == next.LiveHash || context.IsNew || context.Cluster.Spec.Rollout is { Trial: false })
+        if (next.IsKnown || context.IsNew || context.Cluster.Spec.Rollout is { Trial: false })
         {
             return false;
         }
 
-        return next.LiveHash is not null || await FindJobAsync(context.Layout, next, cancellationToken) is not null;
+        return next.HasWorkload || await FindJobAsync(context.Layout, next, cancellationToken) is not null;
     }
 
     private Task<V1Job?> FindJobAsync(ClusterLayout layout, NewTemplate next, CancellationToken cancellationToken) =>
@@ -142,15 +143,8 @@ internal sealed class TemplateTrial(KubeApi api, ObjectApplier objects)
         bool hasRun = latest?.Status?.ContainerStatuses?.Any(static container => PodTrouble.EndOf(container) is not null) == true;
         return result.Verdict is TrialVerdict.Running or TrialVerdict.Skipped && earlier is not null && !hasRun
             ? new TrialResult(TrialVerdict.Refused, earlier)
-            : result with { HasPod = latest is not null };
+            : result;
     }
-
-    /// <summary>A quota without room for the trial may also refuse the pod that replaces a stopped one.</summary>
-    private async Task<string?> ShortageAsync(ClusterState state, NewTemplate next, CancellationToken cancellationToken) =>
-        QuotaRoom.Shortage(
-            await NamespacePolicies.ReadUsageAsync(api, state.Layout.Namespace, cancellationToken),
-            next.Template.Spec,
-            next.Workload == state.Layout.ServersName ? state.ServerPods : state.AgentPods);
 
     /// <summary>A pod without the source of a volume only waits, and its status does not say why.</summary>
     private async Task<string?> MissingVolumeAsync(ClusterLayout layout, NewTemplate next, CancellationToken cancellationToken)

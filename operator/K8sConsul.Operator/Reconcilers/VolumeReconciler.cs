@@ -45,6 +45,12 @@ internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
                 break;
         }
 
+        if (VolumePlan.KeepsStatefulSet(state.Observed) && VolumePlan.HasOutdatedTemplate(context.Wanted, state.Observed))
+        {
+            context.Refusals.Add(new Problem(
+                "VolumeUnchanged", "new claims get the changed settings only when the servers' rollout may reach all servers"));
+        }
+
         if (VolumePlan.Mismatched(context.Wanted, state.Observed) is { } volume)
         {
             Refuse(context, volume.Claim, "cannot shrink or change its StorageClass");

@@ -24,7 +24,8 @@ public sealed class SuspendTests
         using KubeApi api = server.Connect();
         _cluster.Spec.Tls.Mode = "auto";
         var consul = new ScriptedConsul();
-        var writer = new CredentialWriter(api, consul, new ObjectApplier(api, static _ => true, _time), new PodStopper(api), _time);
+        var pods = new PodStopper(api, new SuccessorCheck(api, _time));
+        var writer = new CredentialWriter(api, consul, new ObjectApplier(api, static _ => true, _time), pods, _time);
         var reconciler = new CredentialReconciler(api, consul, writer, _time);
         string name = Context().Layout.ServerCertificateSecretName;
 

@@ -140,14 +140,14 @@ spec:
                   type: object
                   properties:
                     canarySeconds:
-                      description: How long the first server must be ready with a change before the second gets it. Each rolling restart of the servers takes this much longer. A crash with the change stops the rollout at any time.
+                      description: How long the first server, and the first agent, must be ready with a change before the second gets it. Each rolling restart takes this much longer. A crash with the change stops the rollout at any time. With 0, agents have no canary.
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 86400
                       default: 60
                     trial:
-                      description: Whether a Job checks the image and the configuration of a change before any server or agent stops for it.
+                      description: Whether a Job checks the image and the configuration of a change, and a dry run the admission of its pods, before any server or agent stops for it.
                       type: boolean
                       default: true
                 labels:

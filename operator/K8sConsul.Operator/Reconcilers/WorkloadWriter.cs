@@ -1,0 +1,100 @@
+using k8s;
+using k8s.Models;
+using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Injection;
+using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Planning;
+
+namespace K8sConsul.Operator.Reconcilers;
+
+/// <summary>Writes the servers' StatefulSet and the agents' DaemonSet, each with its configuration and the state of its rollout.</summary>
+internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitter fitter, TemplateTrial trial, SuccessorCheck successors)
+{
+    /// <summary>Fits a workload that was rendered from the spec to its namespace, and tries its template.</summary>
+    /// <param name="operation">What the status shows while the trial runs.</param>
+    /// <returns>Whether it may be written now.</returns>
+    /// <exception cref="ReconcileException">Its pods would not start.</exception>
+    public async Task<bool> AdmitsAsync<T>(
+        ReconcileContext context,
+        Workload<T> workload,
+        T wanted,
+        V1ConfigMap configuration,
+        string operation,
+        CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        await fitter.FitAsync(wanted, workload.Live, context.Cluster, cancellationToken);
+        string hash = workload.HashOf(wanted);
+        V1PodTemplateSpec template = workload.TemplateOf(wanted);
+        var next = new NewTemplate(workload.Name, template, configuration, hash)
+        {
+            IsKnown = hash == workload.Hash || hash == workload.Rollout?.ProvenHash,
+            HasWorkload = workload.Live is not null,
+            Successor = Successor.Of(workload, template, context.Layout.Namespace),
+        };
+        return await trial.AdmitsAsync(context, next, operation, cancellationToken);
+    }
+
+    /// <returns>The workload as it is afterwards.</returns>
+    /// <exception cref="ReconcileException">A pod would be stopped for one that the API server refuses.</exception>
+    public async Task<T?> WriteAsync<T>(
+        ReconcileContext context,
+        Workload<T> workload,
+        T wanted,
+        DesiredObject configuration,
+        StoredRollout? rollout,
+        CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        ClusterLayout layout = context.Layout;
+        if (rollout is not null && ChoosesPod(workload, rollout.Progress))
+        {
+            var successor = Successor.Of(workload, rollout.Next, layout.Namespace);
+            await successors.RequireAsync(context, successor, mayBeCached: true, cancellationToken);
+        }
+
+        DesiredObject<T> built = workload.Build(wanted, workload.TemplateOf(wanted), rollout);
+        string mounted = configuration.Content.Name();
+        await objects.PruneAsync(layout, workload.ConfigMaps, mounted, built.Typed.Metadata, workload.Live?.Metadata, cancellationToken);
+        await objects.RemoveForeignProbesAsync(built, workload.Live, workload.TemplateOf, cancellationToken);
+        await objects.ApplyWorkloadAsync(layout, configuration, built, exists: workload.Live is not null, cancellationToken);
+        return await api.Cache.GetAsync(workload.Resource, layout.Namespace, workload.Name, cancellationToken);
+    }
+
+    /// <summary>Continues a rollout with the stored templates, while the spec cannot be written.</summary>
+    /// <param name="progress">Null: the rollout is over.</param>
+    /// <returns>The workload as it is afterwards.</returns>
+    public async Task<T?> ContinueAsync<T>(
+        ReconcileContext context, Workload<T> workload, Rollout? progress, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        if (workload is not { Rollout: { } stored, Live: { Metadata.DeletionTimestamp: null } live }
+            || (progress is not null && StoredRollout.TextOf(progress) == StoredRollout.TextOf(stored.Progress)))
+        {
+            return workload.Live;
+        }
+
+        ClusterLayout layout = context.Layout;
+        var successor = Successor.Of(workload, stored.Next, layout.Namespace);
+        if (progress is not null && ChoosesPod(workload, progress)
+            && await successors.RefusalAsync(context, successor, mayBeCached: true, cancellationToken) is not null)
+        {
+            // The status already says why the workload is not written.
+            return live;
+        }
+
+        DesiredObject<T> built = workload.Build(live, stored.Next, progress is null ? null : stored with { Progress = progress });
+        await objects.RemoveForeignProbesAsync(built, live, workload.TemplateOf, cancellationToken);
+        await objects.SetAsync(layout, built, isWanted: true, cancellationToken);
+        return await api.Cache.GetAsync(workload.Resource, layout.Namespace, workload.Name, cancellationToken);
+    }
+
+    /// <summary>Whether this write leads to the stop of a pod. The trial may be long past.</summary>
+    private static bool ChoosesPod<T>(Workload<T> workload, Rollout next)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        bool isStillToStop = workload.Pods.Any(pod => pod.Uid() == next.Turn?.PodUid && pod.Metadata.DeletionTimestamp is null);
+        return next.Reach == Reach.One && (workload.Rollout?.Progress.Reach == Reach.None || isStillToStop);
+    }
+}
