@@ -102,6 +102,8 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new DnsReconciler(forwarder),
             new FederationReconciler(consul, time),
             new DeletedNodeReconciler(consul, time),
+            new LeavingNodeReconciler(api, time),
+            new SpreadReconciler(api),
         ];
     }
 

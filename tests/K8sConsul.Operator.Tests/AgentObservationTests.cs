@@ -34,6 +34,29 @@ public sealed class AgentObservationTests
         Assert.Equal(expected, PodTrouble.Of(PodOf("a", status), _start.AddSeconds(seconds)));
 
     [Theory]
+    [InlineData("consul", "exitCode: 0, reason: Completed", 10, true)]
+    [InlineData("registrator", "exitCode: 137, reason: OOMKilled", 10, true)]
+    [InlineData("consul", "exitCode: 255, reason: Unknown", 10, false)]
+    [InlineData("consul", "exitCode: 0, reason: Completed", 50, false)]
+    public void Any_restart_is_a_crash_unless_the_node_has_caused_it(string container, string end, int sandboxSecond, bool isCrash)
+    {
+        string sandbox = $"{{type: PodReadyToStartContainers, status: 'True', lastTransitionTime: '1970-01-01T00:00:{sandboxSecond}Z'}}";
+        string restarted = $"{{name: {container}, lastState: {{terminated: {{{end}, finishedAt: '1970-01-01T00:00:30Z'}} }} }}";
+        V1Pod pod = PodOf("a", $"conditions: [{{type: Ready, status: 'True'}}, {sandbox}], containerStatuses: [{restarted}]");
+
+        Assert.Equal(isCrash, PodTrouble.CrashedContainerOf(pod) is not null);
+    }
+
+    [Theory]
+    [InlineData("spec: {}", false)]
+    [InlineData("spec: {unschedulable: true}", true)]
+    [InlineData("spec: {taints: [{key: ToBeDeletedByClusterAutoscaler, effect: NoSchedule}]}", true)]
+    [InlineData("spec: {taints: [{key: gpu, effect: NoSchedule}]}", false)]
+    [InlineData("metadata: {deletionTimestamp: '1970-01-01T00:00:30Z'}", true)]
+    public void A_node_is_leaving_if_it_is_cordoned_or_marked_for_deletion(string node, bool isLeaving) =>
+        Assert.Equal(isLeaving, LeavingNodeReconciler.IsLeaving(Yaml.To<V1Node>(node)));
+
+    [Theory]
     [InlineData(null, AgentTrouble.NodeLost)]
     [InlineData("example.com/hold", AgentTrouble.None)]
     public void A_pod_that_does_not_terminate_has_lost_its_node_unless_a_finalizer_holds_it(string? finalizer, AgentTrouble expected)

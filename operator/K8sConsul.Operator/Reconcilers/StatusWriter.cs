@@ -5,6 +5,7 @@ using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Forwarding;
 using K8sConsul.Operator.Gateways;
 using K8sConsul.Operator.Planning;
+using K8sConsul.Outcomes;
 
 namespace K8sConsul.Operator.Reconcilers;
 
@@ -129,7 +130,7 @@ internal static class StatusWriter
 
         return context.Reports.OutdatedSidecars is > 0 and var count
             ? $"{count} pods have a sidecar with another image than {context.Image}: restart them"
-            : null;
+            : context.Outcomes.GetValueOrDefault(JobKinds.ServerSpread);
     }
 
     /// <summary>Data that is about to be lost comes before everything else, and hides nothing.</summary>

@@ -525,6 +525,13 @@ public static class JobKinds
         "Read the condition DnsForwarding in \"kubectl describe consulcluster\".")
     { IsLasting = true, Controller = ControllerKinds.Operator };
 
+    public static readonly JobKind ServerSpread = new(
+        "server-spread",
+        "quorum",
+        "One node or zone of Kubernetes has a majority of the servers, so its failure would cost the quorum.",
+        "Move one of those servers: delete its pod once another node has room, or replace it if its volume is local.")
+    { IsLasting = true, IsMinor = true, Controller = ControllerKinds.Operator };
+
     public static readonly JobKind GatewayApiRule = new(
         "gateway-api-rule",
         "gateways",
@@ -556,7 +563,7 @@ public static class JobKinds
         Sync, Views, Report, Http, AgentTask, Watch, WatchProgram, WatchHandler, Check, ExternalChecks, Login, Audit, AuditLoss,
         DatacenterDown, Datacenter, DnsPort, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady,
         JwtKeys, Inbound, Delivery, Upstream, Ejection, Handshake, AccessLog, RegistratorSilent, RegistratorSource, Registration,
-        ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, GatewayApiRule, GossipUdp, WanJoin,
+        ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, ServerSpread, GatewayApiRule, GossipUdp, WanJoin,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =
