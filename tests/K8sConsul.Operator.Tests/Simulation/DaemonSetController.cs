@@ -26,14 +26,14 @@ internal sealed class DaemonSetController(World world)
         }
 
         // A terminating pod counts, so its node gets no other one until its kubelet has confirmed the end.
-        foreach (SimulatedNode node in wanted.Where(node => world.AgentOf(node) is null))
+        foreach (SimulatedNode node in wanted.Where(node => world.AgentOf(node) is null && world.RefusalOf(template.Spec) is null))
         {
             Create(set, node);
         }
 
         if (set.Spec.UpdateStrategy?.Type != "OnDelete")
         {
-            RollingUpdate(wanted, revision);
+            RollingUpdate(wanted, revision, TimeSpan.FromSeconds(set.Spec.MinReadySeconds ?? 0));
         }
 
         SimulatedPod[] pods = [.. wanted.Select(world.AgentOf).OfType<SimulatedPod>()];
@@ -60,14 +60,15 @@ internal sealed class DaemonSetController(World world)
     }
 
     /// <summary>Old pods that are unavailable go at once. Every node without an available pod uses up the budget for the others.</summary>
-    private void RollingUpdate(SimulatedNode[] nodes, string revision)
+    private void RollingUpdate(SimulatedNode[] nodes, string revision, TimeSpan minReady)
     {
+        bool IsAvailable(SimulatedPod pod) => world.Now - pod.ReadySince >= minReady;
         SimulatedPod[] pods = [.. nodes.Select(world.AgentOf).OfType<SimulatedPod>().Where(static pod => pod.DeletedAt is null)];
-        int unavailable = nodes.Length - pods.Count(static pod => pod.IsReady);
+        int unavailable = nodes.Length - pods.Count(IsAvailable);
         List<SimulatedPod> old = [.. pods.Where(pod => pod.Revision != revision)];
         world.Random.Shuffle(old);
-        IEnumerable<SimulatedPod> candidates = old.Where(static pod => pod.IsReady).Take(MaxUnavailable(nodes.Length) - unavailable);
-        foreach (SimulatedPod pod in old.Where(static pod => !pod.IsReady).Concat(candidates).ToList())
+        IEnumerable<SimulatedPod> candidates = old.Where(IsAvailable).Take(MaxUnavailable(nodes.Length) - unavailable);
+        foreach (SimulatedPod pod in old.Where(pod => !IsAvailable(pod)).Concat(candidates).ToList())
         {
             world.Replace(pod, "the DaemonSet");
         }

@@ -29,7 +29,7 @@ internal sealed class Goals(World world)
     /// <remarks>
     /// There are exceptions. No server restarts if the quorum needs it, and gossip encryption and its key wait for every server. A server
     /// or several agents that fit no node look like a bad template, so they may stop their rollout. TLS, ACLs and the CA wait for a
-    /// server that runs without its kubelet: it cannot follow them, and must not be cut off.
+    /// server that runs without its kubelet: it cannot follow them, and must not be cut off. Agents wait for a server to prove their image.
     /// </remarks>
     public string? LackOnHealthyNodes()
     {
@@ -68,7 +68,8 @@ internal sealed class Goals(World world)
         bool canRestart = allCanRun || (voters > consul.Majority && world.ServerPods.All(static pod => pod.Node is not null));
         bool canChangeStage = canRestart && consul.Servers.All(static server => server.Pod.Node!.HasKubelet);
         SimulatedPod[] all = [.. servers, .. agents];
-        return First(canRestart ? all : agents, process => LackOfTemplate(process, Spec))
+        bool awaitsImage = !canRestart && Array.Exists(agents, agent => agent.Container.Image != Spec.Image);
+        return First(canRestart ? all : agents, process => awaitsImage ? null : LackOfTemplate(process, Spec))
             ?? First(canChangeStage ? all : [], process => LackOfTlsOrAcls(process, Spec) ?? LackOfCertificate(process))
             ?? First(allCanRun ? all : [], process => LackOfEncryption(process, Spec) ?? LackOfKey(process));
     }

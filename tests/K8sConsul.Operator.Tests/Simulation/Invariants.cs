@@ -2,12 +2,19 @@ using System.Globalization;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Objects;
 
 namespace K8sConsul.Operator.Tests.Simulation;
 
 /// <summary>What must hold at every step. <see cref="Goals"/> has what must hold in the end.</summary>
 internal sealed class Invariants(World world)
 {
+    /// <summary>Long enough for a late failure, an election, and the replacement of the pods.</summary>
+    private static readonly TimeSpan _spreadTimeMax = TimeSpan.FromMinutes(5);
+
+    /// <summary>For servers and for agents: when at most one of them last had a template that fails late.</summary>
+    private readonly Dictionary<bool, DateTime> _lastContained = new() { [true] = world.Now, [false] = world.Now };
+
     private bool _wasReady;
 
     /// <summary>Whether every acknowledged write is on a volume that stays, or that a pod keeps from being deleted.</summary>
@@ -42,6 +49,28 @@ internal sealed class Invariants(World world)
         }
     }
 
+    /// <summary>An unproven template stays on at most one server and one agent, whoever deletes pods.</summary>
+    /// <remarks>While a node is not well, the quorum may need a server that has it.</remarks>
+    public void CheckSpread()
+    {
+        bool isExcused = !_wasReady || world.HadMistake;
+        foreach (bool ofServers in (bool[])[true, false])
+        {
+            SimulatedPod[] failing = [.. world.Pods.Where(pod => pod.IsServer == ofServers && FailsLate(pod))];
+            bool isNeeded = ofServers && world.ServerPods.Any(static pod => pod.Node is not { HasKubelet: true });
+            if (failing.Length <= 1 || isExcused || isNeeded)
+            {
+                _lastContained[ofServers] = world.Now;
+            }
+
+            string names = string.Join(", ", failing.Select(static pod => pod.Name));
+            world.Require(world.Now - _lastContained[ofServers] < _spreadTimeMax, $"an unproven template stays on {names}");
+        }
+
+        static bool FailsLate(SimulatedPod pod) => pod is { DeletedAt: null, Node.HasKubelet: true }
+            and ({ LateFailure: not null } or { IsServer: true, Container.Image: BadTemplates.LeakingImage });
+    }
+
     /// <summary>A bad template stops early: no working pod is replaced while a whole batch fails with it on healthy nodes.</summary>
     public void CheckReplacement(SimulatedPod pod)
     {
@@ -52,6 +81,9 @@ internal sealed class Invariants(World world)
         {
             return;
         }
+
+        bool isKnown = !world.Api.HasOldRole && world.Cluster.Spec.Rollout is not { Trial: false } && _wasReady && !world.HadMistake;
+        world.Require(!isKnown || BadTemplates.RefusalOf(template.Spec) is null, $"{pod.Name} is stopped for a pod that is refused");
 
         string revision = SimulatedPod.RevisionOf(template);
         if (pod is { IsServer: true, Container.Image: not BadTemplates.LeakingImage }
@@ -79,7 +111,8 @@ internal sealed class Invariants(World world)
             return;
         }
 
-        foreach (SimulatedPod pod in world.Pods.Where(static pod => pod.Works))
+        int partition = cluster.Spec.Servers.UpdatePartition;
+        foreach (SimulatedPod pod in world.Pods.Where(pod => pod.Works && !(Ownership.OrdinalOf(pod.Name, World.Servers) < partition)))
         {
             string? lack = Goals.LackOfTemplate(pod.Process!, cluster.Spec)
                 ?? Goals.LackOfTlsOrAcls(pod.Process!, cluster.Spec)

@@ -20,7 +20,7 @@ internal sealed class JobController(World world)
             {
                 world.Api.Remove(KubeResources.Pods, name);
             }
-            else if (job is not null && pod is null && !IsBlocked)
+            else if (job is not null && pod is null && !IsBlocked && world.RefusalOf(job.Spec.Template.Spec) is null)
             {
                 world.Api.Put(KubeResources.Pods, PodOf(job));
             }

@@ -70,6 +70,11 @@ internal sealed class Kubelets(World world)
         {
             Crash(pod, "OOMKilled");
         }
+        else if (pod is { Process: not null } and ({ LateFailure: "always" } or { LateFailure: "once", LastEnd: null })
+            && world.Now - pod.StartedAt >= BadTemplates.LeakTime)
+        {
+            Crash(pod, "Completed", exitCode: 0);
+        }
         else if (pod.Process is { } process)
         {
             // The kubelet updates a mounted Secret at its next sync of the pod.
@@ -132,6 +137,7 @@ internal sealed class Kubelets(World world)
         {
             pod.Starts++;
             pod.StartedAt = world.Now;
+            pod.LateFailure = (string?)file[BadTemplates.LateSetting];
             pod.Process = new ConsulProcess(pod, DataOf(pod), file, secrets, certificate);
             pod.Content.Status.PodIP = $"10.0.{++_addresses / 256}.{_addresses % 256}";
             world.Log($"{pod.Name} starts on {pod.Node!.Name}: {pod.Process}");
@@ -139,11 +145,11 @@ internal sealed class Kubelets(World world)
         }
     }
 
-    public void Crash(SimulatedPod pod, string reason)
+    public void Crash(SimulatedPod pod, string reason, int exitCode = 1)
     {
         pod.Process = null;
         pod.StartsAt = world.Now + _backOff;
-        pod.LastEnd = new V1ContainerStateTerminated { ExitCode = 1, Reason = reason, FinishedAt = world.Now };
+        pod.LastEnd = new V1ContainerStateTerminated { ExitCode = exitCode, Reason = reason, FinishedAt = world.Now };
         Fail(pod, "CrashLoopBackOff");
     }
 

@@ -1,16 +1,14 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
-using K8sConsul.Gossip;
 using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Tests.Reconciliation;
+using static K8sConsul.Operator.Tests.Simulation.Script;
 
 namespace K8sConsul.Operator.Tests.Simulation;
 
 /// <summary>One mistake at a time, and its undoing. <see cref="Invariants"/> are checked at every step.</summary>
 public sealed class MistakeTests
 {
-    private const string Secured = "acl: {enabled: true}, tls: {mode: auto}";
-
     [Fact]
     public async Task A_template_that_fails_late_stops_at_one_server_and_setting_it_back_restarts_only_that_one()
     {
@@ -278,37 +276,5 @@ public sealed class MistakeTests
         Assert.Equal(peers, world.Consul.Peers);
         Assert.Equal(peers.Select(static peer => peer.Data), world.Volumes.Select(static volume => volume.Data));
         Assert.DoesNotContain("QuorumLost", world.History, StringComparison.Ordinal);
-    }
-
-    private static async Task<World> StartAsync(string spec = "")
-    {
-        var world = new World(new SeededRandom(1), nodes: 3, hasLocalVolumes: true, "image: v1, agents: {maxUnavailable: 1}, " + spec);
-        await SettleAsync(world);
-        return world;
-    }
-
-    private static Task RunAsync(World world, int minutes)
-    {
-        DateTime end = world.Now.AddMinutes(minutes);
-        return world.RunUntilAsync(() => world.Now >= end);
-    }
-
-    /// <summary>Follows the status's advice until the cluster is as its spec says.</summary>
-    private static async Task SettleAsync(World world)
-    {
-        var user = new SimulatedUser(world);
-        await RunAsync(world, minutes: 1);
-        await world.RunUntilAsync(() =>
-        {
-            user.FollowAdvice();
-            return new Goals(world).LackOfRest() is null;
-        });
-    }
-
-    private static void AssertDegraded(World world, string reason, string text)
-    {
-        V1Condition degraded = world.Cluster.Status!.Conditions!.Single(static condition => condition.Type == "Degraded");
-        Assert.Equal(reason, degraded.Reason);
-        Assert.Contains(text, degraded.Message, StringComparison.Ordinal);
     }
 }

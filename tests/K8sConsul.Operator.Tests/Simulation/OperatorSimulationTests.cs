@@ -1,3 +1,5 @@
+using K8sConsul.Controllers.Api;
+
 namespace K8sConsul.Operator.Tests.Simulation;
 
 /// <summary>The operator against random changes and failures. A failure shows its seed and its history.</summary>
@@ -57,6 +59,19 @@ public sealed class OperatorSimulationTests
         AssertFindsAsync(seed: 3, HideDeletedClaims, "destroys the last copy");
 
     private static void SkipCanary(World world) => world.Change("rollout: {canarySeconds: 0}");
+
+    private static void ForgetAgentsRollout(World world) => HideRollout(world, KubeResources.DaemonSets.Kind);
+
+    private static void ForgetServersRollout(World world) => HideRollout(world, KubeResources.StatefulSets.Kind);
+
+    /// <summary>Without its record, the workload gets the new template for all pods, as in release 2.4.</summary>
+    private static void HideRollout(World world, string kind) => world.Api.Distort = text =>
+        text.Contains($"\"kind\":\"{kind}\"", StringComparison.Ordinal)
+            ? text.Replace("\"k8sconsul.io/rollout\"", "\"hidden\"", StringComparison.Ordinal)
+            : text;
+
+    private static void HideExitsWithZero(World world) => world.Api.Distort = static text =>
+        text.Replace("\"terminated\":{\"exitCode\":0,\"finishedAt", "\"hidden\":{\"exitCode\":0,\"finishedAt", StringComparison.Ordinal);
 
     private static void HideDeletedClaims(World world) => world.Api.Distort = static text =>
         text.Contains("pvc-protection", StringComparison.Ordinal)

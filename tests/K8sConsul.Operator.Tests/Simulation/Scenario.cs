@@ -8,9 +8,10 @@ internal sealed class Scenario : IAsyncDisposable
     private const int TroubledSteps = 150;
     private const int StepsPerTrouble = 10;
     private const int StepsPerMistake = 30;
+    private const int StepsPerEviction = 25;
 
     /// <summary>Longer than any grace period of the operator.</summary>
-    private const int StepsWithBadSpec = 80;
+    private const int StepsWithBadSpec = 110;
 
     /// <summary>About two hours, which is enough for all stages of TLS, ACLs and gossip, each with a wait for absent pods.</summary>
     private const int StepsToGoalMax = 1400;
@@ -42,6 +43,7 @@ internal sealed class Scenario : IAsyncDisposable
             + $"agents: {{dataDirectoryHostPath: {Pick("/data", "null", "null")}, maxUnavailable: {(seed % 4 == 3 ? 2 : 1)}}}";
         World = new World(_random, nodes: 3 + _random.Next(4), hasLocalVolumes: Pick(true, false), spec);
         World.Jobs.IsBlocked = seed % 7 is 0 or 1;
+        World.Api.HasOldRole = seed % 11 == 0;
         _makesMistakes = seed % 3 != 2;
         _user = new SimulatedUser(World);
     }
@@ -63,11 +65,13 @@ internal sealed class Scenario : IAsyncDisposable
                 _user.MakeMistake();
             }
 
+            MaybeEvict();
             await World.StepAsync();
         }
 
         for (int step = 0; _correction is not null && step < StepsWithBadSpec; step++)
         {
+            MaybeEvict();
             await World.StepAsync();
         }
 
@@ -97,6 +101,14 @@ internal sealed class Scenario : IAsyncDisposable
         }
     }
 
+    private void MaybeEvict()
+    {
+        if (_random.Next(StepsPerEviction) == 0 && World.ServerPods.Any())
+        {
+            World.Evict(Pick([.. World.ServerPods]));
+        }
+    }
+
     private void ChangeSpec() => Pick<Action>(
         () => World.Change($"image: v{++_image}"),
         () => World.Change($"logLevel: {Pick("info", "debug", "warn")}"),
@@ -119,11 +131,14 @@ internal sealed class Scenario : IAsyncDisposable
         }
 
         string pods = Pick("servers", "agents");
-        string image = Pick(BadTemplates.MissingImage, BadTemplates.CrashingImage, BadTemplates.IdleImage);
+        string image = Pick(BadTemplates.MissingImage, BadTemplates.CrashingImage, BadTemplates.IdleImage, BadTemplates.ForbiddenImage);
         (string mistake, _correction) = Pick(
             ($"image: {image}", $"image: v{_image}"),
             ($"image: {BadTemplates.LeakingImage}", $"image: v{_image}"),
             ($"{pods}: {{config: {{{BadTemplates.UnknownSetting}: true}}}}", $"{pods}: {{config: null}}"),
+            ($"{pods}: {{config: {{{BadTemplates.LateSetting}: always}}}}", $"{pods}: {{config: null}}"),
+            ($"{pods}: {{config: {{{BadTemplates.LateSetting}: once}}}}", $"{pods}: {{config: null}}"),
+            ($"{pods}: {{priorityClassName: {BadTemplates.UnknownPriority}}}", $"{pods}: {{priorityClassName: null}}"),
             ($"{pods}: {{resources: {{requests: {{cpu: '{BadTemplates.TooManyCpus}'}}}}}}", $"{pods}: {{resources: null}}"));
         World.Change(mistake);
     }

@@ -25,6 +25,15 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
     /// <summary>Gets the name of each pod that a client deletes. The pod stays until its kubelet has stopped it.</summary>
     public Action<string> OnPodDeletion { get; set; } = static _ => { };
 
+    /// <summary>Whether the disruption budget lets the pod of this name be evicted.</summary>
+    public Func<string, bool> AllowsEviction { get; set; } = static _ => true;
+
+    /// <summary>Returns why a pod would be refused, or null.</summary>
+    public Func<V1PodSpec, string?> Admission { get; set; } = static _ => null;
+
+    /// <summary>The client has the role of release 2.4, which may neither create nor evict pods.</summary>
+    public bool HasOldRole { get; set; }
+
     /// <summary>Called when a client's write has had its effect.</summary>
     public Action OnWrite { get; set; } = static () => { };
 
@@ -114,6 +123,11 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
         }
 
         string path = string.Join('/', parts.Take(plural + 2));
+        if (parts[plural] == KubeResources.Pods.Plural && request.Method == HttpMethod.Post)
+        {
+            return PostPod(path, body, isEviction: parts[^1] == "eviction");
+        }
+
         if (parts.Length == plural + 1)
         {
             return request.Method == HttpMethod.Post ? Create(path, body) : List(uri);
@@ -152,6 +166,26 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
         metadata["name"] ??= $"{metadata["generateName"]}{Version}";
         string path = $"{collection}/{metadata["name"]}";
         return _entries.ContainsKey(path) ? Refusal(HttpStatusCode.Conflict) : (HttpStatusCode.Created, Store(path, body).Text);
+    }
+
+    /// <summary>The operator creates a pod only as a dry run.</summary>
+    private (HttpStatusCode, string) PostPod(string path, JsonObject body, bool isEviction)
+    {
+        if (HasOldRole)
+        {
+            return Refusal(HttpStatusCode.Forbidden, "pods is forbidden: User operator cannot create resource pods");
+        }
+
+        if (!isEviction)
+        {
+            return Admission(KubeJson.Deserialize<V1Pod>(body.ToJsonString()).Spec) is { } refusal
+                ? Refusal(HttpStatusCode.Forbidden, refusal)
+                : (HttpStatusCode.Created, body.ToJsonString());
+        }
+
+        return AllowsEviction((string)body["metadata"]!["name"]!)
+            ? Delete(path, _entries[path], KubeResources.Pods.Plural, propagation: null)
+            : Refusal(HttpStatusCode.TooManyRequests);
     }
 
     private (HttpStatusCode, string) List(Uri uri)
@@ -269,8 +303,8 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
     private static bool Differs(JsonNode? precondition, Entry live, string field) =>
         (string?)precondition?[field] is { } expected && expected != (string?)live.Json["metadata"]![field];
 
-    private static (HttpStatusCode, string) Refusal(HttpStatusCode code) =>
-        (code, $$"""{"kind": "Status", "reason": "{{code}}", "message": "{{code}}"}""");
+    private static (HttpStatusCode, string) Refusal(HttpStatusCode code, string? message = null) =>
+        (code, $$"""{"kind": "Status", "reason": "{{code}}", "message": "{{message ?? code.ToString()}}"}""");
 
     private sealed class Entry(JsonObject json)
     {

@@ -54,6 +54,9 @@ internal sealed class SimulatedPod
     /// <summary>How its container has last ended, or null.</summary>
     public V1ContainerStateTerminated? LastEnd { get; set; }
 
+    /// <summary>The value of <see cref="BadTemplates.LateSetting"/> with which it has started, or null.</summary>
+    public string? LateFailure { get; set; }
+
     public DateTime? DeletedAt { get; set; }
 
     /// <summary>Null: the container does not run.</summary>
@@ -63,6 +66,9 @@ internal sealed class SimulatedPod
 
     /// <summary>As the API server shows it, which is out of date while the node is silent.</summary>
     public bool IsReady => Content.Status.Conditions.Any(static condition => condition is { Type: "Ready", Status: "True" });
+
+    public DateTime? ReadySince =>
+        Content.Status.Conditions.FirstOrDefault(static it => it is { Type: "Ready", Status: "True" })?.LastTransitionTime;
 
     /// <summary>A deleted pod runs on for as long as it has no kubelet.</summary>
     public bool IsStopping => DeletedAt is not null && Node is { HasKubelet: true };

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Planning;
 using K8sConsul.Operator.Tests.Reconciliation;
 
 namespace K8sConsul.Operator.Tests.Simulation;
@@ -19,22 +20,11 @@ internal sealed class SimulatedUser(World world)
     private string _subject = "";
     private DateTime _subjectSince;
 
-    public void MakeMistake() => Pick<Action>(
-        () => WithAny([.. world.Pods], pod => world.Delete(pod, "USER")),
-        () => WithAny([.. world.Volumes], DeleteClaim),
-        () => world.Volumes.ForEach(DeleteClaim),
-        () => WithAny([.. world.ServerPods], Destroy),
-        () => WithAny(world.Api.NamesOf(KubeResources.Secrets), name => Delete(KubeResources.Secrets, name)),
-        () => Array.ForEach(world.Api.NamesOf(KubeResources.Secrets), name => Delete(KubeResources.Secrets, name)),
-        () => WithAny(world.Api.NamesOf(KubeResources.ConfigMaps), name => Delete(KubeResources.ConfigMaps, name)),
-        () => WithAny(world.Api.NamesOf(KubeResources.Jobs), name => Delete(KubeResources.Jobs, name)),
-        () => DeleteWorkload(KubeResources.StatefulSets, World.Servers, Pick(true, false) ? [.. world.ServerPods] : []),
-        () => DeleteWorkload(KubeResources.DaemonSets, World.Agents, [.. world.AgentPods]),
-        () => Scale(Pick(0, 0, 1, 2, 6)),
-        () => Edit(KubeResources.StatefulSets, World.Servers, "template: {spec: {terminationGracePeriodSeconds: 10}}"),
-        () => Edit(KubeResources.DaemonSets, World.Agents, "template: {spec: {terminationGracePeriodSeconds: 10}}"),
-        () => world.Change("servers: {storage: {retention: Delete}}"),
-        () => world.Change($"hibernated: {(world.Cluster.Spec.Hibernated == true ? "null" : "true")}"))();
+    public void MakeMistake()
+    {
+        world.HadMistake = true;
+        PickMistake()();
+    }
 
     public void DeleteClaim(SimulatedVolume volume)
     {
@@ -83,6 +73,23 @@ internal sealed class SimulatedUser(World world)
         }
     }
 
+    private Action PickMistake() => Pick<Action>(
+        () => WithAny([.. world.Pods], pod => world.Delete(pod, "USER")),
+        () => WithAny([.. world.Volumes], DeleteClaim),
+        () => world.Volumes.ForEach(DeleteClaim),
+        () => WithAny([.. world.ServerPods], Destroy),
+        () => WithAny(world.Api.NamesOf(KubeResources.Secrets), name => Delete(KubeResources.Secrets, name)),
+        () => Array.ForEach(world.Api.NamesOf(KubeResources.Secrets), name => Delete(KubeResources.Secrets, name)),
+        () => WithAny(world.Api.NamesOf(KubeResources.ConfigMaps), name => Delete(KubeResources.ConfigMaps, name)),
+        () => WithAny(world.Api.NamesOf(KubeResources.Jobs), name => Delete(KubeResources.Jobs, name)),
+        () => DeleteWorkload(KubeResources.StatefulSets, World.Servers, Pick(true, false) ? [.. world.ServerPods] : []),
+        () => DeleteWorkload(KubeResources.DaemonSets, World.Agents, [.. world.AgentPods]),
+        () => Scale(Pick(0, 0, 1, 2, 6)),
+        () => Edit(KubeResources.StatefulSets, World.Servers, "template: {spec: {terminationGracePeriodSeconds: 10}}"),
+        () => Edit(KubeResources.DaemonSets, World.Agents, "template: {spec: {terminationGracePeriodSeconds: 10}}"),
+        () => world.Change("servers: {storage: {retention: Delete}}"),
+        () => world.Change($"hibernated: {(world.Cluster.Spec.Hibernated == true ? "null" : "true")}"));
+
     /// <summary>Replaces a server unless its volume is on a node that will return.</summary>
     private bool ReplacesServer()
     {
@@ -122,6 +129,11 @@ internal sealed class SimulatedUser(World world)
         else if (Says("k8sconsul.io/recover-quorum"))
         {
             world.Annotate("recover-quorum", world.Cluster.Uid());
+        }
+        else if (Says(ServerRollout.RetryAnnotation) && world.HadMistake)
+        {
+            // Without a mistake, a good change is never given up.
+            world.Annotate("retry-rollout", "now");
         }
         else if (Says("apply it again"))
         {

@@ -59,7 +59,7 @@ internal sealed class StatefulSetController(World world)
             });
         }
 
-        if (!world.IsDeleted(volume))
+        if (!world.IsDeleted(volume) && world.RefusalOf(set.Spec.Template.Spec) is null)
         {
             world.Add(new SimulatedPod(name, set.Spec.Template, world.Now) { Volume = volume });
         }

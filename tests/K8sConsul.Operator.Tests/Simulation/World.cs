@@ -16,7 +16,7 @@ internal sealed class World : IAsyncDisposable
     public const string Servers = Name + "-server";
     public const string Agents = Name + "-client";
 
-    private const int StepsMax = 400;
+    private const int StepsMax = 800;
 
     private static readonly DateTime _start = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
@@ -35,7 +35,12 @@ internal sealed class World : IAsyncDisposable
     public World(SeededRandom random, int nodes, bool hasLocalVolumes, string spec)
     {
         Random = random;
-        Api = new SimulatedApiServer(Time) { OnPodDeletion = name => Replace(Pods.Single(pod => pod.Name == name), "the operator") };
+        Api = new SimulatedApiServer(Time)
+        {
+            OnPodDeletion = name => Replace(Pods.Single(pod => pod.Name == name), "the operator"),
+            AllowsEviction = name => AllowsEviction(Pods.Single(pod => pod.Name == name)),
+            Admission = pod => RefusalOf(pod) ?? (Jobs!.IsBlocked ? "exceeded quota: q" : null),
+        };
         Consul = new SimulatedConsul(this);
         Operator = new SimulatedOperator(this);
         _statefulSets = new StatefulSetController(this);
@@ -82,6 +87,12 @@ internal sealed class World : IAsyncDisposable
 
     public ConsulCluster Cluster => Api.Find(ConsulCluster.Resource, Name)!;
 
+    /// <summary>An admission policy that refuses every pod, or null.</summary>
+    public string? Policy { get; set; }
+
+    /// <summary>The user has destroyed something on which the canaries rely, such as a workload or a Secret.</summary>
+    public bool HadMistake { get; set; }
+
     public string History => string.Join('\n', _history);
 
     /// <summary>Lets a few seconds pass, in which every part acts once.</summary>
@@ -97,6 +108,7 @@ internal sealed class World : IAsyncDisposable
         Consul.Step();
         _kubelets.Probe();
         _invariants.CheckMembers();
+        _invariants.CheckSpread();
 
         bool hadQuorum = Consul is { KeepsQuorum: true, Voters: > 2 };
         bool hadData = _invariants.KeepsData;
@@ -178,6 +190,17 @@ internal sealed class World : IAsyncDisposable
     }
 
     public void Crash(SimulatedPod pod) => _kubelets.Crash(pod, "Error");
+
+    /// <summary>As a drain does.</summary>
+    public void Evict(SimulatedPod server)
+    {
+        if (AllowsEviction(server))
+        {
+            Delete(server, "a drain");
+        }
+    }
+
+    public string? RefusalOf(V1PodSpec pod) => Policy ?? BadTemplates.RefusalOf(pod);
 
     public void Fill(SimulatedNode node)
     {
@@ -317,6 +340,13 @@ internal sealed class World : IAsyncDisposable
     {
         await Operator.DisposeAsync();
         Api.Dispose();
+    }
+
+    private bool AllowsEviction(SimulatedPod server)
+    {
+        int others = ServerPods.Count(pod => pod != server && pod is { IsReady: true, DeletedAt: null });
+        return Api.Find(KubeResources.PodDisruptionBudgets, Servers) is null
+            || others >= Api.Find(KubeResources.StatefulSets, Servers)?.Spec.Replicas - (Cluster.Spec.Servers.MaxUnavailable ?? 1);
     }
 
     private void LogPhase()
