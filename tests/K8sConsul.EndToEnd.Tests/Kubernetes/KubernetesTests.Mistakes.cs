@@ -68,14 +68,13 @@ public sealed partial class KubernetesTests
 
     private async Task AssertRefusedAsync(string mistake, string cause, string correction)
     {
-        const string Members = "kubectl get pods -l hasDNS -o jsonpath={.items[*].metadata.uid}";
-        string before = await _cluster.RunAsync(Members);
+        string before = await _cluster.RunAsync(MemberUids);
         await ChangeSpecAsync(mistake);
         await TimeAsync("refused: " + cause, () => AssertDegradedAsync("TrialFailed", cause));
 
         await ChangeSpecAsync(correction);
         await _cluster.RunAsync(Ready);
-        Assert.Equal(before, await _cluster.RunAsync(Members));
+        Assert.Equal(before, await _cluster.RunAsync(MemberUids));
     }
 
     private async Task AssertCrashStopsRolloutAsync()
