@@ -47,8 +47,7 @@ internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
 
         if (VolumePlan.KeepsStatefulSet(state.Observed) && VolumePlan.HasOutdatedTemplate(context.Wanted, state.Observed))
         {
-            context.Refusals.Add(new Problem(
-                "VolumeUnchanged", "new claims get the changed settings only when the servers' rollout may reach all servers"));
+            ReportKeptTemplate(context);
         }
 
         if (VolumePlan.Mismatched(context.Wanted, state.Observed) is { } volume)
@@ -69,6 +68,21 @@ internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
         catch (KubeApiException refused) when (refused.Code is HttpStatusCode.Forbidden or HttpStatusCode.UnprocessableEntity)
         {
             Refuse(context, grow.Claim, $"cannot grow ({Problem.Of(Name, refused).Message})");
+        }
+    }
+
+    private static void ReportKeptTemplate(ReconcileContext context)
+    {
+        const string Reason = "new claims get the changed settings only when all servers may get the changed pod template";
+
+        // A partition can last for weeks, in which the cluster is Ready.
+        if (context.Plan.Rollout is { Reach: not Reach.All } && context.Wanted.UpdatePartition > 0)
+        {
+            context.Refusals.Add(new Problem("VolumeUnchanged", Reason));
+        }
+        else
+        {
+            context.WaitFor(new Wait(Operations.ExpandVolumes, Reason));
         }
     }
 

@@ -44,7 +44,9 @@ public sealed class MeshStageTests
 
         await cluster.DeleteAsync(KubeResources.Pods, "web");
         await cluster.ReconcileAsync();
-        Assert.Equal(("Off", without), (cluster.Condition("MeshReady").Reason, TestCluster.WithoutHashes(await TemplatesAsync())));
+        Assert.Equal("Off", cluster.Condition("MeshReady").Reason);
+        await cluster.SettleAsync();
+        Assert.Equal(without, TestCluster.WithoutHashes(await TemplatesAsync()));
         Assert.Null(await cluster.FindAsync(KubeResources.Services, "consul-local-agent"));
     }
 
