@@ -104,7 +104,7 @@ internal static class ErrorHints
             $"The agent is short of memory for the moment. Try again. {RunStatus} if this continues.",
         >= 429 when Has(body, "Not enough memory") =>
             $"Raise the memory limit, or store less data. {RunStatus} to see the memory of each server.",
-        429 or 503 when Has(body, "rate limit exceeded, try") =>
+        429 or 503 when Has(body, "rate limit exceeded, try") || Has(body, "rate limit exceeded for operation") =>
             "The server's rate limit was reached. Try again later, or raise limits.request_limits on the servers.",
         429 => "A limit of the agent was reached. Try again later, or raise limits.rpc_rate or limits.http_max_conns_per_client.",
         >= 500 when Has(body, "the server's storage failed") =>

@@ -2,7 +2,7 @@ using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Api;
 
-/// <summary>The refusals by the servers' rate limits. They have Consul's texts, which clients compare, and which name no setting.</summary>
+/// <summary>The refusals by the servers' rate limits. Agents of earlier releases compare their texts, which name no setting.</summary>
 public static class RateRefusals
 {
     public static ApiResponse RefuseWrite() =>

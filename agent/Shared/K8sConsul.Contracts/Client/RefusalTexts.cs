@@ -12,7 +12,8 @@ public static class RefusalTexts
     /// <summary>HashiCorp's Consul puts these before the cause, and the first one once for each hop.</summary>
     private static readonly string[] _wrappers =
     [
-        "rpc error making call: ", "rpc error getting client: ", "rpc error: code = Unknown desc = ", "rpc error: ",
+        "rpc error making call: ", "rpc error getting client: ", "rpc error: code = Unknown desc = ",
+        "rpc error: code = ResourceExhausted desc = ", "rpc error: code = Unavailable desc = ", "rpc error: ",
         "token does not exist: ", "ACL system must be bootstrapped before making any requests that require authorization: ",
     ];
 
@@ -36,6 +37,7 @@ public static class RefusalTexts
             403 when Begins(cause, "Permission denied") => RefusalCode.PermissionDenied,
             403 when Begins(cause, "ACL not found") => RefusalCode.TokenNotFound,
             429 when Begins(cause, "rate limit exceeded, try a different server") => RefusalCode.RequestRateLimit,
+            429 when Begins(cause, "rate limit exceeded, try again later or against a different server") => RefusalCode.RequestRateLimit,
             429 when Begins(cause, "Rate limit reached, try again later") => RefusalCode.SigningRateLimit,
             500 when Begins(cause, "No cluster leader") => RefusalCode.NoLeader,
             500 when Begins(cause, "No path to datacenter") => RefusalCode.UnknownDatacenter,
@@ -47,9 +49,14 @@ public static class RefusalTexts
             500 when Begins(cause, "policy \"") || IsAboutOneToken(cause) => RefusalCode.UnreadableRules,
             500 when IsAboutNewerData(cause) => RefusalCode.UpgradeRequired,
             503 when Begins(cause, "rate limit exceeded, try again later") => RefusalCode.WriteRateLimit,
+            503 when Begins(cause, "rate limit exceeded for operation that can only be performed by the leader") =>
+                RefusalCode.WriteRateLimit,
             _ => RefusalCode.None,
         };
     }
+
+    /// <summary>Whether the error of an operation in a transaction says that a lock was attempted without a session.</summary>
+    internal static bool IsMissingSession(string error) => Begins(error, "missing session");
 
     private static string Unwrap(string text)
     {
