@@ -22,7 +22,7 @@ internal sealed class SourceTokens(SourceClient source, RelayToken own, ApiSourc
         try
         {
             ApiRequest request = Get("token/self", secret);
-            using ApiResponse response = await source.SendAsync(request, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+            using ApiResponse response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
             TokenRecord token = response.Status switch
             {
                 200 => AclBody.Token(response.Body.Span).Token,
@@ -76,7 +76,7 @@ internal sealed class SourceTokens(SourceClient source, RelayToken own, ApiSourc
     /// <summary>No record is skipped, because it may deny something. Consul leaves out the links to deleted ones itself.</summary>
     private async Task<byte[]> ReadAsync(string path, string reader, CancellationToken cancellationToken)
     {
-        using ApiResponse response = await source.SendAsync(Get(path, reader), isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        using ApiResponse response = await SendAsync(Get(path, reader), cancellationToken).ConfigureAwait(false);
         if (response.Status == 200)
         {
             return response.Body.ToArray();
@@ -86,6 +86,38 @@ internal sealed class SourceTokens(SourceClient source, RelayToken own, ApiSourc
         throw response.Status is 429 or >= 500
             ? ApiRefusedException.From(response)
             : Unreadable($"migration.token_file cannot read {path} of HashiCorp's Consul: {reason}");
+    }
+
+    /// <summary>
+    /// Any server may answer, as it does for HashiCorp's client, so that tokens work without a leader. A follower may lack a new record,
+    /// so the leader confirms a refusal if it can.
+    /// </summary>
+    private async Task<ApiResponse> SendAsync(ApiRequest request, CancellationToken cancellationToken)
+    {
+        ApiRequest stale = request.WithParameter("stale", string.Empty);
+        ApiResponse first = await source.SendAsync(stale, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        ApiResponse? unused = first;
+        try
+        {
+            if (first.Status is not (403 or 404))
+            {
+                unused = null;
+                return first;
+            }
+
+            ApiResponse second = await source.SendAsync(request, isRepeatable: true, cancellationToken).ConfigureAwait(false);
+            if (second.Code == RefusalCode.NoLeader)
+            {
+                unused = second;
+                return first;
+            }
+
+            return second;
+        }
+        finally
+        {
+            unused?.Dispose();
+        }
     }
 
     private ApiRequest Get(string path, string secret) => new() { Method = "GET", Path = "/v1/acl/" + path, Token = secret, Source = self };
