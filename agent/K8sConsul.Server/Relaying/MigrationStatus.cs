@@ -41,7 +41,12 @@ public sealed record MigrationStatus(
 }
 
 /// <summary>One address of <c>migration.source</c>. It has a leader's Raft address, an error, or both.</summary>
-public sealed record SourceStatus(string Address, string Leader, string Error);
+public sealed record SourceStatus(string Address, string Leader, string Error)
+{
+    /// <summary>A Raft address without its port.</summary>
+    public static string HostOf(string raftAddress) =>
+        raftAddress.LastIndexOf(':') is > 0 and int colon ? raftAddress[..colon] : raftAddress;
+}
 
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, IgnoreReadOnlyProperties = true)]
 [JsonSerializable(typeof(MigrationStatus))]

@@ -25,6 +25,7 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
     private readonly HoldKeeper _holds;
     private readonly ClusterParts _cluster;
     private readonly SourceClient? _source;
+    private readonly SourceMonitor? _monitor;
     private readonly AclCache? _tokens;
 
     public RelayModule(ServerContext server, ClusterParts cluster, SnapshotModule snapshots)
@@ -51,6 +52,7 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
             var tokens = new SourceTokens(_source, reader, server.Source, time);
             var queries = new SourceQueries(_source, reader);
             probes = new SourceProbes(_source, server.Source, time);
+            _monitor = new SourceMonitor(_source, reader, server.Source, time, server.Loggers.CreateLogger<SourceMonitor>());
             var relay = new Relay(_source, tokens, queries, _holds, cluster.Location, cluster.Gate, cluster.Runner, time);
             _tokens = new AclCache(relay.ResolveAsync, server.Options.Acl, time);
             cluster.Authorizers.Source = _tokens;
@@ -96,8 +98,14 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
         static Need NeedOfStatus(ApiRequest request) => request.Query.Has("stale") ? Need.StaleRead : Need.DefaultRead;
     }
 
-    public IEnumerable<Loop> ServerLoops() =>
-        _tokens is null ? [] : [new("migration stage", stop => _holds.FollowAsync(onMoved: _tokens.Clear, stop))];
+    public IEnumerable<Loop> ServerLoops()
+    {
+        if (_monitor is not null)
+        {
+            yield return new("migration stage", stop => _holds.FollowAsync(onMoved: _tokens!.Clear, stop));
+            yield return new("migration source", stop => _monitor.RunAsync(_cluster.Location, stop));
+        }
+    }
 
     public IEnumerable<LeaderDuty> LeaderDuties() =>
     [

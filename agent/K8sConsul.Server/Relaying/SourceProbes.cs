@@ -13,14 +13,14 @@ internal sealed class SourceProbes(SourceClient source, ApiSource self, TimeProv
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
 
     public Task<SourceStatus[]> FindLeadersAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(source.Addresses.Select(address => FindLeaderAsync(address, cancellationToken)));
+        Task.WhenAll(source.Addresses.Select(address => FindLeaderAsync(address.Url, cancellationToken)));
 
     /// <summary>Their restore returns when a majority has the snapshot. Any other server would answer stale reads with nothing.</summary>
     /// <exception cref="ApiRefusedException">500: an address does not respond, or does not catch up.</exception>
     public async Task WaitForRestoreAsync(string token, CancellationToken cancellationToken)
     {
         using var deadline = new Deadline(_restoreTimeout, time, cancellationToken);
-        foreach (Uri address in source.Addresses)
+        foreach (Uri address in source.Addresses.Select(static address => address.Url))
         {
             try
             {
@@ -37,7 +37,8 @@ internal sealed class SourceProbes(SourceClient source, ApiSource self, TimeProv
         }
     }
 
-    private static bool IsOfSource(Exception failure, CancellationToken cancellationToken) =>
+    /// <summary>Whether a call with a deadline has failed for another reason than its caller's cancellation.</summary>
+    public static bool IsOfSource(Exception failure, CancellationToken cancellationToken) =>
         failure is IOException or GoJsonException or ApiRefusedException or OperationCanceledException
         && !cancellationToken.IsCancellationRequested;
 

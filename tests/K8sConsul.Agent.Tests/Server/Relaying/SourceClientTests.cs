@@ -85,6 +85,27 @@ public sealed class SourceClientTests : IDisposable
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("rpc error making call: rate limit exceeded, try again later or against a different server")]
+    public async Task A_rate_limited_write_is_tried_at_each_address(string text)
+    {
+        (_source.Status, _source.Text) = (429, text);
+        using ApiResponse response = await SendAsync("PUT", "kv/a");
+        Assert.Equal((429, "ab"), (response.Status, string.Concat(_source.Requests.Select(request => request[0]))));
+    }
+
+    [Theory]
+    [InlineData(429, "rate limit exceeded, try again later or against a different server", RefusalCode.RequestRateLimit)]
+    [InlineData(
+        503, "rate limit exceeded for operation that can only be performed by the leader, try again later", RefusalCode.WriteRateLimit)]
+    public async Task The_rate_limits_of_current_releases_are_recognized(int status, string text, RefusalCode code)
+    {
+        (_source.Status, _source.Text) = (status, text);
+        using ApiResponse response = await SendAsync("PUT", "kv/a");
+        Assert.Equal(code, response.Code);
+    }
+
+    [Theory]
     [InlineData(403, 403)]
     [InlineData(404, 403)]
     [InlineData(500, 500)]
