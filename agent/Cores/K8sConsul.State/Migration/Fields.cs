@@ -40,6 +40,14 @@ public sealed class Fields
 
     public string Text(string name) => this[name] is byte[] bytes ? Encoding.UTF8.GetString(bytes) : string.Empty;
 
+    /// <returns>Zero for a field that is absent, negative or no integer.</returns>
+    public ulong Number(string name) => this[name] switch
+    {
+        ulong number => number,
+        long number and > 0 => (ulong)number,
+        _ => 0,
+    };
+
     public Fields Map(string name) => this[name] as Fields ?? new Fields();
 
     public IEnumerable<Fields> Maps(string name) => Items(name).OfType<Fields>();

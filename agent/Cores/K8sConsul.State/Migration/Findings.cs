@@ -24,6 +24,12 @@ public sealed record Finding(Severity Severity, string Text, ItemId? Item)
     /// <summary>Users accept a loss by this ID. It depends only on the text, so it is the same in each run.</summary>
     public string Id => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Text)), 0, IdBytes);
 
+    public static Finding Blocker(string text) => new(Severity.Blocker, text, Item: null);
+
+    public static Finding Note(string text) => new(Severity.Note, text, Item: null);
+
+    public static Finding About(Severity severity, ItemId item, string text) => new(severity, $"{item}: {text}", item);
+
     public override string ToString() => $"{Severity}: {Text}";
 }
 
@@ -51,11 +57,21 @@ public sealed class Findings(int countMax = int.MaxValue)
 
     public bool Has(Severity severity) => _bySeverity[severity].Count > 0;
 
+    public bool Contains(Finding finding) => _bySeverity[finding.Severity].Contains(finding);
+
     public void Add(Severity severity, string text) => Add(new Finding(severity, text, Item: null));
 
-    public void Add(Severity severity, ItemId item, string text) => Add(new Finding(severity, $"{item}: {text}", item));
+    public void Add(Severity severity, ItemId item, string text) => Add(Finding.About(severity, item, text));
 
-    private void Add(Finding finding)
+    public void Add(IEnumerable<Finding> findings)
+    {
+        foreach (Finding finding in findings)
+        {
+            Add(finding);
+        }
+    }
+
+    public void Add(Finding finding)
     {
         HashSet<Finding> kept = _bySeverity[finding.Severity];
         if (kept.Count < countMax)

@@ -71,11 +71,23 @@ public sealed class Inventory
                 yield return (id, "the whole record");
             }
             else if (!body.Span.SequenceEqual(theirs.Span)
+                && !(id.Kind == ItemId.Key && PlainKey.AreEqual(new(CommandType.Kv, body), new(CommandType.Kv, theirs)))
                 && Leaves(this[id], string.Empty).Except(Leaves(other[id], string.Empty)).ToList() is { Count: > 0 } differing)
             {
                 yield return (id, string.Join(", ", differing.Select(static leaf => GoText.Quote(leaf.Path[1..]))));
             }
         }
+    }
+
+    /// <summary>The record of a key, if there is one with this ID.</summary>
+    public StateRecord? FindKey(ItemId id)
+    {
+        if (id.Kind == ItemId.Key && _items.TryGetValue(id, out ReadOnlyMemory<byte> body))
+        {
+            return new StateRecord(CommandType.Kv, body);
+        }
+
+        return null;
     }
 
     /// <summary>Consul stores a copy of <c>Config.protocol</c> in proxy-defaults.</summary>
@@ -95,7 +107,7 @@ public sealed class Inventory
         {
             case CommandType.Kv:
                 // With their indexes: clients hold them for check-and-set.
-                _items[ItemId.OfKey(record.Decode())] = record.Body;
+                _items[ItemId.OfKey(record)] = record.Body;
                 break;
             case CommandType.Register:
                 (ItemId id, Fields part) = ItemId.OfRegistration(record.Decode()).Last();

@@ -59,6 +59,9 @@ public readonly record struct ItemId(string Kind, string Name, string Node = "")
         ? new ItemId(BinaryKey, string.Concat(key.Select(PercentEncode)))
         : new ItemId(Key, entry.Text("Key"));
 
+    /// <inheritdoc cref="OfKey(Fields)"/>
+    public static ItemId OfKey(StateRecord record) => PlainKey.TryRead(record, out PlainKey key) ? key.Id : OfKey(record.Decode());
+
     public static ItemId OfEntry(Fields entry) => new(ConfigEntry, $"{entry.Text("Kind")}/{entry.Text("Name")}");
 
     public static ItemId OfSource(Fields entry, Fields source) =>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Snapshots;
 
@@ -6,6 +7,8 @@ namespace K8sConsul.State.Migration;
 /// <summary>Converts between the bytes of a snapshot and its records, without decoding them and without holding them all.</summary>
 public static class RecordStream
 {
+    private const int ChunkBytes = 32 * 1024;
+
     /// <exception cref="MsgPackFormatException">The bytes do not begin with a header, or the snapshot needs a newer release.</exception>
     public static SnapshotHeader HeaderOf(ReadOnlySpan<byte> start)
     {
@@ -38,5 +41,22 @@ public static class RecordStream
             yield return new[] { (byte)record.Type };
             yield return record.Body;
         }
+    }
+
+    /// <summary>As <see cref="Join"/>, for a reader that has a cost for each piece. A chunk is valid until the next is asked for.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> InChunks(SnapshotHeader header, IEnumerable<StateRecord> records)
+    {
+        var chunk = new ArrayBufferWriter<byte>(2 * ChunkBytes);
+        foreach (ReadOnlyMemory<byte> piece in Join(header, records))
+        {
+            chunk.Write(piece.Span);
+            if (chunk.WrittenCount >= ChunkBytes)
+            {
+                yield return chunk.WrittenMemory;
+                chunk.ResetWrittenCount();
+            }
+        }
+
+        yield return chunk.WrittenMemory;
     }
 }

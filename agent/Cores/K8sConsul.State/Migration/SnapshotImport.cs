@@ -27,6 +27,10 @@ public sealed class SnapshotImport
         _spellings = new SpellingCopies(findings);
     }
 
+    /// <summary>Marks a snapshot that a switch has converted, so that the leader does not do it too. A restore replaces the row.</summary>
+    public static StateRecord MarkOfSwitch =>
+        StateRecord.Of(CommandType.Index, new Fields { ["Key"] = MigrationRows.Number, ["Value"] = 1UL });
+
     /// <summary>Whether a snapshot may be from HashiCorp's Consul.</summary>
     /// <remarks>One of ours has no mark until it uses a field of release 2.0 or later. The conversion does not change it.</remarks>
     public static bool IsNeededFor(IEnumerable<StateRecord> records)
@@ -103,6 +107,8 @@ public sealed class SnapshotImport
             case CommandType.Index:
                 return IsMark(record) ? null : record;
             case CommandType.CoordinateBatch or CommandType.Tombstone:
+                return record;
+            case CommandType.Kv when PlainKey.Is(record):
                 return record;
             case HashiCorpTypes.Peering or HashiCorpTypes.PeeringTrustBundle:
                 ReportPeering(record.Decode().Text("Name"));

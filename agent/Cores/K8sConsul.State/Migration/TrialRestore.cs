@@ -14,20 +14,22 @@ public static class TrialRestore
     /// <exception cref="MessagePack.MsgPackFormatException">They would refuse it.</exception>
     public static Inventory Run(SnapshotHeader header, IReadOnlyList<StateRecord> records, Findings findings)
     {
-        var reader = new SnapshotReader();
-        foreach (ReadOnlyMemory<byte> piece in RecordStream.Join(header, records))
+        // A plain key has no field that could be dropped. It is only read, so that its value is not held three times.
+        ILookup<bool, StateRecord> byPlainness = records.ToLookup(PlainKey.Is);
+        Read(new SnapshotReader { DiscardsRecords = true }, header, byPlainness[true]);
+        StateSnapshot state = Read(new SnapshotReader(), header, byPlainness[false]);
+        IEnumerable<StateRecord> stored = RecordStream.Split(SnapshotWriter.Write(state)).Select(static record => record.Copy());
+        var restored = new Inventory(stored.Concat(byPlainness[true]));
+        foreach ((ItemId id, string what) in new Inventory(byPlainness[false]).NotIn(restored))
         {
-            reader.Feed(piece.Span);
-        }
-
-        var restored = new Inventory(RecordStream.Split(SnapshotWriter.Write(reader.Finish())).Select(static record => record.Copy()));
-        foreach ((ItemId id, string what) in new Inventory(records).NotIn(restored))
-        {
-            findings.Add(Severity.Loss, id, $"not stored: {what}");
+            findings.Add(LossOf(id, what));
         }
 
         return restored;
     }
+
+    /// <summary>The finding for a difference between a record and what servers store of it.</summary>
+    public static Finding LossOf(ItemId id, string what) => Finding.About(Severity.Loss, id, $"not stored: {what}");
 
     /// <summary>Passes the records on, and tries them in small batches, so that no copy of the whole state is held.</summary>
     /// <exception cref="MessagePack.MsgPackFormatException">Servers would refuse a record.</exception>
@@ -49,5 +51,15 @@ public static class TrialRestore
         }
 
         Run(header, batch, findings);
+    }
+
+    private static StateSnapshot Read(SnapshotReader reader, SnapshotHeader header, IEnumerable<StateRecord> records)
+    {
+        foreach (ReadOnlyMemory<byte> chunk in RecordStream.InChunks(header, records))
+        {
+            reader.Feed(chunk.Span);
+        }
+
+        return reader.Finish();
     }
 }
