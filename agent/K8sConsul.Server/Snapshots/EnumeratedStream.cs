@@ -3,7 +3,7 @@ using K8sConsul.Contracts;
 namespace K8sConsul.Server.Snapshots;
 
 /// <summary>A read-only stream over a sequence of byte chunks.</summary>
-internal sealed class EnumeratedStream(IEnumerable<ReadOnlyMemory<byte>> pieces) : ReadOnlyStream
+public sealed class EnumeratedStream(IEnumerable<ReadOnlyMemory<byte>> pieces) : ReadOnlyStream
 {
     private readonly IEnumerator<ReadOnlyMemory<byte>> _pieces = pieces.GetEnumerator();
     private ReadOnlyMemory<byte> _rest;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.IO.Compression;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Clustering.Serving;
@@ -44,9 +45,13 @@ internal sealed class SnapshotEndpoints(
     /// state, even if that is quarantined.
     /// </summary>
     internal ValueTask<ApiResponse> SaveAsync(ApiRequest request, CancellationToken cancellationToken) =>
-        new(_passes.QueueAsync(() => Save(request), cancellationToken));
+        new(_passes.QueueAsync(() => Save(request, CompressionLevel.Optimal), cancellationToken));
 
-    private ApiResponse Save(ApiRequest request)
+    /// <summary>As <see cref="SaveAsync"/>, but faster and larger, for a caller that holds writes meanwhile.</summary>
+    internal ValueTask<ApiResponse> SaveQuicklyAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        new(_passes.QueueAsync(() => Save(request, CompressionLevel.Fastest), cancellationToken));
+
+    private ApiResponse Save(ApiRequest request, CompressionLevel compression)
     {
         ReadFreshness now = IsStale(request) ? raft.Freshness : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
         AppliedPoint point = raft.Applied;
@@ -63,7 +68,7 @@ internal sealed class SnapshotEndpoints(
             Stream = async (output, stop) =>
             {
                 await using var state = new EnumeratedStream(SnapshotWriter.Write(point.State));
-                await SnapshotArchiveWriter.WriteAsync(output, meta, state, time.GetUtcNow(), stop).ConfigureAwait(false);
+                await SnapshotArchiveWriter.WriteAsync(output, meta, state, time.GetUtcNow(), compression, stop).ConfigureAwait(false);
             },
         }.WithMeta(new ReadMeta(point.Last.Index.Value, now.KnownLeader, now.LastContact, Consistency: null));
     }

@@ -17,10 +17,21 @@ public static class SnapshotArchiveWriter
     /// <param name="modified">The members' time.</param>
     /// <param name="cancellationToken">What was written until then is no archive.</param>
     /// <exception cref="InvalidDataException">The state is not as long as the meta data says; the output is no archive.</exception>
+    public static ValueTask WriteAsync(
+        Stream output, SnapshotMeta meta, Stream state, DateTimeOffset modified, CancellationToken cancellationToken) =>
+        WriteAsync(output, meta, state, modified, CompressionLevel.Optimal, cancellationToken);
+
+    /// <summary>Writes the archive with another level of compression, for one that is only sent and not kept.</summary>
+    /// <exception cref="InvalidDataException">The state is not as long as the meta data says; the output is no archive.</exception>
     public static async ValueTask WriteAsync(
-        Stream output, SnapshotMeta meta, Stream state, DateTimeOffset modified, CancellationToken cancellationToken)
+        Stream output,
+        SnapshotMeta meta,
+        Stream state,
+        DateTimeOffset modified,
+        CompressionLevel compression,
+        CancellationToken cancellationToken)
     {
-        var packed = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true);
+        var packed = new GZipStream(output, compression, leaveOpen: true);
         await using (packed.ConfigureAwait(false))
         {
             byte[] json = [.. JsonSerializer.SerializeToUtf8Bytes(meta, SnapshotJsonContext.Default.SnapshotMeta), (byte)'\n'];
