@@ -162,6 +162,24 @@ internal sealed partial class HoldKeeper(
         }
     }
 
+    /// <summary>Runs a change of the restored copy. No commit can overtake it.</summary>
+    public async Task AmendCopyAsync(ulong hold, Func<Task> amend)
+    {
+        if (!Decide(moment => _core.TryAdmitCopy(hold, moment)))
+        {
+            throw NotInForce;
+        }
+
+        try
+        {
+            await amend().ConfigureAwait(false);
+        }
+        finally
+        {
+            EndWrite();
+        }
+    }
+
     public async Task CommitAsync(ulong hold, ulong sourceIndex, CancellationToken cancellationToken)
     {
         if (Decide(moment => _core.Commit(hold, sourceIndex, moment)) is not { } command)

@@ -14,11 +14,12 @@ namespace K8sConsul.Server.Relaying;
 internal sealed class MigrationEndpoints(
     DataLocation location, HoldKeeper holds, SourceProbes? probes, ApiHandler restore, Func<MemberList> members)
 {
-    /// <summary>By default, a client agent waits 60 s for a response.</summary>
-    private static readonly TimeSpan _holdMax = TimeSpan.FromSeconds(55);
-
     /// <summary>See <see cref="RelayToken.FindFaultAsync"/>; null without ACLs or without <c>migration.source</c>.</summary>
     public Func<CancellationToken, Task<string?>>? FindTokenFaultAsync { get; init; }
+
+    public required Func<LockEvidence> GatherEvidence { get; init; }
+
+    public required CopiedSessions CopiedSessions { get; init; }
 
     public async ValueTask<ApiResponse> StatusAsync(ApiRequest request, CancellationToken cancellationToken)
     {
@@ -29,8 +30,8 @@ internal sealed class MigrationEndpoints(
             stage.Number,
             stage.SourceIndex,
             [.. sources],
-            RemainingClients: Lacking(ConsulTags.ClientRole, ConsulTags.ReleaseTag),
-            UnpreparedServers: Lacking(ConsulTags.ServerRole, ConsulTags.MigrationTag))
+            RemainingClients: Lacking(ConsulTags.ClientRole, ConsulTags.ReleaseTag, countsFailed: stage.UsesSource),
+            UnpreparedServers: Lacking(ConsulTags.ServerRole, ConsulTags.MigrationTag, countsFailed: false))
         {
             SourcesDiffer = SourceDigests().Count > 1,
         };
@@ -42,12 +43,16 @@ internal sealed class MigrationEndpoints(
         return GeneratedJson.Respond(request, status, MigrationJsonContext.Default.MigrationStatus);
     }
 
+    public ValueTask<ApiResponse> LocksAsync(ApiRequest request, CancellationToken cancellationToken) =>
+        new(GeneratedJson.Respond(request, GatherEvidence(), MigrationJsonContext.Default.LockEvidence));
+
     public async ValueTask<ApiResponse> HoldAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         RequireSource();
-        if (!GoDuration.TryParse(request.Query["timeout"], out TimeSpan timeout, out _) || timeout <= TimeSpan.Zero || timeout > _holdMax)
+        TimeSpan max = MigrationStatus.HoldMax;
+        if (!GoDuration.TryParse(request.Query["timeout"], out TimeSpan timeout, out _) || timeout <= TimeSpan.Zero || timeout > max)
         {
-            throw ApiRefusedException.BadRequest($"The timeout must be a positive duration of at most {GoDuration.Format(_holdMax)}");
+            throw ApiRefusedException.BadRequest($"The timeout must be a positive duration of at most {GoDuration.Format(max)}");
         }
 
         // A command that has checked one direction must not start the other.
@@ -78,6 +83,11 @@ internal sealed class MigrationEndpoints(
         SourceProbes source = RequireSource();
         ulong hold = NumberOf(request, "stage");
         ulong sourceIndex = NumberOf(request, "source-index");
+        if (CopiedSessions.ReadEnded(request.Body.Span) is { Count: > 0 } ended)
+        {
+            await holds.AmendCopyAsync(hold, () => CopiedSessions.EndAsync(ended)).ConfigureAwait(false);
+        }
+
         if (location.Stage.Mode == MigrationMode.Returning)
         {
             await source.WaitForRestoreAsync(request.Token, cancellationToken).ConfigureAwait(false);
@@ -99,10 +109,11 @@ internal sealed class MigrationEndpoints(
         .Select(static member => member.Tag(ConsulTags.MigrationTag))
         .ToHashSet(StringComparer.Ordinal);
 
-    private List<string> Lacking(string role, string tag) =>
+    private List<string> Lacking(string role, string tag, bool countsFailed) =>
     [
         .. members().All
-            .Where(member => member.Status == MemberStatus.Alive && member.Tag("role") == role && !member.Tags.ContainsKey(tag))
+            .Where(member => member.Status == MemberStatus.Alive || (countsFailed && member.Status == MemberStatus.Failed))
+            .Where(member => member.Tag("role") == role && !member.Tags.ContainsKey(tag))
             .Select(static member => member.Name),
     ];
 }

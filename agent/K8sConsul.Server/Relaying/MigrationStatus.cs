@@ -9,13 +9,16 @@ namespace K8sConsul.Server.Relaying;
 /// <param name="Stage">See <see cref="MigrationStage.Number"/>.</param>
 /// <param name="SourceIndex">See <see cref="MigrationStage.SourceIndex"/>.</param>
 /// <param name="Sources">Empty if the server has no <c>migration.source</c>.</param>
-/// <param name="RemainingClients">The live client agents that do not run K8sConsul 2.1 or later.</param>
+/// <param name="RemainingClients">The client agents that do not run K8sConsul 2.1 or later. After the switch, only live ones.</param>
 /// <param name="UnpreparedServers">Our live servers that have no <c>migration.source</c>.</param>
 public sealed record MigrationStatus(
     string Mode, ulong Stage, ulong SourceIndex, List<SourceStatus> Sources, List<string> RemainingClients, List<string> UnpreparedServers)
 {
     /// <summary>What follows <c>/v1/</c>.</summary>
     public const string Path = "operator/migration";
+
+    /// <summary>The longest hold of writes. By default, a client agent waits 60 s for a response.</summary>
+    public static TimeSpan HoldMax { get; } = TimeSpan.FromSeconds(55);
 
     /// <summary>Whether our live servers differ in <c>migration.source</c>. <see cref="Sources"/> is about only one of them.</summary>
     public bool SourcesDiffer { get; init; }
@@ -50,4 +53,6 @@ public sealed record SourceStatus(string Address, string Leader, string Error)
 
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, IgnoreReadOnlyProperties = true)]
 [JsonSerializable(typeof(MigrationStatus))]
+[JsonSerializable(typeof(LockEvidence))]
+[JsonSerializable(typeof(CommitRequest))]
 public sealed partial class MigrationJsonContext : JsonSerializerContext;

@@ -17,6 +17,7 @@ internal sealed class Relay(
     SourceClient source,
     SourceTokens tokens,
     SourceQueries queries,
+    RelayedSessions sessions,
     HoldKeeper holds,
     DataLocation location,
     ConsistencyGate gate,
@@ -89,6 +90,10 @@ internal sealed class Relay(
                 ? await AskSourceAsync(request, kind, isRepeatable: false, cancellationToken).ConfigureAwait(false)
                 : await runner.RunHereAsync(request, local, cancellationToken).ConfigureAwait(false);
             unconfirmed = response;
+            if (stage.UsesSource)
+            {
+                sessions.Observe(request, response);
+            }
 
             // Our own log orders a local write. The failure is no ConsensusException, because the runner would repeat the write.
             bool isFresh = !stage.UsesSource || await gate.TryBecomeFreshAsync(cancellationToken).ConfigureAwait(false);
@@ -127,6 +132,11 @@ internal sealed class Relay(
                     ? await AskSourceAsync(request, kind, isRepeatable: true, wait.Token).ConfigureAwait(false)
                     : await runner.RunHereAsync(request, local, wait.Token).ConfigureAwait(false);
                 unconfirmed = response;
+                if (usesSource)
+                {
+                    sessions.Observe(request, response);
+                }
+
                 if (usesSource && NeedsFreshStage(request, local))
                 {
                     await gate.BecomeFreshAsync(cancellationToken).ConfigureAwait(false);

@@ -27,6 +27,7 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
     private readonly SourceClient? _source;
     private readonly SourceMonitor? _monitor;
     private readonly AclCache? _tokens;
+    private readonly RelayedSessions _sessions;
 
     public RelayModule(ServerContext server, ClusterParts cluster, SnapshotModule snapshots)
     {
@@ -35,6 +36,7 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
         RelayToken? reader = null;
         _snapshots = snapshots.Endpoints;
         _cluster = cluster;
+        _sessions = new RelayedSessions(time);
         _holds = new HoldKeeper(
             cluster.Raft, server.Formats, cluster.Gate, cluster.Location, time, server.Loggers.CreateLogger<HoldKeeper>());
         if (server.Options.Migration is { } options)
@@ -53,7 +55,7 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
             var queries = new SourceQueries(_source, reader);
             probes = new SourceProbes(_source, server.Source, time);
             _monitor = new SourceMonitor(_source, reader, server.Source, time, server.Loggers.CreateLogger<SourceMonitor>());
-            var relay = new Relay(_source, tokens, queries, _holds, cluster.Location, cluster.Gate, cluster.Runner, time);
+            var relay = new Relay(_source, tokens, queries, _sessions, _holds, cluster.Location, cluster.Gate, cluster.Runner, time);
             _tokens = new AclCache(relay.ResolveAsync, server.Options.Acl, time);
             cluster.Authorizers.Source = _tokens;
             cluster.Dispatcher.Relay = relay;
@@ -61,6 +63,8 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
 
         _endpoints = new MigrationEndpoints(cluster.Location, _holds, probes, _snapshots.RestoreAsync, cluster.Gossip.Lan)
         {
+            GatherEvidence = () => new LockEvidence(_sessions.Ages(), cluster.Locks.RunningDelays()),
+            CopiedSessions = new CopiedSessions(server.LeaderLog),
             FindTokenFaultAsync =
                 reader is not null && server.Options.Acl.IsEnabled ? stop => reader.FindFaultAsync(cluster.Authorizers, stop) : null,
         };
@@ -80,9 +84,10 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
                 Step(bind.Put(ApiScope.Leader, manage, static m => m._endpoints.HoldAsync), "stage", "timeout"),
                 Step(bind.Delete(ApiScope.Leader, manage, static m => m._endpoints.ReleaseAsync), "stage")),
             Route("/commit", Step(bind.Put(ApiScope.Leader, manage, static m => m._endpoints.CommitAsync), "stage", "source-index")),
+            new(Root + "/locks", bind.Get(ApiScope.Leader, manage, static m => m._endpoints.LocksAsync)) { AddedInRelease = "2.5" },
             new(
                 Root + "/state",
-                bind.Get(ApiScope.Server, manage, static m => m._snapshots.SaveAsync).Needing(SnapshotEndpoints.NeedOfSave),
+                bind.Get(ApiScope.Server, manage, static m => m._snapshots.SaveQuicklyAsync).Needing(SnapshotEndpoints.NeedOfSave),
                 Step(bind.Put(ApiScope.Leader, manage, static m => m._endpoints.CopyAsync), "stage"))
             {
                 BodyBytesMax = SnapshotEndpoints.StateBytesMax,
@@ -102,7 +107,7 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
     {
         if (_monitor is not null)
         {
-            yield return new("migration stage", stop => _holds.FollowAsync(onMoved: _tokens!.Clear, stop));
+            yield return new("migration stage", stop => _holds.FollowAsync(onMoved: ForgetSource, stop));
             yield return new("migration source", stop => _monitor.RunAsync(_cluster.Location, stop));
         }
     }
@@ -118,6 +123,12 @@ internal sealed class RelayModule : IServerModule<RelayModule>, IDisposable
     ];
 
     public void Dispose() => _source?.Dispose();
+
+    private void ForgetSource()
+    {
+        _tokens?.Clear();
+        _sessions.Clear();
+    }
 
     private Task LeadWithoutSourceAsync(CancellationToken cancellationToken)
     {

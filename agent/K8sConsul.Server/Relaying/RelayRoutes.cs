@@ -47,7 +47,7 @@ internal static class RelayRoutes
         operator/autopilot/configuration operator/autopilot/health operator/autopilot/state
         operator/raft/configuration operator/raft/peer operator/raft/raise-format operator/raft/transfer-leader
         operator/cluster operator/cluster/kubernetes operator/controller-report operator/findings internal/reports/ internal/ui/traffic
-        operator/migration operator/migration/commit operator/migration/hold operator/migration/state
+        operator/migration operator/migration/commit operator/migration/hold operator/migration/locks operator/migration/state
         """;
 
     private const string Absent = """

@@ -41,6 +41,15 @@ internal sealed class LockGate(StateStore store, Func<CancellationToken, ValueTa
         }
     }
 
+    /// <inheritdoc cref="LockDelayTable.RemainingAt"/>
+    public Dictionary<string, TimeSpan> RunningDelays()
+    {
+        lock (_gate)
+        {
+            return _admission.Delays.RemainingAt(Now);
+        }
+    }
+
     /// <summary>Waits until no other attempt at the command's keys is on its way. A command that acquires no key passes at once.</summary>
     /// <exception cref="ApiRefusedException">429: the attempts of other sessions at the same key have not ended.</exception>
     public ValueTask<LockTurn> TakeTurnAsync(StateCommand command) =>

@@ -52,6 +52,7 @@ internal static class RouteSamples
         new("GET", "/v1/operator/raft/configuration"), new("DELETE", "/v1/operator/raft/peer", "?id=none"), new("POST", "/v1/operator/raft/transfer-leader", "?id=none"),
         new("PUT", "/v1/operator/raft/raise-format"),
         new("GET", "/v1/operator/migration"), new("PUT", "/v1/operator/migration/hold"), new("DELETE", "/v1/operator/migration/hold"),
+        new("GET", "/v1/operator/migration/locks"),
         new("GET", "/v1/operator/migration/state"), new("PUT", "/v1/operator/migration/state"), new("PUT", "/v1/operator/migration/commit"),
         new("GET", "/v1/operator/autopilot/configuration"), new("PUT", "/v1/operator/autopilot/configuration", Body: Autopilot),
         new("GET", "/v1/operator/autopilot/health"), new("GET", "/v1/operator/autopilot/state"),

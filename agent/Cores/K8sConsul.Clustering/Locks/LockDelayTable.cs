@@ -35,4 +35,19 @@ public sealed class LockDelayTable
     }
 
     public bool IsDelayed(string key, TimeSpan now) => _until.TryGetValue(key, out TimeSpan until) && now < until;
+
+    /// <returns>By key, what remains of each delay that has not expired.</returns>
+    public Dictionary<string, TimeSpan> RemainingAt(TimeSpan now)
+    {
+        var remaining = new Dictionary<string, TimeSpan>(StringComparer.Ordinal);
+        foreach ((string key, TimeSpan until) in _until)
+        {
+            if (now < until)
+            {
+                remaining[key] = until - now;
+            }
+        }
+
+        return remaining;
+    }
 }

@@ -39,7 +39,9 @@ public sealed class WriteHold
         return true;
     }
 
-    /// <returns>Whether our state may be replaced with the source's now. <see cref="EndCopy"/> must then follow.</returns>
+    /// <returns>
+    /// Whether our state may be changed now. <see cref="EndCopy"/> must follow a restore, and <see cref="End"/> any other change.
+    /// </returns>
     public bool TryAdmitCopy(ulong hold, LeaderMoment moment)
     {
         if (!IsInForce(hold, moment) || moment.Stage.Mode != MigrationMode.Switching || _attempt is { IsCommitting: true })

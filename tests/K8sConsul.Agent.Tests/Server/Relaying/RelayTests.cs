@@ -115,6 +115,47 @@ public sealed class RelayTests(IdleClock clock) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_leader_knows_the_sessions_that_it_has_created_or_renewed()
+    {
+        string body = await RegisterNodeAsync();
+        string created = IdOf(await OkAsync("PUT", "/v1/session/create", body));
+        string destroyed = IdOf(await OkAsync("PUT", "/v1/session/create", body));
+        await OkAsync("PUT", "/v1/session/destroy/" + destroyed);
+        using HttpResponseMessage response = await _source.Http.PutAsync("/v1/session/create", new StringContent(body));
+        string direct = IdOf(await response.Content.ReadAsStringAsync());
+
+        _relay.Token = string.Empty;
+        Assert.Equal(403, (await _relay.CallAsync("PUT", "/v1/session/renew/" + direct)).Status);
+        _relay.Token = "root";
+        Assert.Equal([created], await ReadEvidenceAsync("SessionAges"));
+
+        await OkAsync("PUT", "/v1/session/renew/" + direct);
+        Assert.Equal([created, direct], (await ReadEvidenceAsync("SessionAges")).OrderBy(id => id == direct));
+    }
+
+    [Fact]
+    public async Task A_commit_ends_sessions_of_the_copy_and_so_starts_their_lock_delays()
+    {
+        string body = await RegisterNodeAsync();
+        string ended = IdOf(await OkAsync("PUT", "/v1/session/create", body));
+        string waiting = IdOf(await OkAsync("PUT", "/v1/session/create", body));
+        await OkAsync("PUT", "/v1/kv/lock?acquire=" + ended);
+        string commit = Migration + "/commit?stage=2&source-index=9";
+        string request = $$"""{"EndedSessions":["{{ended}}"]}""";
+        Assert.Equal(409, (await _relay.CallAsync("PUT", commit, request)).Status);
+
+        await OkAsync("PUT", Migration + "/hold?stage=1&timeout=55s");
+        byte[] snapshot = (await _relay.SendAsync("GET", "/v1/snapshot")).Body;
+        Assert.Equal(200, (await _relay.SendAsync("PUT", Migration + "/state?stage=2", snapshot)).Status);
+        Assert.Equal(400, (await _relay.CallAsync("PUT", commit, """{"EndedSessions":[null]}""")).Status);
+        await OkAsync("PUT", commit, request);
+
+        Assert.Equal(404, (await _relay.CallAsync("PUT", "/v1/session/renew/" + ended)).Status);
+        Assert.Equal("false", (await OkAsync("PUT", "/v1/kv/lock?acquire=" + waiting)).Trim());
+        Assert.Equal(["lock"], await ReadEvidenceAsync("LockDelays"));
+    }
+
+    [Fact]
     public async Task A_copy_that_is_not_in_use_gives_no_findings()
     {
         await OkAsync("GET", "/v1/connect/ca/roots");
@@ -184,6 +225,18 @@ public sealed class RelayTests(IdleClock clock) : IAsyncLifetime
         await _source.DisposeAsync();
         _directory.Dispose();
     }
+
+    private static string IdOf(string created) => (string)JsonNode.Parse(created)!["ID"]!;
+
+    /// <returns>The body that creates a session on that node.</returns>
+    private async Task<string> RegisterNodeAsync()
+    {
+        await OkAsync("PUT", "/v1/catalog/register", """{"Node":"n","Address":"10.0.0.1"}""");
+        return """{"Node":"n","NodeChecks":[],"LockDelay":"60s"}""";
+    }
+
+    private async Task<IEnumerable<string>> ReadEvidenceAsync(string field) =>
+        JsonNode.Parse(await OkAsync("GET", Migration + "/locks"))![field]!.AsObject().Select(entry => entry.Key);
 
     private async Task RestartAsync(ServerAgent? server = null)
     {
