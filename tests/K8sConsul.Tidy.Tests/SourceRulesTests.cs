@@ -20,7 +20,7 @@ public sealed partial class SourceRulesTests
         "agent/K8sConsul.Cli/Commands/Development/DevCommand.cs",
         "agent/K8sConsul.Cli/Commands/Locks/LockCommand.cs",
         "agent/K8sConsul.Cli/Commands/LoginCommand.cs",
-        "agent/K8sConsul.Cli/Commands/Migration/MigrateSwitchCommand.cs",
+        "agent/K8sConsul.Cli/Commands/Migration/MigrateSwitchCommand.Hold.cs",
         "agent/K8sConsul.Cli/Commands/Migration/StateArchive.cs",
         "agent/K8sConsul.Cli/Commands/Operator/RaftListPeersCommand.cs",
         "agent/K8sConsul.Cli/Commands/Operator/Recovery/OfflineRaftCommand.cs",

@@ -153,7 +153,7 @@ public sealed class MigrateCommandTests
 
         await RunAsync("finish", 2, "Missing: node \"gone\"", "-http-addr=" + target.Address);
         await RunAsync("finish", 0, "Removed: node \"gone\"\nJoined: node \"slow\"", "-http-addr=" + target.Address, "-remove-missing");
-        Assert.Equal(["GET", "PUT", "GET", "PUT", "PUT"], target.Requests.Select(request => request[..3]));
+        Assert.Equal(["GET", "GET", "PUT", "GET", "GET", "PUT", "PUT"], target.Requests.Select(request => request[..3]));
     }
 
     [Theory]

@@ -18,7 +18,9 @@ internal static class Comparison
             ItemId.Policy => !Inventory.IsBuiltin(target[id].Text("ID")),
             ItemId.ConfigEntry or ItemId.Intention => replaced.Contains(id),
             ItemId.Autopilot or ItemId.CaConfig or ItemId.CaRoot or ItemId.CaKey => false,
-            _ => true,
+
+            // Each leader of Consul 2.1 stores these from its configuration.
+            _ => id != Inventory.IdOfOther(HashiCorpTypes.FeatureGates),
         });
     }
 
@@ -27,4 +29,8 @@ internal static class Comparison
         .Select(static difference => difference.Id)
         .Where(id => !before.HasAgent(id.Node) && !after.HasAgent(id.Node))
         .Distinct();
+
+    /// <summary>Whether two keys have the same value and flags, whatever their locks and indexes are.</summary>
+    public static bool HaveSameValue(Fields one, Fields other) =>
+        one.Number("Flags") == other.Number("Flags") && (one["Value"] as byte[]).AsSpan().SequenceEqual(other["Value"] as byte[]);
 }

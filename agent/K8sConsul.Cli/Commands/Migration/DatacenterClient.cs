@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
@@ -5,14 +6,16 @@ using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.Relaying;
-using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
+using CommandType = K8sConsul.State.Commands.CommandType;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
 /// <summary>One side of a migration. Every failure is a <see cref="CommandFailedException"/> that names the side and the step.</summary>
 internal sealed class DatacenterClient(string side, ConsulClientOptions options) : IDisposable
 {
+    private const int ArchiveOverheadBytes = 8192;
+
     private readonly ConsulClient _client =
         ConsulClient.TryCreate(options with { ConnectTimeout = TimeSpan.FromSeconds(10) }, out string error)
         ?? throw new CommandFailedException($"Error connecting to the {side}: {error}");
@@ -25,9 +28,21 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
     {
         AgentSelf self = Send("reading the settings of", AgentApi.Self());
         return self.Config.Server
-            ? DatacenterSettings.Of(self, Run("reading the version of", IsK8sConsul))
+            ? DatacenterSettings.Of(self, IsK8sConsul())
             : throw new CommandFailedException($"The address of the {side} is that of a client agent. Give the address of a server.");
     }
+
+    public bool IsK8sConsul() => Run("reading the version of", () =>
+    {
+        try
+        {
+            return _client.Send(AgentApi.Raw("version")).Value.AsSpan().IndexOf("\"K8sConsulVersion\""u8) >= 0;
+        }
+        catch (ConsulException absent) when (absent.StatusCode == 404)
+        {
+            return false;
+        }
+    });
 
     /// <summary>Reports what is not part of the state.</summary>
     public void CheckTopology(DatacenterSettings settings, Findings findings)
@@ -52,6 +67,38 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
             ?? throw new JsonException("the response is null");
     });
 
+    /// <returns>Null for servers of release 2.4.</returns>
+    public LockEvidence? ReadLocks() => Run("reading the locks of", () =>
+    {
+        try
+        {
+            using ConsulStream response = _client.Open(RawApi.Get(LockEvidence.Path));
+            return JsonSerializer.Deserialize(response.Body, MigrationJsonContext.Default.LockEvidence)
+                ?? throw new JsonException("the response is null");
+        }
+        catch (ConsulException absent) when (absent.StatusCode == 404)
+        {
+            return null;
+        }
+    });
+
+    public List<AgentMember> ListMembers() => Send("listing the members of", AgentApi.Members(string.Empty, wan: false)) ?? [];
+
+    /// <returns>The IDs of those that the token may read.</returns>
+    public List<string> ListSessions() => Send("listing the sessions of", SessionApi.List()).ConvertAll(static session => session.ID);
+
+    public void DestroySessions(IEnumerable<string> ids)
+    {
+        foreach (string id in ids)
+        {
+            Send($"destroying the session {id} on", SessionApi.Destroy(id));
+        }
+    }
+
+    /// <summary>Finds the keys that are within a lock delay, or for which that cannot be ruled out.</summary>
+    public List<string> FindDelayed(IEnumerable<string> keys) =>
+        Run("reading the lock delays of", () => keys.Chunk(TxnOperation.OperationsMax).SelectMany(ProbeLocks).ToList());
+
     /// <summary>A relaying server would pass off the data of HashiCorp's servers as its own.</summary>
     public void RequireOwnData(DatacenterSettings settings)
     {
@@ -61,18 +108,19 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
         }
     }
 
-    public StateArchive Save() => Save(SnapshotApi.Save());
+    public StateArchive Save() => Save(SnapshotApi.Save(), known: null);
 
-    public StateArchive Save(ConsulStreamRequest request) => Run("saving a snapshot of", () =>
+    /// <param name="known">See <see cref="RecordSink"/>.</param>
+    public StateArchive Save(ConsulStreamRequest request, Inventory? known) => Run("saving a snapshot of", () =>
     {
         using ConsulStream response = _client.Open(request);
-        return StateArchive.Read(response.Body);
+        return StateArchive.Read(response.Body, known);
     });
 
     /// <summary>A snapshot with all auth methods. Consul 1.8.7 saves only the first one, but its API has them all.</summary>
-    public StateArchive SaveComplete(DatacenterSettings settings)
+    public StateArchive SaveComplete(DatacenterSettings settings, Inventory? known = null)
     {
-        StateArchive saved = Save();
+        StateArchive saved = Save(SnapshotApi.Save(), known);
         if (settings.IsK8sConsul || !settings.HasAcls)
         {
             return saved;
@@ -127,8 +175,9 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
 
     public void Restore(StateArchive state, DateTimeOffset now, Func<Stream, ConsulStreamRequest> request)
     {
-        using var archive = new MemoryStream();
-        state.Write(archive, now);
+        // Data that cannot be compressed grows by less than an eighth. A stream that has to grow would hold it up to three times.
+        using var archive = new MemoryStream((int)Math.Min(Array.MaxLength, ArchiveOverheadBytes + (state.SizeBytes * 9 / 8)));
+        state.Write(archive, now, CompressionLevel.Fastest);
         archive.Position = 0;
         Run("restoring the snapshot on", () => _client.Open(request(archive))).Dispose();
     }
@@ -141,15 +190,21 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
         return JsonSerializer.Deserialize(response.Body, Json.JsonElement);
     });
 
-    private bool IsK8sConsul()
+    /// <summary>A lock without a session always fails, so nothing changes. Their leader checks the delays before any session.</summary>
+    /// <returns>The keys that are refused for another reason.</returns>
+    private IEnumerable<string> ProbeLocks(string[] keys)
     {
         try
         {
-            return _client.Send(AgentApi.Raw("version")).Value.AsSpan().IndexOf("\"K8sConsulVersion\""u8) >= 0;
+            List<TxnOperation> locks = [.. keys.Select(static key => new TxnOperation { KV = new() { Verb = "lock", Key = key } })];
+            List<TxnError> errors = _client.Send(TxnApi.Apply(locks)).Value.Errors ?? [];
+            errors.RemoveAll(static error => RefusalTexts.IsMissingSession(error.What));
+            return keys.Where((_, i) => errors.Exists(error => error.OpIndex == i));
         }
-        catch (ConsulException absent) when (absent.StatusCode == 404)
+        catch (ConsulException refused) when (refused.StatusCode is 400 or 413)
         {
-            return false;
+            // One odd or long name must not prevent every switch.
+            return keys;
         }
     }
 

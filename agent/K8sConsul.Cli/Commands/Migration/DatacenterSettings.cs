@@ -11,6 +11,9 @@ namespace K8sConsul.Cli.Commands.Migration;
 /// <param name="IntentionDefault">What holds where no intention matches.</param>
 internal sealed record DatacenterSettings(string Name, bool HasAcls, string AclDefault, string IntentionDefault)
 {
+    /// <summary>Without a limit, Consul shows -1 or the largest number.</summary>
+    private const double NoRate = 1e100;
+
     public string Version { get; init; } = string.Empty;
 
     public string NodeId { get; init; } = string.Empty;
@@ -26,6 +29,11 @@ internal sealed record DatacenterSettings(string Name, bool HasAcls, string AclD
 
     /// <summary>How many requests the server takes from one address at a time, if it has no HTTPS port and thus no HTTP/2.</summary>
     public int? PlainRequestsMax { get; init; }
+
+    /// <summary>The server's <c>limits.rpc_rate</c>, which applies to the requests at its HTTP API; null for none.</summary>
+    public double? RpcRate { get; init; }
+
+    public bool AllowsAutoEncrypt { get; init; }
 
     public static DatacenterSettings Of(AgentSelf self, bool isK8sConsul)
     {
@@ -44,6 +52,10 @@ internal sealed record DatacenterSettings(string Name, bool HasAcls, string AclD
             IsK8sConsul = isK8sConsul,
             HasSource = self.Member?.Tags.ContainsKey(Gossip.ConsulTags.MigrationTag) == true,
             PlainRequestsMax = Number("HTTPSPort") <= 0 && Number("HTTPMaxConnsPerClient") is > 0 and int limit ? limit : null,
+            RpcRate = double.TryParse(Setting("RPCRateLimit"), CultureInfo.InvariantCulture, out double rate) && rate is >= 0 and < NoRate
+                ? rate
+                : null,
+            AllowsAutoEncrypt = Setting("AutoEncryptAllowTLS") == bool.TrueString,
             HasMesh = Setting("ConnectEnabled") == bool.TrueString,
             HasKeyListPolicy = hasAcls && Setting("ACLEnableKeyListPolicy") == bool.TrueString,
         };

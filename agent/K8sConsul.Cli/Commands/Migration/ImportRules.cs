@@ -20,7 +20,7 @@ internal static class ImportRules
         Inventory restored = TrialRestore.Run(archive.Header, archive.Records, findings);
 
         // Record by record, because items of the same name in two namespaces replace each other in an inventory.
-        foreach (StateRecord record in archive.Records)
+        foreach (StateRecord record in archive.Records.Where(static record => !PlainKey.Is(record)))
         {
             var single = new Inventory([record]);
             foreach (ItemId id in single.Ids)

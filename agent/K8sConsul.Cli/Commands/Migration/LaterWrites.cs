@@ -1,22 +1,44 @@
-using System.Globalization;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
-/// <summary>Finds what programs have written directly to the old servers after a switch.</summary>
+/// <summary>Finds what programs have written directly to the old servers after a switch, and what nobody has repeated at ours.</summary>
+/// <remarks>Nobody renews the copied sessions there, so the old leader releases or deletes their keys. Those are no writes.</remarks>
 internal static class LaterWrites
 {
     /// <param name="index">That of the snapshot which the switch copied.</param>
-    /// <returns>Of deletions only those of keys, because no other leaves a record.</returns>
-    public static IEnumerable<ItemId> In(StateArchive source, ulong index)
+    /// <returns>Of deletions only those of keys. Sessions are left out, because they cannot be repeated.</returns>
+    public static List<LaterWrite> In(StateArchive old, Inventory ours, ulong index)
     {
-        var catalog = new Inventory(source.Records.Where(static record => record.Type == CommandType.Register));
-        return source.Records
+        Inventory theirs = old.ToInventory();
+        HashSet<ItemId> differing = [.. theirs.NotIn(ours).Select(static difference => difference.Id)];
+        IEnumerable<ItemId> written = old.Records
             .Select(record => Find(record, index))
             .OfType<ItemId>()
-            .Where(id => !catalog.HasAgent(id.Node))
+            .Where(id => !theirs.HasAgent(id.Node) && IsLacking(id))
             .Distinct();
+        IEnumerable<ItemId> deleted = ours.Ids.Where(id => id.Kind == ItemId.Key && !theirs.Contains(id) && IsAsCopied(ours[id], index));
+        return
+        [
+            .. written.Select(static id => new LaterWrite(id, IsDeletion: false)),
+            .. deleted.Select(static id => new LaterWrite(id, IsDeletion: true)),
+        ];
+
+        bool IsLacking(ItemId id) => id.Kind == ItemId.Key
+            ? IsKeyLacking(theirs[id], ours.Contains(id) ? ours[id] : null)
+            : !theirs.Contains(id) || differing.Contains(id);
+    }
+
+    /// <summary>A key that a session held at the switch is still held at our servers, or has changed there since.</summary>
+    private static bool IsAsCopied(Fields key, ulong index) =>
+        key.Number("ModifyIndex") <= index && !key.Has("Session") && !key.Has("LockIndex");
+
+    private static bool IsKeyLacking(Fields theirs, Fields? ours)
+    {
+        // A plain write resets the lock index of a key that stays held, so a release may leave no trace at the old servers.
+        bool wasReleased = !theirs.Has("Session") && (theirs.Has("LockIndex") || ours?.Has("Session") == true);
+        return !wasReleased && (ours is null || !Comparison.HaveSameValue(theirs, ours));
     }
 
     private static ItemId? Find(StateRecord record, ulong index)
@@ -26,24 +48,22 @@ internal static class LaterWrites
             case CommandType.Register:
                 (ItemId id, Fields part) = ItemId.OfRegistration(record.Decode()).Last();
                 return IfLater(id, part);
-            case CommandType.Kv or CommandType.Tombstone:
-                // Nobody renews the sessions there any more, so the old servers release their locks.
+            case CommandType.Kv:
                 Fields key = record.Decode();
-                return key.Has("LockIndex") && !key.Has("Session") ? null : IfLater(ItemId.OfKey(key), key);
+                return IfLater(ItemId.OfKey(key), key);
             case CommandType.ConfigEntry:
                 Fields entry = record.Decode();
                 return IfLater(ItemId.OfEntry(entry), entry);
             case CommandType.LegacyIntention:
                 Fields intention = record.Decode();
                 return IfLater(ItemId.OfIntention(intention), intention);
-            case var type when ItemId.FormOf(type) is (string kind and not (ItemId.CaKey or ItemId.CaRoot), string nameField):
+            case var type when ItemId.FormOf(type) is (string kind and not (ItemId.CaKey or ItemId.CaRoot or ItemId.Session), string field):
                 Fields item = record.Decode();
-                return IfLater(new ItemId(kind, item.Text(nameField)), item);
+                return IfLater(new ItemId(kind, item.Text(field)), item);
             default:
                 return null;
         }
 
-        ItemId? IfLater(ItemId found, Fields fields) =>
-            Convert.ToUInt64(fields["ModifyIndex"], CultureInfo.InvariantCulture) > index ? found : null;
+        ItemId? IfLater(ItemId found, Fields fields) => fields.Number("ModifyIndex") > index ? found : null;
     }
 }

@@ -38,9 +38,11 @@ internal sealed class MigrateCheckCommand : MigrateCommand
 
     protected override int Migrate(IReadOnlyList<string> arguments)
     {
+        var facts = new MigrationFacts();
         if (arguments.Count > 0 || _hcl.IsSet)
         {
-            CheckConfiguration(arguments);
+            RuntimeConfig? config = CheckConfiguration(arguments);
+            facts = facts with { ServesIssuedCertificate = config is { Tls.AutoEncrypt.Tls: true, Ports.Https: > 0 } };
         }
         else if (_configOnly.Value)
         {
@@ -58,16 +60,18 @@ internal sealed class MigrateCheckCommand : MigrateCommand
             DatacenterSettings settings = source.ReadSettings();
             PrintText($"Checking {settings}");
             source.CheckTopology(settings, Findings);
-            Inventory state = ImportRules.Check(Handover.Prepare(source.SaveComplete(settings).Import(Findings), Findings), Findings);
+            StateArchive imported = source.SaveComplete(settings).Import(Findings);
+            Inventory state = ImportRules.Check(Handover.Prepare(imported, Findings), Findings);
             if (!settings.IsK8sConsul)
             {
-                SwitchRules.Advise(settings, state, Findings);
+                facts = facts.With(imported, source.ListMembers()) with { Theirs = settings };
             }
 
             items.AddRange(state.Ids);
             PrintCounts(items);
         }
 
+        Findings.Add(Readiness.Judge(MigrationStep.Check, facts, new MigrationChoices()));
         bool carriesOver = Report(_accepted);
         if (WantsJson)
         {
@@ -83,7 +87,8 @@ internal sealed class MigrateCheckCommand : MigrateCommand
         return ExitCode.Success;
     }
 
-    private void CheckConfiguration(IReadOnlyList<string> paths)
+    /// <returns>Null if it is refused.</returns>
+    private RuntimeConfig? CheckConfiguration(IReadOnlyList<string> paths)
     {
         if (_format.Value.Length == 0 && NamedFiles.FirstPassedOver(paths) is { } unread)
         {
@@ -101,5 +106,7 @@ internal sealed class MigrateCheckCommand : MigrateCommand
         {
             Findings.Add(outcome.Losses.Contains(warning) ? Severity.Loss : Severity.Note, "configuration: " + warning);
         }
+
+        return outcome.Config;
     }
 }

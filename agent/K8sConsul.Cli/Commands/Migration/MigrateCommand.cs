@@ -36,7 +36,10 @@ internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(termin
 
     /// <summary>Prints the findings.</summary>
     /// <returns>Whether they let the migration go ahead.</returns>
-    protected bool Report(AcceptedLosses accepted)
+    protected bool Report(AcceptedLosses accepted) => Report(accepted, PrintText);
+
+    /// <inheritdoc cref="Report(AcceptedLosses)"/>
+    protected bool Report(AcceptedLosses accepted, Action<string> print)
     {
         List<Finding> losses = [.. Findings.All.Where(static finding => finding.Severity == Severity.Loss)];
         foreach (string id in accepted.Ids.Except(losses.Select(static loss => loss.Id), StringComparer.Ordinal))
@@ -47,7 +50,7 @@ internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(termin
         foreach (Finding finding in Findings.All)
         {
             string state = accepted.Accepts(finding) ? ", accepted" : string.Empty;
-            PrintText(finding.Severity == Severity.Loss ? $"{finding} [{finding.Id}{state}]" : finding.ToString());
+            print(finding.Severity == Severity.Loss ? $"{finding} [{finding.Id}{state}]" : finding.ToString());
         }
 
         return !Findings.Has(Severity.Blocker) && losses.TrueForAll(accepted.Accepts);

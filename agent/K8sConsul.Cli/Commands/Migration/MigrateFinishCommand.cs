@@ -3,6 +3,7 @@ using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Model;
 using K8sConsul.State.Migration;
+using ConsulTags = K8sConsul.Gossip.ConsulTags;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -10,6 +11,7 @@ internal sealed class MigrateFinishCommand : MigrateCommand
 {
     private readonly Flag<bool> _removeMissing;
     private readonly Flag<string> _oldAddress;
+    private readonly AcceptedLosses _accepted;
     private readonly List<(string Node, string State)> _nodes = [];
 
     public MigrateFinishCommand(Terminal terminal)
@@ -18,18 +20,21 @@ internal sealed class MigrateFinishCommand : MigrateCommand
         _removeMissing = Flags.Bool("remove-missing", "Deregister those nodes. This removes their services and releases their locks.");
         _oldAddress = Flags.String(
             "old-http-addr", "After a switch, the `address` of an old server. Lists what programs have written to it since.");
+        _accepted = new AcceptedLosses(Flags);
         AddFormatFlag();
     }
 
     protected override string UsageText => """
         Usage: consul migrate finish [options]
 
-          Lists the nodes whose agents have not joined the new servers. Such a node
+          Says whether the old servers may be stopped. It lists the nodes whose agents
+          have not joined the new servers, or still run HashiCorp's Consul. Such a node
           keeps its services, last health status and locks until it is removed.
           The other nodes lose the placeholder check "_migration".
 
           It needs the address of a new server and a management token. The exit code is
-          2 while nodes are missing, and if the old servers have later writes.
+          2 while nodes are missing, and while the old servers have later writes that
+          are neither repeated at the new servers nor accepted as a loss.
 
             $ consul migrate finish -http-addr=10.0.1.1:8500
 
@@ -42,29 +47,14 @@ internal sealed class MigrateFinishCommand : MigrateCommand
             return ExitCode.Failure;
         }
 
-        // From a snapshot, because the health endpoints would hide nodes from a weaker token without an error.
         using var target = new DatacenterClient("target", Http.ToOptions(Terminal));
-        Inventory state = target.Save().ToInventory();
-        bool isComplete = !_oldAddress.IsSet || !ReportLaterWrites(target);
-        foreach (ItemId check in state.Ids.Where(static id => id is { Kind: ItemId.Check, Name: Handover.PendingCheck }))
+        MigrationFacts facts = Observe(target);
+        List<NodeFacts> kept = [];
+        foreach (NodeFacts node in facts.Nodes)
         {
-            var node = new ItemId(ItemId.NodeKind, check.Node);
-            if (state.HasAgent(check.Node))
+            if (!Settle(target, node, facts))
             {
-                // Consul 1.8.7 removes unknown checks with its default token, which usually lacks the permission.
-                var placeholder = new CatalogDeregistration { Node = check.Node, CheckID = check.Name };
-                target.Send($"removing {check} from", CatalogApi.Deregister(placeholder));
-                Record(node, "Joined");
-            }
-            else if (_removeMissing.Value)
-            {
-                target.Send($"removing {node} from", CatalogApi.Deregister(new CatalogDeregistration { Node = check.Node }));
-                Record(node, "Removed");
-            }
-            else
-            {
-                Record(node, "Missing");
-                isComplete = false;
+                kept.Add(node);
             }
         }
 
@@ -73,33 +63,88 @@ internal sealed class MigrateFinishCommand : MigrateCommand
             PrintJson(json => MigrationJson.WriteNodes(json, _nodes));
         }
 
-        if (!isComplete)
+        Findings.Add(Readiness.Judge(MigrationStep.Finish, facts with { Nodes = kept }, new MigrationChoices()));
+        if (!Report(_accepted, Terminal.Error))
         {
-            return Stop("The migration is not finished.");
+            string advice = facts.LaterWrites.Count > 0
+                ? " Repeat each listed change at the new servers, or accept its loss with -accept-loss=ID."
+                : string.Empty;
+            return Stop("The migration is not finished." + advice);
+        }
+
+        if (_oldAddress.IsSet && facts.LaterWrites.Count == 0)
+        {
+            PrintText("No write to the old servers was found after the switch.");
         }
 
         PrintText("No node is waiting for its agent.");
         return ExitCode.Success;
     }
 
-    /// <returns>Whether there are any.</returns>
-    private bool ReportLaterWrites(DatacenterClient target)
+    private MigrationFacts Observe(DatacenterClient target)
     {
-        if (target.ReadMigration() is not { UsesSource: false, SourceIndex: > 0 and ulong index })
+        // From a snapshot, because the health endpoints would hide nodes from a weaker token without an error.
+        StateArchive state = target.Save();
+        List<AgentMember> members = target.ListMembers();
+        bool sharesPool = _oldAddress.IsSet || (members.Exists(HasSource) && target.IsK8sConsul());
+        var facts = new MigrationFacts { Relay = sharesPool ? target.ReadMigration() : null };
+        if (!_oldAddress.IsSet)
+        {
+            if (facts.Relay is { UsesSource: false, SourceIndex: > 0 })
+            {
+                Findings.Add(Severity.Note, "without -old-http-addr, writes to the old servers are not found");
+            }
+
+            return facts with { Nodes = NodeFacts.AllOf(state.ToCatalog(), members) };
+        }
+
+        if (facts.Relay is not { UsesSource: false, SourceIndex: > 0 and ulong index })
         {
             throw new CommandFailedException(
                 "-old-http-addr needs servers that got their data from 'consul migrate switch', and have not tried to go back since.");
         }
 
         using var old = new DatacenterClient("old server", Http.ToOptions(Terminal) with { Address = _oldAddress.Value });
-        List<ItemId> written = [.. LaterWrites.In(old.Save(), index)];
-        written.ForEach(id => Terminal.Error(EscapedText.Of($"Written to the old servers after the switch: {id}")));
-        if (written.Count == 0)
+        Inventory ours = state.ToInventory();
+        StateArchive theirs = old.Save(SnapshotApi.Save(), ours);
+        return facts with
         {
-            PrintText("No write to the old servers was found after the switch.");
+            Nodes = NodeFacts.AllOf(state.ToCatalog(), [.. members, .. old.ListMembers()]),
+            Sessions = SessionFacts.AllOf(theirs).FindAll(session => session.CreateIndex > index),
+            LaterWrites = LaterWrites.In(theirs, ours, index),
+        };
+    }
+
+    private static bool HasSource(AgentMember member) =>
+        member.Status == (int)MemberStatus.Alive && member.Tags.ContainsKey(ConsulTags.MigrationTag);
+
+    /// <summary>Removes the placeholder of a node that has joined, and on request a node that is missing.</summary>
+    /// <returns>Whether the node was removed.</returns>
+    private bool Settle(DatacenterClient target, NodeFacts node, MigrationFacts facts)
+    {
+        var id = new ItemId(ItemId.NodeKind, node.Name);
+        if (!UnmovedClients.IsMissing(node, facts))
+        {
+            if (node.IsPending)
+            {
+                // Consul 1.8.7 removes unknown checks with its default token, which usually lacks the permission.
+                var placeholder = new CatalogDeregistration { Node = node.Name, CheckID = Handover.PendingCheck };
+                target.Send($"removing the check {Handover.PendingCheck} of {id} from", CatalogApi.Deregister(placeholder));
+                Record(id, "Joined");
+            }
+
+            return false;
         }
 
-        return written.Count > 0;
+        // The leader would register a live client again at once.
+        bool isRemoved = _removeMissing.Value && !(facts.Relay is not null && node is { IsUnmovedClient: true, Presence: Presence.Alive });
+        if (isRemoved)
+        {
+            target.Send($"removing {id} from", CatalogApi.Deregister(new CatalogDeregistration { Node = node.Name }));
+        }
+
+        Record(id, isRemoved ? "Removed" : "Missing");
+        return isRemoved;
     }
 
     private void Record(ItemId node, string state)

@@ -15,22 +15,32 @@ internal static class ReadIndexes
 
     private const string ServiceFamily = "service.";
 
-    /// <summary>Other rows are the same in both products, or hold no index at all, such as the CA's serial number.</summary>
-    private static readonly string[] _rows =
-    [
-        "nodes", "services", "checks", "service_last_extinction", "gateway-services", "coordinates", "sessions", "config-entries",
-        "connect-intentions",
-    ];
+    /// <summary>From <see cref="FirstWithPeers"/> on, Consul reads the rows of its own catalog under this prefix.</summary>
+    private const string LocalPeer = "peer.~:";
 
-    public static StateArchive Raise(StateArchive copy)
+    private static readonly string[] _catalogRows = ["nodes", "services", "checks", "service_last_extinction"];
+
+    /// <summary>Other rows are the same in both products, or hold no index at all, such as the CA's serial number.</summary>
+    private static readonly string[] _otherRows = ["gateway-services", "coordinates", "sessions", "config-entries", "connect-intentions"];
+
+    public static Version FirstWithPeers { get; } = new(1, 13);
+
+    /// <param name="withPeerRows">Whether the copy is for a release of Consul that has peers.</param>
+    public static StateArchive Raise(StateArchive copy, bool withPeerRows)
     {
         ulong index = copy.LastIndex + Lead;
-        HashSet<string> raised = copy.All(CommandType.Register)
+        List<Fields> catalog = [.. copy.All(CommandType.Register)];
+        HashSet<string> raised = new(_catalogRows, StringComparer.OrdinalIgnoreCase);
+        raised.UnionWith(catalog
             .Select(static registration => registration.Map("Service").Text("Service"))
             .Where(static service => service.Length > 0)
-            .Select(static service => ServiceFamily + service)
-            .Concat(_rows)
-            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+            .Select(static service => ServiceFamily + service));
+        if (withPeerRows)
+        {
+            raised.UnionWith([.. raised.Concat(LaterRows(catalog)).Select(static row => LocalPeer + row)]);
+        }
+
+        raised.UnionWith(_otherRows);
         return new StateArchive(
             copy.Header with { LastIndex = index },
             [
@@ -38,4 +48,16 @@ internal static class ReadIndexes
                 .. raised.Select(row => StateRecord.Of(CommandType.Index, new Fields { ["Key"] = row, ["Value"] = index })),
             ]);
     }
+
+    /// <summary>The rows that those releases have besides. The service of the servers is added to the copy later.</summary>
+    private static IEnumerable<string> LaterRows(List<Fields> catalog) =>
+    [
+        "node_last_extinction",
+        ServiceFamily + "consul",
+        "service_kind.typical",
+        .. catalog.Select(static registration => "node." + registration.Text("Node")),
+        .. catalog.Select(static registration => registration.Map("Service").Text("Kind"))
+            .Where(static kind => kind.Length > 0)
+            .Select(static kind => "service_kind." + kind),
+    ];
 }

@@ -1,6 +1,8 @@
+using System.IO.Compression;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Contracts.Snapshot;
 using K8sConsul.MessagePack;
+using K8sConsul.Server.Snapshots;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
 using K8sConsul.State.Snapshots;
@@ -15,15 +17,18 @@ internal sealed record StateArchive(SnapshotHeader Header, IReadOnlyList<StateRe
     /// <summary>No record has a higher index.</summary>
     public ulong LastIndex => Header.LastIndex;
 
+    /// <summary>The size of its <c>state.bin</c>.</summary>
+    public long SizeBytes => Header.Encode().Length + Records.Sum(static record => 1L + record.Body.Length);
+
+    /// <param name="known">See <see cref="RecordSink"/>.</param>
     /// <exception cref="MsgPackFormatException">The archive is damaged or too large.</exception>
-    public static StateArchive Read(Stream archive)
+    public static StateArchive Read(Stream archive, Inventory? known = null)
     {
-        using var state = new MemoryStream();
-        SnapshotMeta meta = SnapshotArchive.TryRead(archive, state, StateBytesMax, out string error)
+        using var sink = new RecordSink(known);
+        SnapshotMeta meta = SnapshotArchive.TryRead(archive, sink, StateBytesMax, out string error)
             ?? throw new MsgPackFormatException(error);
-        ReadOnlyMemory<byte> bytes = state.GetBuffer().AsMemory(0, (int)state.Length);
-        SnapshotHeader header = RecordStream.HeaderOf(bytes.Span);
-        return new StateArchive(header with { LastIndex = Math.Max(header.LastIndex, meta.Index) }, [.. RecordStream.Split([bytes])]);
+        StateArchive read = sink.Finish();
+        return read with { Header = read.Header with { LastIndex = Math.Max(read.LastIndex, meta.Index) } };
     }
 
     public IEnumerable<Fields> All(CommandType type) => Records.Where(record => record.Type == type).Select(record => record.Decode());
@@ -38,15 +43,18 @@ internal sealed record StateArchive(SnapshotHeader Header, IReadOnlyList<StateRe
 
     public Inventory ToInventory() => new(Records);
 
-    public void Write(Stream output, DateTimeOffset now)
-    {
-        using var state = new MemoryStream();
-        foreach (ReadOnlyMemory<byte> piece in RecordStream.Join(Header, Records))
-        {
-            state.Write(piece.Span);
-        }
+    /// <summary>The nodes, services and checks alone.</summary>
+    public Inventory ToCatalog() => new(Records.Where(static record => record.Type == CommandType.Register));
 
-        state.Position = 0;
+    /// <summary>The keys that a session holds, or has held since their last plain write.</summary>
+    public IEnumerable<Fields> Locks() => Records
+        .Where(static record => record.Type == CommandType.Kv && (!PlainKey.TryRead(record, out PlainKey key) || key.IsLock))
+        .Select(static record => record.Decode())
+        .Where(static key => key.Has("Session") || key.Has("LockIndex"));
+
+    public void Write(Stream output, DateTimeOffset now, CompressionLevel compression = CompressionLevel.Optimal)
+    {
+        using var state = new EnumeratedStream(RecordStream.InChunks(Header, Records));
 
         // HashiCorp's Raft continues after this index. Ours may be far below the indexes of the records after a restore.
         var meta = new SnapshotMeta
@@ -54,8 +62,8 @@ internal sealed record StateArchive(SnapshotHeader Header, IReadOnlyList<StateRe
             ID = FormattableString.Invariant($"1-{LastIndex}-{now.ToUnixTimeMilliseconds()}"),
             Index = LastIndex,
             Term = 1,
-            Size = state.Length,
+            Size = SizeBytes,
         };
-        SnapshotArchiveWriter.WriteAsync(output, meta, state, now, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+        SnapshotArchiveWriter.WriteAsync(output, meta, state, now, compression, CancellationToken.None).AsTask().GetAwaiter().GetResult();
     }
 }

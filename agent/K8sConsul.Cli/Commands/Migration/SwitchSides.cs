@@ -1,6 +1,8 @@
+using System.Text.Json;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Server.Relaying;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
 
@@ -23,44 +25,80 @@ internal sealed class SwitchSides(ConsulClientOptions source, ConsulClientOption
 
     public bool IsBack => From.IsK8sConsul;
 
+    public MigrationStep Step => IsBack ? MigrationStep.Return : MigrationStep.Switch;
+
     public DatacenterClient Ours => IsBack ? Source : _restored;
 
     public DatacenterClient Theirs => IsBack ? Target : Source;
 
     /// <summary>The target's state before the switch. Its autopilot configuration is about its own servers, and so stays.</summary>
-    public StateArchive Replaced => field ??= IsBack ? Target.Save() : Ours.Save(MigrationApi.Save());
+    public StateArchive Replaced => field ??= IsBack ? Target.Save() : Ours.Save(MigrationApi.Save(), known: null);
 
-    /// <returns>The snapshot for the target, and the state that the target must have after its restore.</returns>
-    public (StateArchive Copy, Inventory Expected) Convert(StateArchive original, Findings findings)
+    /// <summary>A side knows the failed members only of the time since it started, so both are asked.</summary>
+    public List<AgentMember> ListMembers() => IsBack ? Ours.ListMembers() : [.. Ours.ListMembers(), .. Theirs.ListMembers()];
+
+    /// <param name="known">See <see cref="RecordSink"/>.</param>
+    public StateArchive SaveSource(Inventory? known) => IsBack ? Ours.Save(MigrationApi.Save(), known) : Source.SaveComplete(From, known);
+
+    /// <returns>The data in the form of the target.</returns>
+    public StateArchive Convert(StateArchive original, Findings findings)
     {
-        HashSet<string> clients = LiveMembers()
+        // Only our own view counts here, because our leader removes the nodes with serfHealth that it does not know.
+        HashSet<string> clients = Ours.ListMembers()
+            .Where(static member => member.Status == (int)MemberStatus.Alive)
             .Where(static member => member.Tags.GetValueOrDefault("role") == Gossip.ConsulTags.ClientRole)
             .Select(static member => member.Name)
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
         StateArchive copy = Handover.Prepare(IsBack ? original : original.Import(findings), findings, clients);
-        copy = ReadIndexes.Raise(copy).Taking(CommandType.Autopilot, Replaced);
-        if (!IsBack)
-        {
-            return (copy, ImportRules.Check(copy, findings));
-        }
-
-        StateArchive export = new LegacyExport(copy, From, findings).Convert();
-        return (Handover.WithServersOf(Replaced, export), export.ToInventory());
+        copy = ReadIndexes.Raise(copy, withPeerRows: IsBack && To.Has(ReadIndexes.FirstWithPeers)).Taking(CommandType.Autopilot, Replaced);
+        return IsBack ? new LegacyExport(copy, From, findings).Convert() : copy;
     }
 
+    /// <summary>Finds what the target would not store of converted records. On the way back, the conversion has found that.</summary>
+    /// <returns>The state that they give.</returns>
+    public Inventory Check(StateArchive copy, Findings findings) => IsBack ? copy.ToInventory() : ImportRules.Check(copy, findings);
+
+    /// <returns>By key, the lock delays that run at the source.</returns>
+    public Dictionary<string, TimeSpan> FindLockDelays(StateArchive earlier, StateArchive later, LockEvidence? ours)
+    {
+        if (IsBack)
+        {
+            return ours?.LockDelays ?? [];
+        }
+
+        Dictionary<string, TimeSpan> candidates = LockDelays.Candidates(earlier, later);
+        return Source.FindDelayed(candidates.Keys).ToDictionary(static key => key, key => candidates[key], StringComparer.Ordinal);
+    }
+
+    /// <param name="expected">The inventory of the copy.</param>
     /// <returns>The target's state afterwards.</returns>
-    public Inventory Restore(StateArchive copy, ulong hold, DateTimeOffset now)
+    public Inventory Restore(StateArchive copy, Inventory expected, ulong hold, DateTimeOffset now)
     {
         if (!IsBack)
         {
-            Ours.Restore(copy, now, archive => MigrationApi.Restore(hold, archive));
-            return Ours.Save(MigrationApi.Save()).ToInventory();
+            StateArchive marked = copy with { Records = [.. copy.Records, SnapshotImport.MarkOfSwitch] };
+            Ours.Restore(marked, now, archive => MigrationApi.Restore(hold, archive));
+            return Ours.Save(MigrationApi.Save(), expected).ToInventory();
         }
 
         // Their servers know nothing of holds, and another command may have put them in use while this one was stopped.
+        StateArchive complete = Handover.WithServersOf(Replaced, copy);
         RequireHold(hold);
-        Target.Restore(copy, now);
-        return _restored.SaveComplete(To).ToInventory();
+        Target.Restore(complete, now);
+        return _restored.SaveComplete(To, expected).ToInventory();
+    }
+
+    /// <summary>Ends sessions in the target's copy, and then gives the target the data.</summary>
+    public void Commit(ulong hold, ulong sourceIndex, List<string> ended)
+    {
+        if (IsBack)
+        {
+            _restored.DestroySessions(ended);
+        }
+
+        var request = new CommitRequest(IsBack ? [] : [.. ended.Take(CommitRequest.SessionsMax)]);
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, MigrationJsonContext.Default.CommitRequest);
+        Ours.Send("committing the switch at", MigrationApi.Commit(hold, sourceIndex, body));
     }
 
     public void RequireHold(ulong hold)
@@ -71,26 +109,12 @@ internal sealed class SwitchSides(ConsulClientOptions source, ConsulClientOption
         }
     }
 
-    /// <summary>Ends the sessions that the source ended after the last comparison, and that the copy has brought back.</summary>
-    /// <param name="sinceCommit">The time since the commit was sent.</param>
-    public void EndRevivedSessions(StateArchive copied, Func<TimeSpan> sinceCommit)
-    {
-        List<SessionEntry> left = Source.Send("listing the sessions of", SessionApi.List());
-        foreach (string id in SwitchRules.EndedSessions(copied, left.Select(static session => session.ID), sinceCommit()))
-        {
-            Ours.Send($"destroying the session {id} on", SessionApi.Destroy(id));
-        }
-    }
-
     public void Dispose()
     {
         Source.Dispose();
         Target.Dispose();
         _restored.Dispose();
     }
-
-    private List<AgentMember> LiveMembers() => (Ours.Send("listing the members of", AgentApi.Members(string.Empty, wan: false)) ?? [])
-        .FindAll(static member => member.Status == (int)MemberStatus.Alive);
 
     private static ConsulClientOptions WithTokenOf(ConsulClientOptions owner, ConsulClientOptions options) =>
         options with { Token = owner.Token, TokenFile = owner.TokenFile };

@@ -16,8 +16,13 @@ internal static class MigrationApi
     public static ConsulRequest<Nothing> Release(ulong hold) =>
         new ConsulRequest<Nothing>("DELETE", Root + "hold", ApiRequest.ReadNothing).With("stage", TextOf(hold));
 
-    public static ConsulRequest<Nothing> Commit(ulong hold, ulong sourceIndex) =>
-        ApiRequest.Put(Root + "commit").With("stage", TextOf(hold)).With("source-index", TextOf(sourceIndex));
+    /// <param name="hold">The number of the stage in which writes are held.</param>
+    /// <param name="sourceIndex">That of the snapshot which was copied.</param>
+    /// <param name="body">JSON that names the sessions of the copy which must end first.</param>
+    public static ConsulRequest<Nothing> Commit(ulong hold, ulong sourceIndex, byte[] body) =>
+        new ConsulRequest<Nothing>("PUT", Root + "commit", ApiRequest.ReadNothing) { Body = body }
+            .With("stage", TextOf(hold))
+            .With("source-index", TextOf(sourceIndex));
 
     /// <summary>A snapshot of our servers' own state, also while they relay.</summary>
     public static ConsulStreamRequest Save() => new("GET", Root + "state");
