@@ -3,7 +3,7 @@ using K8sConsul.Gossip;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 
-namespace K8sConsul.Server.Tests.Relaying;
+namespace K8sConsul.Cli.Tests.Migration;
 
 /// <summary>
 /// Three of our servers with the real <see cref="WriteHold"/> and the real stored stage, the data of both sides, writers, and commands that
@@ -37,11 +37,20 @@ internal sealed class SwitchModel(ulong seed)
 
     public int Switches { get; private set; }
 
-    private MigrationStage Stage => _store.Current.Migration is { Number: > 0 } stored ? stored : new(0, MigrationMode.Relaying);
+    /// <summary>Null for a run without locks.</summary>
+    public ModelPrograms? Programs { get; private set; }
+
+    public MigrationStage Stage => _store.Current.Migration is { Number: > 0 } stored ? stored : new(0, MigrationMode.Relaying);
 
     private LeaderMoment Moment => new(Stage, _term, _now);
 
     private WriteHold Leader => _servers[_leader];
+
+    public SwitchModel WithPrograms(PlantedFault fault = PlantedFault.None)
+    {
+        Programs = new ModelPrograms(this, _random, fault);
+        return this;
+    }
 
     public SwitchModel Run(int steps)
     {
@@ -55,9 +64,11 @@ internal sealed class SwitchModel(ulong seed)
                 < 45 => ApplyNext,
                 < 47 when HasFaults => Elect,
                 < 49 when HasFaults => () => _now += _random.Next(_timeout),
+                < 52 when Programs is not null => () => _now += TimeSpan.FromSeconds(5),
                 _ => TakeStep,
             };
             action();
+            Programs?.TakeStep(_now);
             HasLostWrite |= !_acknowledged.IsSubsetOf(Stage.UsesSource ? _theirs : _ours);
         }
 
@@ -76,6 +87,18 @@ internal sealed class SwitchModel(ulong seed)
         while (_proposed.Count > 0);
 
         return Leader.TryAdmitWrite(Moment);
+    }
+
+    /// <summary>For a write that ends at once.</summary>
+    public bool AdmitsWrite()
+    {
+        bool isAdmitted = Leader.TryAdmitWrite(Moment);
+        if (isAdmitted)
+        {
+            Leader.End(Moment);
+        }
+
+        return isAdmitted;
     }
 
     private bool Fails() => HasFaults && _random.Next(20) == 0;
@@ -127,6 +150,7 @@ internal sealed class SwitchModel(ulong seed)
 
         _leader = _random.Next(_servers.Length);
         _term++;
+        Programs?.ChangeLeader();
     }
 
     private void BeginWrite()
@@ -164,9 +188,24 @@ internal sealed class SwitchModel(ulong seed)
     private void BeginSwitch()
     {
         bool isBack = !Stage.UsesSource;
-        if (Leader.TryBegin(_timeout, Moment) is { } hold)
+        if (Programs is null)
         {
-            Then(hold, () => AwaitHold(hold, isBack));
+            Hold(isBack, command: null);
+        }
+        else if (AdmitsWrite() && (!isBack || _random.Next(10) == 0) && Programs.Rehearse(isBack) is { } command)
+        {
+            // The way back is rare, so that the harm of a switch has time to show. A rehearsal takes time, in which sessions expire.
+            ulong stage = Stage.Number;
+            _now += _random.Next(_timeout);
+            _steps.Add(() => Hold(isBack, command, isOutdated: stage != Stage.Number));
+        }
+    }
+
+    private void Hold(bool isBack, ModelPrograms.Command? command, bool isOutdated = false)
+    {
+        if (!isOutdated && Leader.TryBegin(_timeout, Moment) is { } hold)
+        {
+            Then(hold, () => AwaitHold(hold, isBack, command));
         }
     }
 
@@ -179,30 +218,37 @@ internal sealed class SwitchModel(ulong seed)
         }
     }
 
-    private void AwaitHold(ulong hold, bool isBack)
+    private void AwaitHold(ulong hold, bool isBack, ModelPrograms.Command? command)
     {
         if (Leader.IsInForce(hold, Moment))
         {
+            if (command is not null && !Programs!.TrySave(command))
+            {
+                Leader.Cancel(hold);
+                return;
+            }
+
             HashSet<int> copy = [.. isBack ? _ours : _theirs];
-            Then(hold, isBack ? () => RestoreTheirs(hold, copy) : () => RestoreOurs(hold, copy));
+            Then(hold, isBack ? () => RestoreTheirs(hold, copy, command) : () => RestoreOurs(hold, copy, command));
         }
         else if (!Leader.IsOver(hold, Moment))
         {
-            _steps.Add(() => AwaitHold(hold, isBack));
+            _steps.Add(() => AwaitHold(hold, isBack, command));
         }
     }
 
-    private void RestoreTheirs(ulong hold, HashSet<int> copy)
+    private void RestoreTheirs(ulong hold, HashSet<int> copy, ModelPrograms.Command? command)
     {
         if (Stage.Number == hold)
         {
             _theirs = copy;
-            Then(hold, () => Commit(hold));
+            Programs?.Restore(command!);
+            Then(hold, () => Commit(hold, command));
         }
     }
 
     /// <summary>The restore goes through the log, so it needs its leader. The command tries to commit even if it has failed.</summary>
-    private void RestoreOurs(ulong hold, HashSet<int> copy)
+    private void RestoreOurs(ulong hold, HashSet<int> copy, ModelPrograms.Command? command)
     {
         WriteHold server = Leader;
         ulong term = _term;
@@ -215,17 +261,26 @@ internal sealed class SwitchModel(ulong seed)
         {
             bool isComplete = term == _term && !Fails();
             _ours = isComplete ? copy : _ours;
+            if (isComplete)
+            {
+                Programs?.Restore(command!);
+            }
+
             server.EndCopy(hold, isComplete);
-            Then(hold, () => Commit(hold));
+            Then(hold, () => Commit(hold, command));
         });
     }
 
     /// <summary>The thread that has decided may pause for any time before it proposes.</summary>
-    private void Commit(ulong hold)
+    private void Commit(ulong hold, ModelPrograms.Command? command)
     {
-        if (Leader.Commit(hold, sourceIndex: 1, Moment) is { } command)
+        if (command is not null && Leader.IsInForce(hold, Moment) && !Programs!.TryPrepareCommit(command))
         {
-            _steps.Add(() => _proposed.Enqueue(command));
+            Leader.Cancel(hold);
+        }
+        else if (Leader.Commit(hold, sourceIndex: 1, Moment) is { } change)
+        {
+            _steps.Add(() => _proposed.Enqueue(change));
         }
     }
 }
