@@ -21,10 +21,19 @@ internal static class AgentObservation
         bool IsOutdated(V1Pod pod) => isCurrent && pod.Metadata.Label(RevisionLabel) != revision;
 
         V1Pod? former = state.AgentPods.FirstOrDefault(pod => IsOutdated(pod) && ClusterReader.IsReady(pod));
+
+        // Without a pod to compare with, the templates tell. Without those, the template is suspect.
+        bool RequestsMore(V1Pod pod) => (former, state.StoredAgentRollout) switch
+        {
+            ({ } other, _) => Exceeds(pod.Spec, other.Spec),
+            (_, { } rollout) => Exceeds(rollout.Offered.Spec, rollout.Proven.Spec),
+            _ => true,
+        };
+
         Wanted wanted = PlanInputs.WantedOf(state.Cluster);
         return new ObservedAgents
         {
-            Pods = [.. state.AgentPods.Select(pod => PodOf(pod, IsOutdated(pod), former, state.Now))],
+            Pods = [.. state.AgentPods.Select(pod => PodOf(pod, IsOutdated(pod), RequestsMore, state.Now))],
 
             // A pod stays on a node that has got a taint, but the node no longer counts as desired.
             Nodes = (agents.Status?.DesiredNumberScheduled ?? 0) + (agents.Status?.NumberMisscheduled ?? 0),
@@ -70,7 +79,7 @@ internal static class AgentObservation
         (podTemplate?["spec"] as JsonObject)?["containers"] is JsonArray containers
         && containers.OfType<JsonObject>().Any(static it => it["name"]?.ToString() == PodParts.AgentContainer && it.ContainsKey("image"));
 
-    private static AgentPod PodOf(V1Pod pod, bool isOutdated, V1Pod? former, DateTime now)
+    private static AgentPod PodOf(V1Pod pod, bool isOutdated, Func<V1Pod, bool> requestsMore, DateTime now)
     {
         AgentTrouble trouble = PodTrouble.Of(pod, now);
         return new AgentPod
@@ -86,7 +95,7 @@ internal static class AgentObservation
             HasCrashed = PodTrouble.CrashedContainerOf(pod) is not null,
             Restarts = pod.Status?.ContainerStatuses?.Sum(static container => container.RestartCount) ?? 0,
             Trouble = trouble,
-            RequestsMore = trouble == AgentTrouble.NoRoom && (former is null || RequestsMore(pod, former)),
+            RequestsMore = trouble == AgentTrouble.NoRoom && requestsMore(pod),
         };
     }
 
@@ -122,13 +131,13 @@ internal static class AgentObservation
             .FirstOrDefault(static field => field.Key == "metadata.name")?.Values?.FirstOrDefault() ?? pod.Metadata.Name;
     }
 
-    private static bool RequestsMore(V1Pod pod, V1Pod former)
+    private static bool Exceeds(V1PodSpec pod, V1PodSpec former)
     {
         Dictionary<string, decimal> before = RequestsOf(former);
         return RequestsOf(pod).Any(request => request.Value > before.GetValueOrDefault(request.Key));
     }
 
-    private static Dictionary<string, decimal> RequestsOf(V1Pod pod) => pod.Spec.Containers
+    private static Dictionary<string, decimal> RequestsOf(V1PodSpec pod) => pod.Containers
         .SelectMany(static container => container.Resources?.Requests ?? Enumerable.Empty<KeyValuePair<string, ResourceQuantity>>())
         .GroupBy(static request => request.Key, static request => request.Value.ToDecimal(), StringComparer.Ordinal)
         .ToDictionary(static amounts => amounts.Key, static amounts => amounts.Sum(), StringComparer.Ordinal);
