@@ -38,7 +38,8 @@ public sealed class MigrationReportTests
         byte[] response = Encoding.UTF8.GetBytes($$"""{"Mode": "{{mode}}", "Stage": {{stage}} }""");
         var consensus = new Consensus { HasForeignServers = true, HasForeignAcls = true };
 
-        var report = MigrationReport.Of(new Observed { Migration = MigrationResponse.Parse(response), Consensus = consensus }, hasAcls: false);
+        var observed = new Observed { Migration = MigrationResponse.Parse(response), Consensus = consensus };
+        var report = MigrationReport.Of(observed, hasAcls: false);
 
         Assert.EndsWith("apply it again", report.Message, StringComparison.Ordinal);
         Assert.Equal(mayHaveData, report.Message.Contains("check that HashiCorp's servers have all data", StringComparison.Ordinal));

@@ -262,7 +262,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         return isNamed ? state.Servers?.Status?.UpdateRevision : rollout?.Revision;
     }
 
-    /// <summary>Without the revision, a rollout has reached no pod yet. Outside a rollout, nobody can tell which pods have the template.</summary>
+    /// <summary>Without the revision, a rollout has reached no pod yet. Outside a rollout, nobody can tell which pods have it.</summary>
     private static bool IsOutdated(V1Pod pod, ClusterState state)
     {
         if (RevisionOf(state) is not { } revision)
@@ -270,7 +270,8 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             return state.StoredServerRollout is not null;
         }
 
-        return pod.Metadata.Label("controller-revision-hash") is { } own && own != revision && !Recovery.IsOnlyDifference(pod, state.Servers!);
+        return pod.Metadata.Label("controller-revision-hash") is { } own && own != revision
+            && !Recovery.IsOnlyDifference(pod, state.Servers!);
     }
 
     private static Volume VolumeOf(V1PersistentVolumeClaim claim, ClusterState state) => new()

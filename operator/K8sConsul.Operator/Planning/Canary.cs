@@ -29,7 +29,9 @@ public static class Canary
         ];
 
         // An older pod has the template because a change was set back. Its crash of long ago must not prevent that.
-        Server[] canaries = rollout is null ? [.. updated.Where(server => server.Pod!.Age <= pod.Age)] : [.. updated.Intersect(Of(servers))];
+        Server[] canaries = rollout is null
+            ? [.. updated.Where(server => server.Pod!.Age <= pod.Age)]
+            : [.. updated.Intersect(Of(servers))];
         Server? crashed = Array.Find(canaries, static server => server.Pod!.HasCrashed);
 
         // A pod that waits for a cordoned node would start with the failed change as soon as the node returns.

@@ -43,9 +43,10 @@ public static class RolloutPlan
         bool hasCanary = observed.Rollout is { Reach: Reach.One };
         bool isFrozen = maxUnavailable > 0 && (hasCanary ? excused : away).Length >= maxUnavailable;
         bool mayReplace = isFrozen && observed.HasLeader && blamed.Length == 0 && !(hasCanary && proven > 0);
+        int places = mayReplace ? maxUnavailable - starting : 0;
         var found = new AgentRollout
         {
-            Replace = [.. pods.Where(static pod => pod is { IsReady: true, IsOutdated: true }).Take(mayReplace ? maxUnavailable - starting : 0)],
+            Replace = [.. pods.Where(static pod => pod is { IsReady: true, IsOutdated: true }).Take(places)],
             Away = away,
             Blamed = blamed,
             Absent = away.Concat(pods.Where(static pod => pod.NotReadyFor >= ServerPlan.LostAfter))

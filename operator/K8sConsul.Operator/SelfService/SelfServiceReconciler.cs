@@ -7,7 +7,6 @@ using K8sConsul.Loops;
 using K8sConsul.Operator.ConfigEntries;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
-using K8sConsul.Operator.Reconcilers;
 
 namespace K8sConsul.Operator.SelfService;
 

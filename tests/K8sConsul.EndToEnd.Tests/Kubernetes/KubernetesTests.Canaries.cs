@@ -57,7 +57,7 @@ public sealed partial class KubernetesTests
         try
         {
             string image = "forbidden/" + Containers.ImageUnderTest();
-            await _cluster.PrintsAsync($"kubectl run probe --image={image} --dry-run=server 2>&1 || true", "is not allowed");
+            await _cluster.PrintsAsync($"! kubectl run probe --image={image} --dry-run=server 2>&1", "is not allowed");
             await AssertRefusedAsync("image: " + image, "this registry is not allowed", "image: null");
         }
         finally

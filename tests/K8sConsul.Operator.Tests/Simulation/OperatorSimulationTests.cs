@@ -17,6 +17,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(17)]
     [CiTierData(105)]
     [CiTierData(109)]
+    [CiTierData(2033)]
     [CiTierData(7310158)]
     [CiTierData(7310208)]
     [CiTierData(9530020)]
@@ -57,6 +58,11 @@ public sealed class OperatorSimulationTests
     [Fact]
     public Task It_finds_that_an_operator_which_overlooks_a_deleted_claim_destroys_the_data() =>
         AssertFindsAsync(seed: 3, HideDeletedClaims, "destroys the last copy");
+
+    [Fact]
+    [CiTier]
+    public Task It_finds_that_an_evicted_server_returns_with_a_change_that_has_failed() =>
+        AssertFindsAsync(seed: 19, ForgetServersRollout, "an unproven template stays on consul-server-");
 
     private static void SkipCanary(World world) => world.Change("rollout: {canarySeconds: 0}");
 
