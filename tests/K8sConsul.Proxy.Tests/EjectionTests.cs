@@ -27,9 +27,10 @@ public sealed class EjectionTests : MeshTest
         var address = new IPEndPoint(IPAddress.Parse(ip), Web.Port);
         cluster.Update([new CatalogInstance(new InstanceAddress(address, "db", "dc1"))], GatewayChoice.None);
 
-        for (int i = 0; i < cluster.Config.Outliers.FailuresMax; i++)
+        for (int i = 0; i < Suspicion.FailuresMin; i++)
         {
-            cluster.Report(cluster.Balancer.Inspect()[0].Backend, new ConnectException(address, new SocketException((int)error)));
+            var instance = (Instance)cluster.Balancer.Inspect()[0].Backend;
+            cluster.NoteFailure(instance, new ConnectException(address, new SocketException((int)error)));
         }
 
         Assert.Equal(ejects, cluster.Balancer.Inspect()[0].EjectedFor > TimeSpan.Zero);

@@ -37,7 +37,10 @@ public sealed class LoadBalancerTests
     {
         LoadBalancer<Backend> balancer = Create(new() { FailuresMax = 1, EjectedPercentMax = maximum, EnforcingPercent = enforcing });
 
-        Assert.Equal(ejected, new[] { _light, _heavy }.Count(backend => balancer.Report(backend, failed: true) is not null));
+        balancer.NoteFailure(_light, default, "refused");
+        balancer.NoteFailure(_heavy, default, "refused");
+
+        Assert.Equal(ejected, balancer.Inspect().Count(state => state.EjectedFor > TimeSpan.Zero));
         Assert.NotNull(balancer.Pick(config: null, hash: null, excluded: null, includeEjected: true));
     }
 
@@ -100,7 +103,7 @@ public sealed class LoadBalancerTests
 
     private LoadBalancer<Backend> Create(OutlierPolicy outliers)
     {
-        var balancer = new LoadBalancer<Backend>(outliers, new ManualTime(), new Random(1));
+        var balancer = new LoadBalancer<Backend>(outliers, new ManualTime(), new Random(1), announce: (_, _) => { });
         balancer.Update([(_light, 1), (_heavy, 3)]);
         return balancer;
     }

@@ -229,7 +229,7 @@ public sealed class MeshGatewayTests : MeshGatewayTest
         (await AddInstanceAsync("dc3", "down")).IsHealthy = false;
         ApplyEverywhere();
 
-        for (int i = 0; i <= new OutlierPolicy().FailuresMax; i++)
+        for (int i = 0; i <= Upstreams.Suspicion.FailuresMin; i++)
         {
             Assert.Equal(Closed, await SendHelloAsync(NameOf("db", "dc3")));
         }

@@ -126,7 +126,8 @@ public sealed class RoutingTests : MeshTest
         });
         Apply(Http);
 
-        foreach (int failures in new[] { 5, 5, 0, 5 })
+        // The second ejection lasts a minute, so the third round has only its probe.
+        foreach (int failures in new[] { 5, 5, 1 })
         {
             Assert.Equal(failures, (await GetManyAsync(20)).Count(name => name == "bad"));
             Time.Advance(TimeSpan.FromSeconds(30));

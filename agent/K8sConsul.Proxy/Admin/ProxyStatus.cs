@@ -123,11 +123,14 @@ public sealed partial record InstanceStatus
     [MeshField(Always = true)]
     public int Active { get; init; }
 
-    /// <summary>The rest of an ejection.</summary>
+    /// <summary>Of its recent calls; null without any.</summary>
+    public int? SuccessPercent { get; init; }
+
+    /// <summary>The rest of an ejection, unless probes end it earlier or prolong it.</summary>
     [MeshField(AsText = true)]
     public TimeSpan EjectedFor { get; init; }
 
-    /// <summary>Empty unless it is ejected.</summary>
+    /// <summary>Empty unless it is ejected, or fails and cannot be ejected.</summary>
     public string EjectionCause { get; init; } = string.Empty;
 }
 
@@ -144,7 +147,7 @@ public sealed partial record TrafficStatus
     [MeshField(Always = true)]
     public long Requests { get; init; }
 
-    /// <summary>Requests that ended with a 5xx status, with a gRPC status that corresponds to one, or without a response.</summary>
+    /// <summary>Requests that ended with a 5xx status or a gRPC status that corresponds to one, or whose callers gave up.</summary>
     [MeshField(Always = true)]
     public long FailedRequests { get; init; }
 

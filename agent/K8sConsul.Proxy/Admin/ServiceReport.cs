@@ -138,7 +138,7 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, ClusterLookup? clust
     private TargetStatus Describe(ClusterConfig cluster)
     {
         InstanceQuery query = cluster.Query;
-        var live = clusters?.Find(cluster)?.Balancer.Inspect().ToDictionary(static state => state.Backend.Address) ?? [];
+        var live = clusters?.Find(cluster)?.Balancer.Inspect().ToDictionary(static state => ((Instance)state.Backend).Address) ?? [];
         bool isUnused = IsUnused(query);
         IReadOnlyList<CatalogInstance> instances = snapshot.Instances.GetValueOrDefault(query) ?? [];
         instances = cluster.Selection?.Apply(instances) ?? instances;
@@ -160,9 +160,10 @@ internal sealed class ServiceReport(ProxySnapshot snapshot, ClusterLookup? clust
                        Address = NameOf(listed.Address.EndPoint) + (listed.IsGateway ? " (mesh gateway)" : string.Empty),
                        Health = listed switch { { IsPassing: true } => "passing", { Weight: > 0 } => "warning", _ => "critical" },
                        Weight = listed.Weight,
-                       Active = state.Active,
-                       EjectedFor = TimeSpan.FromSeconds(Math.Ceiling(state.EjectedFor.TotalSeconds)),
-                       EjectionCause = state.EjectedFor > TimeSpan.Zero ? state.Backend.EjectionCause : string.Empty,
+                       Active = state?.Active ?? 0,
+                       SuccessPercent = state?.SuccessRate is { } rate ? (int)Math.Round(100 * rate) : null,
+                       EjectedFor = TimeSpan.FromSeconds(Math.Ceiling(state?.EjectedFor.TotalSeconds ?? 0)),
+                       EjectionCause = state?.Cause ?? string.Empty,
                    },
             ],
         };

@@ -80,10 +80,10 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
         var defaults = new OutlierPolicy();
         return new OutlierPolicy
         {
-            FailuresMax = Positive(check.MaxFailures) ?? defaults.FailuresMax,
+            FailuresMax = Positive(check.MaxFailures),
             EnforcingPercent = check.EnforcingConsecutive5xx is >= 0 and int enforcing ? enforcing : defaults.EnforcingPercent,
-            EjectedPercentMax = check.MaxEjectionPercent is >= 0 and int ejected ? ejected : defaults.EjectedPercentMax,
-            BaseEjectionTime = ConfigValues.Timeout(check.BaseEjectionTime) ?? defaults.BaseEjectionTime,
+            EjectedPercentMax = check.MaxEjectionPercent >= 0 ? check.MaxEjectionPercent : null,
+            BaseEjectionTime = ConfigValues.Timeout(check.BaseEjectionTime),
             Interval = ConfigValues.Timeout(check.Interval) ?? defaults.Interval,
         };
     }

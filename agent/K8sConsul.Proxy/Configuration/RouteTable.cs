@@ -161,18 +161,3 @@ internal sealed record InstanceQuery(string Name, string Datacenter, string Filt
     public static InstanceQuery MeshGateways(string datacenter, bool wan) =>
         new("mesh gateways", datacenter) { ListsMeshGateways = true, UsesWanAddresses = wan };
 }
-
-/// <summary>Consul's <c>passive_health_check</c>.</summary>
-internal sealed record OutlierPolicy
-{
-    public int FailuresMax { get; init; } = 5;
-
-    public int EnforcingPercent { get; init; } = 100;
-
-    public int EjectedPercentMax { get; init; } = 10;
-
-    public TimeSpan BaseEjectionTime { get; init; } = TimeSpan.FromSeconds(30);
-
-    /// <summary>Each interval in service shortens an instance's next ejection by one <see cref="BaseEjectionTime"/>.</summary>
-    public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(10);
-}

@@ -20,7 +20,7 @@ internal sealed class ServiceContext(ProxyRuntime runtime, ProxySnapshot first, 
 
     public CallCounters Calls { get; } = new(jobs, first.Config.Service);
 
-    public EjectionReports Ejections { get; } = new(jobs, runtime.Time);
+    public EjectionReports Ejections { get; } = new(jobs);
 
     public ProxyConfig Config => _snapshot.Config;
 

@@ -24,7 +24,7 @@ internal sealed class SidecarTarget(
 
     public ValueTask<Outcome> SendAsync(Exchange exchange, Protocol protocol) => ApplicationOf(exchange.Connection) is { } application
         ? application.SendAsync(exchange, protocol)
-        : new(new Outcome(OutcomeKind.Failed, LocalReply.Unreachable.Because(NotTargeted(exchange.Connection)), BlamesCallee: null));
+        : new(new Outcome(OutcomeKind.Failed, LocalReply.Unreachable.Because(NotTargeted(exchange.Connection)), Result: null));
 
     private static string NotTargeted(Connection connection) =>
         $"port {connection.Caller?.TargetPort} is the proxy's own, or no Service targets it";

@@ -134,7 +134,7 @@ internal sealed partial class Attempt
         {
             int? grpcStatus = GrpcFields.StatusOf(response.Headers);
             LocalReply reply = LocalReply.Reset.Because(Outcomes.Describe(response.Status, grpcStatus));
-            return new Outcome(OutcomeKind.Discarded, reply, _isEndedByProxy ? null : Outcomes.IsFailure(response.Status, grpcStatus));
+            return new Outcome(OutcomeKind.Discarded, reply, _isEndedByProxy ? null : Outcomes.ResultOf(response.Status, grpcStatus));
         }
 
         if (response.Status == 101 && !string.Equals(response.Upgrade, _request.Upgrade, StringComparison.OrdinalIgnoreCase))
@@ -150,7 +150,7 @@ internal sealed partial class Attempt
 
         return _caller.Obstacle(response) is { } obstacle ? Abandoned(LocalReply.BadResponse.Because(obstacle)) : null;
 
-        static Outcome Invalid(string cause) => new(OutcomeKind.Failed, LocalReply.BadResponse.Because(cause), BlamesCallee: true);
+        static Outcome Invalid(string cause) => new(OutcomeKind.Failed, LocalReply.BadResponse.Because(cause), CallResult.Failed);
     }
 
     /// <summary>The budget is asked last, because that uses up a retry.</summary>
@@ -233,7 +233,7 @@ internal sealed partial class Attempt
     }
 
     private Outcome WithoutResponse(StreamFault fault) => fault.Kind == FaultKind.Refused
-        ? new Outcome(OutcomeKind.Refused, LocalReply.Unreachable.Because(fault.Cause), BlamesCallee: null)
+        ? new Outcome(OutcomeKind.Refused, LocalReply.Unreachable.Because(fault.Cause), Result: null)
         : Blame(OutcomeKind.Reset, ReplyTo(fault, LocalReply.Reset with { CountsAs = ResponsibleFor(fault) }));
 
     /// <summary>Our proxies end only the stream when their application fails. If the connection is lost, the mesh has failed.</summary>
@@ -241,8 +241,9 @@ internal sealed partial class Attempt
         !callee.IsOwnProxy || fault.Kind == FaultKind.Reset ? CallOutcome.ApplicationError : null;
 
     /// <summary>An application that was told of a half-close may close its connection, as nginx and Kestrel do.</summary>
-    private Outcome Blame(OutcomeKind kind, LocalReply reply) =>
-        exchange.HasPassedHalfClose ? Abandoned(LocalReply.CallerGone) : new Outcome(kind, reply, IsEndedOnPurpose ? null : true);
+    private Outcome Blame(OutcomeKind kind, LocalReply reply) => exchange.HasPassedHalfClose
+        ? Abandoned(LocalReply.CallerGone)
+        : new Outcome(kind, reply, IsEndedOnPurpose ? null : CallResult.Failed);
 
     private LocalReply ReplyTo(StreamFault fault, LocalReply whenCut) => fault.Kind switch
     {

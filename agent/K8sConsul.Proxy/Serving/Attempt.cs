@@ -55,7 +55,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
             catch (ConnectException failure)
             {
                 Outcome failed = Unprocessed(exchange, LocalReply.Of(failure));
-                return failure.BlamesPeer ? failed : failed with { BlamesCallee = null };
+                return failure.BlamesPeer ? failed : failed with { Result = null };
             }
             catch (InterruptedException interrupted)
             {
@@ -95,7 +95,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
 
             if (!exchange.Body.CanReplay || ++exchange.Repeats >= SendsMax)
             {
-                return Unprocessed(exchange, outcome.Reply!) with { BlamesCallee = exchange.Body.CanReplay ? true : null };
+                return Unprocessed(exchange, outcome.Reply!) with { Result = exchange.Body.CanReplay ? CallResult.Failed : null };
             }
 
             exchange.Metrics?.Retries.Inc();
@@ -108,19 +108,19 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
     private static Outcome Unprocessed(Exchange exchange, LocalReply reply)
     {
         exchange.Metrics?.ConnectFailures.Inc();
-        return new Outcome(OutcomeKind.Unprocessed, reply with { IsUnprocessed = true }, BlamesCallee: true);
+        return new Outcome(OutcomeKind.Unprocessed, reply with { IsUnprocessed = true }, CallResult.Failed);
     }
 
     /// <summary>Only the timeouts of a request and of an attempt are failures of the callee. A stream may well be idle.</summary>
     private static Outcome Interrupted(LocalReply reply) => reply.Status == LocalReply.Timeout.Status && !reply.IsOwnDecision
-        ? new Outcome(OutcomeKind.Failed, reply, BlamesCallee: true)
+        ? new Outcome(OutcomeKind.Failed, reply, CallResult.Failed)
         : Abandoned(reply);
 
     /// <summary>Whether the wait for the callee ends without a verdict about it.</summary>
     private static bool GivesUp(LocalReply reply) =>
         reply.Status == LocalReply.CallerGone.Status || reply.Flag == ResponseFlag.StreamIdleTimeout;
 
-    private static Outcome Abandoned(LocalReply reply) => new(OutcomeKind.Abandoned, reply, BlamesCallee: null);
+    private static Outcome Abandoned(LocalReply reply) => new(OutcomeKind.Abandoned, reply, Result: null);
 
     /// <returns>False if the request must wait.</returns>
     private bool TryStart()
@@ -133,7 +133,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
         if (_request.Upgrade is not null && !callee.TakesUpgrade(_request))
         {
             _needsHttp1 = true;
-            _outcome = new Outcome(OutcomeKind.Refused, LocalReply.Unreachable, BlamesCallee: null);
+            _outcome = new Outcome(OutcomeKind.Refused, LocalReply.Unreachable, Result: null);
             return true;
         }
 
@@ -202,7 +202,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
     }
 
     private Outcome Responded() => new(
-        OutcomeKind.Responded, Reply: null, _isEndedByProxy ? null : Outcomes.IsFailure(exchange.Response!.Status, exchange.GrpcStatus));
+        OutcomeKind.Responded, Reply: null, _isEndedByProxy ? null : Outcomes.ResultOf(exchange.Response!.Status, exchange.GrpcStatus));
 
     private void NoteAbandoned()
     {

@@ -141,12 +141,12 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, Proxy
     public static bool IsIdleTimeout(HeaderList? fields) =>
         fields?.Text(ProxyStatusHeader) is { } status && DetailsOf(status).StartsWith(IdleTimeoutCause, StringComparison.Ordinal);
 
-    /// <summary>Whether an application has written the response, and has not failed.</summary>
+    /// <summary>Whether an application has written the response, and has neither failed nor refused the request.</summary>
     public static bool IsAnswer(MessageHead response)
     {
         int? grpcStatus = GrpcFields.StatusOf(response.Headers);
         bool isFromProxy = (response.Status >= 400 || grpcStatus > 0) && response.Headers.IndexOf(ProxyStatusHeader) >= 0;
-        return !isFromProxy && !Outcomes.IsFailure(response.Status, grpcStatus);
+        return !isFromProxy && Outcomes.ResultOf(response.Status, grpcStatus) == CallResult.Answered;
     }
 
     /// <summary>The details in a value that <see cref="ProxyStatus"/> has written, as plain text.</summary>

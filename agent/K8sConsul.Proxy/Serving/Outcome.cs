@@ -26,8 +26,8 @@ internal enum OutcomeKind
 }
 
 /// <param name="Reply">What the caller gets if no other attempt follows; null if it has its response.</param>
-/// <param name="BlamesCallee">Whether it counts toward the ejection of the instance; null if it counts neither for nor against it.</param>
-internal readonly record struct Outcome(OutcomeKind Kind, LocalReply? Reply, bool? BlamesCallee);
+/// <param name="Result">For the record of the instance; null if it counts neither for nor against it.</param>
+internal readonly record struct Outcome(OutcomeKind Kind, LocalReply? Reply, CallResult? Result);
 
 internal static class Outcomes
 {
@@ -35,6 +35,17 @@ internal static class Outcomes
     /// Of gRPC's statuses, those that Envoy maps to 5xx: UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE, DATA_LOSS.
     /// </summary>
     public static bool IsFailure(int status, int? grpcStatus) => status >= 500 || grpcStatus is 2 or 4 or 12 or 13 or 14 or 15;
+
+    /// <summary>What a response says about its instance. gRPC's status 8 is RESOURCE_EXHAUSTED.</summary>
+    public static CallResult ResultOf(int status, int? grpcStatus)
+    {
+        if (IsFailure(status, grpcStatus))
+        {
+            return CallResult.Failed;
+        }
+
+        return status == 429 || grpcStatus == 8 ? CallResult.Refused : CallResult.Answered;
+    }
 
     /// <summary>The cause of a failure that only the status of its response shows.</summary>
     public static string Describe(int status, int? grpcStatus) => status == 200 && grpcStatus is not null

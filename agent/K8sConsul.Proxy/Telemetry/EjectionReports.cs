@@ -1,27 +1,28 @@
-using System.Net;
 using K8sConsul.Outcomes;
 
 namespace K8sConsul.Proxy.Telemetry;
 
-/// <summary>Keeps a job on the board for each upstream that has an ejected instance. <c>troubleshoot upstream</c> shows them.</summary>
-internal sealed class EjectionReports(JobBoard board, TimeProvider time)
+/// <summary>Keeps a job on the board for each upstream that has a failing instance. <c>troubleshoot upstream</c> shows them.</summary>
+internal sealed class EjectionReports(JobBoard board)
 {
     /// <summary>For one upstream. The text of a job has no room for more.</summary>
-    private const int EjectionsMax = 8;
+    private const int InstancesMax = 8;
 
     private readonly Lock _lock = new();
 
-    /// <summary>By the subject of the job. The latest comes first.</summary>
-    private readonly Dictionary<string, List<Ejection>> _ejections = new(StringComparer.Ordinal);
+    /// <summary>By the subject of the job. An upstream has a source for each of its clusters.</summary>
+    private readonly Dictionary<string, List<Source>> _sources = new(StringComparer.Ordinal);
 
+    /// <summary>Asks a source at each report, until it names no instance.</summary>
     /// <param name="subject">The name of the upstream's target, with its place.</param>
     /// <param name="service">The same without its place.</param>
-    public void Add(string subject, string service, EndPoint address, TimeSpan duration, string cause)
+    /// <param name="describe">Gives a text for each failing instance.</param>
+    public void Watch(string subject, string service, object source, Func<string[]> describe)
     {
         lock (_lock)
         {
-            var added = new Ejection($"{address} ({cause})", time.GetTimestamp(), duration);
-            _ejections[subject] = [added, .. (_ejections.GetValueOrDefault(subject) ?? []).Take(EjectionsMax - 1)];
+            IEnumerable<Source> others = (_sources.GetValueOrDefault(subject) ?? []).Where(other => other.Identity != source);
+            _sources[subject] = [new Source(source, describe), .. others.Take(InstancesMax - 1)];
 
             // Only the first call names the service, which decides who may see the subject.
             _ = board.Job(JobKinds.Ejection, subject, service);
@@ -29,23 +30,33 @@ internal sealed class EjectionReports(JobBoard board, TimeProvider time)
         }
     }
 
-    /// <returns>Null once all its ejections have ended. The job is then removed.</returns>
+    /// <returns>Null once no instance fails. The job is then removed.</returns>
     private string? Describe(string subject)
     {
         lock (_lock)
         {
-            List<Ejection> current = _ejections.GetValueOrDefault(subject) ?? [];
-            current.RemoveAll(ejection => time.GetElapsedTime(ejection.At) >= ejection.Duration);
-            if (current.Count > 0)
+            List<Source> sources = _sources.GetValueOrDefault(subject) ?? [];
+            List<string> texts = [];
+            for (int i = sources.Count - 1; i >= 0; i--)
             {
-                return string.Join("; ", current.Select(static ejection => ejection.Text));
+                string[] own = sources[i].Describe();
+                texts.InsertRange(0, own);
+                if (own.Length == 0)
+                {
+                    sources.RemoveAt(i);
+                }
             }
 
-            _ejections.Remove(subject);
+            if (texts.Count > 0)
+            {
+                return string.Join("; ", texts.Take(InstancesMax));
+            }
+
+            _sources.Remove(subject);
             board.Remove(JobKinds.Ejection, subject);
             return null;
         }
     }
 
-    private sealed record Ejection(string Text, long At, TimeSpan Duration);
+    private sealed record Source(object Identity, Func<string[]> Describe);
 }

@@ -48,6 +48,13 @@ internal static partial class ProxyLog
     [LoggerMessage(9815, LogLevel.Warning, "Instance ejected: service={Service} address={Address} seconds={Seconds} last_error={Error}")]
     public static partial void Ejected(this ILogger logger, string service, EndPoint address, double seconds, string error);
 
+    [LoggerMessage(
+        9896, LogLevel.Warning, "Instance fails, but no more can be ejected: service={Service} address={Address} last_error={Error}")]
+    public static partial void Retained(this ILogger logger, string service, EndPoint address, string error);
+
+    [LoggerMessage(9897, LogLevel.Information, "Instance returned: service={Service} address={Address} reason={Reason}")]
+    public static partial void Returned(this ILogger logger, string service, EndPoint address, string reason);
+
     [LoggerMessage(9816, LogLevel.Error, "Cannot write the access log: error={Error}")]
     public static partial void AccessLogFailed(this ILogger logger, string error);
 

@@ -39,7 +39,7 @@ internal sealed class TrafficSeries(MetricFactory factory, Counter denied, strin
 
     public Counter.Child RefusedRetries => field ??= NewCounter("retries_refused_total", "Retries that the retry budget did not allow.");
 
-    public Counter.Child Ejections => field ??= NewCounter("ejections_total", "Instances ejected after consecutive failures.");
+    public Counter.Child Ejections => field ??= NewCounter("ejections_total", "Instances ejected because they fail or hang.");
 
     public Counter.Child Overflows => field ??= NewCounter("overflows_total", "Connections and requests refused by a limit.");
 

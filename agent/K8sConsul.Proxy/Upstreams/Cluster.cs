@@ -28,7 +28,8 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
     /// <summary>The instances are terminating pods, so any healthy instance of another cluster comes first.</summary>
     public bool IsLastResort { get; private set; }
 
-    public LoadBalancer<Instance> Balancer { get; } = new(config.Outliers, service.Runtime.Time, service.Runtime.Random);
+    public LoadBalancer<Instance> Balancer { get; } = new(
+        config.Outliers, service.Runtime.Time, service.Runtime.Random, new InstanceAnnouncer(config, service).Announce);
 
     public TrafficMetrics Metrics { get; } = service.Runtime.Metrics.Outbound(service.Config.Service, config.Label ?? config.Query.Name);
 
@@ -93,40 +94,17 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
         }
     }
 
-    public void Report(Instance instance, ConnectException failure)
+    /// <summary>Notes that a TCP connection could not be opened.</summary>
+    public void NoteFailure(Instance instance, ConnectException failure)
     {
         if (failure.BlamesPeer)
         {
-            Report(instance, failed: true, failure.Message);
+            Balancer.NoteFailure(instance, default, failure.Message);
         }
     }
 
-    /// <param name="cause">Of a failure.</param>
-    /// <param name="waited">As in <see cref="LoadBalancer{T}.Report"/>.</param>
-    public void Report(Instance instance, bool failed, string cause = "", TimeSpan waited = default)
-    {
-        if (Balancer.Report(instance, failed, waited) is { } duration)
-        {
-            AnnounceEjection(instance, duration, cause);
-        }
-    }
-
-    /// <inheritdoc cref="LoadBalancer{T}.NoteResponse" path="/summary"/>
-    public void NoteResponse(Instance instance, RequestKind kind, TimeSpan latency)
-    {
-        if (Balancer.NoteResponse(instance, kind, latency) is var (hanging, duration))
-        {
-            AnnounceEjection(hanging, duration, "callers gave up waiting for it, while other instances responded");
-        }
-    }
-
-    private void AnnounceEjection(Instance instance, TimeSpan duration, string cause)
-    {
-        instance.EjectionCause = cause;
-        Metrics.Ejections.Inc();
-        service.Runtime.Logger.Ejected(Metrics.Destination, instance.Address.EndPoint, duration.TotalSeconds, cause);
-        service.Ejections.Add(service.NameOf(config.Query), config.Query.Name, instance.Address.EndPoint, duration, cause);
-    }
+    /// <summary>Notes that a TCP connection has been opened.</summary>
+    public void NoteConnected(Instance instance) => Balancer.NoteAnswer(instance, Balancer.HasSuspects ? default(Call) : null);
 
     /// <param name="instanceCount">The healthy instances behind the addresses.</param>
     private void Replace(CatalogInstance[] addresses, int instanceCount, ZonePreference? zones)

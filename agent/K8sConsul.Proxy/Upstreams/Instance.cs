@@ -8,35 +8,6 @@ using K8sConsul.Proxy.Transport;
 
 namespace K8sConsul.Proxy.Upstreams;
 
-/// <summary>What load balancing knows of an instance. Guarded by the lock of its <see cref="LoadBalancer{T}"/>.</summary>
-internal class Backend(string name)
-{
-    public ulong Hash { get; } = RequestHash.Of(name);
-
-    public int Weight { get; set; }
-
-    public Proximity Proximity { get; set; }
-
-    public int Active { get; set; }
-
-    /// <summary>The running score of weighted round robin.</summary>
-    public long Credit { get; set; }
-
-    /// <summary>Once, round robin lets the next backend go first.</summary>
-    public bool DefersTurn { get; set; }
-
-    public int ConsecutiveFailures { get; set; }
-
-    public int Ejections { get; set; }
-
-    public TimeSpan EjectedUntil { get; set; }
-
-    /// <summary>Of its last ejection.</summary>
-    public string EjectionCause { get; set; } = string.Empty;
-
-    public PeakLatency Latency { get; set; }
-}
-
 /// <summary>An upstream instance and the connections to it.</summary>
 internal sealed class Instance : Backend
 {

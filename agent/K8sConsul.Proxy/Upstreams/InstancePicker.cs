@@ -22,6 +22,7 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
     private List<Instance>? _tried;
     private int[]? _attempts;
     private RateLimitLease? _permit;
+    private RequestKind? _kind;
 
     public bool HasLimit => clusters is [{ Limiter: not null }, ..];
 
@@ -88,16 +89,19 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
     public void Report(Exchange exchange, in Outcome outcome)
     {
         (Cluster cluster, Instance instance) = _current!.Value;
-        if (outcome.BlamesCallee == true)
+        LoadBalancer<Instance> balancer = cluster.Balancer;
+        switch (outcome.Result)
         {
-            string cause = outcome.Reply is { } reply
-                ? reply.Cause ?? reply.Text
-                : Serving.Outcomes.Describe(exchange.Response!.Status, exchange.GrpcStatus);
-            cluster.Report(instance, failed: true, cause, exchange.Response is null ? exchange.AttemptAge : TimeSpan.Zero);
-        }
-        else if (outcome.BlamesCallee == false)
-        {
-            cluster.Report(instance, failed: false);
+            case CallResult.Answered:
+                balancer.NoteAnswer(instance, balancer.HasSuspects ? CallOf(exchange) : null);
+                break;
+            case CallResult.Refused:
+                balancer.NoteRefusal(instance);
+                break;
+            case CallResult.Failed:
+                Call call = outcome.Kind == OutcomeKind.Unprocessed ? new Call(RequestKind.Any, exchange.AttemptAge) : CallOf(exchange);
+                balancer.NoteFailure(instance, call, CauseOf(exchange, outcome), hasResponded: exchange.Response is not null);
+                break;
         }
 
         exchange.EndAttempt();
@@ -109,14 +113,14 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
         bool hasSuspects = cluster.Balancer.HasSuspects;
         if ((hasSuspects || balancing is { Policy: LoadBalancerPolicies.PeakEwma }) && LocalReply.IsAnswer(response))
         {
-            cluster.NoteResponse(instance, hasSuspects ? RequestKind.Of(exchange.Request) : default, exchange.AttemptAge);
+            cluster.Balancer.NoteResponse(instance, hasSuspects ? CallOf(exchange) : new Call(RequestKind.Any, exchange.AttemptAge));
         }
     }
 
     public void NoteAbandoned(Exchange exchange)
     {
         (Cluster cluster, Instance instance) = _current!.Value;
-        cluster.Balancer.NoteAbandoned(instance, RequestKind.Of(exchange.Request), exchange.AttemptAge);
+        cluster.Balancer.NoteAbandoned(instance, CallOf(exchange));
     }
 
     /// <summary>A failover target uses the budget of the first one, because that has counted the request.</summary>
@@ -136,6 +140,12 @@ internal sealed class InstancePicker(Cluster[] clusters, LoadBalancerConfig? bal
         Release();
         _permit?.Dispose();
     }
+
+    private static string CauseOf(Exchange exchange, in Outcome outcome) => outcome.Reply is { } reply
+        ? reply.Cause ?? reply.Text
+        : Serving.Outcomes.Describe(exchange.Response!.Status, exchange.GrpcStatus);
+
+    private Call CallOf(Exchange exchange) => new(_kind ??= RequestKind.Of(exchange.Request), exchange.AttemptAge, hash);
 
     private Instance? PickFrom(Cluster cluster, int attempts, bool includeEjected)
     {

@@ -30,7 +30,7 @@ internal readonly record struct PeakLatency(double Milliseconds, TimeSpan At)
     /// <summary>The response would have taken longer than this, so the estimate can only rise.</summary>
     public PeakLatency WithoutResponse(TimeSpan waited, TimeSpan now) => Of(Math.Max(EstimateAt(now), waited.TotalMilliseconds), now);
 
-    /// <summary>Each failure doubles the estimate, or a backend that fails quickly would attract all calls.</summary>
+    /// <summary>Each failure or refusal doubles the estimate, or a backend that fails quickly would attract all calls.</summary>
     public PeakLatency WithFailure(TimeSpan waited, TimeSpan now) =>
         Of(Math.Max(IsKnown ? 2 * EstimateAt(now) : FailingMilliseconds, waited.TotalMilliseconds), now);
 

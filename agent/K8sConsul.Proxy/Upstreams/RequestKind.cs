@@ -5,6 +5,9 @@ namespace K8sConsul.Proxy.Upstreams;
 /// <summary>A hash that is equal for requests which probably take a similar time, and tells a long poll from other requests.</summary>
 internal readonly record struct RequestKind(int Hash)
 {
+    /// <summary>For a TCP connection, and for a request that no application has seen. What it asks for plays no part.</summary>
+    public static RequestKind Any => default;
+
     /// <summary>
     /// From the method, the path and the names of the parameters. A segment with a digit is taken for an ID, and left out.
     /// </summary>

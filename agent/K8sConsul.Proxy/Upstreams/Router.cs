@@ -190,11 +190,11 @@ internal sealed partial class Router(ServiceContext service, ClusterLookup clust
             {
                 lastFailure = failure;
                 cluster.Metrics.ConnectFailures.Inc();
-                cluster.Report(instance, failure);
+                cluster.NoteFailure(instance, failure);
                 continue;
             }
 
-            cluster.Report(instance, failed: false);
+            cluster.NoteConnected(instance);
             await RelayAsync(connection, cluster, calls, callee);
             return;
         }

@@ -19,7 +19,7 @@ public sealed class HangTests
 
     public HangTests()
     {
-        _balancer = new LoadBalancer<Backend>(new OutlierPolicy(), _time, new Random(1));
+        _balancer = new LoadBalancer<Backend>(new OutlierPolicy(), _time, new Random(1), announce: (_, _) => { });
         _balancer.Update([(_suspect, 1), (_sibling, 1)]);
     }
 
@@ -56,7 +56,7 @@ public sealed class HangTests
     {
         TimeSpan hour = TimeSpan.FromHours(1);
         _time.Advance(hour);
-        Enumerable.Range(100, 10).ToList().ForEach(kind => _balancer.NoteAbandoned(_suspect, new RequestKind(kind), hour));
+        Enumerable.Range(100, 10).ToList().ForEach(kind => _balancer.NoteAbandoned(_suspect, new Call(new RequestKind(kind), hour)));
 
         Assert.Null(RoundsUntilEjected(_ => Respond(_sibling, _item)));
     }
@@ -72,7 +72,7 @@ public sealed class HangTests
     {
         _balancer.Update([.. Enumerable.Range(0, instances).Select(index => (new Backend($"{index}"), 1))]);
 
-        Assert.Null(RoundsUntilEjected(round => Call(isAnswered: _ => cycle[round % cycle.Length] == '.')));
+        Assert.Null(RoundsUntilEjected(round => MakeCall(isAnswered: _ => cycle[round % cycle.Length] == '.')));
     }
 
     /// <summary>Five calls must count, each by a later response of the sibling. The swap of turns puts two before one response.</summary>
@@ -81,7 +81,7 @@ public sealed class HangTests
     {
         int lost = 0;
 
-        Assert.NotNull(RoundsUntilEjected(_ => lost += Call(isAnswered: backend => backend == _sibling) ? 0 : 1));
+        Assert.NotNull(RoundsUntilEjected(_ => lost += MakeCall(isAnswered: backend => backend == _sibling) ? 0 : 1));
         Assert.Equal(6, lost);
     }
 
@@ -96,8 +96,8 @@ public sealed class HangTests
         Respond(_sibling, _item);
         Assert.Equal(0, PicksUntilSuspect());
 
-        _balancer.Report(_suspect, failed: true);
-        _balancer.Report(_suspect, failed: true);
+        _balancer.NoteFailure(_suspect, default, "status 500");
+        _balancer.NoteRefusal(_suspect);
         Assert.Equal(1, PicksUntilSuspect());
     }
 
@@ -132,7 +132,7 @@ public sealed class HangTests
         return null;
     }
 
-    private bool Call(Func<Backend, bool> isAnswered)
+    private bool MakeCall(Func<Backend, bool> isAnswered)
     {
         Backend chosen = _balancer.Pick(config: null, hash: null, excluded: null, includeEjected: false)!;
         _balancer.Release(chosen);
@@ -149,9 +149,9 @@ public sealed class HangTests
     private void Abandon(Backend backend, RequestKind kind, TimeSpan? waited = null)
     {
         _time.Advance(waited ?? _patience);
-        _balancer.NoteAbandoned(backend, kind, waited ?? _patience);
+        _balancer.NoteAbandoned(backend, new Call(kind, waited ?? _patience));
     }
 
     private void Respond(Backend backend, RequestKind kind, TimeSpan? latency = null) =>
-        _balancer.NoteResponse(backend, kind, latency ?? _quick);
+        _balancer.NoteResponse(backend, new Call(kind, latency ?? _quick));
 }

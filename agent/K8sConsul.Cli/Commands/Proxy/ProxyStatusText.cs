@@ -91,11 +91,21 @@ internal static class ProxyStatusText
 
         foreach (InstanceStatus instance in target.Instances)
         {
-            string ejection = instance.EjectedFor > TimeSpan.Zero ? $", ejected for {GoDuration.Format(instance.EjectedFor)}" : "";
-            string cause = instance.EjectionCause.Length > 0 ? $": {instance.EjectionCause}" : "";
-            string state = instance.Health + ejection + cause;
-            yield return [target.Name, instance.Address, Number(instance.Weight), Number(instance.Active), state];
+            yield return [target.Name, instance.Address, Number(instance.Weight), Number(instance.Active), StateOf(instance)];
         }
+    }
+
+    private static string StateOf(InstanceStatus instance)
+    {
+        string success = instance.SuccessPercent is < 100 and int percent ? $", {Number(percent)}% of recent calls succeeded" : "";
+        string verdict = instance switch
+        {
+            { EjectedFor.Ticks: > 0 } => $", ejected for {GoDuration.Format(instance.EjectedFor)}",
+            { EjectionCause.Length: > 0 } => ", failing but not ejected",
+            _ => "",
+        };
+        string cause = instance.EjectionCause.Length > 0 ? $": {instance.EjectionCause}" : "";
+        return instance.Health + success + verdict + cause;
     }
 
     /// <summary>Covers the time between the two statuses. Without a request in that time, it covers the proxy's whole life.</summary>

@@ -11,7 +11,7 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
     /// <summary>Fewer calls may all have met one short interruption.</summary>
     private const int UnlistedCallsMin = 10;
 
-    private const string EjectionFix = "Read the log of that instance. The proxy tries it again after 30 seconds, and later each time.";
+    private const string EjectionFix = "Read the log of that instance. The proxy tries it again by itself, and uses it once it works.";
 
     /// <returns>None if the proxies report no failure.</returns>
     public List<Finding> Run()

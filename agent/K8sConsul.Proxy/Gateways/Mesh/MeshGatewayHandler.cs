@@ -184,14 +184,14 @@ internal sealed class MeshGatewayHandler(MeshListenerConfig config, ClusterLooku
             {
                 lastFailure = failure;
                 cluster.Metrics.ConnectFailures.Inc();
-                cluster.Report(instance, failure);
+                cluster.NoteFailure(instance, failure);
                 continue;
             }
 
             using (link)
             {
                 // What happens later says nothing about another gateway: it also closes when one service has no instance.
-                cluster.Report(instance, failed: false);
+                cluster.NoteConnected(instance);
                 cluster.Calls.Count(CallOutcome.Succeeded);
                 Watch(link, connection, target.IsRemote ? config.RemoteKeepAlive : null);
                 await service.RelayAsync(connection, link, cluster.Metrics);

@@ -53,13 +53,13 @@ internal sealed class LinkedTarget(LinkRoute route, ClusterLookup clusters, Serv
             catch (ConnectException refused)
             {
                 failure = refused;
-                cluster.Report(instance, refused);
+                cluster.NoteFailure(instance, refused);
                 continue;
             }
 
             using (link)
             {
-                cluster.Report(instance, failed: false);
+                cluster.NoteConnected(instance);
                 await use(link);
                 return;
             }
@@ -103,7 +103,7 @@ internal sealed class LinkedTarget(LinkRoute route, ClusterLookup clusters, Serv
         }
         catch (InterruptedException interrupted)
         {
-            return new Outcome(OutcomeKind.Abandoned, interrupted.Reply, BlamesCallee: null);
+            return new Outcome(OutcomeKind.Abandoned, interrupted.Reply, Result: null);
         }
 
         return last ?? Unprocessed(LocalReply.NoInstance.Because(WhyNoInstance()));
@@ -114,7 +114,7 @@ internal sealed class LinkedTarget(LinkRoute route, ClusterLookup clusters, Serv
         : new(exchange.WaitAsync(cancellationToken => picker.NextAsync(startOver: false, cancellationToken).AsTask()));
 
     private static Outcome Unprocessed(LocalReply reply) =>
-        new(OutcomeKind.Unprocessed, reply with { IsUnprocessed = true }, BlamesCallee: null);
+        new(OutcomeKind.Unprocessed, reply with { IsUnprocessed = true }, Result: null);
 
     private static string OwnPortText(Instance instance) => $"{instance.Address.EndPoint} is a port of the gateway itself";
 
