@@ -103,6 +103,7 @@ public sealed class AdminTests : MeshTest
             """request_duration_seconds_bucket{PAIR,le="0.001"} 7""",
             """request_duration_seconds_bucket{PAIR,le="+Inf"} 15""",
             "tcp_open_connections{PAIR} 6",
+            "failed_requests_total{PAIR} 5",
             "retries_total{PAIR} 9",
         ];
 

@@ -8,6 +8,7 @@ namespace K8sConsul.Proxy.Admin;
 internal static class TrafficReport
 {
     private const string Requests = ProxyMetrics.Prefix + "requests_total";
+    private const string FailedRequests = ProxyMetrics.Prefix + "failed_requests_total";
     private const string Durations = ProxyMetrics.Prefix + "request_duration_seconds_bucket";
     private const string OpenConnections = ProxyMetrics.Prefix + "tcp_open_connections";
 
@@ -21,7 +22,7 @@ internal static class TrafficReport
     public static List<TrafficStatus> Build(string metrics) =>
     [
         .. metrics.Split('\n')
-            .Where(static line => line.Split('{', 2) is [Requests or Durations or OpenConnections, _])
+            .Where(static line => line.Split('{', 2) is [Requests or FailedRequests or Durations or OpenConnections, _])
             .Select(Sample.Parse)
             .GroupBy(static sample => (Direction: sample["direction"], Source: sample["source"], Destination: sample["destination"]))
             .OrderBy(static pair => pair.Key.ToString(), StringComparer.Ordinal)
@@ -31,7 +32,7 @@ internal static class TrafficReport
                 Source = pair.Key.Source,
                 Destination = pair.Key.Destination,
                 Requests = pair.Where(static sample => sample.Name == Requests).Sum(static sample => sample.Value),
-                FailedRequests = pair.Where(static sample => sample.Name == Requests && IsFailure(sample)).Sum(static s => s.Value),
+                FailedRequests = pair.Where(static sample => sample.Name == FailedRequests).Sum(static sample => sample.Value),
                 OpenConnections = pair.Where(static sample => sample.Name == OpenConnections).Sum(static sample => sample.Value),
                 Latency =
                 [
@@ -42,10 +43,6 @@ internal static class TrafficReport
                 ],
             }),
     ];
-
-    /// <summary>The gRPC statuses are those that Envoy maps to 5xx.</summary>
-    private static bool IsFailure(Sample requests) =>
-        requests["code"] is "0" or ['5', _, _] || requests["grpc_status"] is "2" or "4" or "12" or "13" or "14" or "15";
 
     private sealed record Sample(string Name, Dictionary<string, string> Labels, long Value)
     {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using K8sConsul.Outcomes;
+using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Messages;
 using K8sConsul.Proxy.Telemetry;
@@ -13,12 +14,6 @@ internal sealed partial class Exchange
     public const string TraceSource = "K8sConsul.Proxy";
 
     private static readonly ActivitySource _traces = new(TraceSource);
-
-    /// <summary>A caller that leaves after this long without a connection to any callee has given up on the proxy.</summary>
-    private static readonly TimeSpan _slowConnect = TimeSpan.FromSeconds(1);
-
-    /// <summary>A caller that leaves after this long without a response has given up on the application.</summary>
-    private static readonly TimeSpan _slowResponse = TimeSpan.FromSeconds(1);
 
     private bool _isObserved;
     private AccessLogConfig? _accessLog;
@@ -107,10 +102,16 @@ internal sealed partial class Exchange
         int status = _reply is not null && (!HasResponseEnded || request.IsGrpc) && !_isAbandoned ? _reply.Status : sent;
         int? grpcStatus = request.IsGrpc ? GrpcStatus ?? _reply?.GrpcStatus : null;
         TimeSpan duration = runtime.Time.GetElapsedTime(_started);
+        bool hasFailed = HasFailed(status, grpcStatus, duration);
         Metrics!.CountRequest(status, grpcStatus, duration);
+        if (hasFailed)
+        {
+            Metrics.FailedRequests.Inc();
+        }
+
         if (Calls is { } calls && !IsCopy)
         {
-            CountCall(calls, status, grpcStatus, duration);
+            CountCall(calls, status, hasFailed, duration);
         }
 
         _span?.SetTag("http.request.method", request.Method)
@@ -119,7 +120,7 @@ internal sealed partial class Exchange
             .SetTag("rpc.grpc.status_code", grpcStatus)
             .SetTag("consul.source", Metrics.Source)
             .SetTag("consul.destination", Metrics.Destination)
-            .SetStatus(Outcomes.IsFailure(status, grpcStatus) ? ActivityStatusCode.Error : ActivityStatusCode.Unset)
+            .SetStatus(hasFailed ? ActivityStatusCode.Error : ActivityStatusCode.Unset)
             .Dispose();
         if (_accessLog is not null)
         {
@@ -135,17 +136,24 @@ internal sealed partial class Exchange
         }
     }
 
-    private void CountCall(CallCounter calls, int status, int? grpcStatus, TimeSpan duration)
+    /// <summary>The one definition of a failed call, for the metrics, the traces, the status page and the proxy's report.</summary>
+    private bool HasFailed(int status, int? grpcStatus, TimeSpan duration)
     {
-        if (IsConnecting && (status == LocalReply.Timeout.Status || (status == LocalReply.CallerGone.Status && duration >= _slowConnect)))
+        // After a half-close, this status comes from the callee's proxy. A caller that leaves at once says nothing about a service.
+        bool hasGivenUp = status == LocalReply.CallerGone.Status && (IsConnecting || HasSentRequest) && duration >= OutlierPolicy.Patience;
+        return hasGivenUp || Outcomes.IsFailure(status, _isAbandoned ? null : grpcStatus);
+    }
+
+    private void CountCall(CallCounter calls, int status, bool hasFailed, TimeSpan duration)
+    {
+        if (IsConnecting && hasFailed && (status == LocalReply.Timeout.Status || status == LocalReply.CallerGone.Status))
         {
             // Where packets are dropped, the caller's own timeout usually ends the request before the connect timeout does.
             calls.CountUndelivered(ProxyError.ConnectionTimeout, $"connect to {Peer}: no response", known: null, duration);
         }
         else if (status == LocalReply.CallerGone.Status)
         {
-            // After a half-close, this status comes from the callee's proxy. A caller that leaves at once says nothing about a service.
-            if (HasSentRequest && duration >= _slowResponse)
+            if (hasFailed)
             {
                 calls.CountUnanswered(duration);
             }
@@ -164,7 +172,6 @@ internal sealed partial class Exchange
         }
         else
         {
-            bool hasFailed = Outcomes.IsFailure(status, _isAbandoned ? null : grpcStatus);
             calls.Count(hasFailed ? CallOutcome.ApplicationError : CallOutcome.Succeeded, duration);
         }
     }

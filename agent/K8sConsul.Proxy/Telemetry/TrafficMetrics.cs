@@ -23,6 +23,8 @@ internal sealed class TrafficMetrics(TrafficRegistry registry, string direction,
     /// <inheritdoc cref="ReceivedBytes"/>
     public Counter.Child SentBytes => Series.SentBytes;
 
+    public Counter.Child FailedRequests => Series.FailedRequests;
+
     public Counter.Child Retries => Series.Retries;
 
     public Counter.Child ConnectFailures => Series.ConnectFailures;

@@ -33,6 +33,9 @@ internal sealed class TrafficSeries(MetricFactory factory, Counter denied, strin
 
     public Counter.Child SentBytes => field ??= NewCounter("tcp_sent_bytes_total", "Bytes to the source.");
 
+    public Counter.Child FailedRequests =>
+        field ??= NewCounter("failed_requests_total", "Requests that ended with a server error, or whose callers gave up waiting.");
+
     public Counter.Child Retries => field ??= NewCounter("retries_total", "Repeated requests.");
 
     public Counter.Child ConnectFailures => field ??= NewCounter("connect_failures_total", "Failed attempts to reach an instance.");

@@ -36,6 +36,7 @@ public sealed class VerdictTests : MeshTest
         }
 
         Assert.Equal(6, expired);
+        Assert.Matches(@"failed_requests_total\{direction='outbound'.*\} 6\n", await MetricsAsync());
         Assert.Contains("callers gave up waiting for it", Assert.Single(Ejections));
         Assert.Contains("callers gave up", Assert.Single(Web.Plane.Jobs.Read().Jobs, job => job.Name == JobKinds.Ejection.Name).Error);
         Time.Advance(30 * _second);
