@@ -159,6 +159,7 @@ internal sealed class RouteCompiler(ProxyFeed feed, ICollection<string> warnings
                 Timeouts = new RequestTimeouts(ConfigValues.Timeout(total), ConfigValues.Timeout(destination.IdleTimeout))
                 {
                     Attempt = ConfigValues.Timeout(destination.AttemptTimeout),
+                    ResponseHeader = ConfigValues.Timeout(destination.ResponseHeaderTimeout),
                 },
                 LoadBalancer = node.LoadBalancer ?? (template.Selection?.Frontend.IsSticky == true ? _byCaller : null),
                 RequestHeaders = Present(split.Definition.RequestHeaders, destination.RequestHeaders, ingress?.RequestHeaders),

@@ -174,6 +174,7 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
         Timeouts = new RequestTimeouts(ConfigValues.Timeout(rule.RequestTimeout), ConfigValues.Timeout(rule.IdleTimeout))
         {
             Attempt = ConfigValues.Timeout(rule.BackendTimeout),
+            ResponseHeader = ConfigValues.Timeout(rule.ResponseHeaderTimeout),
         },
         Retry = rule.Retry is not { } retry ? null : new RetryPolicy(new ServiceRouteDestination
         {

@@ -88,6 +88,9 @@ internal readonly record struct RequestTimeouts(TimeSpan? Total, TimeSpan? Idle)
 {
     /// <summary>For each attempt, from its start to the end of its response.</summary>
     public TimeSpan? Attempt { get; init; }
+
+    /// <summary>For each attempt, from its start or the last part of its request to the headers of its response.</summary>
+    public TimeSpan? ResponseHeader { get; init; }
 }
 
 /// <summary>A set of instances and how they are called. Equal values share connections, limits and ejections.</summary>

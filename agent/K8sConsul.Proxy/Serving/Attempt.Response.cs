@@ -88,6 +88,7 @@ internal sealed partial class Attempt
                 return true;
             }
 
+            exchange.StopResponseHeaderTimeout();
             _outcome = Judge(head);
             _heldResponse = head;
         }

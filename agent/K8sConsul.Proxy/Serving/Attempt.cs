@@ -239,7 +239,13 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
 
     private bool ForwardRequest()
     {
-        bool hasMoved = !_hasRequestEnded && ForwardRequestBody();
+        bool isUploading = !_hasRequestEnded;
+        bool hasMoved = isUploading && ForwardRequestBody();
+        if (isUploading && _heldResponse is null)
+        {
+            exchange.NoteUpload(_waitsForBody, hasMoved);
+        }
+
         exchange.HasSentRequest |= _hasRequestEnded && _outcome is null;
         if (_hasRequestEnded && _outcome is null && !exchange.HasPassedHalfClose && _caller.IsHalfClosed)
         {

@@ -31,6 +31,9 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     private long _progressAt;
     private TimeSpan? _deadline;
     private long? _attemptedAt;
+
+    /// <summary>Null while the timeout for the response headers does not run.</summary>
+    private long? _headAwaitedAt;
     private long? _halfClosedAt;
     private volatile LocalReply? _interruption;
     private JwtVerifiers? _verifiers;
@@ -167,9 +170,30 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     {
         Owner = owner;
         _attemptedAt = runtime.Time.GetTimestamp();
+        _headAwaitedAt = _attemptedAt;
     }
 
-    public void EndAttempt() => _attemptedAt = null;
+    /// <summary>The time that a caller takes to send its body does not count against the callee's response headers.</summary>
+    public void NoteUpload(bool waitsForCaller, bool hasMoved)
+    {
+        if (waitsForCaller)
+        {
+            _headAwaitedAt = null;
+        }
+        else if (_timeouts.ResponseHeader is not null && (hasMoved || _headAwaitedAt is null))
+        {
+            _headAwaitedAt = runtime.Time.GetTimestamp();
+            signal.Wake();
+        }
+    }
+
+    public void StopResponseHeaderTimeout() => _headAwaitedAt = null;
+
+    public void EndAttempt()
+    {
+        _attemptedAt = null;
+        _headAwaitedAt = null;
+    }
 
     public void NoteProgress()
     {
@@ -207,6 +231,11 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         if (_timeouts.Attempt is { } limit && _attemptedAt is { } since && Alarm.HasPassed(since, limit))
         {
             return LocalReply.AttemptTimeout;
+        }
+
+        if (_timeouts.ResponseHeader is { } patience && _headAwaitedAt is { } awaited && Alarm.HasPassed(awaited, patience))
+        {
+            return LocalReply.ResponseHeaderTimeout;
         }
 
         if (_timeouts.Idle is { } idle && Alarm.HasPassed(_progressAt, idle))

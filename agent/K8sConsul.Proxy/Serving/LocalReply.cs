@@ -73,7 +73,9 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, Proxy
     public static readonly LocalReply Timeout =
         new(504, 4, "upstream request timeout", ProxyError.ResponseTimeout, ResponseFlag.UpstreamTimeout);
     public static readonly LocalReply IdleTimeout = Timeout with { Flag = ResponseFlag.StreamIdleTimeout };
-    public static readonly LocalReply AttemptTimeout = Timeout.Because("the timeout for one attempt has passed");
+    public static readonly LocalReply AttemptTimeout =
+        Timeout with { Cause = "the timeout for one attempt has passed", EndsOnlyAttempt = true };
+    public static readonly LocalReply ResponseHeaderTimeout = AttemptTimeout.Because("the timeout for the response headers has passed");
 
     /// <summary>What happened, for the log and for <c>Proxy-Status</c>.</summary>
     public string? Cause { get; init; }
@@ -94,6 +96,9 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, Proxy
 
     /// <summary>No application has received the request.</summary>
     public bool IsUnprocessed { get; init; }
+
+    /// <summary>It is a timeout that starts again with another attempt.</summary>
+    public bool EndsOnlyAttempt { get; private init; }
 
     /// <summary>The callee has reset its HTTP/2 stream with this code. An HTTP/2 caller gets the same in place of a response.</summary>
     public Http2Error? ResetCode { get; init; }

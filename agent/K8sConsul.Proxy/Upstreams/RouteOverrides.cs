@@ -31,10 +31,11 @@ internal sealed record RouteOverrides
     {
         TimeSpan? total = Timeouts.Total ?? own.Total;
         TimeSpan? attempt = Timeouts.Attempt ?? own.Attempt;
+        TimeSpan? header = Timeouts.ResponseHeader ?? own.ResponseHeader;
 
         // An upgrade ends the other timeouts, so it needs this one. It must not cut a request that they still allow.
-        TimeSpan longest = Longer(Longer(DefaultIdleTimeout, total), attempt);
-        return Timeouts with { Total = total, Attempt = attempt, Idle = Timeouts.Idle ?? own.Idle ?? longest };
+        TimeSpan longest = Longer(Longer(Longer(DefaultIdleTimeout, total), attempt), header);
+        return new RequestTimeouts(total, Timeouts.Idle ?? own.Idle ?? longest) { Attempt = attempt, ResponseHeader = header };
     }
 
     private static TimeSpan Longer(TimeSpan first, TimeSpan? second) => second > first ? second.Value : first;

@@ -120,7 +120,7 @@ internal sealed partial class Router
 
     private static bool IsRepeatable(Exchange exchange, Outcome outcome, RetryPolicy allowed)
     {
-        bool isLate = outcome.Kind == OutcomeKind.Failed && ReferenceEquals(outcome.Reply, LocalReply.AttemptTimeout);
+        bool isLate = outcome.Kind == OutcomeKind.Failed && outcome.Reply!.EndsOnlyAttempt;
         bool isUnanswered = outcome.Kind == OutcomeKind.Reset || (isLate && exchange.Response is null);
         bool allowsAnother = outcome.Kind is OutcomeKind.Unprocessed or OutcomeKind.Discarded || (isUnanswered && allowed.OnReset);
         return allowsAnother && exchange.Body.CanReplay;

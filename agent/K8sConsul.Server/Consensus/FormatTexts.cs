@@ -12,6 +12,7 @@ public static class FormatTexts
     {
         FormatVersion.Release23 => "release 2.2",
         FormatVersion.Release24 => "release 2.3",
+        FormatVersion.Release25 => "release 2.4",
         _ => "an earlier release",
     };
 }

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
 using K8sConsul.Outcomes;
@@ -47,6 +48,7 @@ public sealed class VerdictTests : MeshTest
     [InlineData("1S", "'RequestTimeout':'9s'", 0)]
     [InlineData("9S", "'RequestTimeout':'1s'", 1)]
     [InlineData("9S", "'AttemptTimeout':'1s'", 1)]
+    [InlineData("9S", "'ResponseHeaderTimeout':'1s'", 1)]
     [InlineData("9S", "'IdleTimeout':'1s'", 0)]
     public async Task Only_the_timeouts_of_a_request_and_an_attempt_eject_the_only_instance(string deadline, string route, int ejections)
     {
@@ -58,9 +60,9 @@ public sealed class VerdictTests : MeshTest
             Task<string> call = CallGrpcAsync(deadline);
             await NextArrivalAsync();
             Time.Advance(_second);
-            if (route.Contains("IdleTimeout"))
+            if (route.Contains("IdleTimeout") || route.Contains("ResponseHeaderTimeout"))
             {
-                // The proxy may note the request's progress only after it has arrived, which starts the idle timeout again.
+                // The proxy may note the request's progress only after it has arrived, which starts these timeouts again.
                 await Time.AdvanceThroughTimersAsync(_second, call);
             }
 
@@ -97,11 +99,42 @@ public sealed class VerdictTests : MeshTest
     }
 
     [Fact]
-    public async Task An_attempt_that_times_out_is_repeated_at_another_instance()
+    public async Task The_timeout_for_response_headers_cuts_neither_an_upload_nor_a_download()
+    {
+        var mayEnd = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await AddServiceAsync(async context =>
+        {
+            await context.Request.Body.ReadExactlyAsync(new byte[1], context.RequestAborted);
+            _arrivals.Writer.TryWrite("upload");
+            await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
+            await context.Response.WriteAsync("begun ", context.RequestAborted);
+            await mayEnd.Task;
+            await context.Response.WriteAsync("ended", context.RequestAborted);
+        });
+        Apply(Http, RouteAll("'ResponseHeaderTimeout':'1s'"));
+        var upload = new Pipe();
+        await upload.Writer.WriteAsync("a"u8.ToArray());
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/export") { Content = new PipeContent(upload.Reader) };
+        Task<HttpResponseMessage> sending = Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+
+        await NextArrivalAsync();
+        Time.Advance(10 * _second);
+        await upload.Writer.CompleteAsync();
+        using HttpResponseMessage response = await sending;
+        Time.Advance(10 * _second);
+        mayEnd.SetResult();
+
+        Assert.Equal("begun ended", await response.Content.ReadAsStringAsync());
+    }
+
+    [Theory]
+    [InlineData("AttemptTimeout")]
+    [InlineData("ResponseHeaderTimeout")]
+    public async Task An_attempt_that_times_out_is_repeated_at_another_instance(string timeout)
     {
         await AddServiceAsync(Hanging());
         await AddServiceAsync(Answering());
-        Apply(Http, RouteAll("'AttemptTimeout':'200ms','RetryOn':['reset']"));
+        Apply(Http, RouteAll($"'{timeout}':'200ms','RetryOn':['reset']"));
 
         List<string> reached = [];
         while (!reached.Contains("hanging"))
@@ -166,5 +199,18 @@ public sealed class VerdictTests : MeshTest
         };
         using HttpResponseMessage response = await Client.SendAsync(request);
         return response.Headers.GetValues("grpc-status").Single();
+    }
+
+    /// <summary>Sends each part at once, which <see cref="StreamContent"/> does not.</summary>
+    private sealed class PipeContent(PipeReader parts) : HttpContent
+    {
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            parts.CopyToAsync(PipeWriter.Create(stream));
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
     }
 }

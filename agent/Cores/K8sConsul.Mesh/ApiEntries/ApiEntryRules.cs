@@ -158,5 +158,6 @@ internal static class ApiEntryRules
         ?? HttpRules.Timeout("RequestTimeout", request.TimeoutFilter?.RequestTimeout)
         ?? HttpRules.Timeout("IdleTimeout", request.TimeoutFilter?.IdleTimeout)
         ?? HttpRules.Timeout("AttemptTimeout", request.TimeoutFilter?.AttemptTimeout)
+        ?? HttpRules.Timeout("ResponseHeaderTimeout", request.TimeoutFilter?.ResponseHeaderTimeout)
         ?? (request.RetryFilter is { } retry ? HttpRules.Retries(retry.NumRetries, retry.RetryOn, retry.RetryOnStatusCodes) : null);
 }

@@ -186,4 +186,8 @@ public sealed partial record RouteTimeouts
     /// <inheritdoc cref="GatewayRule.BackendTimeout"/>
     [Since(FormatVersion.Release24, IsInformational = true)]
     public TimeSpan AttemptTimeout { get; init; }
+
+    /// <inheritdoc cref="ServiceRouteDestination.ResponseHeaderTimeout"/>
+    [Since(FormatVersion.Release25, IsInformational = true)]
+    public TimeSpan ResponseHeaderTimeout { get; init; }
 }

@@ -27,6 +27,7 @@ internal static class RouteTranslation
         RequestTimeout = filters.TimeoutFilter?.RequestTimeout ?? TimeSpan.Zero,
         IdleTimeout = filters.TimeoutFilter?.IdleTimeout ?? TimeSpan.Zero,
         BackendTimeout = filters.TimeoutFilter?.AttemptTimeout ?? TimeSpan.Zero,
+        ResponseHeaderTimeout = filters.TimeoutFilter?.ResponseHeaderTimeout ?? TimeSpan.Zero,
         Retry = filters.RetryFilter,
         Redirect = filters.RequestRedirect is { } redirect ? RedirectOf(redirect) : null,
         Cors = filters.Cors,

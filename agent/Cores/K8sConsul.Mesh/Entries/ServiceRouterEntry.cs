@@ -50,6 +50,11 @@ public sealed partial record ServiceRouteDestination : TenantReference
     [Since(FormatVersion.Release24)]
     public TimeSpan AttemptTimeout { get; init; }
 
+    /// <summary>Covers one attempt, to the headers of its response. It does not run while the caller sends. Zero is no timeout.</summary>
+    [MeshField(AsText = true)]
+    [Since(FormatVersion.Release25)]
+    public TimeSpan ResponseHeaderTimeout { get; init; }
+
     public int NumRetries { get; init; }
 
     public bool RetryOnConnectFailure { get; init; }

@@ -28,6 +28,11 @@ public sealed partial record GatewayRule
     [MeshField(AsText = true)]
     public TimeSpan BackendTimeout { get; init; }
 
+    /// <inheritdoc cref="ServiceRouteDestination.ResponseHeaderTimeout"/>
+    [MeshField(AsText = true)]
+    [Since(FormatVersion.Release25, IsInformational = true)]
+    public TimeSpan ResponseHeaderTimeout { get; init; }
+
     [MeshField(AsText = true)]
     public TimeSpan IdleTimeout { get; init; }
 

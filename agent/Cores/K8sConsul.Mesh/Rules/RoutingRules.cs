@@ -48,6 +48,7 @@ internal static class RoutingRules
             destination.PrefixRewrite.Length > 0 && !RequestTarget.IsOriginForm(destination.PrefixRewrite),
             "PrefixRewrite must start with '/' and be percent-encoded")
         ?? HttpRules.Timeout("AttemptTimeout", destination.AttemptTimeout)
+        ?? HttpRules.Timeout("ResponseHeaderTimeout", destination.ResponseHeaderTimeout)
         ?? HttpRules.Retries(destination.NumRetries, destination.RetryOn, destination.RetryOnStatusCodes)
         ?? HttpRules.Modifiers(destination.RequestHeaders, destination.ResponseHeaders);
 }

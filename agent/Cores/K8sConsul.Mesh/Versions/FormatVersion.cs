@@ -36,4 +36,7 @@ public enum FormatVersion
 
     /// <summary>Everything that release 2.4 added.</summary>
     Release24 = 11,
+
+    /// <summary>Everything that release 2.5 added.</summary>
+    Release25 = 12,
 }
