@@ -5,35 +5,39 @@ using K8sConsul.Benchmarks.Load;
 namespace K8sConsul.Benchmarks.Scenarios.Balancing;
 
 /// <summary>
-/// Calls at a fixed rate to five instances, of which one becomes ten times slower or hangs. Callers give up after a second. Ours go through
-/// sidecars with one of the policies, and the other column is always one haproxy with <c>leastconn</c>. Neither has health checks.
+/// Calls at a fixed rate to a few instances, of which some become faulty. Callers give up after a second. Ours go through sidecars
+/// with one of the policies, and the other column is always one haproxy with <c>leastconn</c>. Neither has health checks.
 /// </summary>
-/// <param name="fault"><c>slow</c> or <c>hanging</c>.</param>
-internal sealed class BalancingScenario(BenchmarkOptions options, string fault, string policy) : Scenario
+internal sealed class BalancingScenario(BenchmarkOptions options, InstanceFault fault, string policy) : Scenario
 {
-    private const int Instances = 5;
     private const int CallsPerSecond = 100;
 
     private static readonly TimeSpan _usualDelay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(1);
 
-    private readonly Row _failed = new($"balancing-{fault}-{policy}-failed", "% of calls", MoreIsBetter: false);
-    private readonly Row _p99 = Row.Time($"balancing-{fault}-{policy}-p99");
+    private readonly Row _failed = new($"balancing-{fault.Name}-{policy}-failed", "% of calls", MoreIsBetter: false);
+    private readonly Row _p99 = Row.Time($"balancing-{fault.Name}-{policy}-p99");
 
-    public override string Name => $"{policy} with a {fault} instance";
+    public override string Name => $"{policy} with the fault {fault.Name}";
 
     public override IReadOnlyList<Row> Rows => [_failed, _p99];
 
     public override bool IsOnDemand => true;
 
     public static IEnumerable<Scenario> All(BenchmarkOptions options) =>
-        from fault in (string[])["slow", "hanging"]
-        from policy in (string[])["round_robin", "random", "least_request", "peak_ewma"]
-        select new BalancingScenario(options, fault, policy);
+    [
+        .. from fault in (InstanceFault[])[InstanceFault.Slow, InstanceFault.Hanging]
+           from policy in (string[])["round_robin", "random", "least_request", "peak_ewma"]
+           select new BalancingScenario(options, fault, policy),
+        new BalancingScenario(options, InstanceFault.AfterBrokenPage, "round_robin"),
+        new BalancingScenario(options, InstanceFault.TwoHanging, "round_robin"),
+        new BalancingScenario(options, InstanceFault.PartlyBroken, "round_robin"),
+        new BalancingScenario(options, InstanceFault.Refusing, "peak_ewma"),
+    ];
 
     public override void Measure(Contestant contestant, string directory, Sink sink)
     {
-        DelayingInstance[] instances = [.. Enumerable.Range(0, Instances).Select(static _ => new DelayingInstance(_usualDelay))];
+        DelayingInstance[] instances = [.. Enumerable.Range(0, fault.Instances).Select(static _ => new DelayingInstance(_usualDelay))];
         List<IDisposable> started = [.. instances];
         try
         {
@@ -49,9 +53,10 @@ internal sealed class BalancingScenario(BenchmarkOptions options, string fault, 
 
             using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = _patience };
             client.BaseAddress = new Uri($"http://127.0.0.1:{port}/items/1");
-            AwaitAllInstances(client);
-            instances[0].Delay = fault == "slow" ? 10 * _usualDelay : Timeout.InfiniteTimeSpan;
-            Report(Call(client, TimeSpan.FromSeconds(options.IsQuick ? 3 : 20)), sink);
+            AwaitAllInstances(client, instances.Length);
+            BeginFault(client, instances);
+            int ignored = options.IsQuick ? 0 : (int)(fault.Ignored.TotalSeconds * CallsPerSecond);
+            Report(Call(client, TimeSpan.FromSeconds(options.IsQuick ? 3 : 20))[ignored..], sink);
         }
         finally
         {
@@ -86,12 +91,12 @@ internal sealed class BalancingScenario(BenchmarkOptions options, string fault, 
     }
 
     /// <summary>Ends with a second in which no call fails and each instance responds.</summary>
-    private static void AwaitAllInstances(HttpClient client)
+    private static void AwaitAllInstances(HttpClient client, int instances)
     {
         for (int attempt = 0; attempt < 90; attempt++)
         {
             string?[] ports = [.. Call(client, TimeSpan.FromSeconds(1)).Select(static call => call.Instance)];
-            if (!ports.Contains(null, StringComparer.Ordinal) && ports.Distinct(StringComparer.Ordinal).Count() == Instances)
+            if (!ports.Contains(null, StringComparer.Ordinal) && ports.Distinct(StringComparer.Ordinal).Count() == instances)
             {
                 return;
             }
@@ -101,7 +106,7 @@ internal sealed class BalancingScenario(BenchmarkOptions options, string fault, 
     }
 
     /// <summary>Each call begins at its time, whatever has become of the earlier ones.</summary>
-    private static (string? Instance, TimeSpan Elapsed)[] Call(HttpClient client, TimeSpan duration)
+    private static (string? Instance, TimeSpan Elapsed)[] Call(HttpClient client, TimeSpan duration, string path = "")
     {
         long start = Stopwatch.GetTimestamp();
         List<Task<(string?, TimeSpan)>> calls = [];
@@ -109,23 +114,39 @@ internal sealed class BalancingScenario(BenchmarkOptions options, string fault, 
         {
             TimeSpan early = TimeSpan.FromSeconds((double)calls.Count / CallsPerSecond) - Stopwatch.GetElapsedTime(start);
             Thread.Sleep(early > TimeSpan.Zero ? early : TimeSpan.Zero);
-            calls.Add(CallAsync(client));
+            calls.Add(CallAsync(client, path));
         }
 
         return Task.WhenAll(calls).GetAwaiter().GetResult();
     }
 
     /// <returns>No instance if the call has failed.</returns>
-    private static async Task<(string? Instance, TimeSpan Elapsed)> CallAsync(HttpClient client)
+    private static async Task<(string? Instance, TimeSpan Elapsed)> CallAsync(HttpClient client, string path)
     {
         long start = Stopwatch.GetTimestamp();
         try
         {
-            return (await client.GetStringAsync(client.BaseAddress, CancellationToken.None), Stopwatch.GetElapsedTime(start));
+            string instance = await client.GetStringAsync(new Uri(client.BaseAddress!, path), CancellationToken.None);
+            return (instance, Stopwatch.GetElapsedTime(start));
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
         {
             return (null, Stopwatch.GetElapsedTime(start));
+        }
+    }
+
+    /// <summary>The fault goes to instances that get calls, and not to one that the broken page has had ejected.</summary>
+    private void BeginFault(HttpClient client, DelayingInstance[] instances)
+    {
+        if (fault.FollowsBrokenPage)
+        {
+            _ = Call(client, TimeSpan.FromSeconds(0.3), DelayingInstance.BrokenPage);
+        }
+
+        HashSet<string?> called = [.. Call(client, TimeSpan.FromSeconds(1)).Select(static call => call.Instance)];
+        foreach (DelayingInstance instance in instances.Where(it => called.Contains($"{it.Port}")).Take(fault.Faulty))
+        {
+            fault.Begin(instance);
         }
     }
 
