@@ -18,10 +18,11 @@ internal static class GatewayReport
         from target in rule.Targets
         select new GatewayRuleStatus
         {
-            Listener = served.Listener,
+            Listener = served.Listener.Name,
             Host = HostOf(served.Host),
             Route = rule.Route,
             Match = rule.Matcher.Conditions,
+            Guards = [.. GuardsOf(rule, served.Listener)],
             Weight = 100.0 * target.Weight / rule.TotalWeight,
             Action = ActionOf(target),
         };
@@ -49,11 +50,18 @@ internal static class GatewayReport
         return problems.Length > 0 ? string.Join("; ", problems) : null;
     }
 
-    private static IEnumerable<(string Listener, string Host, ApiRule Rule)> ServedRules(IEnumerable<ApiListenerConfig> ports) =>
+    private static IEnumerable<(VirtualListener Listener, string Host, ApiRule Rule)> ServedRules(
+        IEnumerable<ApiListenerConfig> ports) =>
         from listener in ListenersOf(ports)
         from host in listener.Hosts.Values
         from rule in host.Rules
-        select (listener.Name, host.Hostname, rule);
+        select (listener, host.Hostname, rule);
+
+    private static IEnumerable<string> GuardsOf(ApiRule rule, VirtualListener listener) =>
+    [
+        .. (listener.Override?.Policy?.Kinds ?? []).Select(static kind => $"{kind} (Override)"),
+        .. (rule.Policy?.Kinds ?? []).Select(kind => rule.Policy!.Inherited?.Has(kind) == true ? $"{kind} (Default)" : kind),
+    ];
 
     /// <summary>A gateway with several addresses has each listener at all of them.</summary>
     private static IEnumerable<VirtualListener> ListenersOf(IEnumerable<ApiListenerConfig> ports) =>

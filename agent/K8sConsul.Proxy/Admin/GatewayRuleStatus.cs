@@ -14,6 +14,9 @@ public sealed partial record GatewayRuleStatus
 
     public HttpMatch Match { get; init; } = new();
 
+    /// <summary>Their kinds, including those from its listener.</summary>
+    public IReadOnlyList<string> Guards { get; init; } = [];
+
     /// <summary>In percent.</summary>
     [MeshField(Always = true)]
     public double Weight { get; init; }

@@ -46,6 +46,7 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
 
         return new ApiRule($"(listener {listener.Name})", new HttpMatcher(null), [new ApiTarget(1) { Error = error }])
         {
+            OverriddenListener = listener.Name,
             Policy = error is null ? PolicyOf(listener.Override) : new RulePolicy { IsInvalid = true },
         };
     }
@@ -81,6 +82,7 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
 
         return new ApiRule(rule.Route, matcher, action.Targets)
         {
+            Index = rule.Index,
             Policy = policy,
             Spellings = policy is { Restricts: true } && !ExactGuards ? new SpellingMatcher(matcher) : null,
             HasExactGuards = rule.ExactGuards,

@@ -97,7 +97,7 @@ internal sealed partial class PublicHandler
         lock (exchange.Connection.ReviewLock)
         {
             var request = new RequestView(exchange.Request, joinsHeaders: true);
-            if (Current(exchange.Connection)?.Allows(caller, request, exchange.Tokens) != true)
+            if (Current(exchange.Connection)?.Allows(caller, request, exchange) != true)
             {
                 return false;
             }
@@ -115,7 +115,7 @@ internal sealed partial class PublicHandler
         foreach (Exchange request in connection.Requests.ToArray())
         {
             var received = new RequestView(request.Tokens?.Received ?? request.Request);
-            if (connection.Requests.Contains(request) && !Allows(caller, received, request.Tokens))
+            if (connection.Requests.Contains(request) && !Allows(caller, received, request))
             {
                 request.Interrupt(LocalReply.Denied);
             }

@@ -7,7 +7,6 @@ using K8sConsul.Outcomes;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Identity;
-using K8sConsul.Proxy.Jwt;
 using K8sConsul.Proxy.Messages;
 using K8sConsul.Proxy.Security;
 using K8sConsul.Proxy.Serving;
@@ -192,11 +191,12 @@ internal sealed partial class PublicHandler(PublicListenerConfig config, IInboun
     }
 
     /// <summary>Decides a request, or else a whole connection, and reports a denial.</summary>
-    private bool Allows(Caller caller, RequestView? request, VerifiedTokens? tokens = null)
+    /// <param name="exchange">That of the request.</param>
+    private bool Allows(Caller caller, RequestView? request, Exchange? exchange = null)
     {
         SourceRules rules = caller.RulesAt(config);
         IntentionDecision decision = request is null ? rules.Connection : rules.Decide(request.Value, config.ExactGuards);
-        if (tokens is not null)
+        if (exchange?.Tokens is { } tokens)
         {
             decision = tokens.Resolve(decision);
         }
@@ -208,6 +208,7 @@ internal sealed partial class PublicHandler(PublicListenerConfig config, IInboun
                 : rules == SourceRules.NotExported ? "not exported" : "default";
             rule += decision.PermissionIndex >= 0 ? $" Permissions[{decision.PermissionIndex}]" : string.Empty;
             caller.Metrics.CountDenial(rule);
+            exchange?.DenialReason = decision.Reason;
             _runtime.Logger.Denied(
                 caller.Name, _name, request is null ? "TCP" : $"{request.Value.Method} {request.Value.Path}", decision.Reason);
         }

@@ -38,6 +38,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
         Exchange exchange, ConnectionPool pool, EndPoint? peer, VersionChoice choice, RetryPolicy retry)
     {
         exchange.Peer = peer;
+        exchange.Attempts++;
         if (exchange.Request.Upgrade is not null && choice == VersionChoice.ByPeer)
         {
             choice = VersionChoice.Http1;

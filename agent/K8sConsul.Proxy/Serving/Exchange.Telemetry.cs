@@ -37,6 +37,21 @@ internal sealed partial class Exchange
     /// <summary>Whether a callee has been sent the whole request.</summary>
     public bool HasSentRequest { get; set; }
 
+    /// <inheritdoc cref="AccessRecord.Listener"/>
+    public string? ListenerName { get; set; }
+
+    /// <inheritdoc cref="AccessRecord.Route"/>
+    public string? RouteName { get; set; }
+
+    /// <inheritdoc cref="AccessRecord.Rule"/>
+    public int? RuleIndex { get; set; }
+
+    /// <summary>How many instances or applications were tried.</summary>
+    public int Attempts { get; set; }
+
+    /// <summary>Why an intention denies the request. It is only for the log, because the caller must not learn the rules.</summary>
+    public string? DenialReason { get; set; }
+
     /// <summary>The callee of the last attempt.</summary>
     public EndPoint? Peer { get; set; }
 
@@ -130,6 +145,7 @@ internal sealed partial class Exchange
                 GrpcStatus = grpcStatus,
                 Flag = _reply?.Flag ?? ResponseFlag.None,
                 Details = _reply?.Text,
+                Cause = DenialReason ?? _reply?.Cause,
                 Received = Body.BytesReceived,
                 Sent = BytesSent,
             });
@@ -184,5 +200,9 @@ internal sealed partial class Exchange
             Response = response,
             Status = response?.Status,
             Upstream = Peer,
+            Listener = ListenerName,
+            Route = RouteName is "" ? null : RouteName,
+            Rule = RuleIndex,
+            Attempts = Attempts,
         };
 }

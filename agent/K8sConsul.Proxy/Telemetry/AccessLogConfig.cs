@@ -14,7 +14,9 @@ internal sealed class AccessLogConfig
         "method":"%REQ(:METHOD)%","path":"%PATH(NQ)%","protocol":"%PROTOCOL%","authority":"%REQ(:AUTHORITY)%",
         "response_code":"%RESPONSE_CODE%","response_flags":"%RESPONSE_FLAGS%","response_code_details":"%RESPONSE_CODE_DETAILS%",
         "bytes_received":"%BYTES_RECEIVED%","bytes_sent":"%BYTES_SENT%","duration":"%DURATION%","upstream_host":"%UPSTREAM_HOST%",
-        "downstream_remote_address":"%DOWNSTREAM_REMOTE_ADDRESS%","user_agent":"%REQ(USER-AGENT)%","request_id":"%REQ(X-REQUEST-ID)%"}
+        "downstream_remote_address":"%DOWNSTREAM_REMOTE_ADDRESS%","user_agent":"%REQ(USER-AGENT)%","request_id":"%REQ(X-REQUEST-ID)%",
+        "listener":"%LISTENER_NAME%","route_name":"%ROUTE_NAME%","rule":"%RULE_INDEX%","attempts":"%UPSTREAM_REQUEST_ATTEMPT_COUNT%",
+        "cause":"%CAUSE%"}
         """;
 
     private readonly List<Func<AccessRecord, string>> _parts = [];

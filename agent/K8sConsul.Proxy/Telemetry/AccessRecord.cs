@@ -22,6 +22,20 @@ internal sealed record AccessRecord(DateTimeOffset Start, TimeSpan Duration, IPE
 
     public string? Details { get; init; }
 
+    /// <summary>Why the proxy itself has refused or ended the request.</summary>
+    public string? Cause { get; init; }
+
+    /// <summary>Of an API gateway.</summary>
+    public string? Listener { get; init; }
+
+    /// <summary>Of an API gateway, or else of a service router.</summary>
+    public string? Route { get; init; }
+
+    /// <inheritdoc cref="K8sConsul.Mesh.GatewayRule.Index"/>
+    public int? Rule { get; init; }
+
+    public int? Attempts { get; init; }
+
     public long? Received { get; init; }
 
     public long? Sent { get; init; }

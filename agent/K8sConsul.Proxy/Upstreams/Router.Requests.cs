@@ -27,6 +27,7 @@ internal sealed partial class Router
         Cluster? first = targets.Length > 0 ? targets[0] : null;
         exchange.Observe(service, first?.Metrics ?? TrafficTo(upstream.Name));
         exchange.Calls = _counters.Of(upstream, overrides?.Route ?? route.Name, split, first);
+        exchange.RouteName ??= route.Name;
 
         // 4. Rewrite, after matching and before the attempts, so that each attempt sends the same request.
         if ((refusal ?? RequestRules.Rewrite(exchange, route, split)) is { } invalid)

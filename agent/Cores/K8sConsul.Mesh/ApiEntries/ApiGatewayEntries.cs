@@ -85,7 +85,7 @@ public sealed class ApiGatewayEntries
 
         string reason = $"{route.Entry.Kind} {route.Entry.Name} is not served: {error}";
         warnings.Add(reason);
-        return [.. route.Rules.Select(rule => new GatewayRule { Route = rule.Route, Match = Evaluable(rule.Match), Error = reason })];
+        return [.. route.Rules.Select(rule => rule.Failing(reason) with { Match = Evaluable(rule.Match) })];
 
         // Conditions that cannot be evaluated would match nothing, so the rule takes all requests with its path.
         static HttpMatch Evaluable(HttpMatch match) =>

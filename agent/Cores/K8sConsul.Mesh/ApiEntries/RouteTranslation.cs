@@ -52,6 +52,7 @@ internal static class RouteTranslation
     private static GatewayRule RuleOf(string route, int index, HttpRouteRule rule, bool matchesPrefix) => SettingsOf(rule.Filters) with
     {
         Route = route,
+        Index = index,
         LimitScope = rule.Filters.Limits is null ? string.Empty : $"{route}/{index}",
         Filters = FiltersOf(rule.Filters, rule.ResponseFilters, matchesPrefix),
         Targets = [.. rule.Services.Select(service => TargetOf(service, matchesPrefix))],

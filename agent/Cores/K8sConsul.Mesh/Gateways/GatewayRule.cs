@@ -7,6 +7,9 @@ public sealed partial record GatewayRule
     /// <summary>The route that it comes from, for logs and the status page.</summary>
     public string Route { get; init; } = string.Empty;
 
+    /// <summary>Its position among the rules of an HTTP route, from zero. It is only for logs, so an older gateway may skip it.</summary>
+    public int? Index { get; init; }
+
     /// <summary>Its <see cref="HttpMatch.PathPrefix"/> matches whole segments: <c>/a</c> matches <c>/a/b</c>, but not <c>/ab</c>.</summary>
     public HttpMatch Match { get; init; } = new();
 
@@ -74,6 +77,9 @@ public sealed partial record GatewayRule
     /// <summary>As in <see cref="ProxySettings.ExactGuards"/>, for the requests that this rule takes.</summary>
     [Since(FormatVersion.Release24, IsInformational = true)]
     public bool ExactGuards { get; init; }
+
+    /// <summary>A rule with the same name and match that only responds with an error.</summary>
+    public GatewayRule Failing(string error) => new() { Route = Route, Index = Index, Match = Match, Error = error };
 
     /// <summary>What the rule gets from the <see cref="GatewayListener.Default"/> of a listener.</summary>
     public ListenerPolicy InheritFrom(ListenerPolicy defaults) => new()

@@ -13,6 +13,14 @@ public sealed partial record ListenerPolicy
 
     public bool Restricts() => Jwt is not null || AllowedAddresses is not null;
 
+    /// <param name="kind">One of the <see cref="GuardKinds"/>.</param>
+    public bool Has(string kind) => kind switch
+    {
+        GuardKinds.Jwt => Jwt is not null,
+        GuardKinds.Addresses => AllowedAddresses is not null,
+        _ => false,
+    };
+
     /// <returns>Why it cannot be enforced; null if it is valid.</returns>
     public string? FindError() => GatewayRuleChecks.Validate(new GatewayRule { Jwt = Jwt, AllowedAddresses = AllowedAddresses });
 

@@ -53,7 +53,7 @@ internal static class ProxyStatusText
             lines,
             ["Certificate", "Expires", "Problem"],
             service.ListenerCertificates.Select(static one => new[] { one.Name, Time(one.Expires), one.Problem }));
-        AddTable(lines, ["Listener", "Host", "Route", "Match", "Weight", "Action"], service.Rules.Select(RuleRow));
+        AddTable(lines, ["Listener", "Host", "Route", "Match", "Guards", "Weight", "Action"], service.Rules.Select(RuleRow));
         AddTable(lines, ["Upstream", "Protocol", "Match", "Weight", "Target"], service.Routes.Select(RouteRow));
         AddTable(lines, ["Target", "Instance", "Weight", "Active", "State"], service.Targets.SelectMany(TargetRows));
     }
@@ -74,7 +74,10 @@ internal static class ProxyStatusText
     }
 
     private static string[] RuleRow(GatewayRuleStatus rule) =>
-        [rule.Listener, rule.Host, rule.Route, Conditions(rule.Match), Number(rule.Weight, "0.##") + "%", rule.Action];
+    [
+        rule.Listener, rule.Host, rule.Route, Conditions(rule.Match), string.Join(", ", rule.Guards), Number(rule.Weight, "0.##") + "%",
+        rule.Action,
+    ];
 
     private static string Conditions(HttpMatch match) =>
         Encoding.UTF8.GetString(MeshJson.Serialize(match)) is not "{}" and var text ? text : "all";

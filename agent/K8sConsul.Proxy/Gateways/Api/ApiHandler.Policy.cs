@@ -64,7 +64,7 @@ internal sealed partial class ApiHandler
             if (guard.Policy is { Jwt: { } required } policy
                 && await JwtStep.CheckAsync(exchange, Service.Jwt, required, policy.JwtProviders, keepsTokens) is { } refusal)
             {
-                return await RefuseToken(exchange, guard, refusal.Because($"route {guard.Route}: {refusal.Cause ?? refusal.Text}"));
+                return await RefuseToken(exchange, guard, refusal.Because($"{guard.OwnerOf(GuardKinds.Jwt)}: {refusal.Cause ?? refusal.Text}"));
             }
         }
 
@@ -103,7 +103,8 @@ internal sealed partial class ApiHandler
 
     private ValueTask<LocalReply?> RefuseAddress(Exchange exchange, ApiRule rule)
     {
-        string cause = $"route {rule.Route} does not allow the address {exchange.ClientAddress?.ToString() ?? "of an unknown client"}";
+        string client = exchange.ClientAddress?.ToString() ?? "of an unknown client";
+        string cause = $"{rule.OwnerOf(GuardKinds.Addresses)} does not allow the address {client}";
         Service.Runtime.Failures.Report(TrafficOf(exchange.Connection), "address_not_allowed", cause);
         return Refuse(exchange, rule, LocalReply.Denied.Because(cause));
     }
@@ -124,11 +125,11 @@ internal sealed partial class ApiHandler
     {
         if (policy.ClientRate is { } own && !Service.Rates.TryTake(own, exchange.Client))
         {
-            return Limited(own, $"route {rule.Route}: the client {exchange.ClientAddress} exceeds its ClientRate");
+            return Limited(own, $"{rule.Name}: the client {exchange.ClientAddress} exceeds its ClientRate");
         }
 
         return policy.Rate is { } shared && !Service.Rates.TryTake(shared)
-            ? Limited(shared, $"route {rule.Route} exceeds its Rate")
+            ? Limited(shared, $"{rule.Name} exceeds its Rate")
             : null;
 
         static LocalReply Limited(RateLimit limit, string cause) => LocalReply.RateLimited with
@@ -151,7 +152,7 @@ internal sealed partial class ApiHandler
     }
 
     private static LocalReply TooLarge(ApiRule rule, RulePolicy policy) =>
-        LocalReply.BodyTooLarge.Because($"route {rule.Route} takes bodies of at most {policy.BodyBytesMax} bytes");
+        LocalReply.BodyTooLarge.Because($"{rule.Name} takes bodies of at most {policy.BodyBytesMax} bytes");
 
     /// <returns>Null if no mirror gets this request. An upgrade has no end that a copy could wait for.</returns>
     private RequestCopies? CopiesOf(Exchange exchange, ApiRule rule, RulePolicy policy, ApiRule[] passed)

@@ -36,6 +36,8 @@ internal sealed partial class ApiHandler
             return Reply(exchange, LocalReply.NoRoute.Because($"no listener has the host {Excerpt(host)}"));
         }
 
+        exchange.ListenerName = listener.Name;
+
         // 3. Clients reuse a connection for other names, and must not reach a listener with the handshake of another one.
         if (!IsHandshakeFor(listener, exchange.Connection))
         {
@@ -59,10 +61,12 @@ internal sealed partial class ApiHandler
             return Reply(exchange, LocalReply.NoRoute.Because($"no rule of the listener {listener.Name} matches"));
         }
 
+        exchange.RouteName = rule.Route;
+        exchange.RuleIndex = rule.Index;
         string[] readings = listener.ReadingsOf(view.Path);
         if (listener.FindEvaded(host, view, readings, rule) is { } evaded)
         {
-            return Reply(exchange, LocalReply.BadTarget.Because($"a backend may read the path as one that route {evaded.Route} restricts"));
+            return Reply(exchange, LocalReply.BadTarget.Because($"a backend may read the path as one that {evaded.Name} restricts"));
         }
 
         // 7. Find the other guards that cover the request as a backend will read it, before and after its rewrites.
@@ -104,7 +108,7 @@ internal sealed partial class ApiHandler
         ApiTarget target = rule.Choose(Service.Runtime.Random);
         if (target.Error is { } error)
         {
-            return Refuse(exchange, rule, LocalReply.InvalidRoute.Because($"route {rule.Route}: {error}"));
+            return Refuse(exchange, rule, LocalReply.InvalidRoute.Because($"{rule.Name}: {error}"));
         }
 
         exchange.ResponseHeaders = target.ResponseHeaders;

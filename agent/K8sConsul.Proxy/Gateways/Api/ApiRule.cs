@@ -7,6 +7,20 @@ namespace K8sConsul.Proxy.Gateways.Api;
 /// <param name="Targets">At least one, and each has a weight above zero. A redirect or an error is a target too.</param>
 internal sealed record ApiRule(string Route, HttpMatcher Matcher, ApiTarget[] Targets)
 {
+    /// <inheritdoc cref="GatewayRule.Index"/>
+    public int? Index { get; init; }
+
+    /// <summary>Set if it stands for the <see cref="GatewayListener.Override"/> of the listener with this name.</summary>
+    public string? OverriddenListener { get; init; }
+
+    /// <summary>For the causes of refusals.</summary>
+    public string Name => this switch
+    {
+        { OverriddenListener: { } listener } => $"the Override of listener {listener}",
+        { Index: { } index } => $"rule {index} of route {Route}",
+        _ => $"route {Route}",
+    };
+
     /// <summary>Null for the usual rule, which has none.</summary>
     public RulePolicy? Policy { get; init; }
 
@@ -23,6 +37,9 @@ internal sealed record ApiRule(string Route, HttpMatcher Matcher, ApiTarget[] Ta
 
     /// <summary>Its exact path or its prefix. Empty for a regular expression.</summary>
     public string Beginning => Matcher.Conditions is { PathExact: [_, ..] path } ? path : Matcher.Conditions.PathPrefix;
+
+    /// <summary>Names the place where the rule's guard of one of the <see cref="GuardKinds"/> was written.</summary>
+    public string OwnerOf(string kind) => Policy?.Inherited?.Has(kind) == true ? $"the listener's Default for {Name}" : Name;
 
     /// <summary>The path and query of a request that the rule has taken, as one of its targets changes them.</summary>
     public string TargetOf(MessageHead request, ApiTarget target) => target.Path?.Apply(request.Target, MatchedLength) ?? request.Target;

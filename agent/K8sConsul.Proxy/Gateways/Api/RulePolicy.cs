@@ -28,15 +28,28 @@ internal sealed record RulePolicy
     /// <summary>The rule responds with an error, and the setting that could not be used may have been a restriction.</summary>
     public bool IsInvalid { get; init; }
 
+    /// <summary>The guards that come from the listener's default; null if none do.</summary>
+    public ListenerPolicy? Inherited { get; init; }
+
+    public bool HasLimits => this is not { ClientRate: null, Rate: null, BodyBytesMax: null };
+
     /// <summary>Whether the rule can refuse a request.</summary>
-    public bool Restricts =>
-        IsInvalid || this is not { AllowedAddresses: null, Jwt: null, ClientRate: null, Rate: null, BodyBytesMax: null };
+    public bool Restricts => IsInvalid || HasLimits || this is not { AllowedAddresses: null, Jwt: null };
+
+    /// <summary>The <see cref="GuardKinds"/> that it has, in the order in which they apply.</summary>
+    public IEnumerable<string> Kinds => new[]
+    {
+        AllowedAddresses is null ? null : GuardKinds.Addresses,
+        HasLimits ? GuardKinds.Limits : null,
+        Jwt is null ? null : GuardKinds.Jwt,
+    }.OfType<string>();
 
     /// <summary>With the guards of a listener's policy.</summary>
     /// <param name="taken">The parts of that policy which apply.</param>
     /// <param name="compiled">The whole of it.</param>
     public RulePolicy With(ListenerPolicy taken, RulePolicy compiled) => this with
     {
+        Inherited = taken,
         AllowedAddresses = taken.AllowedAddresses is null ? AllowedAddresses : compiled.AllowedAddresses,
         Jwt = taken.Jwt ?? Jwt,
         JwtProviders = taken.Jwt is null ? JwtProviders : compiled.JwtProviders,

@@ -57,8 +57,7 @@ internal sealed class ResolvedRoute
     public Objection? Unresolved { get; private set; }
 
     /// <summary>The same matches, each of which responds with an error.</summary>
-    public ResolvedRoute Failing(string error) =>
-        new(this, _rules.Select(rule => new GatewayRule { Route = rule.Route, Match = rule.Match, Error = error }));
+    public ResolvedRoute Failing(string error) => new(this, _rules.Select(rule => rule.Failing(error)));
 
     /// <summary>One rule, which responds to every request with an error.</summary>
     public ResolvedRoute FailingAll(string error) =>
@@ -100,7 +99,7 @@ internal sealed class ResolvedRoute
             {
                 Unresolved ??= fault;
                 _bytes += (long)rule.Matches.Count * fault.Message.Length;
-                return new GatewayRule { Route = action.Route, Error = fault.Message };
+                return action.Failing(fault.Message);
             }
 
             action = extension.ApplyTo(action, scope: $"{_route.Source.Kind}/{ObjectKey.Of(_route.Source)}/{index}");

@@ -67,7 +67,7 @@ internal sealed class TranslatedRoute
         try
         {
             var filters = new RuleFilters(rule.Filters);
-            return new TranslatedRule(matches, ActionOf(rule, filters, matches) with { Route = name }, rule.BackendRefs, fault)
+            return new TranslatedRule(matches, ActionOf(rule, filters, matches) with { Route = name, Index = index }, rule.BackendRefs, fault)
             {
                 Mirrors = filters.MirrorBackends,
                 Extensions = filters.Extensions,
@@ -75,7 +75,7 @@ internal sealed class TranslatedRoute
         }
         catch (UnsupportedValueException unsupported)
         {
-            var failing = new GatewayRule { Route = name, Error = unsupported.Message };
+            var failing = new GatewayRule { Route = name, Index = index, Error = unsupported.Message };
             return new TranslatedRule(matches, failing, [], $"Rule {index} responds with status 500: {unsupported.Message}");
         }
     }
