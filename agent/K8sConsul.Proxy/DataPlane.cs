@@ -12,6 +12,7 @@ using K8sConsul.Proxy.Jwt;
 using K8sConsul.Proxy.Listeners;
 using K8sConsul.Proxy.Serving;
 using K8sConsul.Proxy.Telemetry;
+using K8sConsul.Proxy.Transport;
 using K8sConsul.Proxy.Upstreams;
 using K8sConsul.Timing;
 
@@ -83,6 +84,10 @@ internal sealed class DataPlane : IAsyncDisposable
 
     /// <summary>The report compiles the destinations that it lists, which takes too long for a socket thread.</summary>
     public Task<ServiceStatus?> StatusAsync(CancellationToken cancellationToken) => _reports.QueueAsync(Status, cancellationToken);
+
+    /// <inheritdoc cref="RequestExplainer.ExplainAsync"/>
+    public Task<Explanation> ExplainAsync(ExplainRequest request, Link link) =>
+        RequestExplainer.ExplainAsync(request, [.. Config?.Listeners.OfType<ApiListenerConfig>() ?? []], _listeners, link);
 
     /// <returns>Null before the first snapshot.</returns>
     public ServiceStatus? Status()

@@ -203,7 +203,7 @@ public sealed class ProxyHost : IAsyncDisposable
         if (_options.ReadyAddress is { } ready)
         {
             var handler = new StatusHandler(
-                (path, _, _) => Task.FromResult(path == "/ready" ? Readiness() : StatusResponse.NotFound), _runtime.Time);
+                (request, _, _) => Task.FromResult(request.Path == "/ready" ? Readiness() : StatusResponse.NotFound), _runtime.Time);
             _endpoints.Add(new Listener(ready, handler, _runtime));
         }
 
@@ -218,8 +218,9 @@ public sealed class ProxyHost : IAsyncDisposable
         }
     }
 
-    private async Task<StatusResponse> AdminAsync(string path, Connection connection, CancellationToken cancellationToken)
+    private async Task<StatusResponse> AdminAsync(StatusRequest request, Connection connection, CancellationToken cancellationToken)
     {
+        string path = request.Path;
         switch (path)
         {
             case "/graceful_startup":
@@ -228,11 +229,13 @@ public sealed class ProxyHost : IAsyncDisposable
             case "/ready":
                 // The startup probe runs in the pod, and puts this text into an Event.
                 return Readiness(withError: CheckAccess(path, connection) is null);
-            case ProxyStatus.Path or "/drain" or "/graceful_shutdown" when CheckAccess(path, connection) is { } refusal:
+            case ProxyStatus.Path or ExplainRequest.Path or "/drain" or "/graceful_shutdown" when CheckAccess(path, connection) is { } refusal:
                 return new StatusResponse(HttpStatusCode.Forbidden, refusal);
             case ProxyStatus.Path:
                 // A report on many instances would hold up the traffic of a socket thread.
                 return await Task.Run(() => StatusAsync(cancellationToken), cancellationToken);
+            case ExplainRequest.Path:
+                return await ExplainAsync(request, connection);
             case "/drain":
                 await WaitAtMostAsync(DrainAsync(inboundOnly: true), _options.DrainTimeout);
                 return StatusResponse.Ok;
@@ -262,6 +265,21 @@ public sealed class ProxyHost : IAsyncDisposable
             KubernetesErrors = [.. _services.Select(static service => service.Watcher.KubernetesError).OfType<string>()],
         };
         return new StatusResponse(HttpStatusCode.OK, MeshJson.Serialize(status)) { ContentType = "application/json" };
+    }
+
+    /// <summary>A gateway has a process of its own, so it is the last service.</summary>
+    private async Task<StatusResponse> ExplainAsync(StatusRequest request, Connection connection)
+    {
+        try
+        {
+            byte[] json = await request.ReadBodyAsync() ?? throw new FormatException("the body is missing or too large");
+            Explanation explanation = await _services[^1].Plane.ExplainAsync(MeshJson.Parse<ExplainRequest>(json), connection.Link);
+            return new StatusResponse(HttpStatusCode.OK, MeshJson.Serialize(explanation)) { ContentType = "application/json" };
+        }
+        catch (Exception invalid) when (invalid is FormatException or MeshFormatException)
+        {
+            return new StatusResponse(HttpStatusCode.BadRequest, invalid.Message);
+        }
     }
 
     private StatusResponse Readiness(bool withError = false) =>

@@ -46,6 +46,15 @@ internal sealed class ListenerSet(ProxyRuntime runtime, JobBoard jobs) : IAsyncD
         }
     }
 
+    /// <returns>Null if the address is not open.</returns>
+    public Listener? Find(EndPoint address)
+    {
+        lock (_lock)
+        {
+            return _open.GetValueOrDefault(address);
+        }
+    }
+
     public void Update((ListenerConfig Config, ListenerHandler Handler)[] wanted)
     {
         lock (_lock)

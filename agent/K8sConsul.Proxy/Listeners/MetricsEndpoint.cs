@@ -16,9 +16,9 @@ internal static class MetricsEndpoint
     private static readonly TimeSpan _mergeTimeout = TimeSpan.FromSeconds(5);
 
     public static StatusHandler Create(ProxyRuntime runtime, string path = DefaultPath, Uri? application = null) => new(
-        async (requested, _, cancellationToken) =>
+        async (request, _, cancellationToken) =>
         {
-            if (requested != path)
+            if (request.Path != path)
             {
                 return StatusResponse.NotFound;
             }

@@ -75,6 +75,9 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     /// <summary>It is a copy of a client's request, and has no line of its own in the access log.</summary>
     public bool IsCopy => caller is CopyStream;
 
+    /// <summary>Null for a client's request.</summary>
+    public DryRun? DryRun { get; init; }
+
     /// <summary>Null unless a load balancer has chosen the callee of the current attempt.</summary>
     public IAttemptOwner? Owner { get; private set; }
 

@@ -82,7 +82,8 @@ internal static class ForwardedHeaders
         }
     }
 
-    private static bool IsHttps(Exchange exchange) => exchange.IsForwardedHttps ?? exchange.Connection.Link.Stream is SslStream;
+    private static bool IsHttps(Exchange exchange) =>
+        exchange.IsForwardedHttps ?? exchange.DryRun?.UsesTls ?? exchange.Connection.Link.Stream is SslStream;
 
     private static bool IsOtherSpelling(ReadOnlySpan<byte> name)
     {

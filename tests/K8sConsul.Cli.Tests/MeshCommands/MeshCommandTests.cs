@@ -388,6 +388,8 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
     [InlineData("troubleshoot upstream a *", 2, "exactly two service names")]
     [InlineData("connect proxy status -admin-addr nowhere", 1, "missing port")]
     [InlineData("connect proxy status -admin-addr nowhere -interval -1s", 1, "between 0s and 1h")]
+    [InlineData("connect proxy explain -admin-addr nowhere http://a", 1, "missing port")]
+    [InlineData("connect proxy explain", 1, "Expected one URL")]
     [InlineData("config write -", 1, "^Failed to decode config entry input: Payload does not contain a kind", "name = \"a\"")]
     [InlineData("config write -", 1, "invalid config key \"foo\"", "kind = \"mesh\" foo = 1")]
     [InlineData("config write -", 1, "^Failed to decode", "kind = {")]

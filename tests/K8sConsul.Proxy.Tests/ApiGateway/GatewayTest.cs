@@ -2,12 +2,14 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Security;
 using K8sConsul.Mesh;
+using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Compilation;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
 using K8sConsul.Proxy.Control;
 using K8sConsul.Proxy.Gateways.Api;
 using K8sConsul.Proxy.Tests.Support;
+using K8sConsul.Proxy.Transport;
 using Microsoft.AspNetCore.Http;
 
 namespace K8sConsul.Proxy.Tests.ApiGateway;
@@ -86,6 +88,12 @@ public abstract class GatewayTest(int outsiderBound = 1024) : MeshTest(outsiderB
 
     internal Task<string> GetAsync(string target = "/", string host = "shop.test", string headers = "") =>
         CallAsync(Port, $"GET {target}", headers, host);
+
+    internal async Task<Explanation> ExplainAsync(string url, string client = "127.0.0.1", params string[] headers)
+    {
+        using var unused = new Link((await ConnectAsync(Port)).Socket);
+        return await Web.Plane.ExplainAsync(new ExplainRequest { Method = "GET", Url = url, Client = client, Headers = headers }, unused);
+    }
 
     /// <summary>Accepts any certificate, so that tests can look at it.</summary>
     internal async Task<SslStream> HandshakeAsync(string serverName, params SslApplicationProtocol[] offers)

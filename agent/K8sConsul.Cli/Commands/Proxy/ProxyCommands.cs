@@ -9,6 +9,7 @@ internal static class ProxyCommands
     [
         new("connect envoy", "Prints the file with which Nomad starts our proxy"),
         new("connect proxy", "Runs a sidecar proxy or an ingress gateway"),
+        new("connect proxy explain", "Shows what a running API gateway would do with a request"),
         new("connect proxy status", "Shows the routes, instances and traffic of a running proxy"),
         new("connect redirect-traffic", "Redirects traffic through a transparent proxy"),
     ];
@@ -17,6 +18,7 @@ internal static class ProxyCommands
     {
         "connect envoy" => new EnvoyCommand(terminal),
         "connect proxy" => new ProxyCommand(terminal),
+        "connect proxy explain" => new ProxyExplainCommand(terminal),
         "connect proxy status" => new ProxyStatusCommand(terminal),
         "connect redirect-traffic" => new RedirectTrafficCommand(terminal),
         _ => null,

@@ -58,7 +58,7 @@ internal static class ProxyStatusText
         AddTable(lines, ["Target", "Instance", "Weight", "Active", "State"], service.Targets.SelectMany(TargetRows));
     }
 
-    private static void AddTable(List<string> lines, string[] head, IEnumerable<string[]> rows)
+    public static void AddTable(List<string> lines, string[] head, IEnumerable<string[]> rows)
     {
         List<string[]> table = [head, .. rows.Select(static row => Array.ConvertAll(row, static cell => cell.Length > 0 ? cell : None))];
         if (table.Count > 1)

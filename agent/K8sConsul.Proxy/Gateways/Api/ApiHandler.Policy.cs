@@ -26,9 +26,10 @@ internal sealed partial class ApiHandler
         // 1. Check the address, first, so that other clients learn nothing and use up no limit.
         foreach (ApiRule guard in guards)
         {
-            if (!guard.Policy!.Admits(exchange.ClientAddress))
+            if (guard.Policy!.AllowedAddresses is not null
+                && Apply(exchange, guard, GuardKinds.Addresses, CheckAddress(exchange, guard)) is { } stranger)
             {
-                return await RefuseAddress(exchange, guard);
+                return await RefuseAddress(exchange, guard, stranger);
             }
         }
 
@@ -50,21 +51,26 @@ internal sealed partial class ApiHandler
         // 4. Apply the limits, before the token, because verifying one is expensive.
         for (int i = 0; i < guards.Length; i++)
         {
-            LocalReply? excess = SharesRates(guards[i], guards.AsSpan(0, i)) ? null : LimitRate(exchange, guards[i], guards[i].Policy!);
-            if ((excess ?? LimitSize(exchange, guards[i], guards[i].Policy!)) is { } reply)
+            if (guards[i].Policy!.HasLimits && Apply(exchange, guards[i], GuardKinds.Limits, Limit(exchange, guards, i)) is { } excess)
             {
-                return await Refuse(exchange, guards[i], reply);
+                return await Refuse(exchange, guards[i], excess);
             }
         }
 
         // 5. Verify the tokens. A covering rule removes none, because the request's own backend may verify it too.
         foreach (ApiRule guard in guards)
         {
-            bool keepsTokens = !ReferenceEquals(guard, tokenOwner);
-            if (guard.Policy is { Jwt: { } required } policy
-                && await JwtStep.CheckAsync(exchange, Service.Jwt, required, policy.JwtProviders, keepsTokens) is { } refusal)
+            if (guard.Policy is not { Jwt: { } required } policy)
             {
-                return await RefuseToken(exchange, guard, refusal.Because($"{guard.OwnerOf(GuardKinds.Jwt)}: {refusal.Cause ?? refusal.Text}"));
+                continue;
+            }
+
+            bool keepsTokens = !ReferenceEquals(guard, tokenOwner);
+            LocalReply? verdict = await JwtStep.CheckAsync(exchange, Service.Jwt, required, policy.JwtProviders, keepsTokens);
+            verdict = verdict?.Because($"{guard.OwnerOf(GuardKinds.Jwt)}: {verdict.Cause ?? verdict.Text}");
+            if (Apply(exchange, guard, GuardKinds.Jwt, verdict) is { } refusal)
+            {
+                return await Refuse(exchange, guard, refusal, denialCode: "jwt_claim_missing");
             }
         }
 
@@ -81,6 +87,19 @@ internal sealed partial class ApiHandler
         }
 
         return failure;
+    }
+
+    /// <param name="verdict">Null if the request passes the guard.</param>
+    /// <returns>The refusal that ends the request. A dry run notes the verdict, and goes on to the other guards.</returns>
+    private static LocalReply? Apply(Exchange exchange, ApiRule guard, string kind, LocalReply? verdict)
+    {
+        if (exchange.DryRun is not { } run)
+        {
+            return verdict;
+        }
+
+        run.Add(kind, guard.OwnerOf(kind), verdict);
+        return null;
     }
 
     /// <summary>A covering rule responds in place of the request's own backend only if it would otherwise ask for a token.</summary>
@@ -101,23 +120,37 @@ internal sealed partial class ApiHandler
         return false;
     }
 
-    private ValueTask<LocalReply?> RefuseAddress(Exchange exchange, ApiRule rule)
+    private static LocalReply? CheckAddress(Exchange exchange, ApiRule guard)
     {
+        if (guard.Policy!.Admits(exchange.ClientAddress))
+        {
+            return null;
+        }
+
         string client = exchange.ClientAddress?.ToString() ?? "of an unknown client";
-        string cause = $"{rule.OwnerOf(GuardKinds.Addresses)} does not allow the address {client}";
-        Service.Runtime.Failures.Report(TrafficOf(exchange.Connection), "address_not_allowed", cause);
-        return Refuse(exchange, rule, LocalReply.Denied.Because(cause));
+        return LocalReply.Denied.Because($"{guard.OwnerOf(GuardKinds.Addresses)} does not allow the address {client}");
     }
 
-    /// <summary>The exchange reports every refusal but a denial.</summary>
-    private ValueTask<LocalReply?> RefuseToken(Exchange exchange, ApiRule rule, LocalReply refusal)
+    private ValueTask<LocalReply?> RefuseAddress(Exchange exchange, ApiRule rule, LocalReply refusal) =>
+        Refuse(exchange, rule, refusal, denialCode: "address_not_allowed");
+
+    /// <summary>The exchange reports every refusal but a denial, which is reported here.</summary>
+    private ValueTask<LocalReply?> Refuse(Exchange exchange, ApiRule rule, LocalReply refusal, string denialCode)
     {
-        if (refusal.Status == LocalReply.Denied.Status)
+        if (refusal.Status == LocalReply.Denied.Status && exchange.DryRun is null)
         {
-            Service.Runtime.Failures.Report(TrafficOf(exchange.Connection), "jwt_claim_missing", refusal.Cause!);
+            Service.Runtime.Failures.Report(TrafficOf(exchange.Connection), denialCode, refusal.Cause!);
         }
 
         return Refuse(exchange, rule, refusal);
+    }
+
+    /// <summary>A dry run is not tested against the rates, because that would take from them.</summary>
+    private LocalReply? Limit(Exchange exchange, ApiRule[] guards, int index)
+    {
+        ApiRule guard = guards[index];
+        bool isCounted = exchange.DryRun is null && !SharesRates(guard, guards.AsSpan(0, index));
+        return (isCounted ? LimitRate(exchange, guard, guard.Policy!) : null) ?? LimitSize(exchange, guard, guard.Policy!);
     }
 
     /// <summary>The client's own limit comes first, so that what it sends in excess takes nothing from the others.</summary>
@@ -157,7 +190,7 @@ internal sealed partial class ApiHandler
     /// <returns>Null if no mirror gets this request. An upgrade has no end that a copy could wait for.</returns>
     private RequestCopies? CopiesOf(Exchange exchange, ApiRule rule, RulePolicy policy, ApiRule[] passed)
     {
-        if (policy.Mirrors.Length == 0 || exchange.Request.Upgrade is not null)
+        if (policy.Mirrors.Length == 0 || exchange.Request.Upgrade is not null || exchange.DryRun is not null)
         {
             return null;
         }

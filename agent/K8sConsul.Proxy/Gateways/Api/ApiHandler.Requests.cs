@@ -39,7 +39,7 @@ internal sealed partial class ApiHandler
         exchange.ListenerName = listener.Name;
 
         // 3. Clients reuse a connection for other names, and must not reach a listener with the handshake of another one.
-        if (!IsHandshakeFor(listener, exchange.Connection))
+        if (exchange.DryRun is null ? !IsHandshakeFor(listener, exchange.Connection) : listener.Protocol != GatewayListener.Http)
         {
             return Reply(exchange, LocalReply.Misdirected.Because($"the connection was not made for the listener {listener.Name}"));
         }
@@ -49,9 +49,10 @@ internal sealed partial class ApiHandler
         exchange.DropPayloadHeaders(Service.Jwt);
 
         // 5. Refuse the clients that no rule of the listener admits, before they can learn which rules it has.
-        if (listener.Override is { } always && !always.Policy!.Admits(exchange.ClientAddress))
+        if (listener.Override is { } always && CheckAddress(exchange, always) is { } stranger)
         {
-            return RefuseAddress(exchange, always);
+            exchange.DryRun?.Add(GuardKinds.Addresses, always.Name, stranger);
+            return RefuseAddress(exchange, always, stranger);
         }
 
         // 6. Choose the rule. Its backend must not take the request for one that another rule protects.
@@ -105,6 +106,12 @@ internal sealed partial class ApiHandler
     /// <summary>The last step: one of the rule's targets responds or gets the request.</summary>
     private ValueTask<LocalReply?> Dispatch(Exchange exchange, ApiRule rule, ForwardedOrigin origin)
     {
+        if (exchange.DryRun is { } run && Array.Exists(rule.Targets, static it => it is { Error: null, Redirect: null }))
+        {
+            run.Destinations.AddRange(DestinationPreview.Of(exchange, rule));
+            return default;
+        }
+
         ApiTarget target = rule.Choose(Service.Runtime.Random);
         if (target.Error is { } error)
         {
@@ -153,13 +160,21 @@ internal sealed partial class ApiHandler
 
     private ValueTask<LocalReply?> Refuse(Exchange exchange, ApiRule rule, LocalReply reply)
     {
-        exchange.Calls = _refusals.GetOrAdd(rule.Route, static (route, calls) => calls.WithoutBackend(route), Service.Calls);
+        if (exchange.DryRun is null)
+        {
+            exchange.Calls = _refusals.GetOrAdd(rule.Route, static (route, calls) => calls.WithoutBackend(route), Service.Calls);
+        }
+
         return Reply(exchange, reply);
     }
 
     private ValueTask<LocalReply?> Reply(Exchange exchange, LocalReply reply)
     {
-        exchange.Observe(Service, TrafficOf(exchange.Connection));
+        if (exchange.DryRun is null)
+        {
+            exchange.Observe(Service, TrafficOf(exchange.Connection));
+        }
+
         return new(reply);
     }
 }
