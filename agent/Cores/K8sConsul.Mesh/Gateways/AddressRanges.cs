@@ -45,6 +45,10 @@ public sealed class AddressRanges
         return false;
     }
 
+    /// <summary>Of two ranges that overlap, one contains the other.</summary>
+    public bool Overlaps(AddressRanges other) =>
+        Array.Exists(_networks, it => other.Contains(it.BaseAddress)) || Array.Exists(other._networks, it => Contains(it.BaseAddress));
+
     /// <summary>Bits beyond the prefix are refused: <c>10.1.2.3/8</c> may be a mistake that admits far more than was meant.</summary>
     private static IPNetwork? NetworkOf(string range)
     {

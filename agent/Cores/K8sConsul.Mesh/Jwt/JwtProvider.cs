@@ -10,11 +10,12 @@ public sealed partial record JwtProvider
 
     /// <returns>Null for an entry of another kind, and for an imported one that a write would refuse.</returns>
     public static JwtProvider? Of(ConfigEntry entry) =>
-        entry is OpaqueEntry { Kind: ConfigEntryKinds.JwtProvider } provider && provider.Validate() is null
-            ? new JwtProvider { Name = provider.Name, Spec = provider.ReadLeniently<JwtProviderSpec>() }
-            : null;
+        entry is OpaqueEntry { Kind: ConfigEntryKinds.JwtProvider } provider && provider.Validate() is null ? Read(provider) : null;
 
     /// <returns>Null if there is no such entry, or if <see cref="Of"/> does not accept it.</returns>
     public static JwtProvider? Find(string name, IConfigEntries entries) =>
         entries.Find(ConfigEntryKinds.JwtProvider, name) is { } entry ? Of(entry) : null;
+
+    /// <summary>Without the validation, which parses the keys.</summary>
+    internal static JwtProvider Read(OpaqueEntry entry) => new() { Name = entry.Name, Spec = entry.ReadLeniently<JwtProviderSpec>() };
 }

@@ -88,12 +88,14 @@ public sealed class ConfigReview(IConfigEntries entries)
            select copy,
     ];
 
-    private static Reviewed Review(ApiGatewayEntries gateway, RequestNormalization? normalization, ServiceRouterEntry[] routers)
+    private static Reviewed Review(
+        ApiGatewayEntries gateway, RequestNormalization? normalization, ServiceRouterEntry[] routers, OpaqueEntry[] providers)
     {
+        ConfigEntry[] others = [.. routers, .. providers];
         if (_reviewed.TryGetValue(gateway.Entry, out Reviewed? known)
             && known.Normalization == normalization
             && known.Routes.SequenceEqual(gateway.Routes)
-            && known.Routers.SequenceEqual<object>(routers, ReferenceEqualityComparer.Instance))
+            && known.Others.SequenceEqual<object>(others, ReferenceEqualityComparer.Instance))
         {
             return known;
         }
@@ -108,9 +110,13 @@ public sealed class ConfigReview(IConfigEntries entries)
         }
 
         string owner = PlaceOf(gateway.Entry).Owner;
-        RuleWarning[] warnings = GatewayReview.Of(gateway.ToModel(warnings: []), places, normalization, owner, routers);
+        GatewayModel model = gateway.ToModel(warnings: []) with
+        {
+            JwtProviders = [.. providers.Select(JwtProvider.Read)],
+        };
+        RuleWarning[] warnings = GatewayReview.Of(model, places, normalization, owner, routers);
         ILookup<string, RuleWarning> byOwner = warnings.ToLookup(static warning => warning.Place.Owner, StringComparer.Ordinal);
-        var reviewed = new Reviewed(gateway.Routes, routers, normalization, byOwner);
+        var reviewed = new Reviewed(gateway.Routes, others, normalization, byOwner);
         _reviewed.AddOrUpdate(gateway.Entry, reviewed);
         return reviewed;
     }
@@ -164,16 +170,24 @@ public sealed class ConfigReview(IConfigEntries entries)
                 .Distinct(StringComparer.Ordinal)
                 .Select(service => entries.Find(ConfigEntryKinds.ServiceRouter, service))
                 .OfType<ServiceRouterEntry>();
-            reviewed = Review(gateway, _normalization, [.. routers.Where(RewriteReview.Concerns)]);
+            reviewed = Review(gateway, _normalization, [.. routers.Where(RewriteReview.Concerns)], ProvidersOf(gateway));
             _reviews.Add(gateway, reviewed);
         }
 
         return reviewed;
     }
 
+    /// <summary>A single provider cannot conflict with another, so the review does not depend on it.</summary>
+    private OpaqueEntry[] ProvidersOf(ApiGatewayEntries gateway)
+    {
+        string[] names = [.. JwtReferences.Of([gateway.Entry, .. gateway.Routes.Select(static route => route.Entry)])];
+        return names.Length < 2 ? [] : [.. names.Select(name => entries.Find(ConfigEntryKinds.JwtProvider, name)).OfType<OpaqueEntry>()];
+    }
+
+    /// <param name="Others">Its routers and providers.</param>
     private sealed record Reviewed(
         IReadOnlyList<RouteEntry> Routes,
-        ServiceRouterEntry[] Routers,
+        ConfigEntry[] Others,
         RequestNormalization? Normalization,
         ILookup<string, RuleWarning> ByOwner);
 }

@@ -8,8 +8,10 @@ public sealed class GatewayReview
 
     private readonly RuleReview _review;
     private readonly RewriteReview _rewrites;
+    private readonly GuardConflicts _conflicts;
     private readonly RequestNormalization? _normalization;
     private readonly string _owner;
+    private readonly bool _hasExactGuards;
     private readonly ILookup<string, GatewayBackend> _backends;
     private readonly IReadOnlyDictionary<HttpMatch, RulePlace> _places;
     private readonly Dictionary<HttpMatch, SampledRule> _rules = new(ReferenceEqualityComparer.Instance);
@@ -26,10 +28,12 @@ public sealed class GatewayReview
     {
         _review = new RuleReview(normalization);
         _rewrites = new RewriteReview(routers, _review.Budget);
+        _conflicts = new GuardConflicts(model.JwtProviders, _review.Budget);
         _backends = model.Backends.ToLookup(static backend => backend.Name, StringComparer.Ordinal);
         _places = places;
         _normalization = normalization;
         _owner = owner;
+        _hasExactGuards = model.ExactGuards;
     }
 
     /// <param name="places">By the very instance of each rule's match.</param>
@@ -103,7 +107,7 @@ public sealed class GatewayReview
             {
                 RuleOrder fallback = OrderOf(wider, listener);
                 _review.AddFallback(order, fallback);
-                _review.AddRewrites(_rewrites, order, fallback);
+                _review.AddRewrites(_rewrites, order, fallback, _conflicts);
             }
 
             foreach (GatewayRule rule in host.Rules)
@@ -132,7 +136,7 @@ public sealed class GatewayReview
             string host = fields.TryGetValue("Host", out string? name) ? HostNames.Of(name).ToString() : hostname;
             if (Route(changed, host, onPort) is { } guard
                 && guard.Targets.Any(it => it.Change is null && ServicesOf(target).Contains(it.Backend, StringComparer.Ordinal))
-                && (order.Lacks(taker, guard) & (GuardSet.Jwt | GuardSet.Addresses)) != GuardSet.None)
+                && (order.Lacks(taker, guard) & GuardSet.Access) != GuardSet.None)
             {
                 string deed = $"forwards GET {PathMistakes.Shortened(sent)} with a host or a header that it guards";
                 _review.AddHole(guard, taker, deed, isByRewrite: true);
@@ -159,11 +163,24 @@ public sealed class GatewayReview
         if (!_orders.TryGetValue((host.Rules, listener.Default, listener.Override), out RuleOrder? order))
         {
             order = _review.Add([.. host.Rules.Select(RuleOf)], new SharedGuards(listener.Default, listener.Override));
-            _review.AddRewrites(_rewrites, order, order);
+            _review.AddRewrites(_rewrites, order, order, _conflicts);
+            CheckOverride(order, listener);
             _orders.Add((host.Rules, listener.Default, listener.Override), order);
         }
 
         return order;
+    }
+
+    private void CheckOverride(RuleOrder order, GatewayListener listener)
+    {
+        var always = RuleGuards.Of(listener.Override);
+        foreach (SampledRule rule in always.RestrictsAccess ? order.Rules : [])
+        {
+            if (_conflicts.NoClientPasses(order.GuardsOf(rule), always))
+            {
+                _review.AddConflictWithOverride(rule, listener.Name, _owner);
+            }
+        }
     }
 
     private SampledRule RuleOf(GatewayRule rule)
@@ -180,6 +197,7 @@ public sealed class GatewayReview
             Addresses = rule.AllowedAddresses,
             Limits = rule.Limits,
             ExemptFrom = rule.ExemptFrom,
+            AreExact = rule.ExactGuards || _hasExactGuards,
         };
         HttpMatch match = rule.Match with
         {

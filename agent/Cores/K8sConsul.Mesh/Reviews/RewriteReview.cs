@@ -4,7 +4,8 @@ namespace K8sConsul.Mesh.Reviews;
 
 /// <summary>
 /// Finds the rules of an API gateway that reach a guarded path of a service because they, the guard or a service router rewrite paths.
-/// It leaves out what the gateway closes by itself, which is the guards strictly below a <see cref="RewriteTarget"/>.
+/// The gateway itself applies the guards strictly below a <see cref="RewriteTarget"/>. That is worth a warning only if the rule has
+/// other guards, which its clients expect to suffice.
 /// </summary>
 /// <param name="routers">By the name of their service.</param>
 internal sealed class RewriteReview(IReadOnlyDictionary<string, ServiceRouterEntry> routers, ReviewBudget budget)
@@ -24,12 +25,13 @@ internal sealed class RewriteReview(IReadOnlyDictionary<string, ServiceRouterEnt
     public bool MayOpen(RuleOrder takers, RuleOrder guarded) => guarded.Guards.Length > 0 && (Rewrites(takers) || Rewrites(guarded));
 
     /// <param name="guarded">The order that has the guard.</param>
-    public List<RewriteHole> FindHoles(SampledRule guard, RuleOrder guarded, RuleOrder takers)
+    public (List<RewriteHole> Holes, List<SecondGuard> Doubled) Review(SampledRule guard, RuleOrder guarded, RuleOrder takers)
     {
         List<RewriteHole> holes = [];
-        if (guard.Guards is { Jwt: null, Addresses: null } || WaysOf(takers) is not { } ways || !budget.TrySpend(CostOf(guard)))
+        List<SecondGuard> doubled = [];
+        if (!guard.Guards.RestrictsAccess || WaysOf(takers) is not { } ways || !budget.TrySpend(CostOf(guard)))
         {
-            return holes;
+            return (holes, doubled);
         }
 
         foreach (ServiceWay own in WaysOf(guarded, guard))
@@ -37,37 +39,43 @@ internal sealed class RewriteReview(IReadOnlyDictionary<string, ServiceRouterEnt
             foreach (ServiceWay other in ways[own.Service].TakeWhile(_ => budget.TrySpend(1)))
             {
                 if ((own.Rewrites || other.Rewrites)
-                    && (takers.Lacks(other.Rule, guard) & (GuardSet.Jwt | GuardSet.Addresses)) != GuardSet.None
-                    && budget.TrySpend(StepsPerPair)
-                    && FindHole(own, other) is { } hole)
+                    && (takers.Lacks(other.Rule, guard) & GuardSet.Access) != GuardSet.None
+                    && FindRequest(own, other, isCovered: false) is { } open)
                 {
-                    holes.Add(hole);
+                    holes.Add(Describe(own, other, open.Line, other.AtRouter(open.Sent), open.AtService));
+                }
+
+                if (other.Rewrites && takers.GetsSecondGuard(other.Rule, guard) && FindRequest(own, other, isCovered: true) is { } covered)
+                {
+                    string deed = $"guards the path {Shortened(covered.AtService)} of the service, and therefore also {covered.Line}";
+                    doubled.Add(new SecondGuard(other.Rule, takers.GuardsOf(other.Rule), deed));
                 }
             }
         }
 
-        return holes;
+        return (holes, doubled);
     }
 
-    private static RewriteHole? FindHole(ServiceWay guarded, ServiceWay open)
+    /// <summary>Finds a request that reaches a guarded path of the service in another way.</summary>
+    /// <param name="isCovered">Whether the gateway applies the guard to it.</param>
+    private (string Line, string Sent, string AtService)? FindRequest(ServiceWay guarded, ServiceWay other, bool isCovered)
     {
-        SampledRule guard = guarded.Rule;
-        foreach (string path in guarded.Paths.Concat(open.Paths))
+        foreach (string path in budget.TrySpend(StepsPerPair) ? guarded.Paths.Concat(other.Paths) : [])
         {
             // Two rules for the very same request are a matter of precedence.
             if (guarded.FindSent(path) is not { } closed
-                || open.FindSent(path) is not { } sent
+                || other.FindSent(path) is not { } sent
                 || sent == closed
                 || !guarded.Protects(closed))
             {
                 continue;
             }
 
-            foreach ((DescribedRequest request, string line) in open.Requests(sent, guard.Match))
+            foreach ((DescribedRequest request, string line) in other.Requests(sent, guarded.Rule.Match))
             {
-                if (!open.IsCovered(request, guarded))
+                if (other.IsCovered(request, guarded) == isCovered)
                 {
-                    return Describe(guarded, open, line, open.AtRouter(sent), path);
+                    return (line, sent, path);
                 }
             }
         }

@@ -9,6 +9,9 @@ internal enum GuardSet
     Jwt = 2,
     Addresses = 4,
     Limits = 8,
+
+    /// <summary>Those that decide who may call.</summary>
+    Access = Jwt | Addresses,
 }
 
 /// <summary>The ways in which a rule or a permission can refuse a request.</summary>
@@ -30,7 +33,13 @@ internal sealed record RuleGuards
     /// <inheritdoc cref="GatewayRule.ExemptFrom"/>
     public IReadOnlyList<string> ExemptFrom { get; init; } = [];
 
-    public bool Restricts => Denies || Jwt is not null || Addresses is not null || Limits is not null;
+    /// <inheritdoc cref="GatewayRule.ExactGuards"/>
+    public bool AreExact { get; init; }
+
+    public bool Restricts => Denies || RestrictsAccess || Limits is not null;
+
+    /// <summary>Whether it has one of <see cref="GuardSet.Access"/>.</summary>
+    public bool RestrictsAccess => Jwt is not null || Addresses is not null;
 
     /// <summary>The addresses and claims that <see cref="Lack"/> compares.</summary>
     public int ItemCount => (Addresses?.Count ?? 0) + (Jwt?.Providers.Sum(static provider => provider.VerifyClaims.Count) ?? 0);

@@ -43,6 +43,16 @@ internal sealed class RuleOrder
             ? _shared.Lack(taker.Guards, guard.Guards)
             : GuardSet.None;
 
+    /// <summary>The guards of one of these rules, with what it gets from its listener's default.</summary>
+    public RuleGuards GuardsOf(SampledRule rule) => rule.Guards.Under(_shared.Default);
+
+    /// <summary>Whether a guard that covers the requests of one of these rules asks for more than that rule's own guards do.</summary>
+    public bool GetsSecondGuard(SampledRule taker, SampledRule guard) =>
+        !taker.Guards.AreExact
+        && GuardsOf(taker) is { RestrictsAccess: true } own
+        && _budget.TrySpend((own.ItemCount + guard.Guards.ItemCount + _shared.ItemCount) / GuardItemsPerStep)
+        && (_shared.LackAtAll(own, guard.Guards) & GuardSet.Access) != GuardSet.None;
+
     /// <returns>Null if no rule matches.</returns>
     public SampledRule? Route(IHttpRequestView request) => CandidatesFor(request.Path, Rules.Length).Find(rule => rule.Matches(request));
 

@@ -5,11 +5,15 @@ namespace K8sConsul.Mesh.Reviews;
 internal sealed class RuleReview(RequestNormalization? normalization)
 {
     private const string Unguarded = "does not guard all its requests";
+    private const string Doubled = "gets a second guard";
+    private const string Impassable = "gets a second guard, and no client can pass both";
 
     private readonly List<RuleWarning> _warnings = [];
 
-    /// <summary>Each guard with a hole, and each rule that opens one, is named at least once. All pairs could be too many.</summary>
-    private readonly List<RuleWarning> _holes = [];
+    /// <summary>Holes and second guards. Each rule on either side is named at least once. All pairs could be too many.</summary>
+    private readonly List<RuleWarning> _pairs = [];
+    private readonly HashSet<(RulePlace, bool IsImpassable)> _doubled = [];
+    private readonly HashSet<(RulePlace, bool IsImpassable)> _doubling = [];
     private readonly HashSet<RulePlace> _opened = [];
     private readonly HashSet<RulePlace> _opening = [];
 
@@ -23,7 +27,7 @@ internal sealed class RuleReview(RequestNormalization? normalization)
 
     public RuleWarning[] Warnings =>
     [
-        .. _holes,
+        .. _pairs,
         .. _warnings.Concat(_idle.Values.OfType<RuleWarning>()).DistinctBy(static warning => (warning.Place, warning.Problem)),
     ];
 
@@ -71,13 +75,19 @@ internal sealed class RuleReview(RequestNormalization? normalization)
     }
 
     /// <summary>Reviews which guards of an order the rules of that or another order get past by a rewrite.</summary>
-    public void AddRewrites(RewriteReview rewrites, RuleOrder takers, RuleOrder guarded)
+    public void AddRewrites(RewriteReview rewrites, RuleOrder takers, RuleOrder guarded, GuardConflicts conflicts)
     {
         foreach (SampledRule guard in rewrites.MayOpen(takers, guarded) ? guarded.Guards : [])
         {
             int refusals = Budget.Refusals;
-            List<RewriteHole> holes = rewrites.FindHoles(guard, guarded, takers);
-            foreach (RewriteHole hole in IsChecked(guard, refusals) ? holes : [])
+            (List<RewriteHole> holes, List<SecondGuard> doubled) = rewrites.Review(guard, guarded, takers);
+            bool isChecked = IsChecked(guard, refusals);
+            foreach (SecondGuard second in isChecked ? doubled : [])
+            {
+                AddSecondGuard(second, guard, conflicts.NoClientPasses(second.Guards, guard.Guards));
+            }
+
+            foreach (RewriteHole hole in isChecked ? holes : [])
             {
                 AddHole(guard, hole.Taker, hole.Deed, isByRewrite: true);
                 if (hole.OfRouter is { } warning)
@@ -100,8 +110,16 @@ internal sealed class RuleReview(RequestNormalization? normalization)
         bool isNewTaker = (isByRewrite ? _openingByRewrite : _opening).Add(taker.Place);
         if (isNewGuard || isNewTaker)
         {
-            _holes.Add(Caused(guard, Unguarded, taker, deed) with { IsByRewrite = isByRewrite });
+            _pairs.Add(Caused(guard, Unguarded, taker, deed) with { IsByRewrite = isByRewrite });
         }
+    }
+
+    /// <summary>Adds a rule whose guards exclude those that its listener has for all requests.</summary>
+    /// <param name="cause">As in <see cref="RuleWarning.Cause"/>.</param>
+    public void AddConflictWithOverride(SampledRule rule, string listener, string cause)
+    {
+        string reason = $"the Override of listener {listener} also applies to {PathMistakes.Shortened(rule.Paths[0])}";
+        _warnings.Add(new RuleWarning(rule.Place, Impassable, reason) { Cause = cause });
     }
 
     /// <summary>Adds rules in a place that no request reaches.</summary>
@@ -126,6 +144,16 @@ internal sealed class RuleReview(RequestNormalization? normalization)
         bool isOwn = taker.Place.Owner == rule.Place.Owner;
         string reason = $"{(isOwn ? name : $"{name} of {taker.Place.Owner}")} {deed}";
         return new RuleWarning(rule.Place, problem, reason) { Cause = isOwn ? string.Empty : taker.Place.Owner };
+    }
+
+    private void AddSecondGuard(SecondGuard second, SampledRule guard, bool isImpassable)
+    {
+        bool isNewRule = _doubled.Add((second.Rule.Place, isImpassable));
+        bool isNewGuard = _doubling.Add((guard.Place, isImpassable));
+        if (isNewRule || isNewGuard)
+        {
+            _pairs.Add(Caused(second.Rule, isImpassable ? Impassable : Doubled, guard, second.Deed) with { IsByRewrite = true });
+        }
     }
 
     private void CheckPath(SampledRule rule)

@@ -11,7 +11,7 @@ public sealed record RuleWarning(RulePlace Place, string Problem, string Reason)
     /// <summary>The other object that causes it, in the form of <see cref="RulePlace.Owner"/>. Empty if there is none.</summary>
     public string Cause { get; init; } = string.Empty;
 
-    /// <summary>Another rule gets past the guard because a request is rewritten, and not because it has precedence.</summary>
+    /// <summary>The two rules meet because a request is rewritten, and not because one has precedence.</summary>
     public bool IsByRewrite { get; init; }
 
     /// <summary>For the status of its owner.</summary>

@@ -18,4 +18,7 @@ internal sealed record SharedGuards(ListenerPolicy Default, ListenerPolicy Overr
         GuardSet lacking = taker.Under(Default).Lack(guard);
         return lacking == GuardSet.None ? lacking : lacking & _always.Lack(guard);
     }
+
+    /// <summary>The same without regard to exceptions, for guards that already have the defaults.</summary>
+    public GuardSet LackAtAll(RuleGuards taker, RuleGuards guard) => (taker with { ExemptFrom = [] }).Lack(guard) & _always.Lack(guard);
 }
