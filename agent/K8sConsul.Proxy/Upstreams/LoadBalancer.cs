@@ -263,8 +263,9 @@ internal sealed class LoadBalancer<T>(
         // The failures of an ejected backend have raised its latency so far that it would never get its probe.
         static bool HasLatency(InstanceRecord record) => record is { Latency.IsKnown: true, Ejection: null };
 
+        // A latency includes the failures. With its share on top, a repaired backend would get too few calls to regain that share.
         double CostOf(T backend) =>
-            (areKnown ? backend.Record.Latency.EstimateAt(now) : 1) * (backend.Active + 1) / WeightOf(backend, followsShares: true);
+            (areKnown ? backend.Record.Latency.EstimateAt(now) : 1) * (backend.Active + 1) / WeightOf(backend, followsShares: !areKnown);
     }
 
     /// <summary>Weighted rendezvous hashing: all proxies agree, and a backend that leaves moves only its own keys.</summary>

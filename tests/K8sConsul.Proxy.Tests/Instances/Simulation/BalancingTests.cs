@@ -67,7 +67,7 @@ public sealed class BalancingTests
     [InlineData(RoundRobin, 5)]
     [InlineData("random", 5)]
     [InlineData("least_request", 5)]
-    [InlineData(PeakEwma, 20)]
+    [InlineData(PeakEwma, 10)]
     public void A_repaired_instance_returns_within_seconds(string policy, int seconds)
     {
         const double Repair = 25;
