@@ -18,12 +18,15 @@ internal readonly record struct PeakLatency(double Milliseconds, TimeSpan At)
 
     public bool IsKnown => Milliseconds > 0;
 
+    /// <summary>A failure has raised it, and not a slow response. The next response then takes back a doubling.</summary>
+    private bool IsPenalty { get; init; }
+
     public double EstimateAt(TimeSpan now) => Milliseconds * WeightAt(now);
 
     public PeakLatency WithResponse(TimeSpan latency, TimeSpan now)
     {
         double weight = WeightAt(now);
-        double average = (Milliseconds * weight) + (latency.TotalMilliseconds * (1 - weight));
+        double average = IsPenalty ? Milliseconds * weight / 2 : (Milliseconds * weight) + (latency.TotalMilliseconds * (1 - weight));
         return Of(Math.Max(average, latency.TotalMilliseconds), now);
     }
 
@@ -32,7 +35,7 @@ internal readonly record struct PeakLatency(double Milliseconds, TimeSpan At)
 
     /// <summary>Each failure or refusal doubles the estimate, or a backend that fails quickly would attract all calls.</summary>
     public PeakLatency WithFailure(TimeSpan waited, TimeSpan now) =>
-        Of(Math.Max(IsKnown ? 2 * EstimateAt(now) : FailingMilliseconds, waited.TotalMilliseconds), now);
+        Of(Math.Max(IsKnown ? 2 * EstimateAt(now) : FailingMilliseconds, waited.TotalMilliseconds), now) with { IsPenalty = true };
 
     private static PeakLatency Of(double milliseconds, TimeSpan now) =>
         new(Math.Clamp(milliseconds, MillisecondsMin, MillisecondsMax), now);

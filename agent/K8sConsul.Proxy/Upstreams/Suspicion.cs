@@ -12,7 +12,7 @@ internal sealed class Suspicion
     /// <summary>So many failures in a row suffice if the siblings have none, as in Envoy.</summary>
     public const int FailuresMin = 5;
 
-    /// <summary>Siblings count as failing at least this share. An instance is then ejected from a failure rate of about a quarter.</summary>
+    /// <summary>Siblings count as failing at least this share. Ejection then begins at a failure rate of about a quarter.</summary>
     private const double SiblingRateMin = 0.05;
 
     /// <summary>So many different requests hardly fail everywhere. A sibling's answer to any request then confirms them.</summary>
