@@ -229,7 +229,8 @@ public sealed class ProxyHost : IAsyncDisposable
             case "/ready":
                 // The startup probe runs in the pod, and puts this text into an Event.
                 return Readiness(withError: CheckAccess(path, connection) is null);
-            case ProxyStatus.Path or ExplainRequest.Path or "/drain" or "/graceful_shutdown" when CheckAccess(path, connection) is { } refusal:
+            case ProxyStatus.Path or ExplainRequest.Path or "/drain" or "/graceful_shutdown"
+                when CheckAccess(path, connection) is { } refusal:
                 return new StatusResponse(HttpStatusCode.Forbidden, refusal);
             case ProxyStatus.Path:
                 // A report on many instances would hold up the traffic of a socket thread.

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
+using K8sConsul.Proxy.Gateways.Api;
 
 namespace K8sConsul.Proxy.Compilation;
 
@@ -15,6 +16,7 @@ internal sealed class BackendCompiler(GatewayModel model, ProxyFeed feed, RouteC
         feed.Upstreams.ToLookup(static it => (it.Upstream.DestinationName, it.Upstream.DestinationPeer));
 
     private readonly Dictionary<string, RouteTable[]> _compiled = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, BackendChains> _chains = new(StringComparer.Ordinal);
 
     /// <summary>The instances of the backends with fixed endpoints. An endpoint that is no IP address with a port is left out.</summary>
     public static ImmutableDictionary<InstanceQuery, IReadOnlyList<CatalogInstance>> FixedInstances(GatewayModel model) => model.Backends
@@ -36,6 +38,17 @@ internal sealed class BackendCompiler(GatewayModel model, ProxyFeed feed, RouteC
         }
 
         return upstreams.Length > 0 ? (backend, upstreams) : null;
+    }
+
+    /// <summary>Those of a backend that cannot be found lead nowhere.</summary>
+    public BackendChains ChainsOf(string name)
+    {
+        if (!_chains.TryGetValue(name, out BackendChains? chains))
+        {
+            chains = _chains[name] = Find(name) is var (_, upstreams) ? new BackendChains(upstreams) : BackendChains.None;
+        }
+
+        return chains;
     }
 
     private static InstanceQuery FixedQuery(GatewayBackend backend) => new(backend.Name, string.Empty) { IsFixed = true };

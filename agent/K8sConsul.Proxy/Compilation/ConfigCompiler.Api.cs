@@ -59,6 +59,7 @@ internal sealed partial class ConfigCompiler
         var rules = new RuleCompiler(backends, _mesh.Http?.Incoming?.RequestNormalization, _warnings)
         {
             HasVariables = isFromEntries,
+            IdentityHeaders = new IdentityHeaderIndex(model, backends),
             ExactGuards = model.ExactGuards || _settings.ExactGuards,
         };
         var hosts = new HostCompiler(rules);

@@ -22,7 +22,10 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
     /// <summary>The keys have no conditions. So the matches of a route's rule, which share its lists, are compiled once.</summary>
     private readonly Dictionary<GatewayRule, (ApiTarget[] Targets, RulePolicy? Policy)> _actions = [];
 
-    private readonly Dictionary<string, BackendChains> _chains = new(StringComparer.Ordinal);
+    /// <summary>By their settings as JSON. A request that has several guards with the same ones is asked about once.</summary>
+    private readonly Dictionary<string, AuthService> _authServices = new(StringComparer.Ordinal);
+
+    public required IdentityHeaderIndex IdentityHeaders { get; init; }
 
     /// <summary>The rules come from config entries, whose header modifiers may have variables.</summary>
     public bool HasVariables { get; init; }
@@ -52,8 +55,7 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
     }
 
     /// <returns>Null if the policy restricts nothing.</returns>
-    public RulePolicy? PolicyOf(ListenerPolicy policy) =>
-        PolicyOf(new GatewayRule { Jwt = policy.Jwt, AllowedAddresses = policy.AllowedAddresses });
+    public RulePolicy? PolicyOf(ListenerPolicy policy) => PolicyOf(policy.ToRule());
 
     /// <param name="defaults">The <see cref="GatewayListener.Default"/> of the rule's listener; null if it restricts nothing.</param>
     public ApiRule Compile(GatewayRule rule, (ListenerPolicy Given, RulePolicy Compiled)? defaults = null)
@@ -86,6 +88,7 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
             Policy = policy,
             Spellings = policy is { Restricts: true } && !ExactGuards ? new SpellingMatcher(matcher) : null,
             HasExactGuards = rule.ExactGuards,
+            IdentityHeaders = IdentityHeaders.Of(rule),
         };
     }
 
@@ -113,7 +116,7 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
     }
 
     private RulePolicy? PolicyOf(GatewayRule rule) =>
-        rule is { AllowedAddresses: null, Cors: null, Limits: null, Jwt: null, Mirrors.Count: 0 } ? null : new RulePolicy
+        rule is { AllowedAddresses: null, Cors: null, Limits: null, Jwt: null, ExternalAuth: null, Mirrors: [] } ? null : new RulePolicy
         {
             AllowedAddresses = rule.AllowedAddresses is { } ranges ? AddressRanges.Parse(ranges) : null,
             Cors = rule.Cors is { } cors ? new CorsPolicy(cors) : null,
@@ -122,8 +125,26 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
             BodyBytesMax = rule.Limits is { MaxRequestBytes: > 0 } limits ? limits.MaxRequestBytes : null,
             Jwt = rule.Jwt,
             JwtProviders = [.. JwtReferences.Of([rule.Jwt])],
+            ExternalAuth = rule.ExternalAuth is { } auth ? AuthServiceOf(auth) : null,
             Mirrors = [.. rule.Mirrors.Select(mirror => MirrorOf(rule, mirror)).OfType<ApiMirror>()],
         };
+
+    /// <summary>If its backend cannot be used, the guard refuses every request.</summary>
+    private AuthService AuthServiceOf(GatewayExternalAuth auth)
+    {
+        string key = Encoding.UTF8.GetString(MeshJson.Serialize(auth));
+        if (!_authServices.TryGetValue(key, out AuthService? service))
+        {
+            var call = new GatewayRule { RequestTimeout = auth.Timeout > TimeSpan.Zero ? auth.Timeout : AuthService.DefaultTimeout };
+            service = _authServices[key] = new AuthService(auth, Forwarding(call, new() { Backend = auth.Service, Weight = 1 }));
+            if (service.Target.Error is { } error)
+            {
+                warnings.Add($"an external authorization guard responds with 500: {error}");
+            }
+        }
+
+        return service;
+    }
 
     /// <returns>Null if its backend cannot be used. The rule works without it.</returns>
     private ApiMirror? MirrorOf(GatewayRule rule, GatewayMirror mirror)
@@ -209,16 +230,11 @@ internal sealed class RuleCompiler(BackendCompiler backends, RequestNormalizatio
             return new ApiTarget(target.Weight) { Error = error };
         }
 
-        if (!_chains.TryGetValue(backend.Name, out BackendChains? chains))
-        {
-            chains = _chains[backend.Name] = new BackendChains(upstreams);
-        }
-
         return Filtered(target.Weight, rule.Filters, target.Filters) with
         {
             Backend = backend.Name,
             Upstreams = upstreams,
-            Chains = chains,
+            Chains = backends.ChainsOf(backend.Name),
             Overrides = OverridesOf(rule) with { UsesHttp2 = backend.UsesHttp2 },
         };
     }

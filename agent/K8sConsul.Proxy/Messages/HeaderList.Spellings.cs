@@ -27,6 +27,12 @@ internal sealed partial class HeaderList
         }
     }
 
+    public void RemoveAllSpellings(string name)
+    {
+        Remove(name);
+        RemoveOtherSpellings(name);
+    }
+
     private int IndexOfOtherSpelling(string name, int start)
     {
         if ((_nameLengths & BitOf(name.Length)) == 0)

@@ -119,6 +119,18 @@ internal sealed partial class HeaderList
 
     public void Add(string name, long value) => Add(name, value.ToString(CultureInfo.InvariantCulture));
 
+    /// <summary>Adds those lines of another list that have this name, or all of them.</summary>
+    public void AddFrom(HeaderList other, string? name = null)
+    {
+        for (int i = 0; i < other.Count; i++)
+        {
+            if (name is null || Ascii.EqualsIgnoreCase(other.NameAt(i), name))
+            {
+                Add(other.NameAt(i), other.ValueAt(i), other.IsSensitiveAt(i));
+            }
+        }
+    }
+
     public void Set(string name, string value)
     {
         Remove(name);

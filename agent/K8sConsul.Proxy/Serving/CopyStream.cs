@@ -4,7 +4,7 @@ using K8sConsul.Proxy.Messages;
 namespace K8sConsul.Proxy.Serving;
 
 /// <summary>Stands in for the caller of a copied request. It has the whole body, and discards the response.</summary>
-internal sealed class CopyStream(ReadOnlyMemory<byte> body, HeaderList? trailers) : HttpStream
+internal class CopyStream(ReadOnlyMemory<byte> body, HeaderList? trailers) : HttpStream
 {
     private ReadOnlyMemory<byte> _unread = body;
 

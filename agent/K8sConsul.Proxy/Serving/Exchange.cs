@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Configuration;
 using K8sConsul.Proxy.Context;
@@ -37,6 +36,7 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     private long? _halfClosedAt;
     private volatile LocalReply? _interruption;
     private JwtVerifiers? _verifiers;
+    private string[] _identityHeaders = [];
     private Http2Error _resetCode = Http2Error.InternalError;
 
     public Connection Connection => connection;
@@ -72,7 +72,10 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     /// <summary>They apply last, and also to the proxy's own responses, so that a script can read why its request failed.</summary>
     public CorsHeaders? Cors { get; set; }
 
-    /// <summary>It is a copy of a client's request, and has no line of its own in the access log.</summary>
+    /// <summary>The <c>Set-Cookie</c> lines of the services that have admitted the request. Its response gets them.</summary>
+    public HeaderList? Cookies { get; set; }
+
+    /// <summary>The proxy has derived it from a client's request. It has no line of its own in the access log.</summary>
     public bool IsCopy => caller is CopyStream;
 
     /// <summary>Null for a client's request.</summary>
@@ -139,6 +142,7 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         DropsUnderscores = DropsUnderscores,
         IsNormalized = true,
         _verifiers = _verifiers,
+        _identityHeaders = _identityHeaders,
     };
 
     /// <summary>Removes the providers' payload headers from the request, and later from its trailers.</summary>
@@ -148,12 +152,20 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
         verifiers.DropPayloadHeaders(request.Headers);
     }
 
+    /// <summary>Removes headers that only an authorization service may set from the request, and later from its trailers.</summary>
+    public void DropIdentityHeaders(string[] names)
+    {
+        _identityHeaders = [.. _identityHeaders, .. names];
+        Array.ForEach(names, request.Headers.RemoveAllSpellings);
+    }
+
     /// <summary>Some servers merge a request's trailers into its headers, so what only a proxy may set is dropped here too.</summary>
     public void SanitizeTrailers(HeaderList trailers)
     {
         RequestRules.SanitizeHeaders(trailers, DropsUnderscores ? "DROP_HEADER" : null);
         TrustedForwarding.DropFromTrailers(trailers);
         _verifiers?.DropPayloadHeaders(trailers);
+        Array.ForEach(_identityHeaders, trailers.RemoveAllSpellings);
     }
 
     /// <summary>The total timeout covers all attempts.</summary>
@@ -395,87 +407,15 @@ internal sealed partial class Exchange(Connection connection, HttpStream caller,
     private void SendHead(MessageHead response)
     {
         Cors?.Apply(response.Headers);
+        if (Cookies is { } cookies)
+        {
+            response.Headers.AddFrom(cookies);
+        }
+
         Response = response;
         GrpcStatus = GrpcFields.StatusOf(response.Headers);
         HasResponseEnded = !response.HasBody;
         caller.SendHead(response);
-    }
-
-    private async ValueTask SendAsync(LocalReply reply, bool toOutsider)
-    {
-        var head = new MessageHead(new HeaderList()) { Status = request.IsGrpc ? 200 : reply.Status };
-        byte[] body = request.IsGrpc || request.Method == "HEAD" ? [] : Encoding.ASCII.GetBytes(reply.Text);
-        head.Headers.Add("Content-Type", request.IsGrpc ? "application/grpc" : "text/plain");
-        head.ContentLength = request.IsGrpc ? null : reply.Text.Length;
-        head.HasBody = body.Length > 0;
-        AddDetails(head, reply, toOutsider);
-        SendHead(head);
-        if (!head.HasBody || TrySendRest(body) || !connection.Listener.TryBeginReplyWait())
-        {
-            return;
-        }
-
-        try
-        {
-            long since = runtime.Time.GetTimestamp();
-            while (!TrySendRest(body) && !caller.IsSendClosed && !Alarm.HasPassed(since, ServerTimeouts.Reply))
-            {
-                caller.Flush();
-                await signal.WaitAsync();
-            }
-        }
-        finally
-        {
-            connection.Listener.EndReplyWait();
-        }
-    }
-
-    /// <returns>Whether the response has ended.</returns>
-    private bool TrySendRest(byte[] body)
-    {
-        BytesSent += caller.SendBody(body.AsSpan((int)BytesSent));
-        if (BytesSent == body.Length)
-        {
-            EndResponse(trailers: null);
-        }
-
-        return HasResponseEnded;
-    }
-
-    private void AddDetails(MessageHead head, LocalReply reply, bool toOutsider)
-    {
-        HeaderList headers = head.Headers;
-        if (request.IsGrpc)
-        {
-            reply.AddGrpcStatus(headers);
-        }
-
-        if (reply.Location is { } location)
-        {
-            headers.Add("Location", location);
-            ModifyResponse(head);
-        }
-
-        if (reply.Header is var (name, value))
-        {
-            headers.Add(name, value);
-        }
-
-        if (!toOutsider)
-        {
-            headers.Add(LocalReply.ProxyStatusHeader, reply.ProxyStatus(Metrics!));
-        }
-
-        if (reply.IsUnprocessed && connection.Caller is { IsOwnProxy: true })
-        {
-            headers.Add(LocalReply.UnprocessedHeader, "1");
-        }
-
-        // A proxy of 2.0 would pass this header on to its application.
-        if (reply.Error == LocalReply.Reset.Error && connection.Caller is { TakesExtensions: true })
-        {
-            headers.Add(LocalReply.ResetHeader, "1");
-        }
     }
 }
 

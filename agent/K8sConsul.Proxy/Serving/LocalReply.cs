@@ -94,6 +94,9 @@ internal sealed record LocalReply(int Status, int GrpcStatus, string Text, Proxy
     /// <summary>A header that belongs to the status, such as <c>Retry-After</c>.</summary>
     public (string Name, string Value)? Header { get; init; }
 
+    /// <summary>Takes the place of <see cref="Text"/>, except for gRPC.</summary>
+    public RelayedResponse? Relayed { get; init; }
+
     /// <summary>No application has received the request.</summary>
     public bool IsUnprocessed { get; init; }
 

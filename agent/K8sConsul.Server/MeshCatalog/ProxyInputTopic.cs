@@ -53,7 +53,8 @@ internal sealed class ProxyInputTopic(MeshOptions options, TimeProvider time, IL
         ];
         (ulong linksIndex, ProxyInput[] links) = LinkInputs.Of(query, state, watches);
         ApiGatewayEntries? api = query.Kind == ServiceKinds.ApiGateway ? ApiGatewayEntries.Find(service, entries) : null;
-        ProxyInput[] routes = query.Kind == ServiceKinds.ApiGateway ? [new(ProxyInput.Routes, service, [.. api?.All ?? []])] : [];
+        ConfigEntry[] apiEntries = api is null ? [] : [.. IdentityHeaderGuard.EntriesOf(api, query.Format)];
+        ProxyInput[] routes = query.Kind == ServiceKinds.ApiGateway ? [new(ProxyInput.Routes, service, apiEntries)] : [];
         (IEnumerable<ProxyInput> upstreams, IReadOnlySet<string>? excluded) = api is null
             ? ImplicitUpstreamsOf(query, allowsByDefault, state, watches)
             : new ImplicitUpstreams(UpstreamInputs.Implicit(api.Services, state, watches));

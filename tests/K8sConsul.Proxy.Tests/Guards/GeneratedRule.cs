@@ -7,6 +7,11 @@ internal sealed record GeneratedRule(string Prefix, bool IsGuard, string? Rewrit
 {
     private const string Jwt = "'JWT':{'Providers':[{'Name':'sso'}]}";
 
+    /// <summary>The same route with guards that ask the service <c>login</c>.</summary>
+    public static string WithExternalAuth(string route) =>
+        route.Replace(Jwt, "'ExternalAuth':{'Service':'login','Path':'/'}")
+            .Replace("'ExemptFrom':['jwt']", "'ExemptFrom':['external-auth']");
+
     /// <summary>It takes only requests with the header x-canary: 1.</summary>
     public bool IsCanary { get; init; }
 

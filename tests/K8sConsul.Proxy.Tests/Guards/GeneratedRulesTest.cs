@@ -17,14 +17,23 @@ public abstract class GeneratedRulesTest : GatewayTest
 
     private const string Gateway = "{'Kind':'api-gateway','Name':'web','Listeners':{'Port':8080,'Protocol':'http'}}";
 
+    private bool _asksService;
+
     /// <param name="replay">For the message of a failure.</param>
-    internal async Task RunAsync(int sitePort, bool atGateway, int seed, int sets, string replay)
+    /// <param name="asksService">At a gateway: the guards ask a service about the token, and do not verify it themselves.</param>
+    internal async Task RunAsync(int sitePort, bool atGateway, int seed, int sets, string replay, bool asksService = false)
     {
+        _asksService = asksService;
         using var issuer = new TestIssuer();
         string provider = "{'Kind':'jwt-provider','Name':'sso'," + issuer.InlineKeys + "}";
         string bearer = issuer.Bearer();
         Sidecar db = AddSidecar("db", sitePort);
         Backends.Add(Models.InMesh("db"));
+        await AddBackendAsync("login", context =>
+        {
+            context.Response.StatusCode = bearer == $"Authorization: {context.Request.Headers.Authorization}\r\n" ? 200 : 401;
+            return Task.CompletedTask;
+        });
         JwtProviders.Add(JwtProvider.Of(Entries(provider)[0])!);
         int port = atGateway ? Port : Web.UpstreamPort;
         var random = new Random(seed);
@@ -68,7 +77,8 @@ public abstract class GeneratedRulesTest : GatewayTest
     /// <returns>For each rule, whether it is a declared exception or a warning names it.</returns>
     private bool[] Use(RuleSet set, Sidecar db, string provider, bool atGateway, bool isExact)
     {
-        ConfigEntry[] written = Entries(atGateway ? set.Route : set.Intentions, Gateway, provider, set.Router);
+        string route = _asksService ? GeneratedRule.WithExternalAuth(set.Route) : set.Route;
+        ConfigEntry[] written = Entries(atGateway ? route : set.Intentions, Gateway, provider, set.Router);
         var entries = new ConfigEntrySet(written);
         Assert.All(written, entry => Assert.Null(entry.Validate()));
         if (atGateway)

@@ -18,7 +18,10 @@ public sealed class RealServerTests : GeneratedRulesTest, IDisposable
     [InlineData("nginx", false)]
     [InlineData("gunicorn", true)]
     [InlineData("gunicorn", false)]
-    public async Task A_guarded_handler_is_reached_only_as_its_authors_know(string server, bool atGateway)
+    [InlineData("express", true, true)]
+    [InlineData("nginx", true, true)]
+    [InlineData("gunicorn", true, true)]
+    public async Task A_guarded_handler_is_reached_only_as_its_authors_know(string server, bool atGateway, bool asksService = false)
     {
         FreshSeed seed = FreshSeed.Take(fallback: 1);
         await using BackgroundProcess site = server switch
@@ -29,7 +32,7 @@ public sealed class RealServerTests : GeneratedRulesTest, IDisposable
         };
         await site.WaitUntilAsync($"{server} serves the site", ServesAsync);
 
-        await RunAsync(_sitePort, atGateway, seed.Value, sets: atGateway ? 120 : 60, seed.Replay);
+        await RunAsync(_sitePort, atGateway, seed.Value, sets: atGateway ? 120 : 60, seed.Replay, asksService);
     }
 
     private async Task<bool> ServesAsync()

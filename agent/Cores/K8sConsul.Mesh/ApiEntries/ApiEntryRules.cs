@@ -62,7 +62,11 @@ internal static class ApiEntryRules
 
     private static string? Policy(ListenerPolicy policy, string protocol) =>
         When(protocol == GatewayListener.Tcp && policy.Jwt is { Providers.Count: > 0 }, "JWT is not supported for the tcp protocol")
-        ?? policy.FindError();
+        ?? When(protocol == GatewayListener.Tcp && policy.ExternalAuth is not null, "ExternalAuth is not supported for the tcp protocol")
+        ?? policy.FindError()
+        ?? AuthService(policy.ExternalAuth);
+
+    private static string? AuthService(GatewayExternalAuth? auth) => auth is null ? null : Name("ExternalAuth.Service", auth.Service);
 
     private static string? CertificateReference(EntryReference reference) =>
         When(
@@ -103,6 +107,7 @@ internal static class ApiEntryRules
                 "URLRewrite needs an exact path or a prefix, and not a regular expression")
             ?? Filters(rule.Filters, rule.ResponseFilters)
             ?? GatewayRuleChecks.Validate(RouteTranslation.SettingsOf(rule.Filters))
+            ?? AuthService(rule.Filters.ExternalAuth)
             ?? Each(rule.Filters.RequestMirrors, static mirror => Within("RequestMirrors: ", ServiceName(mirror.Name)))
             ?? When(rule.Filters.Cors is { AllowOrigins.Count: 0 }, "CORS needs AllowOrigins")
             ?? (rule.Filters.RequestRedirect is { } redirect ? Within("RequestRedirect ", Redirect(redirect, rule)) : null)
@@ -147,6 +152,7 @@ internal static class ApiEntryRules
         ?? When(
             service.Filters is not { ExemptFrom.Count: 0, ExactGuards: false },
             "ExemptFrom and ExactGuards belong to the Filters of the rule")
+        ?? When(service.Filters.ExternalAuth is not null, "ExternalAuth belongs to the Filters of the rule")
         ?? Filters(service.Filters, service.ResponseFilters);
 
     private static string? Filters(RouteFilters request, RouteResponseFilters response) =>

@@ -26,9 +26,11 @@ public sealed class ApiGatewayEntries
     /// <summary>All entries that <see cref="ToModel"/> reads.</summary>
     public IEnumerable<ConfigEntry> All => [Entry, .. Routes.Select(static route => route.Entry), .. Certificates];
 
-    /// <summary>The services that the attached routes lead to, each once.</summary>
-    public IEnumerable<string> Services =>
-        Listeners.SelectMany(RoutesOn).SelectMany(static route => route.Services).Distinct(StringComparer.Ordinal);
+    /// <summary>The services that the attached routes lead to, and those that the listeners ask, each once.</summary>
+    public IEnumerable<string> Services => Listeners.SelectMany(RoutesOn)
+        .SelectMany(static route => route.Services)
+        .Concat(Listeners.SelectMany(static listener => listener.AuthServices()))
+        .Distinct(StringComparer.Ordinal);
 
     internal bool IsValid => _isValid ??= Entry.Validate() is null;
 

@@ -48,6 +48,10 @@ public sealed partial record ApiListener
 
     public string ProtocolOrDefault() => Protocol.Or(GatewayListener.Tcp).ToLowerInvariant();
 
+    /// <summary>The services that its policies ask about requests.</summary>
+    public IEnumerable<string> AuthServices() =>
+        new[] { Default.ExternalAuth, Override.ExternalAuth }.Select(static it => it?.Service ?? "").Where(static name => name.Length > 0);
+
     /// <summary>Consul also writes <c>*</c> for every host.</summary>
     public string HostnameOrEmpty() => Hostname == MeshNames.Wildcard ? string.Empty : Hostname.ToLowerInvariant();
 }

@@ -45,9 +45,9 @@ public sealed class RouteEntry
     /// <summary>Why a write would refuse it; null if it is valid.</summary>
     public string? Error => _error.Value;
 
-    /// <summary>Those of its targets and its mirrors, each once.</summary>
+    /// <summary>Those of its targets, its mirrors and its external authorization, each once.</summary>
     public IEnumerable<string> Services => field ??= Rules
-        .SelectMany(static rule => rule.Targets.Select(static it => it.Backend).Concat(rule.Mirrors.Select(static it => it.Backend)))
+        .SelectMany(static rule => rule.Backends().Append(rule.ExternalAuth?.Service ?? string.Empty))
         .Where(static name => name.Length > 0)
         .Distinct(StringComparer.Ordinal)
         .ToArray();

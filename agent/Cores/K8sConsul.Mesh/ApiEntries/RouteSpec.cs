@@ -148,6 +148,10 @@ public sealed partial record RouteFilters
     [Since(FormatVersion.Release22)]
     public JwtFilter? Jwt { get; init; }
 
+    /// <summary>Null unless another service decides about each request.</summary>
+    [Since(FormatVersion.Release25)]
+    public GatewayExternalAuth? ExternalAuth { get; init; }
+
     [Since(FormatVersion.Release22, IsInformational = true)]
     public GatewayLimits? Limits { get; init; }
 

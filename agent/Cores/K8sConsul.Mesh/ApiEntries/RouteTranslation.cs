@@ -34,6 +34,7 @@ internal static class RouteTranslation
         Mirrors = [.. filters.RequestMirrors.Select(MirrorOf)],
         AllowedAddresses = filters.AllowedAddresses,
         Jwt = filters.WithoutEmptyJwt().Jwt,
+        ExternalAuth = filters.ExternalAuth,
         Limits = filters.Limits,
         ExemptFrom = filters.ExemptFrom,
         ExactGuards = filters.ExactGuards,

@@ -100,8 +100,9 @@ public static class GuardKinds
     public const string Jwt = "jwt";
     public const string Addresses = "addresses";
     public const string Limits = "limits";
+    public const string ExternalAuth = "external-auth";
 
-    public static ValueSet All { get; } = new(Deny, Jwt, Addresses, Limits);
+    public static ValueSet All { get; } = new ValueSet(Deny, Jwt, Addresses, Limits).With(FormatVersion.Release25, ExternalAuth);
 }
 
 public static class IntentionActions

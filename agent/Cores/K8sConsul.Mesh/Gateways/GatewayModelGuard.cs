@@ -43,7 +43,17 @@ public static class GatewayModelGuard
         }
 
         GatewayModel shared = model with { Listeners = [], Backends = [] };
-        return Change(model, (part, text) => (part is GatewayListener ? MarkFor(part, shared) : MarkFor(part)) + text);
+        ILookup<string, string> identityHeaders = IdentityHeaders.ByBackend(model);
+        return Change(model, (part, text) => MarkOf(part) + text);
+
+        string MarkOf(IVersioned part) => part switch
+        {
+            GatewayListener => MarkFor(part, shared),
+
+            // An older gateway would pass on the headers that such a backend trusts, so the rule counts as if it had the guard.
+            GatewayRule rule when rule.Backends().Any(identityHeaders.Contains) => MarkFor(rule with { ExternalAuth = new() }),
+            _ => MarkFor(part),
+        };
     }
 
     /// <returns>Empty if every gateway can enforce the parts.</returns>

@@ -57,6 +57,10 @@ public sealed partial record GatewayRule
     [Since(FormatVersion.Release22)]
     public JwtFilter? Jwt { get; init; }
 
+    /// <summary>Null unless another service decides about each request.</summary>
+    [Since(FormatVersion.Release25)]
+    public GatewayExternalAuth? ExternalAuth { get; init; }
+
     [Since(FormatVersion.Release22, IsInformational = true)]
     public GatewayLimits? Limits { get; init; }
 
@@ -78,6 +82,9 @@ public sealed partial record GatewayRule
     [Since(FormatVersion.Release24, IsInformational = true)]
     public bool ExactGuards { get; init; }
 
+    /// <summary>The names of those that get its requests, or copies of them.</summary>
+    public IEnumerable<string> Backends() => Targets.Select(static it => it.Backend).Concat(Mirrors.Select(static it => it.Backend));
+
     /// <summary>A rule with the same name and match that only responds with an error.</summary>
     public GatewayRule Failing(string error) => new() { Route = Route, Index = Index, Match = Match, Error = error };
 
@@ -86,6 +93,7 @@ public sealed partial record GatewayRule
     {
         Jwt = Jwt is null && !IsExemptFrom(GuardKinds.Jwt) ? defaults.Jwt : null,
         AllowedAddresses = AllowedAddresses is null && !IsExemptFrom(GuardKinds.Addresses) ? defaults.AllowedAddresses : null,
+        ExternalAuth = ExternalAuth is null && !IsExemptFrom(GuardKinds.ExternalAuth) ? defaults.ExternalAuth : null,
     };
 
     private bool IsExemptFrom(string kind) => ExemptFrom.Contains(kind, StringComparer.Ordinal);

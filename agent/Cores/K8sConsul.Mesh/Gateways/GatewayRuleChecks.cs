@@ -12,7 +12,7 @@ public static class GatewayRuleChecks
     /// <summary>For each list of the CORS filter, as in the Gateway API.</summary>
     private const int CorsItemsMax = 64;
 
-    /// <returns>The first error in the rule's redirect, CORS filter, mirrors, addresses, JWT, limits and exemptions; or null.</returns>
+    /// <returns>The first error in the rule's redirect, CORS filter, mirrors, guards and exemptions; or null.</returns>
     public static string? Validate(GatewayRule rule) =>
         (rule.Redirect is { } redirect ? Redirect(redirect) : null)
         ?? (rule.Cors is { } cors ? Within("CORS.", Cors(cors)) : null)
@@ -20,8 +20,9 @@ public static class GatewayRuleChecks
         ?? Each(rule.Mirrors, Mirror)
         ?? (rule.AllowedAddresses is { } addresses ? AllowedAddresses(addresses) : null)
         ?? JwtFilterRules.Validate(rule.Jwt)
+        ?? (rule.ExternalAuth is { } auth ? Within("ExternalAuth.", ExternalAuthRules.Validate(auth)) : null)
         ?? (rule.Limits is { } limits ? Within("Limits.", Limits(limits)) : null)
-        ?? HttpRules.Exemptions(rule.ExemptFrom, GuardKinds.Jwt, GuardKinds.Addresses, GuardKinds.Limits);
+        ?? HttpRules.Exemptions(rule.ExemptFrom, GuardKinds.Jwt, GuardKinds.Addresses, GuardKinds.Limits, GuardKinds.ExternalAuth);
 
     private static string? Redirect(GatewayRedirect redirect) =>
         When(redirect.Status is not (0 or 301 or 302 or 303 or 307 or 308), "the status of a redirect must be 301, 302, 303, 307 or 308")

@@ -11,18 +11,26 @@ public sealed partial record ListenerPolicy
     /// <inheritdoc cref="GatewayRule.AllowedAddresses"/>
     public IReadOnlyList<string>? AllowedAddresses { get; init; }
 
-    public bool Restricts() => Jwt is not null || AllowedAddresses is not null;
+    /// <summary>Null unless another service decides about each request.</summary>
+    [Since(FormatVersion.Release25)]
+    public GatewayExternalAuth? ExternalAuth { get; init; }
+
+    public bool Restricts() => Jwt is not null || AllowedAddresses is not null || ExternalAuth is not null;
+
+    /// <summary>A rule that has only these guards.</summary>
+    public GatewayRule ToRule() => new() { Jwt = Jwt, AllowedAddresses = AllowedAddresses, ExternalAuth = ExternalAuth };
 
     /// <param name="kind">One of the <see cref="GuardKinds"/>.</param>
     public bool Has(string kind) => kind switch
     {
         GuardKinds.Jwt => Jwt is not null,
         GuardKinds.Addresses => AllowedAddresses is not null,
+        GuardKinds.ExternalAuth => ExternalAuth is not null,
         _ => false,
     };
 
     /// <returns>Why it cannot be enforced; null if it is valid.</returns>
-    public string? FindError() => GatewayRuleChecks.Validate(new GatewayRule { Jwt = Jwt, AllowedAddresses = AllowedAddresses });
+    public string? FindError() => GatewayRuleChecks.Validate(ToRule());
 
     /// <summary>Every release accepts a JWT block without providers and ignores it, so it needs no format version.</summary>
     internal ListenerPolicy WithoutEmptyJwt() => Jwt is { Providers.Count: 0 } ? this with { Jwt = null } : this;

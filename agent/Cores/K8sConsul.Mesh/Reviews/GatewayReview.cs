@@ -195,6 +195,7 @@ public sealed class GatewayReview
             ForwardsNothing = rule.Error.Length > 0 || rule.Redirect is not null,
             Jwt = rule.Jwt,
             Addresses = rule.AllowedAddresses,
+            ExternalAuth = rule.ExternalAuth,
             Limits = rule.Limits,
             ExemptFrom = rule.ExemptFrom,
             AreExact = rule.ExactGuards || _hasExactGuards,

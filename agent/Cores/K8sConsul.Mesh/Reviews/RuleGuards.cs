@@ -9,9 +9,10 @@ internal enum GuardSet
     Jwt = 2,
     Addresses = 4,
     Limits = 8,
+    ExternalAuth = 16,
 
     /// <summary>Those that decide who may call.</summary>
-    Access = Jwt | Addresses,
+    Access = Jwt | Addresses | ExternalAuth,
 }
 
 /// <summary>The ways in which a rule or a permission can refuse a request.</summary>
@@ -28,6 +29,8 @@ internal sealed record RuleGuards
 
     public IReadOnlyList<string>? Addresses { get; init; }
 
+    public GatewayExternalAuth? ExternalAuth { get; init; }
+
     public GatewayLimits? Limits { get; init; }
 
     /// <inheritdoc cref="GatewayRule.ExemptFrom"/>
@@ -39,12 +42,13 @@ internal sealed record RuleGuards
     public bool Restricts => Denies || RestrictsAccess || Limits is not null;
 
     /// <summary>Whether it has one of <see cref="GuardSet.Access"/>.</summary>
-    public bool RestrictsAccess => Jwt is not null || Addresses is not null;
+    public bool RestrictsAccess => Jwt is not null || Addresses is not null || ExternalAuth is not null;
 
     /// <summary>The addresses and claims that <see cref="Lack"/> compares.</summary>
     public int ItemCount => (Addresses?.Count ?? 0) + (Jwt?.Providers.Sum(static provider => provider.VerifyClaims.Count) ?? 0);
 
-    public static RuleGuards Of(ListenerPolicy policy) => new() { Jwt = policy.Jwt, Addresses = policy.AllowedAddresses };
+    public static RuleGuards Of(ListenerPolicy policy) =>
+        new() { Jwt = policy.Jwt, Addresses = policy.AllowedAddresses, ExternalAuth = policy.ExternalAuth };
 
     /// <summary>With what a listener's default adds to them.</summary>
     public RuleGuards Under(ListenerPolicy defaults)
@@ -54,8 +58,14 @@ internal sealed record RuleGuards
             return this;
         }
 
-        ListenerPolicy added = new GatewayRule { Jwt = Jwt, AllowedAddresses = Addresses, ExemptFrom = ExemptFrom }.InheritFrom(defaults);
-        return this with { Jwt = Jwt ?? added.Jwt, Addresses = Addresses ?? added.AllowedAddresses };
+        var own = new GatewayRule { Jwt = Jwt, AllowedAddresses = Addresses, ExternalAuth = ExternalAuth, ExemptFrom = ExemptFrom };
+        ListenerPolicy added = own.InheritFrom(defaults);
+        return this with
+        {
+            Jwt = Jwt ?? added.Jwt,
+            Addresses = Addresses ?? added.AllowedAddresses,
+            ExternalAuth = ExternalAuth ?? added.ExternalAuth,
+        };
     }
 
     /// <summary>Those of the other guards that a request gets past if it meets these instead. Limits may differ in size.</summary>
@@ -70,6 +80,7 @@ internal sealed record RuleGuards
         return Unless(!other.Denies, GuardKinds.Deny, GuardSet.Deny)
             | Unless(Requires(other.Jwt), GuardKinds.Jwt, GuardSet.Jwt)
             | Unless(AdmitsOnly(other.Addresses), GuardKinds.Addresses, GuardSet.Addresses)
+            | Unless(Asks(other.ExternalAuth), GuardKinds.ExternalAuth, GuardSet.ExternalAuth)
             | Unless(HasKindsOf(other.Limits), GuardKinds.Limits, GuardSet.Limits);
 
         GuardSet Unless(bool isMet, string kind, GuardSet lacking) =>
@@ -86,6 +97,8 @@ internal sealed record RuleGuards
 
     private bool AdmitsOnly(IReadOnlyList<string>? wanted) =>
         wanted is null || Addresses?.Except(wanted, StringComparer.Ordinal).Any() == false;
+
+    private bool Asks(GatewayExternalAuth? wanted) => wanted is null || ExternalAuth?.AsksLike(wanted) == true;
 
     private bool HasKindsOf(GatewayLimits? wanted) =>
         (wanted is not { MaxRequestBytes: > 0 } || Limits is { MaxRequestBytes: > 0 })

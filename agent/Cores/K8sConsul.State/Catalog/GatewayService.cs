@@ -21,7 +21,7 @@ public sealed record GatewayService(ConfigEntry Gateway, string Service, bool Fr
         IEnumerable<GatewayService> links =
             from listener in gateway.Listeners
             from route in gateway.RoutesOn(listener)
-            from service in route.Services
+            from service in route.Services.Concat(listener.AuthServices())
             from host in route.HostnamesOn(gateway.Entry.Name, listener)
             group host.Length > 0 ? host : MeshNames.Wildcard by (service, listener.Port, Protocol: listener.ProtocolOrDefault()) into hosts
             select new GatewayService(gateway.Entry, hosts.Key.service, FromWildcard: false)

@@ -58,6 +58,7 @@ internal sealed partial class ApiHandler
         }
 
         // 5. Verify the tokens. A covering rule removes none, because the request's own backend may verify it too.
+        MessageHead? withTokens = Array.Exists(guards, HasExternalAuth) ? exchange.Request.Copy() : null;
         foreach (ApiRule guard in guards)
         {
             if (guard.Policy is not { Jwt: { } required } policy)
@@ -67,14 +68,19 @@ internal sealed partial class ApiHandler
 
             bool keepsTokens = !ReferenceEquals(guard, tokenOwner);
             LocalReply? verdict = await JwtStep.CheckAsync(exchange, Service.Jwt, required, policy.JwtProviders, keepsTokens);
-            verdict = verdict?.Because($"{guard.OwnerOf(GuardKinds.Jwt)}: {verdict.Cause ?? verdict.Text}");
-            if (Apply(exchange, guard, GuardKinds.Jwt, verdict) is { } refusal)
+            if (Apply(exchange, guard, GuardKinds.Jwt, Attribute(verdict, guard, GuardKinds.Jwt)) is { } refusal)
             {
                 return await Refuse(exchange, guard, refusal, denialCode: "jwt_claim_missing");
             }
         }
 
-        // 6. Copy the request, last, so that mirrors get only what a backend would.
+        // 6. Ask the authorization services, after all that the gateway can decide by itself.
+        if (withTokens is not null && await AuthorizeAsync(exchange, guards, withTokens, origin) is { } denial)
+        {
+            return denial;
+        }
+
+        // 7. Copy the request, last, so that mirrors get only what a backend would.
         using RequestCopies? copies = rule.Policy is null ? null : CopiesOf(exchange, rule, rule.Policy, guards);
         copies?.Start();
         LocalReply? failure = await Dispatch(exchange, rule, origin);
@@ -102,9 +108,13 @@ internal sealed partial class ApiHandler
         return null;
     }
 
-    /// <summary>A covering rule responds in place of the request's own backend only if it would otherwise ask for a token.</summary>
+    private static LocalReply? Attribute(LocalReply? verdict, ApiRule guard, string kind) =>
+        verdict?.Because($"{guard.OwnerOf(kind)}: {verdict.Cause ?? verdict.Text}");
+
+    /// <summary>A covering rule responds in place of the request's own backend only if it would otherwise ask for credentials.</summary>
     private static CorsPolicy? PreflightPolicyOf(ApiRule rule, ApiRule[] guards) =>
-        rule.Policy?.Cors ?? Array.Find(guards, static guard => guard.Policy is { Cors: not null, Jwt: not null })?.Policy!.Cors;
+        rule.Policy?.Cors
+        ?? Array.Find(guards, static guard => guard.Policy is { Cors: not null } and not { Jwt: null, ExternalAuth: null })?.Policy!.Cors;
 
     /// <summary>The matches of one route's rule can have several policies with the same buckets. A request counts once.</summary>
     private static bool SharesRates(ApiRule guard, ReadOnlySpan<ApiRule> earlier)

@@ -76,7 +76,13 @@ internal sealed partial class ApiHandler
             return Reply(exchange, LocalReply.BadRequest.Because("the request leaves open which path or method a backend reads"));
         }
 
-        // 8. Enforce the policies, before a filter changes the request, and before a redirect tells a client anything.
+        // 8. Drop the headers that the rule's backends take for the word of an authorization service, also if the rule asks none.
+        if (rule.IdentityHeaders.Length > 0)
+        {
+            exchange.DropIdentityHeaders(rule.IdentityHeaders);
+        }
+
+        // 9. Enforce the policies, before a filter changes the request, and before a redirect tells a client anything.
         guards = listener.Override is null ? guards : [.. guards, listener.Override];
         guards = rule.Policy is null ? guards : [.. guards, rule];
         ApiRule tokenOwner = rule.Policy?.Jwt is null ? listener.Override ?? rule : rule;

@@ -30,6 +30,9 @@ internal sealed record ApiRule(string Route, HttpMatcher Matcher, ApiTarget[] Ta
     /// <inheritdoc cref="GatewayRule.ExactGuards"/>
     public bool HasExactGuards { get; init; }
 
+    /// <summary>The <see cref="K8sConsul.Mesh.IdentityHeaders"/> of its backends and mirrors.</summary>
+    public string[] IdentityHeaders { get; init; } = [];
+
     public long TotalWeight { get; } = Targets.Sum(static target => (long)target.Weight);
 
     /// <inheritdoc cref="PathChange.MatchedLength"/>

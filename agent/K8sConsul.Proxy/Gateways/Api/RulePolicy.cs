@@ -23,6 +23,8 @@ internal sealed record RulePolicy
     /// <summary>Those that <see cref="Jwt"/> names, each once.</summary>
     public IReadOnlyList<string> JwtProviders { get; init; } = [];
 
+    public AuthService? ExternalAuth { get; init; }
+
     public ApiMirror[] Mirrors { get; init; } = [];
 
     /// <summary>The rule responds with an error, and the setting that could not be used may have been a restriction.</summary>
@@ -34,7 +36,7 @@ internal sealed record RulePolicy
     public bool HasLimits => this is not { ClientRate: null, Rate: null, BodyBytesMax: null };
 
     /// <summary>Whether the rule can refuse a request.</summary>
-    public bool Restricts => IsInvalid || HasLimits || this is not { AllowedAddresses: null, Jwt: null };
+    public bool Restricts => IsInvalid || HasLimits || this is not { AllowedAddresses: null, Jwt: null, ExternalAuth: null };
 
     /// <summary>The <see cref="GuardKinds"/> that it has, in the order in which they apply.</summary>
     public IEnumerable<string> Kinds => new[]
@@ -42,6 +44,7 @@ internal sealed record RulePolicy
         AllowedAddresses is null ? null : GuardKinds.Addresses,
         HasLimits ? GuardKinds.Limits : null,
         Jwt is null ? null : GuardKinds.Jwt,
+        ExternalAuth is null ? null : GuardKinds.ExternalAuth,
     }.OfType<string>();
 
     /// <summary>With the guards of a listener's policy.</summary>
@@ -53,6 +56,7 @@ internal sealed record RulePolicy
         AllowedAddresses = taken.AllowedAddresses is null ? AllowedAddresses : compiled.AllowedAddresses,
         Jwt = taken.Jwt ?? Jwt,
         JwtProviders = taken.Jwt is null ? JwtProviders : compiled.JwtProviders,
+        ExternalAuth = taken.ExternalAuth is null ? ExternalAuth : compiled.ExternalAuth,
     };
 
     /// <param name="client">Null if it is unknown.</param>

@@ -1,0 +1,40 @@
+namespace K8sConsul.Mesh;
+
+/// <summary>The headers in which the service of a <see cref="GatewayExternalAuth"/> tells a backend who has called.</summary>
+/// <remarks>
+/// A backend trusts them on all its paths, so no client may send them to it, not even through a rule without the guard. They are removed
+/// only for that backend, or the author of one route could take any header from the services of others.
+/// </remarks>
+public static class IdentityHeaders
+{
+    private static readonly string[] _reserved =
+    [
+        "Connection", "Keep-Alive", "Proxy-Connection", "Transfer-Encoding", "TE", "Trailer", "Upgrade", "Expect", "Set-Cookie",
+        "Content-Length", "Content-Type", "Content-Encoding", "Forwarded", "X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host",
+        "X-Forwarded-Port", "X-Forwarded-Client-Cert", "Client-Cert",
+    ];
+
+    /// <summary>Whether a header describes the message or the connection, or changes the request that the guards have judged.</summary>
+    public static bool IsReserved(string name) =>
+        RequestReadings.DependOn(name) || Array.Exists(_reserved, reserved => HeaderSpellings.AreAlike(name, reserved));
+
+    /// <summary>The names that clients must not send, by the name of the backend. A name can occur several times.</summary>
+    public static ILookup<string, string> ByBackend(GatewayModel model)
+    {
+        IEnumerable<(string Backend, GatewayExternalAuth Guard)> guarded =
+            from listener in model.Listeners
+            from rule in listener.Hosts.Select(static host => host.Rules).Distinct().SelectMany(static rules => rules)
+            where (rule.ExternalAuth ?? listener.Default.ExternalAuth ?? listener.Override.ExternalAuth) is not null
+            from guard in new[] { rule.ExternalAuth, listener.Default.ExternalAuth, listener.Override.ExternalAuth }
+            where guard is not null
+            from backend in rule.Backends()
+            select (backend, guard);
+        return guarded.Distinct()
+            .SelectMany(static it => it.Guard.ResponseHeaders.Where(IsOnlyFromService), static (it, name) => (it.Backend, Name: name))
+            .ToLookup(static it => it.Backend, static it => it.Name, StringComparer.Ordinal);
+    }
+
+    /// <summary>Clients bring their own credentials in the other two, also to rules without the guard.</summary>
+    private static bool IsOnlyFromService(string name) =>
+        name != MeshNames.Wildcard && !HeaderSpellings.AreAlike(name, "Authorization") && !HeaderSpellings.AreAlike(name, "Cookie");
+}
