@@ -47,10 +47,27 @@ public static class ExtensionDefinitionWriter
         var fields = new JsonObject
         {
             ["targetRef"] = target,
-            ["default"] = Field(typeof(ListenerPolicy), "A rule gets each of these unless it has its own, or is exempt from it."),
-            ["override"] = Field(typeof(ListenerPolicy), "Every request must pass these, in addition to the guards of its rule."),
+            ["default"] = Guards("A rule gets each of these unless it has its own, or is exempt from it."),
+            ["override"] = Guards("Every request must pass these, in addition to the guards of its rule."),
         };
-        return Write(ExtensionKinds.Policy, "The JWT and the client addresses that the listeners of a Gateway require.", fields);
+        return Write(ExtensionKinds.Policy, "The guards that the listeners of a Gateway apply to their requests.", fields);
+    }
+
+    /// <summary>On Kubernetes, external authorization names its service as a route names a backend.</summary>
+    private static JsonObject Guards(string description)
+    {
+        JsonObject guards = Field(typeof(ListenerPolicy), description);
+        JsonObject auth = guards["properties"]!["externalAuth"]!["properties"]!.AsObject();
+        auth.Remove("service");
+        auth["backendRef"] = MeshDefinitionWriter.Open(new JsonObject
+        {
+            ["group"] = Field(typeof(string), "Empty for a Service."),
+            ["kind"] = Field(typeof(string), "Service, which is the default, or MeshService."),
+            ["name"] = Field(typeof(string), "The name of the service that decides."),
+            ["namespace"] = Field(typeof(string), "Another namespace must have a ReferenceGrant for Gateways."),
+            ["port"] = Field(typeof(int), "The port of a Service."),
+        });
+        return guards;
     }
 
     private static (string Name, string Yaml) ProtectionFilter()
@@ -59,7 +76,8 @@ public static class ExtensionDefinitionWriter
         {
             ["allowedAddresses"] = Field(typeof(IReadOnlyList<string>), "The addresses and CIDR ranges of the clients that are served."),
             ["limits"] = Field(typeof(GatewayLimits), "Limits on the size and the rate of requests. Each pod counts for itself."),
-            ["exemptFrom"] = Field(typeof(IReadOnlyList<string>), "The guards that the rule lacks on purpose: jwt, addresses or limits."),
+            ["exemptFrom"] = Field(
+                typeof(IReadOnlyList<string>), "The guards that the rule lacks on purpose: jwt, addresses, limits or external-auth."),
             ["exactGuards"] = Field(typeof(bool), "No guard of another rule applies to the requests of this one."),
         };
         return Write(ExtensionKinds.ProtectionFilter, "A filter that limits the clients and the requests of a route's rule.", fields);

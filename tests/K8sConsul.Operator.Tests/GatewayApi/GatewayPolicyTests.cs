@@ -39,7 +39,11 @@ public sealed class GatewayPolicyTests
     [InlineData(Http + ", defaults: {" + Jwt + "}", "spec.defaults")]
     [InlineData(Http + ", override: {alowedAddresses: [10.0.0.0/8]}", "alowedAddresses")]
     [InlineData(Http + ", override: {allowedAddresses: []}", "is empty")]
-    [InlineData(Http, "it needs jwt or allowedAddresses")]
+    [InlineData(Http, "it needs jwt, allowedAddresses or externalAuth")]
+    [InlineData(Http + ", default: {externalAuth: {path: /a}}", "needs a backendRef")]
+    [InlineData(Http + ", default: {externalAuth: {service: 'bank/login:80', path: /a}}", "takes no service")]
+    [InlineData(Http + ", default: {externalAuth: {backendRef: {name: web, prot: 80}, path: /a}}", "backendRef.prot")]
+    [InlineData(Http + ", default: {externalAuth: {backendRef: {name: web, port: 80}}}", "Path or PathPrefix")]
     [InlineData(Http + ", default: {" + Office + "}", "another policy sets")]
     public void A_listener_whose_policy_cannot_be_enforced_serves_nothing(string spec, string reason)
     {

@@ -68,7 +68,31 @@ public sealed record FilterSpec(
     RewriteSpec? UrlRewrite,
     MirrorSpec? RequestMirror,
     CorsSpec? Cors,
-    TargetReference? ExtensionRef);
+    TargetReference? ExtensionRef,
+    ExternalAuthSpec? ExternalAuth);
+
+/// <summary>From the API's experimental channel, whose fields may still change.</summary>
+public sealed class ExternalAuthSpec : OpenPart
+{
+    public string? Protocol { get; set; }
+
+    public BackendReference? BackendRef { get; set; }
+
+    public HttpAuthSpec? Http { get; set; }
+
+    public ForwardBodySpec? ForwardBody { get; set; }
+}
+
+public sealed class HttpAuthSpec : OpenPart
+{
+    public string? Path { get; set; }
+
+    public IReadOnlyList<string>? AllowedHeaders { get; set; }
+
+    public IReadOnlyList<string>? AllowedResponseHeaders { get; set; }
+}
+
+public sealed record ForwardBodySpec(int? MaxSize);
 
 public sealed record MirrorSpec(BackendReference? BackendRef, int? Percent, FractionSpec? Fraction);
 

@@ -9,7 +9,7 @@ using K8sConsul.Mesh;
 
 namespace K8sConsul.Operator.GatewayApi.Core;
 
-/// <summary>Resolves the backend references of the routes of one Gateway.</summary>
+/// <summary>Resolves the backend references of the routes and the policies of one Gateway.</summary>
 /// <param name="mesh">Null if the gateway is in no mesh.</param>
 /// <param name="whyNoMesh">The reason for that.</param>
 internal sealed class BackendResolver(
@@ -33,7 +33,8 @@ internal sealed class BackendResolver(
     /// <summary>All that a route was permitted to name, whether they exist or not.</summary>
     public IEnumerable<ObjectKey> Services => _services.Keys.Select(key => key.Service);
 
-    public ResolvedBackend Resolve(KubeRoute route, BackendUse use, BackendReference reference)
+    /// <param name="from">The route, or the Gateway for one of its policies.</param>
+    public ResolvedBackend Resolve(GatewayApiObject from, BackendUse use, BackendReference reference)
     {
         string group = reference.Group ?? "";
         string kind = reference.Kind ?? ServiceKind;
@@ -42,10 +43,11 @@ internal sealed class BackendResolver(
             return Fail("InvalidKind", $"the backend {reference.Name} must be a Service, or a MeshService of {MeshResource.Group}");
         }
 
-        var key = new ObjectKey(reference.Namespace ?? route.Namespace(), reference.Name ?? "");
-        if (!input.Permits(route, group, kind, key))
+        var key = new ObjectKey(reference.Namespace ?? from.Namespace(), reference.Name ?? "");
+        if (!input.Permits(from, group, kind, key))
         {
-            return Fail(NotPermitted, $"no ReferenceGrant in {key.Namespace} lets this route use the {kind} {key.Name}");
+            string user = from is KubeRoute ? "route" : from.Kind;
+            return Fail(NotPermitted, $"no ReferenceGrant in {key.Namespace} lets this {user} use the {kind} {key.Name}");
         }
 
         if (kind == MeshServiceKind)

@@ -7,7 +7,8 @@ namespace K8sConsul.Operator.GatewayApi.Core;
 /// <param name="IsOpaque">The gateway relays the client's bytes, which may be TLS already, so a BackendTLSPolicy does not apply.</param>
 internal sealed record BackendUse(string RouteKind, string Suffix, bool IsOpaque)
 {
-    private static readonly BackendUse _http = new(KubeRoute.HttpKind, "", IsOpaque: false);
+    public static readonly BackendUse Http = new(KubeRoute.HttpKind, "", IsOpaque: false);
+
     private static readonly BackendUse _grpc = new(KubeRoute.GrpcKind, "/grpc", IsOpaque: false);
     private static readonly BackendUse _terminated = new(KubeRoute.TlsKind, "/terminated", IsOpaque: false);
     private static readonly BackendUse _passthrough = new(KubeRoute.TlsKind, "/passthrough", IsOpaque: true);
@@ -23,6 +24,6 @@ internal sealed record BackendUse(string RouteKind, string Suffix, bool IsOpaque
         KubeRoute.GrpcKind => _grpc,
         KubeRoute.TlsKind => listener?.Tls is null ? _passthrough : _terminated,
         KubeRoute.TcpKind => _tcp,
-        _ => _http,
+        _ => Http,
     };
 }

@@ -33,9 +33,9 @@ internal sealed class GatewayListeners
     }
 
     public static IReadOnlyList<ListenerPlan> Plan(
-        KubeGateway gateway, GatewayApiInput input, AuthorityResolver authorities, ExtensionResolver extensions)
+        KubeGateway gateway, GatewayApiInput input, AuthorityResolver authorities, GatewayPolicies policies)
     {
-        var listeners = new GatewayListeners(input, authorities, new GatewayPolicies(gateway, input, extensions));
+        var listeners = new GatewayListeners(input, authorities, policies);
         foreach (ListenerSource source in ListenerSource.AllOf(gateway, input))
         {
             listeners.Add(source);

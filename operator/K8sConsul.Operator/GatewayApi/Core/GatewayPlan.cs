@@ -28,12 +28,14 @@ internal sealed class GatewayPlan
         _authorities = new AuthorityResolver(input);
         string own = gateway.Namespace();
         _extensions = new ExtensionResolver(input, [.. new[] { own, Mesh?.Namespace ?? own }.Distinct(StringComparer.Ordinal)]);
-        Listeners = [.. GatewayListeners.Plan(gateway, input, _authorities, _extensions).Select(listener => new ListenerRoutes(listener))];
+        var policies = new TlsPolicyResolver(input, _authorities, ClientCertificate);
+        _backends = new BackendResolver(input, endpoints, policies, Mesh, whyNoMesh);
+
+        var guards = new GatewayPolicies(gateway, input, _extensions, _backends);
+        Listeners = [.. GatewayListeners.Plan(gateway, input, _authorities, guards).Select(listener => new ListenerRoutes(listener))];
         Overlapping = ListenerPorts.FindOverlapping(Listeners.Select(one => one.Listener));
         Refusal = invalidParameters ?? CheckSpec();
 
-        var policies = new TlsPolicyResolver(input, _authorities, ClientCertificate);
-        _backends = new BackendResolver(input, endpoints, policies, Mesh, whyNoMesh);
         Attachments = Attach(routes);
         Policies = [.. policies.OutcomesFor(PolicyTargets())];
         PlainTextWarnings = FindPlainText(policies);
@@ -155,8 +157,13 @@ internal sealed class GatewayPlan
         ];
     }
 
-    private IEnumerable<ObjectKey> PolicyTargets() => Listeners.SelectMany(one => one.Routes).Distinct()
-        .SelectMany(route => route.Backends)
+    private static IEnumerable<ResolvedBackend> BackendsOf(IReadOnlyList<ListenerRoutes> listeners) =>
+    [
+        .. listeners.SelectMany(one => one.Routes).Distinct().SelectMany(route => route.Backends),
+        .. listeners.SelectMany(one => one.Listener.Guards.Backends),
+    ];
+
+    private IEnumerable<ObjectKey> PolicyTargets() => BackendsOf(Listeners)
         .Select(backend => backend.PolicyTarget)
         .OfType<ObjectKey>()
         .Distinct();
@@ -182,7 +189,7 @@ internal sealed class GatewayPlan
     {
         ListenerRoutes[] served = [.. Listeners.Where(one => one.Listener.IsServed)];
         ResolvedRoute[] routes = [.. served.SelectMany(one => one.Routes).Distinct()];
-        ResolvedBackend[] backends = [.. routes.SelectMany(route => route.Backends)];
+        ResolvedBackend[] backends = [.. BackendsOf(served)];
         IEnumerable<GatewayAuthority?> authorities =
             served.Select(one => one.Listener.Tls?.Clients?.Authority).Concat(backends.Select(backend => backend.Authority));
         IEnumerable<JwtProvider> providers =

@@ -6,7 +6,7 @@ using K8sConsul.Mesh;
 namespace K8sConsul.Operator.GatewayApi.Core;
 
 /// <summary>Finds the GatewayPolicies of each listener of one Gateway.</summary>
-internal sealed class GatewayPolicies(KubeGateway gateway, GatewayApiInput input, ExtensionResolver extensions)
+internal sealed class GatewayPolicies(KubeGateway gateway, GatewayApiInput input, ExtensionResolver extensions, BackendResolver backends)
 {
     private readonly GatewayPolicyResource[] _policies =
     [
@@ -32,10 +32,13 @@ internal sealed class GatewayPolicies(KubeGateway gateway, GatewayApiInput input
                     return ListenerGuards.None with { Fault = new Objection("UnsupportedValue", message) };
                 }
 
+                ResolvedBackend? ofDefault = Resolve(policy.DefaultBackend, listener);
+                ResolvedBackend? ofOverride = Resolve(policy.OverrideBackend, listener);
                 guards = guards with
                 {
-                    Default = Merge(guards.Default, policy.Default, listener),
-                    Override = Merge(guards.Override, policy.Override, listener),
+                    Default = Merge(guards.Default, policy.Default, ofDefault, listener),
+                    Override = Merge(guards.Override, policy.Override, ofOverride, listener),
+                    Backends = [.. guards.Backends.Append(ofDefault).Append(ofOverride).OfType<ResolvedBackend>()],
                 };
             }
         }
@@ -54,19 +57,31 @@ internal sealed class GatewayPolicies(KubeGateway gateway, GatewayApiInput input
             return $"a listener with the protocol {listener.Protocol} cannot require a JWT";
         }
 
+        if (policy.Listener is not null && !listener.SpeaksHttp() && (policy.DefaultBackend ?? policy.OverrideBackend) is not null)
+        {
+            return $"a listener with the protocol {listener.Protocol} cannot have externalAuth";
+        }
+
         return Overlap(earlier.Default, policy.Default) || Overlap(earlier.Override, policy.Override)
             ? "another policy sets one of its fields for this listener"
             : null;
 
         static bool Overlap(ListenerPolicy first, ListenerPolicy second) =>
             (first.Jwt is not null && second.Jwt is not null)
+            || (first.ExternalAuth is not null && second.ExternalAuth is not null)
             || (first.AllowedAddresses is not null && second.AllowedAddresses is not null);
     }
 
     /// <summary>The JWT of a policy for all listeners applies to those that take HTTP.</summary>
-    private static ListenerPolicy Merge(ListenerPolicy earlier, ListenerPolicy next, ListenerSpec listener) => new()
+    /// <param name="asked">The backend of the next one's external authorization; null if none applies.</param>
+    private static ListenerPolicy Merge(ListenerPolicy earlier, ListenerPolicy next, ResolvedBackend? asked, ListenerSpec listener) => new()
     {
         Jwt = listener.SpeaksHttp() ? earlier.Jwt ?? next.Jwt : null,
         AllowedAddresses = earlier.AllowedAddresses ?? next.AllowedAddresses,
+        ExternalAuth = earlier.ExternalAuth ?? asked?.AskedBy(next.ExternalAuth!),
     };
+
+    /// <summary>Like a JWT, external authorization applies only to the listeners that take HTTP.</summary>
+    private ResolvedBackend? Resolve(BackendReference? reference, ListenerSpec listener) =>
+        reference is not null && listener.SpeaksHttp() ? backends.Resolve(gateway, BackendUse.Http, reference) : null;
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
@@ -12,6 +13,7 @@ internal sealed class GatewayPolicyResource
 {
     private static readonly string[] _fields = ["targetRef", "default", "override"];
     private static readonly string[] _targetFields = ["group", "kind", "name", "namespace", "sectionName"];
+    private static readonly string[] _backendFields = ["group", "kind", "name", "namespace", "port"];
 
     public GatewayPolicyResource(MeshResource resource)
     {
@@ -21,8 +23,8 @@ internal sealed class GatewayPolicyResource
         Listener = TextOf(target, "sectionName");
         try
         {
-            Default = Decode(MemberOf(resource.Spec, "default"));
-            Override = Decode(MemberOf(resource.Spec, "override"));
+            (Default, DefaultBackend) = Decode(MemberOf(resource.Spec, "default"));
+            (Override, OverrideBackend) = Decode(MemberOf(resource.Spec, "override"));
             Error = FindUnknown("spec", resource.Spec, _fields)
                 ?? FindUnknown("spec.targetRef", target, _targetFields)
                 ?? FindError(target);
@@ -47,6 +49,12 @@ internal sealed class GatewayPolicyResource
 
     public ListenerPolicy Override { get; } = new();
 
+    /// <summary>The reference of the default's external authorization; null if it has none.</summary>
+    public BackendReference? DefaultBackend { get; }
+
+    /// <summary>The same for the override.</summary>
+    public BackendReference? OverrideBackend { get; }
+
     /// <summary>Null if it is valid.</summary>
     public string? Error { get; }
 
@@ -56,8 +64,44 @@ internal sealed class GatewayPolicyResource
     private static string? TextOf(JsonElement? parent, string name) =>
         MemberOf(parent, name) is { ValueKind: JsonValueKind.String } text && text.GetString() is { Length: > 0 } value ? value : null;
 
-    private static ListenerPolicy Decode(JsonElement? json) =>
-        json is { ValueKind: not JsonValueKind.Null } given ? MeshTree.Decode<ListenerPolicy>(MeshJson.ToTree(given), strict: true) : new();
+    /// <summary>In place of the field <c>service</c>, external authorization has a <c>backendRef</c>, to which grants apply.</summary>
+    private static (ListenerPolicy Policy, BackendReference? Backend) Decode(JsonElement? json)
+    {
+        if (json is not { ValueKind: not JsonValueKind.Null } given)
+        {
+            return (new(), null);
+        }
+
+        BackendReference? backend = ReferenceOf(MemberOf(MemberOf(given, "externalAuth"), "backendRef"));
+        if (backend is not null)
+        {
+            JsonNode rest = JsonNode.Parse(given.GetRawText())!;
+            rest["externalAuth"]!.AsObject().Remove("backendRef");
+            given = JsonElement.Parse(rest.ToJsonString());
+        }
+
+        ListenerPolicy policy = MeshTree.Decode<ListenerPolicy>(MeshJson.ToTree(given), strict: true);
+        if (policy.ExternalAuth is not { } guard)
+        {
+            return (policy, null);
+        }
+
+        return backend is { Name: { } name } && guard.Service.Length == 0
+            ? (policy with { ExternalAuth = guard with { Service = name } }, backend)
+            : throw new MeshFormatException("externalAuth needs a backendRef with a name, and takes no service");
+    }
+
+    private static BackendReference? ReferenceOf(JsonElement? json)
+    {
+        if (FindUnknown("externalAuth.backendRef", json, _backendFields) is { } unknown)
+        {
+            throw new MeshFormatException(unknown);
+        }
+
+        int? port = MemberOf(json, "port") is { ValueKind: JsonValueKind.Number } given && given.TryGetInt32(out int value) ? value : null;
+        return json is null ? null : new BackendReference(
+            TextOf(json, "group"), TextOf(json, "kind"), TextOf(json, "namespace"), TextOf(json, "name"), port, Weight: null, Filters: []);
+    }
 
     private static string? FindUnknown(string path, JsonElement? parent, string[] known)
     {
@@ -79,6 +123,6 @@ internal sealed class GatewayPolicyResource
 
         return Default.Restricts() || Override.Restricts()
             ? Default.FindError() ?? Override.FindError()
-            : "it needs jwt or allowedAddresses, in default or in override";
+            : "it needs jwt, allowedAddresses or externalAuth, in default or in override";
     }
 }

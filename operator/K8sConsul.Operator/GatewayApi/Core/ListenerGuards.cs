@@ -9,4 +9,7 @@ internal sealed record ListenerGuards(
     ListenerPolicy Default, ListenerPolicy Override, IReadOnlyList<JwtProvider> Providers, Objection? Fault)
 {
     public static ListenerGuards None { get; } = new(new(), new(), [], Fault: null);
+
+    /// <summary>Those that its external authorization asks.</summary>
+    public IReadOnlyList<ResolvedBackend> Backends { get; init; } = [];
 }

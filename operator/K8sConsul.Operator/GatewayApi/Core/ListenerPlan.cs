@@ -35,7 +35,8 @@ internal sealed class ListenerPlan
         Objection? invalidKind = Array.Find(asked, kind => !Supports(kind)) is { } unknown
             ? new Objection("InvalidRouteKinds", $"routes of the kind {unknown.Kind} are not supported with the protocol {spec.Protocol}")
             : null;
-        Unresolved = Tls?.Unresolved ?? invalidKind ?? Tls?.BadRenewal;
+        Objection? unresolvedGuard = guards.Backends.Select(backend => backend.Fault).OfType<Objection>().FirstOrDefault();
+        Unresolved = Tls?.Unresolved ?? invalidKind ?? unresolvedGuard ?? Tls?.BadRenewal;
     }
 
     /// <summary>The Gateway or the ListenerSet.</summary>

@@ -45,7 +45,7 @@ internal sealed class ResolvedRoute
     /// <summary>One for each match.</summary>
     public IReadOnlyList<GatewayRule> Rules => _rules;
 
-    /// <summary>One for each reference, including those of mirrors.</summary>
+    /// <summary>One for each reference, including those of mirrors and of external authorization.</summary>
     public IReadOnlyList<ResolvedBackend> Backends => _backends;
 
     public IReadOnlyList<JwtProvider> Providers => _providers;
@@ -68,8 +68,9 @@ internal sealed class ResolvedRoute
     {
         ResolvedBackend[] targets = [.. rule.Backends.Select(reference => _backendResolver.Resolve(_route.Source, _use, reference))];
         ResolvedBackend[] mirrors = [.. rule.Mirrors.Select(reference => _backendResolver.Resolve(_route.Source, _use, reference))];
+        ResolvedBackend? auth = rule.AuthBackend is { } asked ? _backendResolver.Resolve(_route.Source, BackendUse.Http, asked) : null;
         _bytes += rule.Bytes;
-        foreach (ResolvedBackend one in targets.Concat(mirrors))
+        foreach (ResolvedBackend one in targets.Concat(mirrors).Append(auth).OfType<ResolvedBackend>())
         {
             _backends.Add(one);
             Unresolved ??= one.Fault;
@@ -78,6 +79,7 @@ internal sealed class ResolvedRoute
 
         return rule.Action with
         {
+            ExternalAuth = auth?.AskedBy(rule.Action.ExternalAuth!),
             Targets =
             [
                 .. rule.Action.Targets.Zip(

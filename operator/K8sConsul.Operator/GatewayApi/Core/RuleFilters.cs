@@ -29,6 +29,10 @@ internal sealed class RuleFilters
                     Action = Action with { Mirrors = [.. Action.Mirrors, MirrorOf(mirror)] };
                     _mirrorBackends.Add(backend);
                     break;
+                case { Type: "ExternalAuth", ExternalAuth: { BackendRef: { } backend } auth } when Action.ExternalAuth is null:
+                    Action = Action with { ExternalAuth = ExternalAuthOf(auth) };
+                    AuthBackend = backend;
+                    break;
                 case { Type: "ExtensionRef", ExtensionRef: { } reference } when ExtensionResolver.IsKnown(reference):
                     AddExtension(reference);
                     break;
@@ -47,6 +51,9 @@ internal sealed class RuleFilters
     /// <inheritdoc cref="TranslatedRule.Mirrors"/>
     public IReadOnlyList<BackendReference> MirrorBackends => _mirrorBackends;
 
+    /// <inheritdoc cref="TranslatedRule.AuthBackend"/>
+    public BackendReference? AuthBackend { get; }
+
     /// <inheritdoc cref="TranslatedRule.Extensions"/>
     public IReadOnlyList<TargetReference> Extensions => _extensions;
 
@@ -59,6 +66,26 @@ internal sealed class RuleFilters
         ExposeHeaders = cors.ExposeHeaders ?? [],
         MaxAge = cors.MaxAge ?? 0,
     };
+
+    /// <summary>The API copies all headers of the response if the filter lists none.</summary>
+    private static GatewayExternalAuth ExternalAuthOf(ExternalAuthSpec auth)
+    {
+        if (auth.Protocol != "HTTP" || auth.ForwardBody?.MaxSize > 0)
+        {
+            throw new UnsupportedValueException("ExternalAuth is supported only with the protocol HTTP, and without forwardBody");
+        }
+
+        HttpAuthSpec http = auth.Http ?? new();
+        TranslatedRoute.RefuseUnknownFields(auth);
+        TranslatedRoute.RefuseUnknownFields(http);
+        return new GatewayExternalAuth
+        {
+            Service = auth.BackendRef!.Name ?? "",
+            PathPrefix = http.Path is [_, ..] path ? path : "/",
+            RequestHeaders = http.AllowedHeaders ?? [],
+            ResponseHeaders = http.AllowedResponseHeaders is [_, ..] listed ? listed : [MeshNames.Wildcard],
+        };
+    }
 
     private static GatewayMirror MirrorOf(MirrorSpec mirror) => mirror switch
     {

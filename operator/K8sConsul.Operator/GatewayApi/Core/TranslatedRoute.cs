@@ -33,8 +33,9 @@ internal sealed class TranslatedRoute
 
     public IReadOnlyList<TranslatedRule> Rules { get; }
 
-    /// <summary>Whether a rule has a custom filter, or is not enforced because of something that may be one.</summary>
-    public bool MayRestrictAccess => Rules.Any(rule => rule.Extensions.Count > 0 || rule.Action.Error.Length > 0);
+    /// <summary>Whether a rule has a filter that can refuse, or is not enforced because of something that may be one.</summary>
+    public bool MayRestrictAccess =>
+        Rules.Any(rule => rule.Extensions.Count > 0 || rule.AuthBackend is not null || rule.Action.Error.Length > 0);
 
     /// <summary>The faults of all rules in one message, or null.</summary>
     public string? Faults => Rules.Select(rule => rule.Fault).OfType<string>().ToArray() is [_, ..] all ? string.Join("; ", all) : null;
@@ -67,9 +68,11 @@ internal sealed class TranslatedRoute
         try
         {
             var filters = new RuleFilters(rule.Filters);
-            return new TranslatedRule(matches, ActionOf(rule, filters, matches) with { Route = name, Index = index }, rule.BackendRefs, fault)
+            GatewayRule action = ActionOf(rule, filters, matches) with { Route = name, Index = index };
+            return new TranslatedRule(matches, action, rule.BackendRefs, fault)
             {
                 Mirrors = filters.MirrorBackends,
+                AuthBackend = filters.AuthBackend,
                 Extensions = filters.Extensions,
             };
         }
@@ -131,7 +134,7 @@ internal sealed class TranslatedRoute
             ? timeout
             : throw new UnsupportedValueException($"the timeout \"{text}\" is not a duration of at most {TimeoutMax.TotalHours}h");
 
-    private static void RefuseUnknownFields(OpenPart part)
+    public static void RefuseUnknownFields(OpenPart part)
     {
         if (part.UnknownFields?.Keys.FirstOrDefault() is { } field)
         {

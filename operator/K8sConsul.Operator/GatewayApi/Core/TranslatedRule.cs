@@ -12,6 +12,9 @@ internal sealed record TranslatedRule(
     /// <summary>The reference of each of the action's mirrors.</summary>
     public IReadOnlyList<BackendReference> Mirrors { get; init; } = [];
 
+    /// <summary>The reference of the action's external authorization; null if it has none.</summary>
+    public BackendReference? AuthBackend { get; init; }
+
     /// <summary>The custom filters, which are not yet part of the action. Each is of another known kind.</summary>
     public IReadOnlyList<TargetReference> Extensions { get; init; } = [];
 
