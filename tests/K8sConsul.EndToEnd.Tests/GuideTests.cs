@@ -8,7 +8,7 @@ namespace K8sConsul.EndToEnd.Tests;
 /// </summary>
 public sealed class GuideTests
 {
-    private static readonly string[] _documentedPorts = ["8080", "8443", "8500", "8600", "9001", "9002", "9102", "9191"];
+    private static readonly string[] _documentedPorts = ["8080", "8443", "8500", "8600", "9001", "9002", "9102", "9191", "9300"];
 
     /// <summary>These need Vault, several datacenters or many proxies.</summary>
     private static readonly string[] _slowPages = ["datacenters", "mesh-gateway", "peering", "terminating-gateway", "vault-ca", "zones"];
