@@ -30,7 +30,7 @@ public sealed class GatewayLoginTests(Browser browser) : IAsyncDisposable
 
     [Theory]
     [InlineData(""" "Path": "/oauth2/auth", "SignInURL": "/oauth2/sign_in" """)]
-    [InlineData(""" "PathPrefix": "/", "RequestHeaders": ["Cookie"] """)]
+    [InlineData(""" "PathPrefix": "/check", "RequestHeaders": ["Cookie"] """)]
     public async Task A_user_logs_in_returns_to_their_page_and_logs_out(string contract)
     {
         BackgroundProcess login = StartLoginService();

@@ -110,6 +110,18 @@ public sealed class ExternalAuthTests : GatewayTest
         Assert.Equal(expected == 200 ? 1 : 0, _served.Count);
     }
 
+    [Fact]
+    public async Task The_status_200_of_a_failed_gRPC_call_admits_nothing()
+    {
+        _decide = context => Task.FromResult(context.Response.Headers["grpc-status"] = "14");
+        await ServeAsync(_guard with { RequestHeaders = ["Content-Type"] });
+
+        using HttpResponseMessage response = await SendAsync("/", isGrpc: true);
+
+        Assert.DoesNotContain("application/grpc", Assert.Single(_asked));
+        Assert.Empty(_served);
+    }
+
     [Theory]
     [InlineData(5, false)]
     [InlineData(KeepingStream.BodyBytesMax, false)]

@@ -53,6 +53,12 @@ internal sealed class AuthService(GatewayExternalAuth settings, ApiTarget target
         // HTTP/2 clients send each cookie in a line of its own.
         headers.Join("Cookie");
 
+        // Proxies and servers report the failure of a gRPC call with status 200, so the question must not look like one.
+        if (sent.IsGrpc)
+        {
+            headers.Remove("Content-Type");
+        }
+
         // Services judge by these, so no value of the client's may remain in them. That includes its own X-Forwarded-For.
         Replace("X-Forwarded-For", client?.ToString() ?? "unknown");
         Replace("X-Real-IP", client?.ToString() ?? "unknown");
@@ -86,6 +92,7 @@ internal sealed class AuthService(GatewayExternalAuth settings, ApiTarget target
         string cause = $"{settings.Service} has responded with status {status}";
         return status switch
         {
+            _ when GrpcFields.StatusOf(response.Headers) > 0 => Unavailable.Because($"{settings.Service} has responded with a gRPC error"),
             200 => null,
             > 200 and < 300 when settings.Path.Length > 0 => null,
             < 200 or >= 500 => Unavailable.Because(cause),
