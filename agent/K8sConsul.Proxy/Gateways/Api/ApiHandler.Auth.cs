@@ -17,13 +17,13 @@ internal sealed partial class ApiHandler
         List<(AuthService Service, MessageHead Response)> admissions = [];
         foreach (ApiRule guard in guards.Where(HasExternalAuth).DistinctBy(static it => it.Policy!.ExternalAuth))
         {
-            AuthService service = guard.Policy!.ExternalAuth!;
+            AuthService auth = guard.Policy!.ExternalAuth!;
             var kept = new KeepingStream();
-            LocalReply? verdict = await AskAsync(exchange, service, service.QuestionAbout(sent, exchange.ClientAddress, origin), kept)
-                ?? service.Judge(kept.Response!, kept.Body, sent, origin);
+            LocalReply? verdict = await AskAsync(exchange, auth, auth.QuestionAbout(sent, exchange.ClientAddress, origin), kept)
+                ?? auth.Judge(kept.Response!, kept.Body, sent, origin);
             if (verdict is null)
             {
-                admissions.Add((service, kept.Response!));
+                admissions.Add((auth, kept.Response!));
 
                 // A service that has renewed a session may no longer accept the old cookie, even if another one refuses now.
                 (exchange.Cookies ??= new HeaderList()).AddFrom(kept.Response!.Headers, "Set-Cookie");
@@ -43,25 +43,25 @@ internal sealed partial class ApiHandler
     private static void AddIdentities(Exchange exchange, List<(AuthService Service, MessageHead Response)> admissions)
     {
         exchange.DropIdentityHeaders([.. admissions.SelectMany(static it => it.Service.ListedHeaders)]);
-        foreach ((AuthService service, MessageHead response) in admissions)
+        foreach ((AuthService auth, MessageHead response) in admissions)
         {
-            string[] names = service.IdentityIn(response);
+            string[] names = auth.IdentityIn(response);
             exchange.DropIdentityHeaders(names);
             Array.ForEach(names, name => exchange.Request.Headers.AddFrom(response.Headers, name));
         }
     }
 
     /// <returns>Null if the service itself has responded, and the stream has its whole response.</returns>
-    private async ValueTask<LocalReply?> AskAsync(Exchange exchange, AuthService service, MessageHead question, KeepingStream kept)
+    private async ValueTask<LocalReply?> AskAsync(Exchange exchange, AuthService auth, MessageHead question, KeepingStream kept)
     {
-        if (service.Target.Error is { } error)
+        if (auth.Target.Error is { } error)
         {
             return LocalReply.InvalidRoute.Because(error);
         }
 
         try
         {
-            return await exchange.WaitAsync(token => CallAsync(exchange.Copy(question, kept), service.Target, token));
+            return await exchange.WaitAsync(token => CallAsync(exchange.Copy(question, kept), auth.Target, token));
         }
         catch (InterruptedException interrupted)
         {
