@@ -26,7 +26,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: The JWT and the client addresses that the listeners of a Gateway require.
+          description: The guards that the listeners of a Gateway apply to their requests.
           properties:
             apiVersion:
               type: string
@@ -89,6 +89,45 @@ spec:
                       type: array
                       items:
                         type: string
+                    externalAuth:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        path:
+                          type: string
+                        pathPrefix:
+                          type: string
+                        signInURL:
+                          type: string
+                        requestHeaders:
+                          type: array
+                          items:
+                            type: string
+                        responseHeaders:
+                          type: array
+                          items:
+                            type: string
+                        timeout:
+                          type: string
+                        backendRef:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            group:
+                              type: string
+                              description: Empty for a Service.
+                            kind:
+                              type: string
+                              description: Service, which is the default, or MeshService.
+                            name:
+                              type: string
+                              description: The name of the service that decides.
+                            namespace:
+                              type: string
+                              description: Another namespace must have a ReferenceGrant for Gateways.
+                            port:
+                              type: integer
+                              description: The port of a Service.
                   description: A rule gets each of these unless it has its own, or is exempt from it.
                 override:
                   type: object
@@ -122,4 +161,43 @@ spec:
                       type: array
                       items:
                         type: string
+                    externalAuth:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        path:
+                          type: string
+                        pathPrefix:
+                          type: string
+                        signInURL:
+                          type: string
+                        requestHeaders:
+                          type: array
+                          items:
+                            type: string
+                        responseHeaders:
+                          type: array
+                          items:
+                            type: string
+                        timeout:
+                          type: string
+                        backendRef:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            group:
+                              type: string
+                              description: Empty for a Service.
+                            kind:
+                              type: string
+                              description: Service, which is the default, or MeshService.
+                            name:
+                              type: string
+                              description: The name of the service that decides.
+                            namespace:
+                              type: string
+                              description: Another namespace must have a ReferenceGrant for Gateways.
+                            port:
+                              type: integer
+                              description: The port of a Service.
                   description: Every request must pass these, in addition to the guards of its rule.

@@ -74,7 +74,7 @@ spec:
                   type: array
                   items:
                     type: string
-                  description: 'The guards that the rule lacks on purpose: jwt, addresses or limits.'
+                  description: 'The guards that the rule lacks on purpose: jwt, addresses, limits or external-auth.'
                 exactGuards:
                   type: boolean
                   description: No guard of another rule applies to the requests of this one.

@@ -130,6 +130,8 @@ spec:
                             type: string
                           attemptTimeout:
                             type: string
+                          responseHeaderTimeout:
+                            type: string
                           numRetries:
                             type: integer
                           retryOnConnectFailure:
