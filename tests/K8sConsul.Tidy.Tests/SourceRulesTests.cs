@@ -25,6 +25,7 @@ public sealed partial class SourceRulesTests
         "agent/K8sConsul.Cli/Commands/Operator/RaftListPeersCommand.cs",
         "agent/K8sConsul.Cli/Commands/Operator/Recovery/OfflineRaftCommand.cs",
         "agent/K8sConsul.Cli/Commands/Proxy/ProxyRunner.cs",
+        "agent/K8sConsul.Cli/Commands/Proxy/ProxyExplainCommand.cs",
         "agent/K8sConsul.Cli/Commands/Proxy/ProxyStatusCommand.cs",
         "agent/K8sConsul.Cli/Commands/Proxy/RedirectTrafficCommand.cs",
         "agent/K8sConsul.Cli/Commands/RemoteJobs/ExecCommand.cs",
