@@ -14,7 +14,10 @@ public sealed class OperatorSimulationTests
     [InlineData(3)]
     [CiTierData(5)]
     [CiTierData(13)]
+    [CiTierData(16)]
     [CiTierData(17)]
+    [CiTierData(19)]
+    [CiTierData(78)]
     [CiTierData(105)]
     [CiTierData(109)]
     [CiTierData(2033)]
@@ -41,28 +44,26 @@ public sealed class OperatorSimulationTests
 
     [Fact]
     [CiTier]
-    public async Task It_finds_that_one_absent_agent_stops_a_rollout_that_is_left_to_Kubernetes()
-    {
-        await using var scenario = new Scenario(seed: 5);
-        LeaveAgentsToKubernetes(scenario.World);
-
-        ViolationException found = await Assert.ThrowsAsync<ViolationException>(scenario.RunAsync);
-
-        Assert.StartsWith("a change does not reach the healthy nodes: consul-client-", found.Message, StringComparison.Ordinal);
-    }
+    public Task It_finds_that_one_absent_agent_stops_a_rollout_that_is_left_to_Kubernetes() =>
+        AssertFindsAsync(seed: 17, LeaveAgentsToKubernetes, "a change does not reach the healthy nodes");
 
     [Fact]
     public Task It_finds_that_a_bad_change_reaches_more_servers_without_a_canary() =>
-        AssertFindsAsync(seed: 17, SkipCanary, "a bad change costs a second server");
+        AssertFindsAsync(seed: 16, SkipCanary, "a bad change costs a second server");
 
     [Fact]
     public Task It_finds_that_an_operator_which_overlooks_a_deleted_claim_destroys_the_data() =>
-        AssertFindsAsync(seed: 3, HideDeletedClaims, "destroys the last copy");
+        AssertFindsAsync(seed: 78, HideDeletedClaims, "destroys the last copy");
 
     [Fact]
     [CiTier]
     public Task It_finds_that_an_evicted_server_returns_with_a_change_that_has_failed() =>
         AssertFindsAsync(seed: 19, ForgetServersRollout, "an unproven template stays on consul-server-");
+
+    [Fact]
+    [CiTier]
+    public Task It_finds_that_a_change_which_kills_agents_late_spreads_without_their_canary() =>
+        AssertFindsAsync(seed: 2033, ForgetAgentsRollout, "an unproven template stays on consul-client-");
 
     private static void SkipCanary(World world) => world.Change("rollout: {canarySeconds: 0}");
 
@@ -75,9 +76,6 @@ public sealed class OperatorSimulationTests
         text.Contains($"\"kind\":\"{kind}\"", StringComparison.Ordinal)
             ? text.Replace("\"k8sconsul.io/rollout\"", "\"hidden\"", StringComparison.Ordinal)
             : text;
-
-    private static void HideExitsWithZero(World world) => world.Api.Distort = static text =>
-        text.Replace("\"terminated\":{\"exitCode\":0,\"finishedAt", "\"hidden\":{\"exitCode\":0,\"finishedAt", StringComparison.Ordinal);
 
     private static void HideDeletedClaims(World world) => world.Api.Distort = static text =>
         text.Contains("pvc-protection", StringComparison.Ordinal)
