@@ -40,6 +40,7 @@ internal static class AgentObservation
             IsCurrent = isCurrent,
             HasLeader = state.Consul is not null,
             UnavailableNodes = [.. state.Cluster.Status?.UnavailableNodes ?? []],
+            FailedMembers = state.Consul?.Consensus.FailedAgents ?? [],
             Rollout = state.StoredAgentRollout?.Progress,
             CanaryPeriod = wanted.CanaryPeriod,
             IsRetried = wanted.RetriesRollout,

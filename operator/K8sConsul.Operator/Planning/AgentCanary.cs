@@ -16,6 +16,9 @@ public static class AgentCanary
     /// <summary>The clocks of the nodes, of Kubernetes and of the operator may differ by this much.</summary>
     private const int SkewSeconds = 5;
 
+    /// <summary>The failure of a pod's predecessor may be listed for this long.</summary>
+    private const int JoiningSeconds = 15;
+
     /// <summary>In a large cluster, some node is always new.</summary>
     private const int NodesPerYoungPod = 100;
 
@@ -48,6 +51,12 @@ public static class AgentCanary
             return new Rollout { Failure = "Kubernetes has created no pod with it, and the Events of the DaemonSet say why" };
         }
 
+        // Kubernetes would take it for available, and go on.
+        if (rollout.Reach == Reach.One && observed.Pods.Any(pod => !pod.IsOutdated && OnlySeemsReady(pod, observed)))
+        {
+            return new Rollout();
+        }
+
         if (rollout.Reach == Reach.All || observed.Pods.Any(pod => Proves(pod, observed.CanaryPeriod)))
         {
             return agents.IsRolledOut ? null : rollout with { Reach = Reach.All, MinReadySeconds = 0 };
@@ -63,6 +72,12 @@ public static class AgentCanary
         if (observed.AwaitsImage && observed.Pods.Any(static pod => pod.IsReady))
         {
             return "the agents get the new image when a server has proven it";
+        }
+
+        // A former canary, which would seem to have proven the change.
+        if (observed.Pods.FirstOrDefault(pod => (pod.IsOutdated || !observed.IsCurrent) && OnlySeemsReady(pod, observed)) is { } silent)
+        {
+            return $"the change begins when Kubernetes has noticed that the agent on {silent.Node} has failed";
         }
 
         int needed = Math.Min((int)observed.CanaryPeriod.TotalSeconds, SettlingSecondsMax);
@@ -94,6 +109,10 @@ public static class AgentCanary
 
     private static bool Proves(AgentPod pod, TimeSpan period) =>
         pod is { IsReady: true, IsOutdated: false, HasCrashed: false } && pod.ReadyFor >= period;
+
+    private static bool OnlySeemsReady(AgentPod pod, ObservedAgents observed) =>
+        pod.IsReady && pod.ReadyFor.TotalSeconds >= JoiningSeconds
+        && observed.FailedMembers.Contains(pod.Node, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Other failures stop the rollout too, but the proven template would not end them, or they may end by themselves.</summary>
     private static bool IsFaultOfTemplate(AgentPod pod, ObservedAgents observed)

@@ -17,6 +17,9 @@ public sealed record ObservedAgents
     /// <summary>The last result's <see cref="AgentRollout.UnavailableNodes"/>.</summary>
     public IReadOnlyList<string> UnavailableNodes { get; init; } = [];
 
+    /// <summary>See <see cref="Consensus.FailedAgents"/>. Gossip notices a dead node most of a minute before Kubernetes does.</summary>
+    public IReadOnlyList<string> FailedMembers { get; init; } = [];
+
     /// <summary>How long <see cref="Missing"/> has been above zero.</summary>
     public TimeSpan MissingFor { get; init; }
 

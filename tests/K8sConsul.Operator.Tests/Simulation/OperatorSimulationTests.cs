@@ -18,6 +18,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(17)]
     [CiTierData(19)]
     [CiTierData(78)]
+    [CiTierData(83)]
     [CiTierData(105)]
     [CiTierData(109)]
     [CiTierData(2033)]
