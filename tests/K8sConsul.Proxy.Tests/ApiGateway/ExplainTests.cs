@@ -95,7 +95,7 @@ public sealed class ExplainTests : GatewayTest, IDisposable
     private async Task ServeSiteAsync()
     {
         const string Open = "'ExemptFrom':['addresses']";
-        await AddBackendAsync("a", _ => Task.FromResult(Interlocked.Increment(ref _forwarded)));
+        await AddBackendAsync("a", Handlers.Of(_ => Interlocked.Increment(ref _forwarded)));
         GatewayRule[] rules =
         [
             Rule("a", $"'Match':{{'PathPrefix':'/admin'}},{Sso},{Open}"),

@@ -103,7 +103,7 @@ public sealed class ExternalAuthTests : GatewayTest
     [InlineData(500, false, 503)]
     public async Task Only_the_status_of_the_contract_admits(int status, bool hasPrefix, int expected)
     {
-        _decide = context => Task.FromResult(context.Response.StatusCode = status);
+        _decide = Handlers.Of(context => context.Response.StatusCode = status);
         await ServeAsync(hasPrefix ? _prefixed : _guard);
 
         Assert.StartsWith($"HTTP/1.1 {expected}", await ExchangeAsync("GET /"));
@@ -113,7 +113,7 @@ public sealed class ExternalAuthTests : GatewayTest
     [Fact]
     public async Task The_status_200_of_a_failed_gRPC_call_admits_nothing()
     {
-        _decide = context => Task.FromResult(context.Response.Headers["grpc-status"] = "14");
+        _decide = Handlers.Of(context => context.Response.Headers["grpc-status"] = "14");
         await ServeAsync(_guard with { RequestHeaders = ["Content-Type"] });
 
         using HttpResponseMessage response = await SendAsync("/", isGrpc: true);
@@ -157,7 +157,7 @@ public sealed class ExternalAuthTests : GatewayTest
     [InlineData("/start", "DELETE /a", "401 ")]
     public async Task A_browser_without_a_session_is_sent_to_sign_in(string signIn, string line, string expected)
     {
-        _decide = context => Task.FromResult(context.Response.StatusCode = 401);
+        _decide = Handlers.Of(context => context.Response.StatusCode = 401);
         await ServeAsync(_guard with { SignInUrl = signIn });
 
         Assert.Matches("(?s)^HTTP/1.1 " + expected, await ExchangeAsync(line));
@@ -166,7 +166,7 @@ public sealed class ExternalAuthTests : GatewayTest
     [Fact]
     public async Task A_renewed_session_reaches_the_client()
     {
-        _decide = context => Task.FromResult(context.Response.Headers.SetCookie = new(["s_0=1", "s_1=2"]));
+        _decide = Handlers.Of(context => context.Response.Headers.SetCookie = new(["s_0=1", "s_1=2"]));
         await ServeAsync(_guard);
 
         Assert.Contains("Set-Cookie: s_0=1\r\nSet-Cookie: s_1=2\r\n", await ExchangeAsync("GET /"));
@@ -263,7 +263,7 @@ public sealed class ExternalAuthTests : GatewayTest
     [Fact]
     public async Task A_dry_run_asks_the_service_and_not_the_backend()
     {
-        _decide = context => Task.FromResult(context.Response.StatusCode = 401);
+        _decide = Handlers.Of(context => context.Response.StatusCode = 401);
         await ServeAsync(_guard with { SignInUrl = "/start" });
 
         Explanation explanation = await ExplainAsync("http://shop.test:8080/a", client: "192.0.2.1");
