@@ -93,8 +93,10 @@ public sealed class ReadinessTests
     [InlineData("", true, "alive server", 99_999, "")]
     [InlineData("", true, "alive server", -1, "Blocker: session")]
     [InlineData("15s", false, "alive server", -1, $"Blocker: session {Session} on node \"n\" may be waiting")]
-    [InlineData("1h", false, "alive server", -1, "Note: sessions that hold no lock")]
-    [InlineData("", false, "alive server", -1, "Note: sessions that hold no lock")]
+    [InlineData("30s", false, "alive server", -1, $"Loss: session {Session} on node \"n\" holds no lock")]
+    [InlineData("30s", false, "alive server", 9, "")]
+    [InlineData("", false, "alive server", -1, "Loss: session")]
+    [InlineData("", false, "alive ours", -1, "")]
     public void A_session_must_be_known_to_use_our_servers(string ttl, bool holdsLock, string member, int age, string expected)
     {
         MigrationFacts facts = WithSession(ttl, holdsLock, member) with
@@ -107,9 +109,9 @@ public sealed class ReadinessTests
     }
 
     [Fact]
-    public void Servers_that_record_no_renewals_are_trusted_only_for_nodes_that_have_moved()
+    public void Servers_that_record_no_renewals_can_be_accepted_only_for_nodes_that_have_moved()
     {
-        AssertBegins("Note: our servers run release 2.4", Judge(MigrationStep.Switch, WithSession("15s", holdsLock: true, "alive ours")));
+        AssertBegins("Loss: our servers run release 2.4", Judge(MigrationStep.Switch, WithSession("15s", holdsLock: true, "alive ours")));
         AssertBegins("Blocker: session", Judge(MigrationStep.Switch, WithSession("15s", holdsLock: true, "alive server")));
     }
 

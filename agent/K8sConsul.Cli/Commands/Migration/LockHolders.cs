@@ -23,23 +23,26 @@ internal static class LockHolders
     /// <returns>Zero for a session that needs no renewals.</returns>
     public static TimeSpan LifetimeOf(SessionFacts session) => session.Ttl > TimeSpan.Zero ? (2 * session.Ttl) + _slack : TimeSpan.Zero;
 
-    /// <summary>The sessions that block a switch until our servers renew them, or until they end.</summary>
-    public static IEnumerable<SessionFacts> Blocking(MigrationFacts seen, MigrationChoices chosen) => Unproven(seen, chosen).Where(Blocks);
-
     public static IEnumerable<Finding> BeforeSwitch(MigrationFacts seen, MigrationChoices chosen)
     {
         if (seen.SessionAges is null && seen.Sessions.Count > 0)
         {
-            yield return Finding.Note(
-                "our servers run release 2.4, which does not record renewals, so each session on a node that has moved is trusted");
+            yield return new Finding(
+                Severity.Loss,
+                "our servers run release 2.4, which neither records renewals nor takes over lock delays, so a lock may get two holders; "
+                + "upgrade them, or accept this if all programs use K8sConsul agents",
+                Item: null);
         }
 
-        int idle = 0;
         foreach (SessionFacts session in Unproven(seen, chosen))
         {
             if (!Blocks(session))
             {
-                idle++;
+                yield return new Finding(
+                    Severity.Loss,
+                    $"{session} holds no lock, and may take one at the old servers after the switch; "
+                    + "point its program at a K8sConsul agent, or destroy the session",
+                    Item: null);
                 continue;
             }
 
@@ -47,12 +50,6 @@ internal static class LockHolders
             yield return Finding.Blocker(
                 $"{session} {role}, and our servers have not seen it renewed; "
                 + "point its program at a K8sConsul agent, destroy the session, or name its node with -late-node");
-        }
-
-        if (idle > 0)
-        {
-            yield return Finding.Note(FormattableString.Invariant(
-                $"sessions that hold no lock, and that our servers have not seen renewed: {idle}; their programs may use the old servers"));
         }
     }
 
@@ -68,9 +65,8 @@ internal static class LockHolders
                 "programs have sessions at this server; before a switch, point them at a K8sConsul client agent on that machine"));
     }
 
-    private static bool Blocks(SessionFacts session) => session.Keys.Count > 0 || (session.Ttl > TimeSpan.Zero && session.Ttl <= _shortTtl);
-
-    private static IEnumerable<SessionFacts> Unproven(MigrationFacts seen, MigrationChoices chosen)
+    /// <summary>The sessions that stand in the way of a switch until our servers renew them, or until they end.</summary>
+    public static IEnumerable<SessionFacts> Unproven(MigrationFacts seen, MigrationChoices chosen)
     {
         HashSet<string> moved =
             seen.Nodes.Where(static node => node.HasMoved).Select(static node => node.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
@@ -93,4 +89,7 @@ internal static class LockHolders
             return wasSeen && age <= LifetimeOf(session);
         }
     }
+
+    /// <summary>Any other session may have been abandoned long ago, so the user may answer for it.</summary>
+    private static bool Blocks(SessionFacts session) => session.Keys.Count > 0 || (session.Ttl > TimeSpan.Zero && session.Ttl <= _shortTtl);
 }

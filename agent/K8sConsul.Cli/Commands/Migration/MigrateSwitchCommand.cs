@@ -126,7 +126,7 @@ internal sealed partial class MigrateSwitchCommand : MigrateCommand
         };
     }
 
-    /// <summary>Waits until each session that blocks the switch is renewed at our servers, has ended, or has had time to.</summary>
+    /// <summary>Waits until each unproven session is renewed at our servers, has ended, or has had time to.</summary>
     /// <returns>The facts without the sessions that have ended.</returns>
     private async Task<MigrationFacts> WaitForRenewalsAsync(SwitchSides sides, MigrationFacts facts)
     {
@@ -142,7 +142,7 @@ internal sealed partial class MigrateSwitchCommand : MigrateCommand
                 SessionAges = sides.Ours.ReadLocks()?.SessionAges,
             };
             TimeSpan waited = Terminal.Clock.GetElapsedTime(started);
-            int awaited = LockHolders.Blocking(facts, Choices).Count(session => waited < LockHolders.LifetimeOf(session));
+            int awaited = LockHolders.Unproven(facts, Choices).Count(session => waited < LockHolders.LifetimeOf(session));
             if (awaited == 0 || isHopeless || waited >= _renewalWait.Value)
             {
                 return facts;

@@ -61,7 +61,8 @@ internal sealed class SwitchSides(ConsulClientOptions source, ConsulClientOption
     /// <returns>By key, the lock delays that run at the source.</returns>
     public Dictionary<string, TimeSpan> FindLockDelays(StateArchive earlier, StateArchive later, LockEvidence? ours)
     {
-        if (IsBack)
+        // Release 2.4 neither tells its delays, nor ends their placeholders before it releases the writes.
+        if (IsBack || ours is null)
         {
             return ours?.LockDelays ?? [];
         }
