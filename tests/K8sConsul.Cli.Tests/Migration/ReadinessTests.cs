@@ -48,14 +48,14 @@ public sealed class ReadinessTests
     [InlineData("failed", "Blocker: client \"n\" is off", "Blocker: node \"n\" has not joined")]
     [InlineData("failed ours,failed", "Blocker: client \"n\" is off", "Blocker: node \"n\" has not joined")]
     [InlineData("", "Blocker: client \"n\" is off", "Blocker: node \"n\" has not joined")]
-    [InlineData("left", "Note: these HashiCorp clients have left", "Note: these HashiCorp clients have left")]
+    [InlineData("left", "Loss: client \"n\" has left", "Note: these HashiCorp clients have left")]
     public void The_switch_and_finish_agree_on_who_has_not_moved(string views, string atSwitch, string atFinish)
     {
         MigrationFacts facts = _ready.With(
             Archives.Of(SerfHealth), views.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(view => Members.Of("n", view)));
 
         AssertBegins(atSwitch, Judge(MigrationStep.Switch, facts));
-        Assert.DoesNotContain("Blocker", Judge(MigrationStep.Switch, facts, _late));
+        Assert.Empty(Judge(MigrationStep.Switch, facts, _late));
         AssertBegins(atFinish, Judge(MigrationStep.Finish, facts with { Relay = _own }));
     }
 

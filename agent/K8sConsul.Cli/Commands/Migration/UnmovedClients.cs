@@ -22,13 +22,18 @@ internal static class UnmovedClients
             {
                 yield return Finding.Blocker(
                     $"client {GoText.Quote(node.Name)} is off, and has not moved; start it with K8sConsul, name it with -late-node, "
-                    + "or remove it with 'consul force-leave' at an old server");
+                    + "or remove it with 'consul force-leave -prune' at an old server");
             }
         }
 
-        if (OfThoseThatLeft(seen) is { } note)
+        // Most are gone for good, but a machine that was shut down has left too.
+        foreach (NodeFacts node in seen.Nodes.Where(node => HasLeft(node) && !chosen.IsLate(node.Name)))
         {
-            yield return note;
+            yield return new Finding(
+                Severity.Loss,
+                $"client {GoText.Quote(node.Name)} has left, and would use the old servers if it started again; start it with K8sConsul, "
+                + "name it with -late-node, or accept this if it is gone for good",
+                Item: null);
         }
     }
 
@@ -69,10 +74,12 @@ internal static class UnmovedClients
             .Concat(hidden);
     }
 
-    /// <summary>They have neither services nor sessions, and most are gone for good, so they do not block.</summary>
+    private static bool HasLeft(NodeFacts node) => node is { Presence: Presence.Left, IsServer: false, HasMoved: false };
+
+    /// <summary>They have neither services nor sessions, so they do not keep the old servers from stopping.</summary>
     private static Finding? OfThoseThatLeft(MigrationFacts seen)
     {
-        List<NodeFacts> left = [.. seen.Nodes.Where(static node => node is { Presence: Presence.Left, IsServer: false, HasMoved: false })];
+        List<NodeFacts> left = [.. seen.Nodes.Where(HasLeft)];
         if (left.Count == 0)
         {
             return null;
