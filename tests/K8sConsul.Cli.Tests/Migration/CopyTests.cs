@@ -114,6 +114,21 @@ public sealed class CopyTests
     }
 
     [Theory]
+    [InlineData(7, 7, "other", false)]
+    [InlineData(8, 7, "other", true)]
+    [InlineData(7, 8, "other", true)]
+    [InlineData(7, 8, "", true)]
+    [InlineData(7, 8, "s", false)]
+    public void A_session_counts_if_it_began_or_took_a_lock_after_the_switch(int created, int modified, string ourHolder, bool counts)
+    {
+        StateArchive old = Archives.Of(
+            $"3 {{'ID':'s','Node':'n','CreateIndex':{created}}}", $"2 {{'Key':'k','Session':'s','ModifyIndex':{modified}}}");
+        Inventory ours = Archives.Of($"2 {{'Key':'k','Session':'{ourHolder}'}}").ToInventory();
+
+        Assert.Equal(counts ? ["s"] : [], LaterWrites.SessionsIn(old, ours, index: 7).Select(session => session.Id));
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void The_copy_raises_the_indexes_of_reads_and_no_counter(bool hasPeers)

@@ -30,6 +30,19 @@ internal static class LaterWrites
             : !theirs.Contains(id) || differing.Contains(id);
     }
 
+    /// <summary>The sessions that programs have created at the old servers since the switch, or used there to take a lock.</summary>
+    public static List<SessionFacts> SessionsIn(StateArchive old, Inventory ours, ulong index)
+    {
+        HashSet<string> takers = old.Locks()
+            .Where(key => key.Number("ModifyIndex") > index && !HasSameHolder(key))
+            .Select(static key => key.Text("Session"))
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return SessionFacts.AllOf(old).FindAll(session => session.CreateIndex > index || takers.Contains(session.Id));
+
+        bool HasSameHolder(Fields key) =>
+            ours.Contains(ItemId.OfKey(key)) && ours[ItemId.OfKey(key)].Text("Session") == key.Text("Session");
+    }
+
     /// <summary>A key that a session held at the switch is still held at our servers, or has changed there since.</summary>
     private static bool IsAsCopied(Fields key, ulong index) =>
         key.Number("ModifyIndex") <= index && !key.Has("Session") && !key.Has("LockIndex");

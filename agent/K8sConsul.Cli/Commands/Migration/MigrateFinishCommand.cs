@@ -110,7 +110,7 @@ internal sealed class MigrateFinishCommand : MigrateCommand
         return facts with
         {
             Nodes = NodeFacts.AllOf(state.ToCatalog(), [.. members, .. old.ListMembers()]),
-            Sessions = SessionFacts.AllOf(theirs).FindAll(session => session.CreateIndex > index),
+            Sessions = LaterWrites.SessionsIn(theirs, ours, index),
             LaterWrites = LaterWrites.In(theirs, ours, index),
         };
     }

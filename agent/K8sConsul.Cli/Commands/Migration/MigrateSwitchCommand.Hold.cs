@@ -33,7 +33,7 @@ internal sealed partial class MigrateSwitchCommand
         exitCode = !sides.IsBack && _commit is { } commit ? EndRevivedSessions(sides, commit) : ExitCode.Success;
         Progress(sides.IsBack
             ? "HashiCorp's servers have the data, and ours relay to them. Clients can now move back."
-            : "K8sConsul's servers have the data. Run 'consul migrate finish', then stop the old servers.");
+            : "K8sConsul's servers have the data. Run 'consul migrate finish' with -old-http-addr, then stop the old servers.");
         return exitCode;
     }
 

@@ -9,7 +9,7 @@ internal sealed record MigrationFacts
 {
     public IReadOnlyList<NodeFacts> Nodes { get; init; } = [];
 
-    /// <summary>The sessions of the side that has the data. After a switch, those that the old servers have created since.</summary>
+    /// <summary>The sessions of the side that has the data. After a switch, those that were used at the old servers since.</summary>
     public IReadOnlyList<SessionFacts> Sessions { get; init; } = [];
 
     /// <summary>See <see cref="LockEvidence.SessionAges"/>; null if our servers run release 2.4, which keeps none.</summary>

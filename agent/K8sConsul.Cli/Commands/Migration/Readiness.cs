@@ -110,7 +110,7 @@ internal static class Readiness
         foreach (SessionFacts session in seen.Sessions)
         {
             yield return Finding.Blocker(
-                $"{session} was created at the old servers after the switch, so a program may take locks there; "
+                $"{session} was used at the old servers after the switch, so a program may hold locks there; "
                 + "point it at a K8sConsul agent, and destroy the session at the old servers");
         }
 
