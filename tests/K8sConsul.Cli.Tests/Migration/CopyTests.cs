@@ -114,6 +114,20 @@ public sealed class CopyTests
     }
 
     [Theory]
+    [InlineData("s", false, 0, "")]
+    [InlineData("s,new", false, 1, "")]
+    [InlineData("s", true, 1, "")]
+    [InlineData("", true, 0, "s")]
+    [InlineData("new", true, 1, "s")]
+    public void A_write_after_the_second_snapshot_is_told_from_an_expiry(string left, bool keysChanged, int writes, string ended)
+    {
+        Inventory state = Archives.Of("3 {'ID':'s','Node':'n'}").ToInventory();
+        var changes = new SourceChanges(state, state, ["s"], [.. left.Split(',', StringSplitOptions.RemoveEmptyEntries)], keysChanged);
+
+        Assert.Equal((writes, ended), (changes.Writes(DateTimeOffset.UnixEpoch).Count, string.Concat(changes.EndedSessions)));
+    }
+
+    [Theory]
     [InlineData(7, 7, "other", false)]
     [InlineData(8, 7, "other", true)]
     [InlineData(7, 8, "other", true)]

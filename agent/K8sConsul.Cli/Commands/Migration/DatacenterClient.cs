@@ -87,6 +87,9 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
     /// <returns>The IDs of those that the token may read.</returns>
     public List<string> ListSessions() => Send("listing the sessions of", SessionApi.List()).ConvertAll(static session => session.ID);
 
+    /// <summary>The index of the last change of any key.</summary>
+    public ulong ReadIndexOfKeys() => Run("listing the keys of", () => _client.Send(KvApi.Keys(string.Empty, "/")).Meta.LastIndex);
+
     public void DestroySessions(IEnumerable<string> ids)
     {
         foreach (string id in ids)

@@ -12,8 +12,8 @@ namespace K8sConsul.Cli.Commands.Migration;
 internal sealed partial class MigrateSwitchCommand
 {
     /// <summary>
-    /// A direct writer is found only if it writes between the two snapshots of the source. If the first takes this long, the second begins
-    /// at once, beside the restore. Otherwise it follows the restore.
+    /// Only the two snapshots of the source show every direct write between them. If the first takes this long, the second begins at once,
+    /// beside the restore. Otherwise it follows the restore.
     /// </summary>
     private static readonly TimeSpan _watchedTimeMin = TimeSpan.FromSeconds(1);
 
@@ -86,19 +86,17 @@ internal sealed partial class MigrateSwitchCommand
 
         Progress("Checking the source for writes since the snapshot");
         Inventory after = Await(afterwards ?? SaveAgainAsync());
-        if (Expiries.OtherWrites(before, after, Terminal.Clock.GetUtcNow()).ToList() is { Count: > 0 } writes)
+        bool keysChanged = !sides.IsBack && sides.Source.ReadIndexOfKeys() > original.LastIndex;
+        var changes = new SourceChanges(before, after, listed, sides.Source.ListSessions(), keysChanged);
+        if (changes.Writes(Terminal.Clock.GetUtcNow()) is { Count: > 0 } writes)
         {
             // After the end of the hold, the writes of our own agents would look like direct ones.
             sides.RequireHold(hold);
-            PrintItems(writes.Select(static id => $"Written: {id}"));
+            PrintItems(writes.Select(static item => $"Written: {item}"));
             return Stop("A program writes to the source directly. Point it at a K8sConsul agent or stop it, and run again.");
         }
 
-        // The list is more recent than the snapshot, but ACLs may hide sessions in it.
-        ended.AddRange(facts.Sessions
-            .Select(static session => session.Id)
-            .Where(id => !after.Contains(new ItemId(ItemId.Session, id)))
-            .Union(listed.Except(sides.Source.ListSessions(), StringComparer.Ordinal), StringComparer.Ordinal));
+        ended.AddRange(changes.EndedSessions);
         _commit = new SentCommit(facts.Sessions, ended, Terminal.Clock.GetTimestamp());
         sides.Commit(hold, original.LastIndex, ended);
         return ExitCode.Success;
