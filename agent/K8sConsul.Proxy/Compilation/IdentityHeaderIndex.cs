@@ -16,7 +16,7 @@ internal sealed class IdentityHeaderIndex
             from ofBackend in IdentityHeaders.ByBackend(model)
             from service in backends.ChainsOf(ofBackend.Key).Services
             from name in ofBackend.Distinct(StringComparer.OrdinalIgnoreCase)
-            select (service, name);
+            select (IdentityHeaders.ServiceOf(service), name);
         _byService = all.ToLookup(static it => it.Service, static it => it.Name, StringComparer.Ordinal);
     }
 
@@ -27,7 +27,8 @@ internal sealed class IdentityHeaderIndex
     {
         if (!_byBackend.TryGetValue(backend, out string[]? names))
         {
-            IEnumerable<string> all = _backends.ChainsOf(backend).Services.SelectMany(service => _byService[service]);
+            IEnumerable<string> all = _backends.ChainsOf(backend).Services
+                .SelectMany(service => _byService[IdentityHeaders.ServiceOf(service)]);
             names = _byBackend[backend] = [.. all.Distinct(StringComparer.OrdinalIgnoreCase)];
         }
 

@@ -73,6 +73,28 @@ public sealed class ExternalAuthTests : GatewayTest
         Assert.DoesNotContain("x-other", _served.Single());
     }
 
+    [Theory]
+    [InlineData("failing", "/public")]
+    [InlineData("wildcard", "/public")]
+    [InlineData("wildcard", "/")]
+    [InlineData("two ports", "/public")]
+    public async Task No_other_rule_and_no_omitted_header_lets_a_client_name_its_groups(string setup, string path)
+    {
+        await AddBackendAsync("login", _decide);
+        await AddBackendAsync("ns/shop:80", context => NoteAsync(context, _served));
+        await AddBackendAsync("ns/shop:81", context => NoteAsync(context, _served));
+        GatewayExternalAuth guard = _guard with { ResponseHeaders = [setup == "wildcard" ? "*" : "Remote-Groups"] };
+        GatewayRule guarded = Rule("ns/shop:80") with { ExternalAuth = guard };
+        Serve(
+            Rule(setup == "two ports" ? "ns/shop:81" : "ns/shop:80", "'Match':{'PathPrefix':'/public'}"),
+            setup == "failing" ? guarded.Failing("its filter is missing") : guarded);
+
+        Assert.StartsWith("HTTP/1.1 200", await ExchangeAsync($"GET {path}", "Remote-Groups: admins\r\n"));
+
+        Assert.DoesNotContain("admins", Assert.Single(_served));
+        Assert.StartsWith(setup == "failing" ? "HTTP/1.1 500" : "HTTP/1.1 200", await ExchangeAsync("GET /"));
+    }
+
     [Fact]
     public async Task A_wildcard_takes_all_headers_that_cannot_change_the_request()
     {

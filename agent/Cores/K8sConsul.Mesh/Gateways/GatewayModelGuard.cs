@@ -43,7 +43,8 @@ public static class GatewayModelGuard
         }
 
         GatewayModel shared = model with { Listeners = [], Backends = [] };
-        ILookup<string, string> identityHeaders = IdentityHeaders.ByBackend(model);
+        HashSet<string> trusting =
+            new(IdentityHeaders.ByBackend(model).Select(static it => IdentityHeaders.ServiceOf(it.Key)), StringComparer.Ordinal);
         return Change(model, (part, text) => MarkOf(part) + text);
 
         string MarkOf(IVersioned part) => part switch
@@ -51,7 +52,8 @@ public static class GatewayModelGuard
             GatewayListener => MarkFor(part, shared),
 
             // An older gateway would pass on the headers that such a backend trusts, so the rule counts as if it had the guard.
-            GatewayRule rule when rule.Backends().Any(identityHeaders.Contains) => MarkFor(rule with { ExternalAuth = new() }),
+            GatewayRule rule when rule.Backends().Select(IdentityHeaders.ServiceOf).Any(trusting.Contains) =>
+                MarkFor(rule with { ExternalAuth = new() }),
             _ => MarkFor(part),
         };
     }

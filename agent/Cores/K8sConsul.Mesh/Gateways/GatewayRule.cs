@@ -86,7 +86,12 @@ public sealed partial record GatewayRule
     public IEnumerable<string> Backends() => Targets.Select(static it => it.Backend).Concat(Mirrors.Select(static it => it.Backend));
 
     /// <summary>A rule with the same name and match that only responds with an error.</summary>
-    public GatewayRule Failing(string error) => new() { Route = Route, Index = Index, Match = Match, Error = error };
+    /// <remarks>Its backends still trust the <see cref="IdentityHeaders"/>, and other rules may lead to them.</remarks>
+    public GatewayRule Failing(string error)
+    {
+        var failing = new GatewayRule { Route = Route, Index = Index, Match = Match, Error = error };
+        return ExternalAuth is null ? failing : failing with { ExternalAuth = ExternalAuth, Targets = Targets, Mirrors = Mirrors };
+    }
 
     /// <summary>What the rule gets from the <see cref="GatewayListener.Default"/> of a listener.</summary>
     public ListenerPolicy InheritFrom(ListenerPolicy defaults) => new()

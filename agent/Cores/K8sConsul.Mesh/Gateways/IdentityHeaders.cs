@@ -14,6 +14,21 @@ public static class IdentityHeaders
         "X-Forwarded-Port", "X-Forwarded-Client-Cert", "Client-Cert",
     ];
 
+    /// <summary>Those of oauth2-proxy and Authelia, which leave a header out if the user has no value for it.</summary>
+    private static readonly string[] _usual =
+    [
+        "X-Auth-Request-User", "X-Auth-Request-Email", "X-Auth-Request-Groups", "X-Auth-Request-Preferred-Username",
+        "X-Auth-Request-Access-Token", "Remote-User", "Remote-Groups", "Remote-Name", "Remote-Email",
+    ];
+
+    /// <summary>The names that are known before the service has responded. The wildcard stands for the usual ones.</summary>
+    public static IEnumerable<string> Of(GatewayExternalAuth guard) =>
+        guard.ResponseHeaders.SelectMany(static name => name == MeshNames.Wildcard ? _usual : [name]);
+
+    /// <summary>The backends of a Kubernetes Service are named <c>namespace/name:port</c>, and lead to the same pods.</summary>
+    public static string ServiceOf(string backend) =>
+        backend.Contains('/', StringComparison.Ordinal) ? backend.Split(':')[0] : backend;
+
     /// <summary>Whether a header describes the message or the connection, or changes the request that the guards have judged.</summary>
     public static bool IsReserved(string name) =>
         RequestReadings.DependOn(name) || Array.Exists(_reserved, reserved => HeaderSpellings.AreAlike(name, reserved));
@@ -30,11 +45,11 @@ public static class IdentityHeaders
             from backend in rule.Backends()
             select (backend, guard);
         return guarded.Distinct()
-            .SelectMany(static it => it.Guard.ResponseHeaders.Where(IsOnlyFromService), static (it, name) => (it.Backend, Name: name))
+            .SelectMany(static it => Of(it.Guard).Where(IsOnlyFromService), static (it, name) => (it.Backend, Name: name))
             .ToLookup(static it => it.Backend, static it => it.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>Clients bring their own credentials in the other two, also to rules without the guard.</summary>
+    /// <summary>Clients bring their own credentials to rules without the guard. Only an invalid guard lists a reserved name.</summary>
     private static bool IsOnlyFromService(string name) =>
-        name != MeshNames.Wildcard && !HeaderSpellings.AreAlike(name, "Authorization") && !HeaderSpellings.AreAlike(name, "Cookie");
+        !IsReserved(name) && !HeaderSpellings.AreAlike(name, "Authorization") && !HeaderSpellings.AreAlike(name, "Cookie");
 }

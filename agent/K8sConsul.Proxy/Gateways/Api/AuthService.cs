@@ -38,8 +38,7 @@ internal sealed class AuthService(GatewayExternalAuth settings, ApiTarget target
     public ApiTarget Target => target;
 
     /// <summary>The headers that the backend gets only from the service, as far as they are known before its response.</summary>
-    public string[] ListedHeaders { get; } =
-        [.. settings.ResponseHeaders.Where(static name => name != MeshNames.Wildcard).Distinct(StringComparer.OrdinalIgnoreCase)];
+    public string[] ListedHeaders { get; } = [.. IdentityHeaders.Of(settings).Distinct(StringComparer.OrdinalIgnoreCase)];
 
     /// <param name="sent">The client's request, normalized and not yet rewritten.</param>
     /// <param name="client">Null if it is unknown.</param>

@@ -95,13 +95,15 @@ internal sealed class ResolvedRoute
 
     private GatewayRule WithExtensions(GatewayRule action, TranslatedRule rule, int index)
     {
+        string? error = null;
         foreach (ResolvedExtension extension in rule.Extensions.Select(it => _extensionResolver.Resolve(_route.Source.Namespace(), it)))
         {
             if (extension.Fault is { } fault)
             {
                 Unresolved ??= fault;
                 _bytes += (long)rule.Matches.Count * fault.Message.Length;
-                return action.Failing(fault.Message);
+                error ??= fault.Message;
+                continue;
             }
 
             action = extension.ApplyTo(action, scope: $"{_route.Source.Kind}/{ObjectKey.Of(_route.Source)}/{index}");
@@ -109,6 +111,6 @@ internal sealed class ResolvedRoute
             _bytes += (long)rule.Matches.Count * extension.Bytes;
         }
 
-        return action;
+        return error is null ? action : action.Failing(error);
     }
 }
