@@ -74,6 +74,19 @@ public sealed class ExternalAuthTests : GatewayTest
     }
 
     [Theory]
+    [InlineData("SCRIPT_NAME", false)]
+    [InlineData("X-HTTP-Method-Override", false)]
+    [InlineData("X-HTTP-Method-Override", true)]
+    public async Task A_header_that_changes_the_request_reaches_the_backend_only_if_the_service_has_seen_it(string name, bool isListed)
+    {
+        await ServeAsync(_guard with { RequestHeaders = isListed ? [name] : [] });
+
+        Assert.StartsWith("HTTP/1.1 200", await ExchangeAsync("POST /", $"{name}: DELETE\r\nContent-Length: 0\r\n"));
+
+        Assert.Equal((isListed, isListed), (Assert.Single(_asked).Contains("=DELETE"), Assert.Single(_served).Contains("=DELETE")));
+    }
+
+    [Theory]
     [InlineData("failing", "/public")]
     [InlineData("wildcard", "/public")]
     [InlineData("wildcard", "/")]

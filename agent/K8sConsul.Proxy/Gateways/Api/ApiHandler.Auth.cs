@@ -42,7 +42,7 @@ internal sealed partial class ApiHandler
     /// <summary>A header that a service may set and has not set must not keep the client's value, but may keep another service's.</summary>
     private static void AddIdentities(Exchange exchange, List<(AuthService Service, MessageHead Response)> admissions)
     {
-        exchange.DropIdentityHeaders([.. admissions.SelectMany(static it => it.Service.ListedHeaders)]);
+        exchange.DropIdentityHeaders([.. admissions.SelectMany(static it => it.Service.ListedHeaders.Concat(it.Service.UnjudgedHeaders))]);
         foreach ((AuthService auth, MessageHead response) in admissions)
         {
             string[] names = auth.IdentityIn(response);

@@ -40,6 +40,13 @@ internal sealed class AuthService(GatewayExternalAuth settings, ApiTarget target
     /// <summary>The headers that the backend gets only from the service, as far as they are known before its response.</summary>
     public string[] ListedHeaders { get; } = [.. IdentityHeaders.Of(settings).Distinct(StringComparer.OrdinalIgnoreCase)];
 
+    /// <summary>They would make the backend serve another path or method than the service has judged, unless it gets them too.</summary>
+    public string[] UnjudgedHeaders { get; } =
+    [
+        .. RequestReadings.MethodHeaders.Append(RequestReadings.MountHeader)
+            .Except(settings.RequestHeaders, StringComparer.OrdinalIgnoreCase),
+    ];
+
     /// <param name="sent">The client's request, normalized and not yet rewritten.</param>
     /// <param name="client">Null if it is unknown.</param>
     public MessageHead QuestionAbout(MessageHead sent, IPAddress? client, ForwardedOrigin origin)
