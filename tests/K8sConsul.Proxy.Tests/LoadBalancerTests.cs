@@ -29,6 +29,14 @@ public sealed class LoadBalancerTests
         Assert.Equal([added], Picks(balancer, "maglev").Where((backend, i) => backend != before[i]).Distinct());
     }
 
+    [Fact]
+    public void Fixed_rules_keep_their_former_limit_of_ejections()
+    {
+        Assert.Null(new OutlierPolicy().EjectedPercentMax);
+        Assert.Equal(10, new OutlierPolicy { FailuresMax = 3 }.EjectedPercentMax);
+        Assert.Equal(10, new OutlierPolicy { BaseEjectionTime = TimeSpan.FromSeconds(30) }.EjectedPercentMax);
+    }
+
     [Theory]
     [InlineData(10, 100, 1)]
     [InlineData(100, 100, 2)]

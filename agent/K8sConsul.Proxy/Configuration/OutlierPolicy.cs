@@ -3,6 +3,8 @@ namespace K8sConsul.Proxy.Configuration;
 /// <summary>Consul's <c>passive_health_check</c>. Where a setting is null, instances are judged against each other instead.</summary>
 internal sealed record OutlierPolicy
 {
+    private const int FixedRulesPercent = 10;
+
     /// <summary>For the first ejection of an instance, counted from its last failed probe.</summary>
     public static readonly TimeSpan DefaultEjectionTime = TimeSpan.FromSeconds(30);
 
@@ -15,7 +17,12 @@ internal sealed record OutlierPolicy
     public int EnforcingPercent { get; init; } = 100;
 
     /// <summary>Null allows half of the instances, and at least one.</summary>
-    public int? EjectedPercentMax { get; init; }
+    /// <remarks>Fixed rules neither compare instances nor probe them, so they keep Envoy's default.</remarks>
+    public int? EjectedPercentMax
+    {
+        get => field ?? (FailuresMax is null && BaseEjectionTime is null ? null : FixedRulesPercent);
+        init;
+    }
 
     /// <summary>An ejection lasts this long times the number of recent ones, and nothing ends it earlier.</summary>
     public TimeSpan? BaseEjectionTime { get; init; }
