@@ -116,6 +116,14 @@ public sealed class ReadinessTests
     }
 
     [Fact]
+    public void A_repeated_switch_says_only_that_it_is_done()
+    {
+        MigrationFacts facts = WithSession("15s", holdsLock: true, "alive server") with { Relay = _own };
+
+        Assert.Matches("^Blocker: .* have the data already.*finish'$", Judge(MigrationStep.Switch, facts));
+    }
+
+    [Fact]
     public void The_check_names_a_server_with_sessions() =>
         AssertBegins("Note: node \"n\": programs have", Judge(MigrationStep.Check, WithSession("15s", holdsLock: true, "alive server")));
 

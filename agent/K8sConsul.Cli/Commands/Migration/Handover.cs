@@ -79,7 +79,7 @@ internal static class Handover
             findings.Add(
                 Severity.Note,
                 new ItemId(ItemId.NodeKind, server),
-                "this server has services, checks or sessions; to keep them, restart it as a client");
+                "this server has services, checks or sessions; to keep them, restart it as a client when the target has the data");
         }
 
         return nodes;

@@ -40,8 +40,8 @@ internal static class LockHolders
             {
                 yield return new Finding(
                     Severity.Loss,
-                    $"{session} holds no lock, and may take one at the old servers after the switch; "
-                    + "point its program at a K8sConsul agent, or destroy the session",
+                    $"{session} holds no lock, but its program may take one at the old servers after the switch, "
+                    + "which then has two holders; point the program at a K8sConsul agent, or destroy the session",
                     Item: null);
                 continue;
             }

@@ -29,6 +29,12 @@ internal static class Readiness
     public static IEnumerable<Finding> Judge(MigrationStep step, MigrationFacts seen, MigrationChoices chosen) => step switch
     {
         MigrationStep.Check => [.. RelayLimits.BeforeMove(seen), .. LockHolders.OnServers(seen)],
+
+        // Everything else would be judged by the side that no longer has the data.
+        MigrationStep.Switch when seen.Relay?.Is(MigrationMode.Own) == true =>
+            [Finding.Blocker("the mode is \"own\", so our servers have the data already; after a switch, run 'consul migrate finish'")],
+        MigrationStep.Return when seen.Relay?.Is(MigrationMode.Relaying) == true =>
+            [Finding.Blocker("the mode is \"relaying\", so HashiCorp's servers have the data already, and clients can move back")],
         MigrationStep.Switch =>
         [
             .. OfRelay(seen, MigrationMode.Relaying),
