@@ -7,9 +7,12 @@ internal sealed record GeneratedRule(string Prefix, bool IsGuard, string? Rewrit
 {
     private const string Jwt = "'JWT':{'Providers':[{'Name':'sso'}]}";
 
+    /// <summary>Listed, they reach the server, as they do behind a JWT guard.</summary>
+    private const string Readings = "'RequestHeaders':['SCRIPT_NAME','X-HTTP-Method-Override','X-HTTP-Method','X-Method-Override']";
+
     /// <summary>The same route with guards that ask the service <c>login</c>.</summary>
     public static string WithExternalAuth(string route) =>
-        route.Replace(Jwt, "'ExternalAuth':{'Service':'login','Path':'/'}")
+        route.Replace(Jwt, "'ExternalAuth':{'Service':'login','Path':'/'," + Readings + "}")
             .Replace("'ExemptFrom':['jwt']", "'ExemptFrom':['external-auth']");
 
     /// <summary>It takes only requests with the header x-canary: 1.</summary>
