@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using K8sConsul.Cli.Commands.Snapshots;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Contracts.Snapshot;
 using K8sConsul.MessagePack;
@@ -24,8 +25,9 @@ internal sealed record StateArchive(SnapshotHeader Header, IReadOnlyList<StateRe
     /// <exception cref="MsgPackFormatException">The archive is damaged or too large.</exception>
     public static StateArchive Read(Stream archive, Inventory? known = null)
     {
-        using var sink = new RecordSink(known);
-        SnapshotMeta meta = SnapshotArchive.TryRead(archive, sink, StateBytesMax, out string error)
+        var sink = new RecordSink(known);
+        using var state = new CallbackStream(sink.Feed);
+        SnapshotMeta meta = SnapshotArchive.TryRead(archive, state, StateBytesMax, out string error)
             ?? throw new MsgPackFormatException(error);
         StateArchive read = sink.Finish();
         return read with { Header = read.Header with { LastIndex = Math.Max(read.LastIndex, meta.Index) } };

@@ -31,7 +31,7 @@ internal static class SnapshotRecords
         try
         {
             var splitter = new RecordSplitter();
-            using var sink = new RecordSink(splitter, handle);
+            using var sink = new CallbackStream(piece => Feed(splitter, piece, handle));
             SnapshotMeta? meta = SnapshotArchive.TryRead(archive, sink, long.MaxValue, out error);
             if (meta is not null)
             {
@@ -48,14 +48,11 @@ internal static class SnapshotRecords
     }
 
     /// <summary>Hands on each record as soon as it is complete, and stores nothing.</summary>
-    private sealed class RecordSink(RecordSplitter splitter, RecordHandler handle) : MemoryStream
+    private static void Feed(RecordSplitter splitter, ReadOnlyMemory<byte> piece, RecordHandler handle)
     {
-        public override void Write(ReadOnlySpan<byte> buffer)
+        foreach (StateRecord record in splitter.Feed(piece))
         {
-            foreach (StateRecord record in splitter.Feed(buffer.ToArray()))
-            {
-                handle(record.Type, record.Body.Span);
-            }
+            handle(record.Type, record.Body.Span);
         }
     }
 }
