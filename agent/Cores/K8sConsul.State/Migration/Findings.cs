@@ -26,6 +26,8 @@ public sealed record Finding(Severity Severity, string Text, ItemId? Item)
 
     public static Finding Blocker(string text) => new(Severity.Blocker, text, Item: null);
 
+    public static Finding Loss(string text) => new(Severity.Loss, text, Item: null);
+
     public static Finding Note(string text) => new(Severity.Note, text, Item: null);
 
     public static Finding About(Severity severity, ItemId item, string text) => new(severity, $"{item}: {text}", item);

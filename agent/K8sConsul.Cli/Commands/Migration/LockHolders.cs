@@ -27,22 +27,18 @@ internal static class LockHolders
     {
         if (seen.SessionAges is null && seen.Sessions.Count > 0)
         {
-            yield return new Finding(
-                Severity.Loss,
+            yield return Finding.Loss(
                 "our servers run release 2.4, which neither records renewals nor takes over lock delays, so a lock may get two holders; "
-                + "upgrade them, or accept this if all programs use K8sConsul agents",
-                Item: null);
+                + "upgrade them, or accept this if all programs use K8sConsul agents");
         }
 
         foreach (SessionFacts session in Unproven(seen, chosen))
         {
             if (!Blocks(session))
             {
-                yield return new Finding(
-                    Severity.Loss,
+                yield return Finding.Loss(
                     $"{session} holds no lock, but its program may take one at the old servers after the switch, "
-                    + "which then has two holders; point the program at a K8sConsul agent, or destroy the session",
-                    Item: null);
+                    + "which then has two holders; point the program at a K8sConsul agent, or destroy the session");
                 continue;
             }
 

@@ -29,11 +29,9 @@ internal static class UnmovedClients
         // Most are gone for good, but a machine that was shut down has left too.
         foreach (NodeFacts node in seen.Nodes.Where(node => HasLeft(node) && !chosen.IsLate(node.Name)))
         {
-            yield return new Finding(
-                Severity.Loss,
+            yield return Finding.Loss(
                 $"client {GoText.Quote(node.Name)} has left, and would use the old servers if it started again; start it with K8sConsul, "
-                + "name it with -late-node, or accept this if it is gone for good",
-                Item: null);
+                + "name it with -late-node, or accept this if it is gone for good");
         }
     }
 
