@@ -119,6 +119,9 @@ internal sealed record ClusterConfig(InstanceQuery Query, Protocol Protocol, str
     /// <summary>The destination in metrics and logs, if that is not the name in <see cref="Query"/>.</summary>
     public string? Label { get; init; }
 
+    /// <summary>The name of its destination in metrics, logs and explanations.</summary>
+    public string Destination => Label ?? Query.Name;
+
     /// <summary>The name of the resolver's subset, for reports.</summary>
     public string Subset { get; init; } = string.Empty;
 

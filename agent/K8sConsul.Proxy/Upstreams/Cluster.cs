@@ -31,7 +31,7 @@ internal sealed class Cluster(ClusterConfig config, ServiceContext service)
     public LoadBalancer<Instance> Balancer { get; } = new(
         config.Outliers, service.Runtime.Time, service.Runtime.Random, new InstanceAnnouncer(config, service).Announce);
 
-    public TrafficMetrics Metrics { get; } = service.Runtime.Metrics.Outbound(service.Config.Service, config.Label ?? config.Query.Name);
+    public TrafficMetrics Metrics { get; } = service.Runtime.Metrics.Outbound(service.Config.Service, config.Destination);
 
     /// <summary>Whether the instances are applications. A mesh gateway adds no TLS either, but it relays to proxies.</summary>
     public bool CallsApplications => config.Outside is not null && service.Config.Kind != ServiceKinds.MeshGateway;

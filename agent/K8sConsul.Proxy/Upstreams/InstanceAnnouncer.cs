@@ -11,7 +11,7 @@ internal sealed class InstanceAnnouncer(ClusterConfig config, ServiceContext ser
     public void Announce(LoadBalancer<Instance> balancer, InstanceChange change)
     {
         ProxyRuntime runtime = service.Runtime;
-        string name = config.Label ?? config.Query.Name;
+        string name = config.Destination;
         EndPoint address = AddressOf(change.Backend);
         if (change.Kind == InstanceChangeKind.Returned)
         {

@@ -37,7 +37,7 @@ internal static class DestinationPreview
     private static ExplainedDestination Describe(MessageHead request, Split split, double percent) => new()
     {
         Weight = percent,
-        Targets = [.. split.Clusters.Select(static cluster => cluster.Label ?? cluster.Query.Name)],
+        Targets = [.. split.Clusters.Select(static cluster => cluster.Destination)],
         Host = request.Headers.Text("host") ?? string.Empty,
         Path = new RequestView(request).Path.ToString(),
         Problem = split.Clusters.Length == 0 ? split.NoClusters.Text : string.Empty,
