@@ -48,4 +48,10 @@ public sealed record Rollout
 
     /// <summary>Of agents: a node had no pod when the canary began, so a missing pod is no fault of the change.</summary>
     public bool LackedPods { get; set; }
+
+    /// <summary>What the status says about a <see cref="Failure"/>.</summary>
+    /// <param name="pods">"servers" or "agents".</param>
+    public static string Abandonment(string pods, string failure) =>
+        $"the {pods} do not get the change, because {failure}. Set the change back, or try again with the annotation "
+        + ServerRollout.RetryAnnotation;
 }

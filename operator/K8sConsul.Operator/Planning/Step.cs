@@ -24,9 +24,7 @@ public sealed record WaitForServers(string Operation, string Reason) : Wait(Oper
 public abstract record RolloutFailure(string Reason) : Wait(Operations.Restart, Reason);
 
 /// <summary>See <see cref="Rollout.Failure"/>.</summary>
-public sealed record RolloutAbandoned(string Cause) : RolloutFailure(
-    $"the servers do not get the change, because {Cause}. Set the change back, or try again with the annotation "
-    + ServerRollout.RetryAnnotation);
+public sealed record RolloutAbandoned(string Cause) : RolloutFailure(Rollout.Abandonment("servers", Cause));
 
 /// <summary>A server has crashed with the new template.</summary>
 public sealed record RolloutStopped(string Name) : RolloutFailure(

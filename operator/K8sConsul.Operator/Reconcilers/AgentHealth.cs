@@ -120,10 +120,7 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
     }
 
     private static Problem? GivenUp(ClusterState state) => ProgressOf(state)?.Failure is { } failure
-        ? new Problem(
-            nameof(RolloutStopped),
-            $"the agents do not get the change, because {failure}. Set the change back, or try again with the annotation "
-            + ServerRollout.RetryAnnotation)
+        ? new Problem(nameof(RolloutStopped), Rollout.Abandonment("agents", failure))
         : null;
 
     private static string? CanaryWait(ClusterState state) => state.AgentRollout switch
