@@ -57,6 +57,21 @@ public sealed class AgentObservationTests
         Assert.Equal(isLeaving, LeavingNodeReconciler.IsLeaving(Yaml.To<V1Node>(node)));
 
     [Theory]
+    [InlineData("abc", "", "a", true)]
+    [InlineData("abcd", "", "ab", true)]
+    [InlineData("a", "", "a", false)]
+    [InlineData("abc", "", "abc", false)]
+    [InlineData("abc", "", "ab", false)]
+    [InlineData("ab", "c", "a", false)]
+    [InlineData("abcde", "", "abc", false)]
+    public void Agents_leave_the_Services_only_if_half_and_at_least_two_stay(string ready, string lost, string leaving, bool leave)
+    {
+        IEnumerable<V1Pod> agents = ready.Select(node => PodOf($"{node}", Ready)).Concat(lost.Select(node => PodOf($"{node}", Lost)));
+
+        Assert.Equal(leave, LeavingNodeReconciler.CanSpare(leaving.Select(node => $"{node}").ToHashSet(), agents));
+    }
+
+    [Theory]
     [InlineData(null, AgentTrouble.NodeLost)]
     [InlineData("example.com/hold", AgentTrouble.None)]
     public void A_pod_that_does_not_terminate_has_lost_its_node_unless_a_finalizer_holds_it(string? finalizer, AgentTrouble expected)

@@ -13,6 +13,9 @@ internal sealed class LeavingNodeReconciler(KubeApi api, TimeProvider time) : IS
     /// <summary>The API server can select cordoned nodes, but not tainted ones. So only a small cluster is listed whole.</summary>
     private const int ListedNodesMax = 50;
 
+    /// <summary>One of those that stay may be restarted at any time.</summary>
+    private const int StayingAgentsMin = 2;
+
     /// <summary>Lets the API server use its cache.</summary>
     private const string AnyVersion = "0";
 
@@ -27,6 +30,14 @@ internal sealed class LeavingNodeReconciler(KubeApi api, TimeProvider time) : IS
         node is { Spec.Unschedulable: true } or { Metadata.DeletionTimestamp: not null }
         || node.Spec?.Taints?.Any(static taint => _taints.Contains(taint.Key, StringComparer.Ordinal)) == true;
 
+    /// <summary>Whether the other agents can serve the whole cluster. An upgrade of a node pool cordons all its nodes at once.</summary>
+    public static bool CanSpare(IReadOnlySet<string> leaving, IEnumerable<V1Pod> agents)
+    {
+        V1Pod[] ready = [.. agents.Where(ClusterReader.IsReady)];
+        int staying = ready.Count(agent => !leaving.Contains(agent.Spec.NodeName));
+        return staying >= Math.Max(StayingAgentsMin, ready.Length - staying);
+    }
+
     public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
     {
         // Namespaced RBAC permits no read of a node.
@@ -38,9 +49,10 @@ internal sealed class LeavingNodeReconciler(KubeApi api, TimeProvider time) : IS
 
         _checked.Set(state.Cluster.Uid());
         HashSet<string> leaving = await ListLeavingAsync(state.AgentPods.Count, cancellation);
+        bool canSpare = CanSpare(leaving, state.AgentPods);
         foreach (V1Pod agent in state.AgentPods.Where(static pod => pod is { Spec.NodeName.Length: > 0, Metadata.DeletionTimestamp: null }))
         {
-            string serves = leaving.Contains(agent.Spec.NodeName) ? "false" : "true";
+            string serves = canSpare && leaving.Contains(agent.Spec.NodeName) ? "false" : "true";
             if (agent.GetLabel(ClusterLayout.DnsLabel) is { } present && present != serves)
             {
                 await LabelAsync(agent, serves, cancellation);

@@ -72,6 +72,10 @@ public sealed partial class KubernetesTests
             + "'[.items[].endpoints[] | select(.targetRef.name | startswith(\"consul-client\")) | .nodeName] | sort | join(\" \")'";
         await _cluster.RunAsync("kubectl cordon node3");
         await _cluster.PrintsAsync(AgentsInService, "^node1 node2$");
+        await _cluster.RunAsync("kubectl cordon node1 node2");
+        await _cluster.PrintsAsync(AgentsInService, "^node1 node2 node3$");
+        await _cluster.RunAsync("kubectl uncordon node1 node2");
+        await _cluster.PrintsAsync(AgentsInService, "^node1 node2$");
         await _cluster.RunAsync("kubectl uncordon node3");
         await _cluster.PrintsAsync(AgentsInService, "^node1 node2 node3$");
     }
