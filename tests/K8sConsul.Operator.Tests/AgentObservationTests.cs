@@ -105,6 +105,23 @@ public sealed class AgentObservationTests
     }
 
     [Theory]
+    [InlineData("containers: [{resources: {requests: {memory: 1Gi}}}]", false)]
+    [InlineData("containers: [{resources: {requests: {memory: 2Gi}}}]", true)]
+    [InlineData("containers: [{resources: {limits: {memory: 2Gi}}}]", true)]
+    [InlineData("containers: [{resources: {requests: {memory: 1Gi}, limits: {memory: 2Gi}}}]", false)]
+    [InlineData("containers: [{ports: [{containerPort: 8500}]}]", false)]
+    [InlineData("containers: [{ports: [{containerPort: 8500, hostPort: 8500}]}]", true)]
+    [InlineData("containers: [{ports: [{containerPort: 8301, hostPort: 8301, protocol: TCP}]}]", false)]
+    [InlineData("containers: [{ports: [{containerPort: 8301, hostPort: 8301, protocol: UDP}]}]", true)]
+    [InlineData("{hostNetwork: true, containers: [{ports: [{containerPort: 8500}]}]}", true)]
+    public void A_template_needs_more_of_a_node_if_it_has_a_larger_request_or_another_port(string pod, bool needsMore)
+    {
+        const string Former = "containers: [{resources: {requests: {memory: 1Gi}}, ports: [{containerPort: 8301, hostPort: 8301}]}]";
+
+        Assert.Equal(needsMore, NodeRequests.Exceed(Yaml.To<V1PodSpec>(pod), Yaml.To<V1PodSpec>(Former)));
+    }
+
+    [Theory]
     [InlineData("{}", 1)]
     [InlineData("{type: OnDelete}", 0)]
     [InlineData("{rollingUpdate: {maxUnavailable: 5}}", 5)]

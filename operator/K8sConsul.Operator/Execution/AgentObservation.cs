@@ -22,13 +22,13 @@ internal static class AgentObservation
 
         V1Pod? former = state.AgentPods.FirstOrDefault(pod => IsOutdated(pod) && ClusterReader.IsReady(pod));
 
-        // Without a pod to compare with, the templates tell. Without those, the template is suspect.
-        bool RequestsMore(V1Pod pod) => (former, state.StoredAgentRollout) switch
-        {
-            ({ } other, _) => Exceeds(pod.Spec, other.Spec),
-            (_, { } rollout) => Exceeds(rollout.Offered.Spec, rollout.Proven.Spec),
-            _ => true,
-        };
+        // Only pods have what admission adds, and only templates have the ports here. With neither, the template is suspect.
+        bool? templateRequestsMore = state.StoredAgentRollout is { } rollout
+            ? NodeRequests.Exceed(rollout.Offered.Spec, rollout.Proven.Spec)
+            : null;
+        bool RequestsMore(V1Pod pod) => former is null
+            ? templateRequestsMore != false
+            : templateRequestsMore == true || NodeRequests.Exceed(pod.Spec, former.Spec);
 
         Wanted wanted = PlanInputs.WantedOf(state.Cluster);
         return new ObservedAgents
@@ -131,15 +131,4 @@ internal static class AgentObservation
         return required?.NodeSelectorTerms?.SelectMany(static term => term.MatchFields ?? [])
             .FirstOrDefault(static field => field.Key == "metadata.name")?.Values?.FirstOrDefault() ?? pod.Metadata.Name;
     }
-
-    private static bool Exceeds(V1PodSpec pod, V1PodSpec former)
-    {
-        Dictionary<string, decimal> before = RequestsOf(former);
-        return RequestsOf(pod).Any(request => request.Value > before.GetValueOrDefault(request.Key));
-    }
-
-    private static Dictionary<string, decimal> RequestsOf(V1PodSpec pod) => pod.Containers
-        .SelectMany(static container => container.Resources?.Requests ?? Enumerable.Empty<KeyValuePair<string, ResourceQuantity>>())
-        .GroupBy(static request => request.Key, static request => request.Value.ToDecimal(), StringComparer.Ordinal)
-        .ToDictionary(static amounts => amounts.Key, static amounts => amounts.Sum(), StringComparer.Ordinal);
 }

@@ -75,7 +75,7 @@ public sealed record AgentPod
 
     public AgentTrouble Trouble { get; init; }
 
-    /// <summary>It requests more of some resource than the outdated pods do.</summary>
+    /// <summary>It requests more of some resource than the outdated pods do, or another port of its node.</summary>
     public bool RequestsMore { get; init; }
 }
 
