@@ -128,13 +128,58 @@ public sealed class RolloutPlanTests
     public void An_only_server_waits_for_the_agents_unless_they_may_wait_for_it(string pods, int minutes, bool waits) =>
         Assert.Equal(waits, RolloutPlan.Next(1, Observe(pods) with { MissingFor = TimeSpan.FromMinutes(minutes) }).HoldsOnlyServer);
 
+    [Theory]
+    [InlineData("rRR", "", "", Reach.All, null)]
+    [InlineData("rRR", "0", "", Reach.None, "0")]
+    [InlineData("rRR", "0", "0", Reach.One, null)]
+    [InlineData("rrR", "0", "", Reach.All, null)]
+    [InlineData("rrR", "01", "0", Reach.None, "1")]
+    public void A_canary_that_fails_in_gossip_proves_nothing_and_is_blamed_unless_its_node_failed_before(
+        string pods, string failed, string failedBefore, Reach reach, string? blamed)
+    {
+        var rollout = new Rollout { Reach = Reach.One, FailedMembers = NodesOf(failedBefore) };
+
+        Rollout next = RolloutPlan.Next(1, Observe(pods, rollout, failed)).Progress!;
+
+        Assert.Equal((reach, blamed), (next.Reach, next.FailedNode));
+    }
+
+    [Theory]
+    [InlineData("rrr", "", false)]
+    [InlineData("rr-", "2", false)]
+    [InlineData("rrs", "2", false)]
+    [InlineData("rrR", "2", false)]
+    [InlineData("rrr", "2", true)]
+    [InlineData("rrL", "2", true)]
+    [InlineData("rr", "2", true)]
+    public void A_failed_change_begins_again_only_if_the_node_of_its_canary_was_at_fault(string pods, string failed, bool begins)
+    {
+        var held = new Rollout { Failure = "it has failed", FailedNode = "2" };
+
+        Rollout next = RolloutPlan.Next(1, Observe(pods, held, failed)).Progress!;
+
+        Assert.Equal(begins ? Reach.One : Reach.None, next.Reach);
+        Assert.Equal(begins && pods.Length > 2, next.FailedMembers.Contains("2"));
+    }
+
+    private static string[] NodesOf(string digits) => [.. digits.Select(node => $"{node}")];
+
+    /// <summary>Its ready pods are older than the canary's period.</summary>
+    private static ObservedAgents Observe(string pods, Rollout rollout, string failedInGossip) => Observe(pods) with
+    {
+        Pods = [.. Observe(pods).Pods.Select(pod => pod.IsReady ? pod with { ReadyFor = TimeSpan.FromHours(1) } : pod)],
+        Rollout = rollout,
+        CanaryPeriod = TimeSpan.FromMinutes(1),
+        FailedMembers = NodesOf(failedInGossip),
+    };
+
     private static ObservedAgents Observe(string pods, string unavailable = "") => new()
     {
         Pods = [.. pods.Index().Where(it => it.Item != '-').Select(it => PodOf(it.Item, $"{it.Index}"))],
         Nodes = pods.Length,
         IsCurrent = true,
         HasLeader = true,
-        UnavailableNodes = [.. unavailable.Select(node => $"{node}")],
+        UnavailableNodes = NodesOf(unavailable),
     };
 
     private static AgentPod PodOf(char letter, string node) => new()

@@ -35,7 +35,8 @@ public sealed partial record StoredRollout(Rollout Progress, string ProvenHash, 
                 workload.Annotation(HashAnnotation) ?? "",
                 KubeJson.Deserialize<V1PodTemplateSpec>(workload.Annotation(ProvenAnnotation) ?? "null"),
                 KubeJson.Deserialize<V1PodTemplateSpec>(workload.Annotation(NextAnnotation) ?? "null"));
-            return stored.Progress is { EarlierPods: not null, Chosen: not null } && IsWhole(stored.Proven) && IsWhole(stored.Next)
+            return stored.Progress is { EarlierPods: not null, Chosen: not null, FailedMembers: not null }
+                && IsWhole(stored.Proven) && IsWhole(stored.Next)
                 ? stored
                 : null;
         }

@@ -51,15 +51,16 @@ public static class AgentCanary
             return new Rollout { Failure = "Kubernetes has created no pod with it, and the Events of the DaemonSet say why" };
         }
 
-        // Kubernetes would take it for available, and go on.
-        if (rollout.Reach == Reach.One && observed.Pods.Any(pod => !pod.IsOutdated && OnlySeemsReady(pod, observed)))
-        {
-            return new Rollout();
-        }
-
-        if (rollout.Reach == Reach.All || observed.Pods.Any(pod => Proves(pod, observed.CanaryPeriod)))
+        if (rollout.Reach == Reach.All || observed.Pods.Any(pod => Proves(pod, observed)))
         {
             return agents.IsRolledOut ? null : rollout with { Reach = Reach.All, MinReadySeconds = 0 };
+        }
+
+        // Kubernetes would take it for available, and go on.
+        if (observed.Pods.FirstOrDefault(pod => !pod.IsOutdated && OnlySeemsReady(pod, observed)
+            && !rollout.FailedMembers.Contains(pod.Node, StringComparer.Ordinal)) is { } silent)
+        {
+            return new Rollout { Failure = $"the new agent on {silent.Node} has failed in gossip", FailedNode = silent.Node };
         }
 
         int settled = SettledSeconds(observed.Pods.Where(static pod => pod.IsOutdated), exceptions: 0);
@@ -74,22 +75,13 @@ public static class AgentCanary
             return "the agents get the new image when a server has proven it";
         }
 
-        // A former canary, which would seem to have proven the change.
-        if (observed.Pods.FirstOrDefault(pod => (pod.IsOutdated || !observed.IsCurrent) && OnlySeemsReady(pod, observed)) is { } silent)
-        {
-            return $"the change begins when Kubernetes has noticed that the agent on {silent.Node} has failed";
-        }
-
         int needed = Math.Min((int)observed.CanaryPeriod.TotalSeconds, SettlingSecondsMax);
         return SettledSeconds(observed) < needed ? $"the change begins when the agents have been ready for {needed} s" : null;
     }
 
     private static Rollout Begin(ObservedAgents observed, AgentRollout agents, Rollout held)
     {
-        // If the proven template does not work there either, the node was at fault.
-        bool isNodeAtFault = observed.IsCurrent
-            && agents.Away.Any(pod => pod.Node == held.FailedNode && (!pod.IsOutdated || pod.Trouble == AgentTrouble.NodeLost));
-        if (held.Failure is not null && !observed.IsRetried && !isNodeAtFault)
+        if (held.Failure is not null && !observed.IsRetried && !IsAtFault(held.FailedNode, observed, agents))
         {
             return held;
         }
@@ -104,15 +96,42 @@ public static class AgentCanary
             Reach = Reach.One,
             MinReadySeconds = MinReadySeconds(observed, SettledSeconds(observed)),
             LackedPods = observed.Missing > 0,
+            FailedMembers =
+            [
+                .. observed.Pods.Where(pod => HasFailedInGossip(pod, observed))
+                    .OrderByDescending(static pod => pod.IsReady)
+                    .Select(static pod => pod.Node)
+                    .Take(AgentRollout.UnavailableNodesMax),
+            ],
         };
     }
 
-    private static bool Proves(AgentPod pod, TimeSpan period) =>
-        pod is { IsReady: true, IsOutdated: false, HasCrashed: false } && pod.ReadyFor >= period;
+    /// <summary>Whether the node of a failed agent is lost or gone, or the proven template does not work there either.</summary>
+    private static bool IsAtFault(string? node, ObservedAgents observed, AgentRollout agents)
+    {
+        if (node is null || !observed.IsCurrent)
+        {
+            return false;
+        }
+
+        if (observed.Pods.FirstOrDefault(pod => pod.Node == node) is not { } there)
+        {
+            return observed.Missing == 0;
+        }
+
+        return there.Trouble == AgentTrouble.NodeLost
+            || (!there.IsOutdated && (agents.Away.Contains(there) || OnlySeemsReady(there, observed)));
+    }
+
+    private static bool Proves(AgentPod pod, ObservedAgents observed) =>
+        pod is { IsReady: true, IsOutdated: false, HasCrashed: false } && pod.ReadyFor >= observed.CanaryPeriod
+        && !HasFailedInGossip(pod, observed);
 
     private static bool OnlySeemsReady(AgentPod pod, ObservedAgents observed) =>
-        pod.IsReady && pod.ReadyFor.TotalSeconds >= JoiningSeconds
-        && observed.FailedMembers.Contains(pod.Node, StringComparer.OrdinalIgnoreCase);
+        pod.IsReady && pod.ReadyFor.TotalSeconds >= JoiningSeconds && HasFailedInGossip(pod, observed);
+
+    private static bool HasFailedInGossip(AgentPod pod, ObservedAgents observed) =>
+        observed.FailedMembers.Contains(pod.Node, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Other failures stop the rollout too, but the proven template would not end them, or they may end by themselves.</summary>
     private static bool IsFaultOfTemplate(AgentPod pod, ObservedAgents observed)

@@ -49,6 +49,9 @@ public sealed record Rollout
     /// <summary>Of agents: a node had no pod when the canary began, so a missing pod is no fault of the change.</summary>
     public bool LackedPods { get; set; }
 
+    /// <summary>Of agents: the nodes that had failed in gossip when the canary began, which is no fault of the change.</summary>
+    public IReadOnlyList<string> FailedMembers { get; set; } = [];
+
     /// <summary>What the status says about a <see cref="Failure"/>.</summary>
     /// <param name="pods">"servers" or "agents".</param>
     public static string Abandonment(string pods, string failure) =>
