@@ -17,7 +17,7 @@ internal sealed record OutlierPolicy
     public int EnforcingPercent { get; init; } = 100;
 
     /// <summary>Null allows half of the instances, and at least one.</summary>
-    /// <remarks>Fixed rules neither compare instances nor probe them, so they keep Envoy's default.</remarks>
+    /// <remarks>A fixed rule can eject a healthy instance or keep a repaired one out, so either keeps Envoy's default.</remarks>
     public int? EjectedPercentMax
     {
         get => field ?? (FailuresMax is null && BaseEjectionTime is null ? null : FixedRulesPercent);

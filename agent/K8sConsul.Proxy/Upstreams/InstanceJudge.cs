@@ -77,7 +77,7 @@ internal sealed partial class InstanceJudge(OutlierPolicy policy, Random random)
         record.Counts.Add(CallResult.Refused);
         record.Streak = 0;
         record.Silence = null;
-        record.Latency = record.Latency.WithFailure(TimeSpan.Zero, now);
+        record.Latency = record.Latency.WithRefusal(now);
     }
 
     public void NoteFailure(Backend backend, Call call, string cause, TimeSpan now)

@@ -33,12 +33,17 @@ internal readonly record struct PeakLatency(double Milliseconds, TimeSpan At)
     /// <summary>The response would have taken longer than this, so the estimate can only rise.</summary>
     public PeakLatency WithoutResponse(TimeSpan waited, TimeSpan now) => Of(Math.Max(EstimateAt(now), waited.TotalMilliseconds), now);
 
-    /// <summary>Each failure or refusal doubles the estimate, or a backend that fails quickly would attract all calls.</summary>
+    /// <summary>Each failure doubles the estimate, or a backend that fails quickly would attract all calls.</summary>
     public PeakLatency WithFailure(TimeSpan waited, TimeSpan now) =>
-        Of(Math.Max(IsKnown ? 2 * EstimateAt(now) : FailingMilliseconds, waited.TotalMilliseconds), now) with { IsPenalty = true };
+        Of(Math.Max(DoubledAt(now), waited.TotalMilliseconds), now) with { IsPenalty = true };
+
+    /// <summary>No response takes this doubling back, because a backend at its rate limit responds between its refusals.</summary>
+    public PeakLatency WithRefusal(TimeSpan now) => Of(DoubledAt(now), now);
 
     private static PeakLatency Of(double milliseconds, TimeSpan now) =>
         new(Math.Clamp(milliseconds, MillisecondsMin, MillisecondsMax), now);
+
+    private double DoubledAt(TimeSpan now) => IsKnown ? 2 * EstimateAt(now) : FailingMilliseconds;
 
     private double WeightAt(TimeSpan now) => now > At ? Math.Exp((At - now) / _decayTime) : 1;
 }

@@ -22,6 +22,7 @@ public sealed class BalancingTests
         ["two of five hang"] = new(5, Hanging(0), Hanging(1)),
         ["five of ten are broken"] = new(10, [.. Enumerable.Range(0, 5).Select(index => Broken(index))]),
         ["one fails three calls of four"] = new(3, Broken(0, share: 0.75)),
+        ["the quicker one has a rate limit"] = new(2, new Fault(0, FaultKind.RateLimited, 0.6, Onset)),
         ["one leaves three calls of four unanswered"] = new(2, Hanging(0, share: 0.75)),
     };
 

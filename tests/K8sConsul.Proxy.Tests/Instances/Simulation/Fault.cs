@@ -14,6 +14,9 @@ internal enum FaultKind
 
     /// <summary>It has lost a part of its capacity.</summary>
     Overloaded,
+
+    /// <summary>It is quicker than the others, but refuses what exceeds a share of all calls.</summary>
+    RateLimited,
 }
 
 /// <param name="Instance">Its index.</param>

@@ -14,6 +14,9 @@ internal sealed class SimulatedInstance(int index, Scenario scenario) : Backend(
 
     private double _busyUntil;
 
+    /// <summary>When the token bucket of a rate limit will be full again.</summary>
+    private double _refilledAt;
+
     public int Index => index;
 
     /// <param name="draw">From 0 to 1. It decides whether a partial fault affects the call.</param>
@@ -21,6 +24,11 @@ internal sealed class SimulatedInstance(int index, Scenario scenario) : Backend(
     public (CallResult Result, double Seconds) Serve(double now, double draw)
     {
         Fault? fault = Array.Find(scenario.Faults, it => it.Instance == index && now >= it.From && now < it.Until);
+        if (fault is { Kind: FaultKind.RateLimited })
+        {
+            return (TryTakeToken(now, fault.Share * scenario.CallsPerSecond) ? CallResult.Answered : CallResult.Refused, QuickLatency);
+        }
+
         FaultKind? kind = draw < fault?.Share ? fault.Kind : null;
         return kind switch
         {
@@ -29,6 +37,17 @@ internal sealed class SimulatedInstance(int index, Scenario scenario) : Backend(
             FaultKind.Refusing => (CallResult.Refused, QuickLatency),
             _ => Enqueue(now, fault is { Kind: FaultKind.Overloaded } ? 1.05 - fault.Share : 1, kind == FaultKind.Slow ? 10 : 1),
         };
+    }
+
+    private bool TryTakeToken(double now, double perSecond)
+    {
+        if ((_refilledAt - now) * perSecond > BurstCalls)
+        {
+            return false;
+        }
+
+        _refilledAt = Math.Max(_refilledAt, now) + (1 / perSecond);
+        return true;
     }
 
     private (CallResult, double) Enqueue(double now, double capacityLeft, double slowdown)
