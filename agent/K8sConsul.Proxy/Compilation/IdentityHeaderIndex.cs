@@ -14,9 +14,9 @@ internal sealed class IdentityHeaderIndex
         _backends = backends;
         IEnumerable<(string Service, string Name)> all =
             from ofBackend in IdentityHeaders.ByBackend(model)
-            from service in backends.ChainsOf(ofBackend.Key).Services
+            from service in ServicesOf(ofBackend.Key)
             from name in ofBackend.Distinct(StringComparer.OrdinalIgnoreCase)
-            select (IdentityHeaders.ServiceOf(service), name);
+            select (service, name);
         _byService = all.ToLookup(static it => it.Service, static it => it.Name, StringComparer.Ordinal);
     }
 
@@ -27,11 +27,14 @@ internal sealed class IdentityHeaderIndex
     {
         if (!_byBackend.TryGetValue(backend, out string[]? names))
         {
-            IEnumerable<string> all = _backends.ChainsOf(backend).Services
-                .SelectMany(service => _byService[IdentityHeaders.ServiceOf(service)]);
+            IEnumerable<string> all = ServicesOf(backend).SelectMany(service => _byService[service]);
             names = _byBackend[backend] = [.. all.Distinct(StringComparer.OrdinalIgnoreCase)];
         }
 
         return names;
     }
+
+    /// <summary>The model may lack the backend of a rule that responds with an error, so its own name always counts.</summary>
+    private IEnumerable<string> ServicesOf(string backend) =>
+        _backends.ChainsOf(backend).Services.Append(backend).Select(IdentityHeaders.ServiceOf).Distinct(StringComparer.Ordinal);
 }

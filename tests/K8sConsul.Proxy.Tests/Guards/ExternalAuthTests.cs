@@ -86,8 +86,19 @@ public sealed class ExternalAuthTests : GatewayTest
         Assert.Equal((isListed, isListed), (Assert.Single(_asked).Contains("=DELETE"), Assert.Single(_served).Contains("=DELETE")));
     }
 
+    [Fact]
+    public async Task Another_spelling_of_such_a_header_reaches_neither()
+    {
+        await ServeAsync(_guard with { RequestHeaders = ["X-HTTP-Method-Override"] });
+
+        Assert.StartsWith("HTTP/1.1 200", await ExchangeAsync("POST /", "X_HTTP_Method_Override: DELETE\r\nContent-Length: 0\r\n"));
+
+        Assert.DoesNotContain("=DELETE", Assert.Single(_asked) + Assert.Single(_served));
+    }
+
     [Theory]
     [InlineData("failing", "/public")]
+    [InlineData("no room", "/public")]
     [InlineData("wildcard", "/public")]
     [InlineData("wildcard", "/")]
     [InlineData("two ports", "/public")]
@@ -97,15 +108,16 @@ public sealed class ExternalAuthTests : GatewayTest
         await AddBackendAsync("ns/shop:80", context => NoteAsync(context, _served));
         await AddBackendAsync("ns/shop:81", context => NoteAsync(context, _served));
         GatewayExternalAuth guard = _guard with { ResponseHeaders = [setup == "wildcard" ? "*" : "Remote-Groups"] };
-        GatewayRule guarded = Rule("ns/shop:80") with { ExternalAuth = guard };
+        GatewayRule guarded = Rule(setup == "no room" ? "ns/shop:82" : "ns/shop:80") with { ExternalAuth = guard };
+        bool fails = setup is "failing" or "no room";
         Serve(
             Rule(setup == "two ports" ? "ns/shop:81" : "ns/shop:80", "'Match':{'PathPrefix':'/public'}"),
-            setup == "failing" ? guarded.Failing("its filter is missing") : guarded);
+            fails ? guarded.Failing(setup) : guarded);
 
         Assert.StartsWith("HTTP/1.1 200", await ExchangeAsync($"GET {path}", "Remote-Groups: admins\r\n"));
 
         Assert.DoesNotContain("admins", Assert.Single(_served));
-        Assert.StartsWith(setup == "failing" ? "HTTP/1.1 500" : "HTTP/1.1 200", await ExchangeAsync("GET /"));
+        Assert.StartsWith(fails ? "HTTP/1.1 500" : "HTTP/1.1 200", await ExchangeAsync("GET /"));
     }
 
     [Fact]
@@ -143,6 +155,19 @@ public sealed class ExternalAuthTests : GatewayTest
 
         Assert.StartsWith($"HTTP/1.1 {expected}", await ExchangeAsync("GET /"));
         Assert.Equal(expected == 200 ? 1 : 0, _served.Count);
+    }
+
+    [Fact]
+    public async Task A_refusal_with_a_gRPC_status_stays_a_refusal()
+    {
+        _decide = Handlers.Of(context =>
+        {
+            context.Response.StatusCode = 403;
+            context.Response.Headers["grpc-status"] = "7";
+        });
+        await ServeAsync(_guard);
+
+        Assert.StartsWith("HTTP/1.1 403", await ExchangeAsync("GET /"));
     }
 
     [Fact]

@@ -45,6 +45,7 @@ internal sealed partial class ApiHandler
         exchange.DropIdentityHeaders([.. admissions.SelectMany(static it => it.Service.ListedHeaders.Concat(it.Service.UnjudgedHeaders))]);
         foreach ((AuthService auth, MessageHead response) in admissions)
         {
+            Array.ForEach(auth.JudgedHeaders, exchange.Request.Headers.RemoveOtherSpellings);
             string[] names = auth.IdentityIn(response);
             exchange.DropIdentityHeaders(names);
             Array.ForEach(names, name => exchange.Request.Headers.AddFrom(response.Headers, name));

@@ -47,6 +47,9 @@ internal sealed class AuthService(GatewayExternalAuth settings, ApiTarget target
             .Except(settings.RequestHeaders, StringComparer.OrdinalIgnoreCase),
     ];
 
+    /// <summary>The service gets these in one spelling, so the backend must not get another.</summary>
+    public string[] JudgedHeaders { get; } = [.. settings.RequestHeaders.Where(RequestReadings.DependOn)];
+
     /// <param name="sent">The client's request, normalized and not yet rewritten.</param>
     /// <param name="client">Null if it is unknown.</param>
     public MessageHead QuestionAbout(MessageHead sent, IPAddress? client, ForwardedOrigin origin)
@@ -98,7 +101,8 @@ internal sealed class AuthService(GatewayExternalAuth settings, ApiTarget target
         string cause = $"{settings.Service} has responded with status {status}";
         return status switch
         {
-            _ when GrpcFields.StatusOf(response.Headers) > 0 => Unavailable.Because($"{settings.Service} has responded with a gRPC error"),
+            >= 200 and < 300 when GrpcFields.StatusOf(response.Headers) > 0 =>
+                Unavailable.Because($"{settings.Service} has responded with a gRPC error"),
             200 => null,
             > 200 and < 300 when settings.Path.Length > 0 => null,
             < 200 or >= 500 => Unavailable.Because(cause),
