@@ -47,6 +47,17 @@ public sealed class SecondGuardTests
 
     [Theory]
     [InlineData(Partner, 1)]
+    [InlineData("'ExemptFrom':[]", 0)]
+    public void So_may_the_second(string ofApp, int warnings)
+    {
+        ConfigReview review = Review(
+            $",'Default':{{{Sso}}}", Route("app", "/app", "/", ofApp), Route("orders", "/my", "/orders", "'ExemptFrom':[]"));
+
+        Assert.Equal(warnings, SecondGuards(review.AfterChange("http-route", "app")).Count(it => it.Contains(Impassable)));
+    }
+
+    [Theory]
+    [InlineData(Partner, 1)]
     [InlineData(Office, 0)]
     public void An_override_is_named_only_if_no_client_can_pass(string policy, int warnings)
     {

@@ -22,30 +22,33 @@ internal sealed class RewriteReview(IReadOnlyDictionary<string, ServiceRouterEnt
     public static bool Concerns(ServiceRouterEntry router) =>
         router.Routes.Any(static route => route.Destination is { PrefixRewrite.Length: > 0 });
 
-    public bool MayOpen(RuleOrder takers, RuleOrder guarded) => guarded.Guards.Length > 0 && (Rewrites(takers) || Rewrites(guarded));
+    public bool MayOpen(RuleOrder takers, RuleOrder guarded) => (Rewrites(takers) || Rewrites(guarded)) && guarded.AccessGuards.Length > 0;
 
     /// <param name="guarded">The order that has the guard.</param>
     public (List<RewriteHole> Holes, List<SecondGuard> Doubled) Review(SampledRule guard, RuleOrder guarded, RuleOrder takers)
     {
         List<RewriteHole> holes = [];
         List<SecondGuard> doubled = [];
-        if (!guard.Guards.RestrictsAccess || WaysOf(takers) is not { } ways || !budget.TrySpend(CostOf(guard)))
+        if (WaysOf(takers) is not { } ways || !budget.TrySpend(CostOf(guard)))
         {
             return (holes, doubled);
         }
 
+        RuleGuards covering = guarded.GuardsOf(guard);
         foreach (ServiceWay own in WaysOf(guarded, guard))
         {
             foreach (ServiceWay other in ways[own.Service].TakeWhile(_ => budget.TrySpend(1)))
             {
-                if ((own.Rewrites || other.Rewrites)
+                if ((own.Rewrites || other.Rewrites) && guard.Guards.RestrictsAccess
                     && (takers.Lacks(other.Rule, guard) & GuardSet.Access) != GuardSet.None
                     && FindRequest(own, other, isCovered: false) is { } open)
                 {
                     holes.Add(Describe(own, other, open.Line, other.AtRouter(open.Sent), open.AtService));
                 }
 
-                if (other.Rewrites && takers.GetsSecondGuard(other.Rule, guard) && FindRequest(own, other, isCovered: true) is { } covered)
+                if (other.Rewrites
+                    && takers.GetsSecondGuard(other.Rule, covering)
+                    && FindRequest(own, other, isCovered: true) is { } covered)
                 {
                     string deed = $"guards the path {Shortened(covered.AtService)} of the service, and therefore also {covered.Line}";
                     doubled.Add(new SecondGuard(other.Rule, takers.GuardsOf(other.Rule), deed));

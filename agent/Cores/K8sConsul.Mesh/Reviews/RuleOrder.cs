@@ -34,6 +34,9 @@ internal sealed class RuleOrder
 
     public SampledRule[] Guards => field ??= Array.FindAll(Rules, static rule => rule.Guards.Restricts);
 
+    /// <summary>The rules that restrict access, by their own guards or by their listener's default.</summary>
+    public SampledRule[] AccessGuards => field ??= Array.FindAll(Rules, rule => GuardsOf(rule).RestrictsAccess);
+
     /// <summary>The keys of <see cref="_byBeginning"/>, so sorted that all which begin with one text are next to each other.</summary>
     private string[] Beginnings => field ??= [.. _byBeginning.Dictionary.Keys.Order(StringComparer.OrdinalIgnoreCase)];
 
@@ -47,11 +50,11 @@ internal sealed class RuleOrder
     public RuleGuards GuardsOf(SampledRule rule) => rule.Guards.Under(_shared.Default);
 
     /// <summary>Whether a guard that covers the requests of one of these rules asks for more than that rule's own guards do.</summary>
-    public bool GetsSecondGuard(SampledRule taker, SampledRule guard) =>
+    public bool GetsSecondGuard(SampledRule taker, RuleGuards covering) =>
         !taker.Guards.AreExact
         && GuardsOf(taker) is { RestrictsAccess: true } own
-        && _budget.TrySpend((own.ItemCount + guard.Guards.ItemCount + _shared.ItemCount) / GuardItemsPerStep)
-        && (_shared.LackAtAll(own, guard.Guards) & GuardSet.Access) != GuardSet.None;
+        && _budget.TrySpend((own.ItemCount + covering.ItemCount + _shared.ItemCount) / GuardItemsPerStep)
+        && (_shared.LackAtAll(own, covering) & GuardSet.Access) != GuardSet.None;
 
     /// <returns>Null if no rule matches.</returns>
     public SampledRule? Route(IHttpRequestView request) => CandidatesFor(request.Path, Rules.Length).Find(rule => rule.Matches(request));

@@ -77,14 +77,14 @@ internal sealed class RuleReview(RequestNormalization? normalization)
     /// <summary>Reviews which guards of an order the rules of that or another order get past by a rewrite.</summary>
     public void AddRewrites(RewriteReview rewrites, RuleOrder takers, RuleOrder guarded, GuardConflicts conflicts)
     {
-        foreach (SampledRule guard in rewrites.MayOpen(takers, guarded) ? guarded.Guards : [])
+        foreach (SampledRule guard in rewrites.MayOpen(takers, guarded) ? guarded.AccessGuards : [])
         {
             int refusals = Budget.Refusals;
             (List<RewriteHole> holes, List<SecondGuard> doubled) = rewrites.Review(guard, guarded, takers);
             bool isChecked = IsChecked(guard, refusals);
             foreach (SecondGuard second in isChecked ? doubled : [])
             {
-                AddSecondGuard(second, guard, conflicts.NoClientPasses(second.Guards, guard.Guards));
+                AddSecondGuard(second, guard, conflicts.NoClientPasses(second.Guards, guarded.GuardsOf(guard)));
             }
 
             foreach (RewriteHole hole in isChecked ? holes : [])
