@@ -16,7 +16,7 @@ internal sealed partial class InstanceJudge
     /// <summary>A difference between two rates that chance explains.</summary>
     private const double RateTolerance = 0.05;
 
-    private static readonly TimeSpan _suspensionMin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _suspensionMin = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan _suspensionMax = TimeSpan.FromMinutes(5);
 
     private readonly QueueDetector _queues = new();

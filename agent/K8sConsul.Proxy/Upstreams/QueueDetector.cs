@@ -9,6 +9,7 @@ internal sealed class QueueDetector
 {
     private const int GroupResponsesMin = 8;
     private const int RisesMin = 3;
+    private const double LaterGrowthMin = 0.05;
 
     private static readonly TimeSpan _groupTimeMin = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan _growthMin = TimeSpan.FromMilliseconds(50);
@@ -17,6 +18,7 @@ internal sealed class QueueDetector
     private TimeSpan _previousMean = TimeSpan.MaxValue;
     private TimeSpan _slowestBeforeRises;
     private int _rises;
+    private bool _wasRaised;
 
     /// <returns>Whether the queues have been growing up to this response.</returns>
     public bool Add(TimeSpan latency, TimeSpan now)
@@ -31,9 +33,13 @@ internal sealed class QueueDetector
         TimeSpan mean = ended.Sum / ended.Count;
         _rises = mean > _previousMean ? _rises + 1 : 0;
         _slowestBeforeRises = _rises == 0 ? ended.Slowest : _slowestBeforeRises;
+
+        // Two rises by chance and then a step are no queue, so the latency must go on growing from its new level.
+        bool isStillGrowing = _wasRaised && mean - _previousMean > _previousMean * LaterGrowthMin;
+        _wasRaised = _rises > 0 && ended.Quickest > _slowestBeforeRises + _growthMin;
         _previousMean = mean;
         _current = default;
-        return _rises >= RisesMin && ended.Quickest > _slowestBeforeRises + _growthMin;
+        return _rises >= RisesMin && _wasRaised && isStillGrowing;
     }
 
     private readonly record struct Group(TimeSpan Start, int Count, TimeSpan Sum, TimeSpan Quickest, TimeSpan Slowest)
