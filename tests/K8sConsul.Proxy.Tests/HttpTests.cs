@@ -111,4 +111,18 @@ public sealed class HttpTests : MeshTest
         Assert.Equal(200, line.GetProperty("response_code").GetInt32());
         Assert.Equal(["web", "/a", "\",\"x"], new[] { "source", "path", "user_agent" }.Select(name => line.GetProperty(name).ToString()));
     }
+
+    [Fact]
+    public async Task The_caller_s_access_log_tells_a_denial_from_a_response_of_the_application()
+    {
+        await AddServiceAsync();
+        Web.Proxy = Web.Proxy with { AccessLogs = new() { Enabled = true } };
+        Apply(Http, DenyWeb);
+
+        Assert.StartsWith("403", await CallAsync());
+        await Eventually.TrueAsync(() => Output.Length > 0, "the request is recorded");
+        await Runtime.AccessLog.DisposeAsync();
+
+        Assert.StartsWith("the destination's proxy has refused it: ", JsonElement.Parse(Output.ToArray()).GetProperty("cause").GetString());
+    }
 }

@@ -122,7 +122,9 @@ internal sealed partial class Attempt
             return Unprocessed(exchange, LocalReply.Unreachable with { Cause = cause, CountsAs = CallOutcome.ApplicationError });
         }
 
-        exchange.IsDeniedByCallee = callee.IsOwnProxy && LocalReply.IsDenial(response);
+        exchange.DenialByCallee = callee.IsOwnProxy && LocalReply.IsDenial(response)
+            ? "the destination's proxy has refused it: " + LocalReply.DetailsOf(response.Headers.Text(LocalReply.ProxyStatusHeader)!)
+            : null;
         bool wasReset = response.Headers.Remove(LocalReply.ResetHeader) && callee.TakesExtensions;
         _isEndedByProxy = (response.Status == LocalReply.Timeout.Status || !response.HasBody) && IsIdleTimeout(response.Headers);
         if (_isEndedByProxy)

@@ -29,7 +29,10 @@ internal sealed partial class Exchange
     public CallCounter? Calls { get; set; }
 
     /// <inheritdoc cref="LocalReply.IsDenial"/>
-    public bool IsDeniedByCallee { get; set; }
+    public bool IsDeniedByCallee => DenialByCallee is not null;
+
+    /// <summary>What that proxy has said about its refusal.</summary>
+    public string? DenialByCallee { get; set; }
 
     /// <summary>Whether the last attempt is still without a connection to its callee.</summary>
     public bool IsConnecting { get; set; }
@@ -145,7 +148,7 @@ internal sealed partial class Exchange
                 GrpcStatus = grpcStatus,
                 Flag = _reply?.Flag ?? ResponseFlag.None,
                 Details = _reply?.Text,
-                Cause = DenialReason ?? _reply?.Cause,
+                Cause = DenialReason ?? (_reply is null ? DenialByCallee : _reply.Cause),
                 Received = Body.BytesReceived,
                 Sent = BytesSent,
             });
