@@ -20,6 +20,7 @@ internal static class ExternalAuthRules
         ?? Target(auth.Path.Length > 0 ? "Path" : "PathPrefix", auth.Path.Or(auth.PathPrefix))
         ?? When(auth.PathPrefix.Contains('?', StringComparison.Ordinal), "PathPrefix cannot have a query")
         ?? Length("SignInURL", auth.SignInUrl, UrlBytesMax)
+        ?? When(auth.SignInUrl.Contains('$', StringComparison.Ordinal), "SignInURL has no variables; for the same host, give only the path")
         ?? When(
             auth.SignInUrl.Length > 0 && !IsLocation(auth.SignInUrl),
             "SignInURL must be a path or a URL with http or https, percent-encoded and without a fragment")
@@ -44,5 +45,8 @@ internal static class ExternalAuthRules
 
     private static string? Headers(string field, IReadOnlyList<string> names) =>
         When(names.Count > HeadersMax, $"{field} can have at most {HeadersMax} items")
-        ?? Each(names, name => Name(field, name) ?? Within($"{field}: ", HttpRules.HeaderName(name)));
+        ?? Each(names, name => Name(field, name) ?? Within($"{field}: ", HttpRules.HeaderName(name)))
+        ?? Each(names, name => When(
+            name != MeshNames.Wildcard && name.Contains('*', StringComparison.Ordinal),
+            $"{field}: {Quote(name)} would be no pattern; list each header"));
 }
