@@ -51,7 +51,8 @@ public sealed record AgentRollout
     /// <summary>Whether the wanted template works, and so can be the one to fall back to during the next change.</summary>
     public bool IsEstablished { get; init; }
 
-    public bool IsComplete => IsRolledOut && Starting == 0 && Progress is not { Reach: Reach.None };
+    /// <summary>A canary that is the only agent must prove its template too, before the next stage of a change relies on it.</summary>
+    public bool IsComplete => IsRolledOut && Starting == 0 && Progress is null or { Reach: Reach.All };
 
     public bool IsStopped => Blamed.Count > 0 && Outdated > 0;
 

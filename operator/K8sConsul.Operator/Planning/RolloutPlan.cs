@@ -75,7 +75,7 @@ public static class RolloutPlan
         {
             Progress = progress,
             Obstacle = progress is { Reach: Reach.None, Failure: null } ? AgentCanary.Obstacle(observed) : null,
-            IsEstablished = works && !isHeld && (progress is not { Reach: Reach.One } || found.IsRolledOut),
+            IsEstablished = works && !isHeld && progress is not { Reach: Reach.One },
             HoldsOnlyServer = isRolling && maxUnavailable > 0 && !mayNeedServer,
         };
     }

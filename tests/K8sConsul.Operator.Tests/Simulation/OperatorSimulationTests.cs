@@ -22,6 +22,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(105)]
     [CiTierData(109)]
     [CiTierData(2033)]
+    [CiTierData(600059)]
     [CiTierData(7310158)]
     [CiTierData(7310208)]
     [CiTierData(9530020)]
