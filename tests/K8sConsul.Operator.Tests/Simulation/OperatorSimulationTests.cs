@@ -67,6 +67,11 @@ public sealed class OperatorSimulationTests
     public Task It_finds_that_a_change_which_kills_agents_late_spreads_without_their_canary() =>
         AssertFindsAsync(seed: 2033, ForgetAgentsRollout, "an unproven template stays on consul-client-");
 
+    [Fact]
+    [CiTier]
+    public Task It_finds_that_a_rollout_goes_on_after_a_server_has_exited_with_zero() =>
+        AssertFindsAsync(seed: 17, HideExitsWithZero, "an unproven template stays on consul-server-");
+
     private static void SkipCanary(World world) => world.Change("rollout: {canarySeconds: 0}");
 
     private static void ForgetAgentsRollout(World world) => HideRollout(world, KubeResources.DaemonSets.Kind);
@@ -78,6 +83,10 @@ public sealed class OperatorSimulationTests
         text.Contains($"\"kind\":\"{kind}\"", StringComparison.Ordinal)
             ? text.Replace("\"k8sconsul.io/rollout\"", "\"hidden\"", StringComparison.Ordinal)
             : text;
+
+    /// <summary>Release 2.4 took a container that had exited with 0 for one that had never ended.</summary>
+    private static void HideExitsWithZero(World world) => world.Api.Distort = static text =>
+        text.Replace("\"terminated\":{\"exitCode\":0,\"finishedAt", "\"hidden\":{\"exitCode\":0,\"finishedAt", StringComparison.Ordinal);
 
     private static void HideDeletedClaims(World world) => world.Api.Distort = static text =>
         text.Contains("pvc-protection", StringComparison.Ordinal)

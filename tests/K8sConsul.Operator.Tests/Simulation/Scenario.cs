@@ -2,7 +2,7 @@ using K8sConsul.Gossip;
 
 namespace K8sConsul.Operator.Tests.Simulation;
 
-/// <summary>One run: random troubles, then a good spec while the nodes stay as they are, and then the return of all nodes.</summary>
+/// <summary>One run: random troubles, a good spec while the nodes stay as they are, the return of all nodes, and a bad change.</summary>
 internal sealed class Scenario : IAsyncDisposable
 {
     private const int TroubledSteps = 150;
@@ -69,13 +69,7 @@ internal sealed class Scenario : IAsyncDisposable
             await World.StepAsync();
         }
 
-        for (int step = 0; _correction is not null && step < StepsWithBadSpec; step++)
-        {
-            MaybeEvict();
-            await World.StepAsync();
-        }
-
-        Correct();
+        await EndureBadSpecAsync();
         var goals = new Goals(World);
         if (!_makesMistakes)
         {
@@ -84,9 +78,28 @@ internal sealed class Scenario : IAsyncDisposable
 
         World.Nodes.Where(static node => node is { IsVirtual: false, IsHealthy: false }).ToList().ForEach(World.Heal);
         await ReachAsync(goals.LackOfRest, "the cluster does not catch up");
+
+        // Among other troubles, a bad change rarely gets the minutes in which it could spread.
+        if (!_makesMistakes)
+        {
+            BreakOrCorrect();
+            await EndureBadSpecAsync();
+            await ReachAsync(goals.LackOfRest, "the cluster does not recover from a bad change");
+        }
     }
 
     public ValueTask DisposeAsync() => World.DisposeAsync();
+
+    private async Task EndureBadSpecAsync()
+    {
+        for (int step = 0; _correction is not null && step < StepsWithBadSpec; step++)
+        {
+            MaybeEvict();
+            await World.StepAsync();
+        }
+
+        Correct();
+    }
 
     private async Task ReachAsync(Func<string?> lackOf, string violation)
     {
