@@ -50,9 +50,10 @@ internal sealed partial class DnsResolver
         DnsInstance[] healthy = [.. Healthy(instances, scope.Options.OnlyPassing)];
         if (healthy.Length == 0)
         {
+            ResolvedAnswer missing = instances.Count > 0 ? ResolvedAnswer.NoHealthyInstance : ResolvedAnswer.NoSuchService;
             return found.IsLastKnown
                 ? await ResolveServiceAsync(scope with { AsksLeader = true }, datacenter, target, kind, cancellation).ConfigureAwait(false)
-                : ResolvedAnswer.NoSuchService;
+                : missing;
         }
 
         ResolvedAnswer answer = await OfInstancesAsync(scope, healthy, datacenter, ttl, found.Version, cancellation).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using K8sConsul.Agent.Reporting;
 using K8sConsul.Dns;
 using K8sConsul.Outcomes;
 using Microsoft.Extensions.Logging;
@@ -37,6 +38,7 @@ internal sealed partial class DnsResponder
     private readonly ILogger _logger;
     private readonly DnsResolver _resolver;
     private readonly Job _lookups;
+    private readonly RepeatedFailures _misses;
     private readonly AnswerCache _cache;
 
     // Replaced whole on reload; each query is answered by the one it found first.
@@ -61,7 +63,9 @@ internal sealed partial class DnsResponder
         _time = time;
         _cache = new AnswerCache(time);
         _logger = logger;
-        _lookups = (jobs ?? JobBoard.Unread()).Job(JobKinds.Dns);
+        jobs ??= JobBoard.Unread();
+        _lookups = jobs.Job(JobKinds.Dns);
+        _misses = new RepeatedFailures(JobKinds.EmptyLookups, jobs, time);
         _resolver = new DnsResolver(catalog, recursor, metrics, _lookups, seed);
         _soa = SoaOfSecond.Make(configuration, 0);
     }
@@ -178,6 +182,7 @@ internal sealed partial class DnsResponder
             case Zone.Domain:
                 ResolvedAnswer answer = await _resolver.ResolveAsync(configuration, question, cancellation).ConfigureAwait(false);
                 CountIfNotFound(answer);
+                NoteIfNotFound(question, answer);
                 int length = Finish(message.Span, answer, transport, configuration, scratch, reply.Span);
                 Count(isReverse: false, started);
                 return length;
@@ -217,6 +222,22 @@ internal sealed partial class DnsResponder
         if (answer.IsOfMissingService)
         {
             Interlocked.Increment(ref _servicesNotFound);
+        }
+    }
+
+    /// <summary>NXDOMAIN is never cached, so the path of known answers needs no such call.</summary>
+    private void NoteIfNotFound(ZoneQuestion question, ResolvedAnswer answer)
+    {
+        if (answer.RCode != RCode.NameError || !_misses.TryAdmit())
+        {
+            return;
+        }
+
+        var target = QuestionTarget.Parse(question.Labels, question.Type);
+        if (MissingNames.Explain(target, answer) is { } reason)
+        {
+            string name = string.Join('.', question.Labels);
+            _misses.Note(target.Name, request: name, $"NXDOMAIN for {name}.{question.Domain.ToString().TrimEnd('.')}: {reason}");
         }
     }
 

@@ -12,6 +12,8 @@ internal sealed record ResolvedAnswer
 
     public static ResolvedAnswer NoSuchService { get; } = NoSuchName with { IsOfMissingService = true };
 
+    public static ResolvedAnswer NoHealthyInstance { get; } = NoSuchService with { HasUnhealthyInstances = true };
+
     public static ResolvedAnswer NoSuchReverseName { get; } = new() { RCode = RCode.NameError, Authority = AuthorityContent.ReverseSoa, IsReverse = true };
 
     public static ResolvedAnswer NoRecords { get; } = new();
@@ -52,6 +54,9 @@ internal sealed record ResolvedAnswer
 
     /// <summary>About a service without a visible healthy instance, which is counted apart.</summary>
     public bool IsOfMissingService { get; init; }
+
+    /// <summary>The missing service has instances that match the question, but none of them is healthy.</summary>
+    public bool HasUnhealthyInstances { get; init; }
 
     /// <summary>The answer may be reused while this is current; null: good for one reply only.</summary>
     public IDnsDataVersion? Version { get; init; }

@@ -90,6 +90,8 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
 
     internal LimitRefusals? Refusals { get; init; }
 
+    internal FailingCallers? Callers { get; init; }
+
     /// <summary>Null if the agent has no audit log.</summary>
     internal AuditLog? Audit { get; init; }
 
@@ -353,6 +355,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         using ApiResponse apiResponse = await DispatchAsync(context, request, route, path, argument, rawQuery, memory, options)
             .ConfigureAwait(false);
         Refusals?.Count(route, apiResponse);
+        Callers?.Count(request.Method, route.Path, argument, context.ClientAddress, apiResponse);
         int status = await _responses.WriteAsync(context, apiResponse, options, wrapped: true).ConfigureAwait(false);
         span?.SetTag("http.response.status_code", status);
         _metrics.Served(route, request.Method, started, status);

@@ -38,8 +38,7 @@ internal sealed class NameFilter(Authorizer reader)
         bool showsService = ShowsService(found.Service);
 
         // An agent's errors can also name keys and queries, so they need the right to read its log. The text about a clock has no names.
-        bool showsText = seen.Name == FindingNames.Clock
-            || (ReportRules.IsAgent(found.Part) ? reader.May(AclAccess.Read, AclResource.Agent, found.Node) : ShowsTextOf(seen));
+        bool showsText = seen.Name == FindingNames.Clock || (ReportRules.IsAgent(found.Part) ? ShowsAgentText(seen) : ShowsTextOf(seen));
         bool showsSubject = seen.SubjectService.Length > 0 ? showsService && ShowsService(seen.SubjectService) : showsText;
         FindingCase shown = found with
         {
@@ -50,6 +49,22 @@ internal sealed class NameFilter(Authorizer reader)
             Error = showsText ? found.Error : string.Empty,
         };
         return shown with { Hidden = shown != found };
+    }
+
+    /// <summary>The requests of other programs name any service or node, and their denials also any key or token.</summary>
+    private bool ShowsAgentText(Sighting seen)
+    {
+        if (!reader.May(AclAccess.Read, AclResource.Agent, seen.Case.Node))
+        {
+            return false;
+        }
+
+        if (seen.Name == JobKinds.RefusedRequests.Name)
+        {
+            return _showsText && reader.MayAll(AclAccess.Read, AclResource.Key) && reader.May(AclAccess.Read, AclResource.Acl);
+        }
+
+        return _showsText || seen.Name != JobKinds.EmptyLookups.Name;
     }
 
     /// <summary>The errors of an API gateway also name its routes, and so do the operator's warnings about them.</summary>

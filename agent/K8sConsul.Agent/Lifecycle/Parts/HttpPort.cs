@@ -63,6 +63,7 @@ internal sealed partial class HttpPort : IAgentPart
             agent.Time)
         {
             Refusals = new LimitRefusals(agent.Jobs),
+            Callers = new FailingCallers(agent.Jobs, agent.Time),
             Audit = audit,
         };
     }

@@ -553,6 +553,21 @@ public static class JobKinds
         "Check that the servers which the error names run, have the same gossip key, and can be reached at port 8302.")
     { IsLasting = true, IsMinor = true };
 
+    public static readonly JobKind RefusedRequests = new(
+        "refused-requests",
+        "agents",
+        "A program keeps sending a request that is refused.",
+        "Correct the request in the program at that address. The agent logs each request at the level debug.")
+    { IsMinor = true, IsForgottenWhenIdle = true, PastSummary = "A program kept sending a request that was refused." };
+
+    public static readonly JobKind EmptyLookups = new(
+        "empty-lookups",
+        "services",
+        "A program keeps looking up a name that finds nothing.",
+        "Compare the name and the tag with \"consul catalog services -tags\", and correct the registration or the lookup. "
+        + "If the catalog has them, check that the lookup's token may read the service and its nodes.")
+    { IsMinor = true, IsForgottenWhenIdle = true, PastSummary = "A program kept looking up a name that found nothing." };
+
     /// <summary>Causes come before their effects. Findings have the same order.</summary>
     public static readonly IReadOnlyList<JobKind> All =
     [
@@ -564,6 +579,7 @@ public static class JobKinds
         DatacenterDown, Datacenter, DnsPort, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady,
         JwtKeys, Inbound, Delivery, Upstream, Ejection, Handshake, AccessLog, RegistratorSilent, RegistratorSource, Registration,
         ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, ServerSpread, GatewayApiRule, GossipUdp, WanJoin,
+        RefusedRequests, EmptyLookups,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =
