@@ -23,6 +23,7 @@ internal sealed class LoggedFailures(JobBoard jobs)
         (JobKinds.Snapshot, [LogEvents.SnapshotFailed, LogEvents.SnapshotSendFailed, LogEvents.SnapshotReceiveFailed]),
         (JobKinds.LeaderDuty,
             [LogEvents.SessionExpiryFailed, LogEvents.MemberReconcileFailed, LogEvents.LeaderDutyFailed, LogEvents.AclSetupFailed]),
+        (JobKinds.RefusedAgent, [LogEvents.SigningBrokenOff, LogEvents.SigningRefused, LogEvents.RpcWithoutCertificate]),
         (JobKinds.Login, [LogEvents.IdentityProviderFailed]),
         (JobKinds.Http, [LogEvents.HttpRequestFailed]),
         (JobKinds.Telemetry, [LogEvents.MetricsPushFailed]),

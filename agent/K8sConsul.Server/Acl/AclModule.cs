@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Loops;
+using K8sConsul.Outcomes;
 using K8sConsul.Raft;
 using K8sConsul.Server.Acl.Endpoints;
 using K8sConsul.Server.Acl.Login;
@@ -67,6 +68,7 @@ internal sealed class AclModule : IServerModule<AclModule>
             Time = server.Time,
         };
         _initialManagementWatch.Load(cluster.Storage.Log.Last.Index.Value);
+        server.Jobs.Probe(JobKinds.OpenAnonymousToken, () => AnonymousRights.FindError(authorizers));
         if (options.Acl.HasPrimaryElsewhere)
         {
             authorizers.Primary = new AclCache(ResolveAtPrimaryAsync, options.Acl, server.Time);

@@ -102,7 +102,8 @@ internal sealed class FindingEndpoints(StateStore state, Func<MemberList> member
     {
         IEnumerable<PartFinding> ofRules = await _rules.ReadAsync(request.Authorizer, cancellationToken).ConfigureAwait(false);
         Assessment reported = FindingRules.Assess(Store.Evidence(members()), request.Authorizer);
-        Assessment assessment = reported with { Findings = PartFinding.InOrder(reported.Findings.Concat(ofRules)) };
+        IEnumerable<PartFinding> ofCatalog = UncheckedInstances.Find(state.Current, request.Authorizer);
+        Assessment assessment = reported with { Findings = PartFinding.InOrder([.. reported.Findings, .. ofRules, .. ofCatalog]) };
         return OutcomeBodies.Respond(request, assessment, OutcomeJson.Default.Assessment);
     }
 

@@ -127,7 +127,7 @@ public static class FindingRules
         return ReportRules.IsGateway(part.Kind) ? "gateways" : "mesh";
     }
 
-    private static IReadOnlyList<PartFinding> Group(IEnumerable<Sighting> sightings, Authorizer reader)
+    internal static IReadOnlyList<PartFinding> Group(IEnumerable<Sighting> sightings, Authorizer reader)
     {
         var filter = new NameFilter(reader);
         var findings = new List<PartFinding>();

@@ -40,6 +40,9 @@ internal static class FindingTexts
             (FindingNames.RuleWarning, _) => (
                 "A rule does not take effect as it is written.",
                 "Correct the config entry. Writing it again with \"consul config write\" shows its other warnings."),
+            (FindingNames.UncheckedInstance, _) => (
+                "Nothing checks an instance, so DNS returns it also when it is gone.",
+                "If it is gone, remove it with PUT /v1/catalog/deregister. Otherwise register it with a health check."),
             (FindingNames.ApplicationErrors, _) => (
                 "An application responded with errors or not in time, or its proxy could not reach it.",
                 "Read the logs of the application and its proxy."),

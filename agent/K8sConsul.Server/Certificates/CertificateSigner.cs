@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Go;
+using K8sConsul.Logging;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Timing;
@@ -134,13 +135,14 @@ internal sealed partial class CertificateSigner(
         }
     }
 
-    [LoggerMessage(1155, LogLevel.Warning, "refused a connection without a certificate, as verify_incoming is set: from={From}")]
+    [LoggerMessage(LogEvents.RpcWithoutCertificate, LogLevel.Warning,
+        "refused a connection without a certificate, as verify_incoming is set: from={From}")]
     private partial void LogWithoutCertificate(System.Net.EndPoint? from);
 
-    [LoggerMessage(1152, LogLevel.Warning, "a request for a certificate did not end: from={From} error={Error}")]
+    [LoggerMessage(LogEvents.SigningBrokenOff, LogLevel.Warning, "a request for a certificate did not end: from={From} error={Error}")]
     private partial void LogBroken(System.Net.EndPoint? from, string error);
 
-    [LoggerMessage(1153, LogLevel.Warning, "refused a certificate to a client agent: node={Node} error={Error}")]
+    [LoggerMessage(LogEvents.SigningRefused, LogLevel.Warning, "refused a certificate to a client agent: node={Node} error={Error}")]
     private partial void LogRefused(string node, string error);
 
     [LoggerMessage(1154, LogLevel.Information, "signed a certificate for a client agent: node={Node}")]

@@ -118,6 +118,11 @@ public sealed class WideArea(Func<IReadOnlyList<WideAreaMember>> members, string
         return failed.Length > 0 ? $"gossip reports all servers of {string.Join(" and of ", failed)} as failed" : null;
     }
 
+    /// <returns>Null if the pool has a server of that datacenter, in any state.</returns>
+    public string? FindUnknownPrimary(string primary) => Servers().Exists(known => known.Server.Datacenter == primary)
+        ? null
+        : $"its primary_datacenter is {primary}, but it is in {datacenter}, and has not joined a server of {primary}";
+
     /// <inheritdoc cref="DatacenterChoice.Answer"/>
     public void Answer(string name, IReadOnlyList<LeaderAnswer> answers, TimeSpan now)
     {

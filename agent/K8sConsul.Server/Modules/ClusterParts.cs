@@ -52,6 +52,11 @@ internal sealed class ClusterParts : IAsyncDisposable
         Directory = new GossipServerDirectory(gossip.Lan, options.Datacenter);
         WideArea = new WideArea(gossip.Wan, options.NodeName, options.Datacenter) { OwnCluster = () => Raft!.History.Id };
         options.Jobs.Probe(JobKinds.DatacenterDown, WideArea.FindFailedDatacenters);
+        if (options.Acl.HasPrimaryElsewhere)
+        {
+            options.Jobs.Probe(JobKinds.UnknownPrimary, () => WideArea.FindUnknownPrimary(options.Acl.PrimaryDatacenter));
+        }
+
         Pool = new RpcPool(time, options.RpcTls, options.Datacenter);
         Authorizers = new TokenAuthorizers(options.Acl, store, options.Datacenter, time) { Location = Location };
 

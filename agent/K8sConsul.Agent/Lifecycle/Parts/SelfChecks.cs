@@ -37,6 +37,7 @@ internal static class SelfChecks
             Job = agent.Jobs.Job(JobKinds.Configuration),
         };
         check.ReportTo(agent.Jobs);
+        new ConfigMistakes(() => agent.Config).ReportTo(agent.Jobs);
         return agent.Loop("restart check", check.RunAsync);
     }
 

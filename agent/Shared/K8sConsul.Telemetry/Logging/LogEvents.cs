@@ -14,6 +14,9 @@ public static class LogEvents
     public const int SnapshotReceiveFailed = 1006;
     public const int HashiCorpRpcRejected = 1146;
     public const int DatacenterCallFailed = 1151;
+    public const int SigningBrokenOff = 1152;
+    public const int SigningRefused = 1153;
+    public const int RpcWithoutCertificate = 1155;
     public const int SessionExpiryFailed = 1202;
     public const int MemberReconcileFailed = 1218;
     public const int LeaderDutyFailed = 1233;

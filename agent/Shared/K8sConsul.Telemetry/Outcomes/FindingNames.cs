@@ -27,11 +27,14 @@ public static class FindingNames
     /// <summary>A config entry has a rule that does not do what it says. It never degrades.</summary>
     public const string RuleWarning = "rule-warning";
 
+    /// <summary>An instance has neither an agent nor a check, unlike others of its service. It never degrades.</summary>
+    public const string UncheckedInstance = "unchecked-instance";
+
     /// <summary>Causes come before their effects.</summary>
     public static readonly IReadOnlyList<string> All =
     [
         Clock, .. JobKinds.All.Select(static kind => kind.Name), OtherJob, Silent, RuleWarning, ApplicationErrors, DeniedCalls,
-        LimitedCalls, NotReporting,
+        LimitedCalls, NotReporting, UncheckedInstance,
     ];
 
     /// <summary>The position in <see cref="All"/>. The names of later releases come last.</summary>

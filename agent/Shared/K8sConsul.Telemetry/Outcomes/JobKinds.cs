@@ -568,6 +568,42 @@ public static class JobKinds
         + "If the catalog has them, check that the lookup's token may read the service and its nodes.")
     { IsMinor = true, IsForgottenWhenIdle = true, PastSummary = "A program kept looking up a name that found nothing." };
 
+    public static readonly JobKind DuplicateServiceId = new(
+        "duplicate-service-id",
+        "services",
+        "Two services in an agent's configuration have the same ID, so only one of them is registered.",
+        "Give each of them an ID of its own, and run \"consul reload\" there.")
+    { IsLasting = true, IsMinor = true };
+
+    public static readonly JobKind NoApiPort = new(
+        "no-api-port",
+        "agents",
+        "An agent has proxies, but does not serve the HTTP API that they need.",
+        "Set ports.http or ports.https in that agent's configuration, restart it, and start its proxies.")
+    { IsLasting = true, IsMinor = true };
+
+    public static readonly JobKind UnknownPrimary = new(
+        "unknown-primary",
+        "replication",
+        "A server does not know its primary datacenter, so it cannot pass on requests about ACLs, config entries and the CA.",
+        "Correct primary_datacenter in that server's configuration, and restart it. If the name is right, run \"consul join -wan\".")
+    { IsLasting = true, IsMinor = true };
+
+    public static readonly JobKind OpenAnonymousToken = new(
+        "open-anonymous-token",
+        "tokens",
+        "Anybody can change the datacenter without a token.",
+        "Find the policy with \"consul acl token read -accessor-id=anonymous\", and remove it with \"consul acl token update\". "
+        + "Give the programs that need it tokens of their own first.")
+    { IsLasting = true, IsMinor = true };
+
+    public static readonly JobKind RefusedAgent = new(
+        "refused-agent",
+        "agents",
+        "The servers refuse an agent that has no certificate yet.",
+        "Check that agent's ca_file and auto_encrypt.tls, and restart it. Its log says why it has no certificate.")
+    { IsMinor = true, PastSummary = "The servers refused an agent that has no certificate yet." };
+
     /// <summary>Causes come before their effects. Findings have the same order.</summary>
     public static readonly IReadOnlyList<JobKind> All =
     [
@@ -579,7 +615,7 @@ public static class JobKinds
         DatacenterDown, Datacenter, DnsPort, Dns, Recursor, LoggedError, Telemetry, Listener, ProxyConfig, ProxyCertificate, ProxyReady,
         JwtKeys, Inbound, Delivery, Upstream, Ejection, Handshake, AccessLog, RegistratorSilent, RegistratorSource, Registration,
         ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, ServerSpread, GatewayApiRule, GossipUdp, WanJoin,
-        RefusedRequests, EmptyLookups,
+        DuplicateServiceId, NoApiPort, UnknownPrimary, OpenAnonymousToken, RefusedAgent, RefusedRequests, EmptyLookups,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =
