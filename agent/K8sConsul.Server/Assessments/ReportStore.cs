@@ -109,12 +109,16 @@ internal sealed class ReportStore(TimeProvider time)
             return new NodeEvidence(member.Name, [new PartReport(KindOf(member), Unreported: true)]);
         }
 
-        if (!_expectedSince.TryGetValue(member.Name, out long since) || time.GetElapsedTime(since) < ReportSchedule.SettlingTime)
+        // A member that has reported to this leader needs no more time to find it.
+        bool hasReported = _reports.TryGetValue(member.Name, out Arrival last);
+        bool isExpected = _expectedSince.TryGetValue(member.Name, out long since);
+        bool hasSettled = (hasReported && last.Time >= since) || time.GetElapsedTime(since) >= ReportSchedule.SettlingTime;
+        if (!isExpected || !hasSettled)
         {
             return null;
         }
 
-        TimeSpan silence = time.GetElapsedTime(_reports.TryGetValue(member.Name, out Arrival last) ? last.Time : since);
+        TimeSpan silence = time.GetElapsedTime(hasReported ? last.Time : since);
         return new NodeEvidence(member.Name, [new PartReport(KindOf(member), SilentSeconds: (int)silence.TotalSeconds)]);
     }
 

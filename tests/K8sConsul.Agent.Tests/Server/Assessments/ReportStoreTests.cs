@@ -25,6 +25,17 @@ public sealed class ReportStoreTests
     }
 
     [Fact]
+    public void A_member_that_has_reported_is_missed_within_the_first_minute()
+    {
+        Pool(MemberNamed("n1"));
+        After(5);
+        Put("n1");
+
+        Assert.Equal("", After(30));
+        Assert.Equal("silent n1", After(1));
+    }
+
+    [Fact]
     public void A_member_that_joins_later_has_its_own_minute()
     {
         After(600);
