@@ -4,11 +4,31 @@ using K8sConsul.Outcomes;
 namespace K8sConsul.Agent.Diagnostics;
 
 /// <summary>Finds which problems are only effects of others, so that one cause is one problem, and two causes are two.</summary>
-/// <remarks>A rule needs evidence: the same node or service, or an error that fits. Without any, a problem stands alone.</remarks>
+/// <remarks>
+/// A rule needs evidence: the same node or service, an error that fits or that names the other's node, or the same beginning. Without any,
+/// a problem stands alone.
+/// </remarks>
 internal static class Causes
 {
     /// <summary>A shorter error may be the same by chance.</summary>
     private const int SameErrorLengthMin = 16;
+
+    /// <summary>Jobs notice one event within this time, because they try again, and report, at different intervals.</summary>
+    private const int MomentSeconds = 30;
+
+    /// <summary>An agent that is refused tries to join again only after 30 seconds, and is reported from its second attempt on.</summary>
+    private const int ReturnSeconds = 45;
+
+    /// <summary>These are notices, because they may harm nothing. If one explains a problem, it is the better thing to show.</summary>
+    private static readonly string[] _mistakes =
+        ["service-maintenance", .. Names(JobKinds.DuplicateServiceId, JobKinds.NoApiPort, JobKinds.UnknownPrimary, JobKinds.RefusedAgent)];
+
+    /// <summary>The others cannot reach such a node.</summary>
+    private static readonly string[] _lostNodes = ["agent-failed", "server-silent"];
+
+    /// <summary>Such a node runs, but has no working connection to the leader.</summary>
+    private static readonly string[] _cutOffNodes =
+        ["no-server", "cannot-join", "server-behind", .. Names(JobKinds.Rpc, JobKinds.AgentCertificate)];
 
     private static readonly string[] _outages = ["no-leader", "no-server", "cannot-join", "migration-source"];
 
@@ -24,9 +44,9 @@ internal static class Causes
     /// <summary>Each says whether the first problem explains the second.</summary>
     private static readonly Func<Problem, Problem, bool>[] _rules =
     [
-        Outage, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, CutOffAgent, DeniedCertificate, RefusedMember,
-        Isolation, NoAcls, AgentToken, ServiceToken, UnknownProxy, DeniedService, NoConnections, TakenNodeId, SameDuplicate, LostNode,
-        UnwellServer, FailingService, StoppedProxy, Issuing, LostDatacenter, WrongClock, SameError,
+        CutOffNode, LostNode, LostPeer, RefusedIdentity, RefusedMember, NoApi, MissingService, FailingService, SameError, SameReason,
+        Companion, Outage, Isolation, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, DnsToken, ServiceToken,
+        ReplacedService, SameDuplicate, StoppedProxy, Issuing, LostDatacenter, WrongClock,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -44,15 +64,131 @@ internal static class Causes
         ILookup<int, int> members = Enumerable.Range(0, problems.Count).ToLookup(RootOf);
         return
         [
-            .. members.Select(group =>
-                problems[group.Key] with { Effects = [.. group.Where(one => one != group.Key).Select(one => problems[one])] }),
+            .. members.Select(group => problems[group.Key] with
+            {
+                Effects = [.. group.Where(one => one != group.Key).Select(one => problems[one])],
+                Severity = problems[group.Key].Severity == Severity.Notice
+                    ? group.Max(one => problems[one].Severity)
+                    : problems[group.Key].Severity,
+            }),
         ];
 
         int RootOf(int position) => causeOf[position] == position ? position : RootOf(causeOf[position]);
     }
 
     private static bool Explains(Problem cause, Problem effect) =>
-        cause.Severity >= Severity.Degraded && Array.Exists(_rules, rule => rule(cause, effect));
+        (cause.Severity >= Severity.Degraded || Is(cause, _mistakes))
+        && (!Is(effect, _mistakes) || cause.Kind == effect.Kind || effect.IsFromOldData)
+        && Array.Exists(_rules, rule => rule(cause, effect));
+
+    /// <summary>Whatever cuts a node off from the leader explains all work there that needs the servers.</summary>
+    private static bool CutOffNode(Problem cause, Problem effect) =>
+        (Is(cause, _cutOffNodes) || Is(cause, _lostNodes))
+        && (WaitsForServers(effect) || IsOfUnheardProxy(effect))
+        && IsAtSameNodes(cause, effect);
+
+    /// <summary>The leader keeps the last report of such a node for a while, and its services count as critical.</summary>
+    private static bool LostNode(Problem cause, Problem effect) =>
+        Is(cause, _lostNodes) && Is(effect, FindingNames.Silent, "service-down", JobKinds.GossipUdp.Name) && IsAtSameNodes(cause, effect);
+
+    /// <summary>A node that is unwell explains the failed calls to it. Agents choose another server, so theirs are notices.</summary>
+    private static bool LostPeer(Problem cause, Problem effect)
+    {
+        bool namesNode = Shares(cause.Nodes, effect.NamedNodes);
+        if (Is(effect, Names(JobKinds.Upstream, JobKinds.Ejection)))
+        {
+            return namesNode && Is(cause, _lostNodes) && effect.Error is ErrorKind.Refused or ErrorKind.Timeout;
+        }
+
+        if (effect.Severity != Severity.Notice || !Is(cause, "server-silent", "server-behind"))
+        {
+            return false;
+        }
+
+        // Requests have also failed until the election, if that server was the leader.
+        bool mayHaveMetElection = Is(cause, "server-silent")
+            && Is(effect, Names(JobKinds.Commit, JobKinds.Read))
+            && effect.Error is ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout;
+        return mayHaveMetElection || (namesNode && WaitsForServers(effect));
+    }
+
+    /// <summary>If the servers do not let an agent act as its node, all that it does in its own name fails.</summary>
+    private static bool RefusedIdentity(Problem cause, Problem effect)
+    {
+        if (cause.Kind == effect.Kind || !IsAtSameNodes(cause, effect))
+        {
+            return false;
+        }
+
+        if (IsOfSilentAgent(cause))
+        {
+            // At another agent, only the silence is seen.
+            return Is(effect, "agent-unregistered");
+        }
+
+        // A denial shows that a server has answered. An agent calls none until it has its certificate.
+        bool needsIdentity = (effect.Part == "agents" && Is(effect, _registrationWork))
+            || (Is(effect, Names(JobKinds.Sync, JobKinds.LoggedError)) && effect.Error == ErrorKind.Denied)
+            || (Is(effect, JobKinds.Sync.Name) && Is(cause, "node-id-taken", JobKinds.DuplicateAgent.Name))
+            || (Is(effect, "no-server") && Is(cause, JobKinds.AgentCertificate.Name))
+            || (Is(effect, FindingNames.NotReporting) && IsOfUnheardProxy(effect));
+        return needsIdentity && LacksIdentity(cause);
+    }
+
+    /// <summary>A member that is refused cannot report that, so the error of a server names it.</summary>
+    private static bool RefusedMember(Problem cause, Problem effect)
+    {
+        if (!IsRefusalOfMember(cause))
+        {
+            return false;
+        }
+
+        bool isMissed = Is(effect, _lostNodes) || IsOfSilentAgent(effect) || Is(effect, "agent-unregistered");
+        return cause.Kind == effect.Kind ? Covers(cause.NamedNodes, effect.NamedNodes) : isMissed && Covers(cause.NamedNodes, effect.Nodes);
+    }
+
+    /// <summary>Proxies need the API of their agent. All programs of a machine share its limit on connections.</summary>
+    private static bool NoApi(Problem cause, Problem effect)
+    {
+        bool isOfProxy = IsOfUnheardProxy(effect) || (Is(effect, "service-down") && effect.NeededServices.Count > 0);
+        bool blocksProxy = (Is(cause, JobKinds.NoApiPort.Name) && isOfProxy)
+            || (cause.Error == ErrorKind.ConnectionLimit && IsOfUnheardProxy(effect));
+        return blocksProxy && IsAtSameNodes(cause, effect);
+    }
+
+    /// <summary>The catalog does not say where a missing service ran. So its cause must name it, or must have begun with it.</summary>
+    private static bool MissingService(Problem cause, Problem effect)
+    {
+        if (effect.Error != ErrorKind.NoSuchService || effect.NeededServices.Count == 0)
+        {
+            return false;
+        }
+
+        if (cause.Error == ErrorKind.NoSuchService)
+        {
+            return cause.Kind != effect.Kind && Covers(cause.NeededServices, effect.NeededServices);
+        }
+
+        bool isOfService = cause.Error == ErrorKind.RegistrationDenied || Is(cause, JobKinds.DuplicateServiceId.Name);
+        bool isOfNode = LacksIdentity(cause) || IsRefusalOfMember(cause) || IsOfSilentAgent(cause);
+        return (isOfService && effect.NeededServices.All(service => Mentions(cause, service)))
+            || ((isOfService || isOfNode) && BeganTogether(cause, effect, ReturnSeconds));
+    }
+
+    /// <summary>One event, such as a restore, fails the same job for the same reason at many nodes, each with its own names.</summary>
+    private static bool SameReason(Problem cause, Problem effect) =>
+        cause.Kind == effect.Kind
+        && cause.HasOwnError
+        && ReasonOf(cause) == ReasonOf(effect)
+        && BeganTogether(cause, effect, MomentSeconds)
+        && (effect.NeededServices.Count == 0 || Covers(cause.NeededServices, effect.NeededServices));
+
+    /// <summary>Work that has failed for a while where and when a problem began is part of the same event.</summary>
+    private static bool Companion(Problem cause, Problem effect) =>
+        effect.Severity == Severity.Notice
+        && (JobKinds.Find(effect.Kind) is { IsLasting: false } || Is(effect, JobKinds.Reload.Name))
+        && Shares(cause.Nodes, effect.Nodes)
+        && BeganTogether(cause, effect, MomentSeconds);
 
     private static bool Outage(Problem cause, Problem effect) =>
         cause.Severity == Severity.Down && Is(cause, _outages) && WaitsForServers(effect);
@@ -106,112 +242,38 @@ internal static class Causes
         && (effect.Error == ErrorKind.OpenFiles || Is(effect, JobKinds.Configuration.Name))
         && IsAtSameNodes(cause, effect);
 
-    private static bool CutOffAgent(Problem cause, Problem effect) =>
-        Is(cause, Names(JobKinds.Rpc, JobKinds.AgentCertificate)) && WaitsForServers(effect) && IsAtSameNodes(cause, effect);
-
-    /// <summary>The denial shows that a server has answered. An agent calls none until it has its certificate.</summary>
-    private static bool DeniedCertificate(Problem cause, Problem effect) =>
-        Is(cause, JobKinds.AgentCertificate.Name)
-        && cause.Error == ErrorKind.Denied
-        && Is(effect, "no-server")
-        && IsAtSameNodes(cause, effect);
-
-    private static bool RefusedMember(Problem cause, Problem effect) =>
-        Is(cause, JobKinds.Rejoin.Name) && Is(effect, "agent-failed", "server-silent") && Covers([.. WordsOf(cause)], effect.Nodes);
-
     /// <summary>A server that is cut off takes all other members for failed. No server can be removed without a leader.</summary>
     private static bool Isolation(Problem cause, Problem effect) =>
         Is(effect, "agent-failed") && (cause.MayBeCutOff || (Is(cause, "no-leader") && effect.IsOfServers));
 
-    private static bool NoAcls(Problem cause, Problem effect) =>
-        Is(cause, DefaultPolicyProblems.Kind)
-        && effect.Part == "agents"
-        && Is(effect, FindingNames.Silent, JobKinds.Report.Name)
-        && IsAtSameNodes(cause, effect);
-
-    private static bool AgentToken(Problem cause, Problem effect)
+    private static bool DnsToken(Problem cause, Problem effect)
     {
-        if (!IsAtSameNodes(cause, effect) || effect.Part is not ("agents" or "dns"))
-        {
-            return false;
-        }
-
-        if (Is(cause, JobKinds.Token.Name))
-        {
-            return effect.Error == ErrorKind.Denied && Is(effect, Names(JobKinds.Dns, JobKinds.Views, JobKinds.Watch));
-        }
-
-        bool isAgentToken = cause.Error == ErrorKind.Denied && Is(cause, JobKinds.Sync.Name, JobKinds.Report.Name);
-        bool needsToken = Is(effect, _registrationWork) || (effect.Error == ErrorKind.Denied && Is(effect, JobKinds.LoggedError.Name));
-
-        // At another agent, only the silence is seen.
-        return (isAgentToken && needsToken) || (cause is { Kind: FindingNames.Silent, Part: "agents" } && Is(effect, "agent-unregistered"));
+        bool isDenied = effect.Error == ErrorKind.Denied
+            && Is(effect, Names(JobKinds.Dns, JobKinds.Views, JobKinds.Watch, JobKinds.RefusedRequests));
+        return Is(cause, JobKinds.Token.Name) && (isDenied || Is(effect, JobKinds.EmptyLookups.Name)) && IsAtSameNodes(cause, effect);
     }
 
-    /// <summary>A proxy usually has the token with which its service was registered.</summary>
+    /// <summary>A proxy usually has the token of its service. The leader cannot name one whose registration is denied.</summary>
     private static bool ServiceToken(Problem cause, Problem effect) =>
         cause.Error == ErrorKind.RegistrationDenied
         && effect.Part == "mesh"
         && (Is(effect, FindingNames.Silent) || effect.Error == ErrorKind.Denied)
-        && IsAtSameNodes(cause, effect)
+        && Shares(cause.Nodes, effect.Nodes)
         && effect.FailingServices.Count > 0
-        && effect.FailingServices.All(proxy => Mentions(cause, ServiceCheck.ServedBy(proxy)));
+        && (effect.FailingServices.All(proxy => proxy.Length == 0 || Mentions(cause, ServiceCheck.ServedBy(proxy)))
+            || BeganTogether(cause, effect, MomentSeconds));
 
-    /// <summary>The leader cannot name a proxy whose registration is denied, and lists those of all nodes in one finding.</summary>
-    private static bool UnknownProxy(Problem cause, Problem effect) =>
-        cause.Error == ErrorKind.RegistrationDenied
-        && effect is { Part: "mesh", Kind: FindingNames.Silent }
-        && effect.FailingServices.Contains(string.Empty, StringComparer.Ordinal)
-        && effect.FailingServices.All(proxy => proxy.Length == 0 || Mentions(cause, ServiceCheck.ServedBy(proxy)))
-        && Covers(effect.Nodes, cause.Nodes);
-
-    private static bool DeniedService(Problem cause, Problem effect) =>
-        cause.Error == ErrorKind.RegistrationDenied
-        && effect.Error == ErrorKind.NoSuchService
-        && effect.NeededServices.Count > 0
-        && effect.NeededServices.All(service => Mentions(cause, service));
-
-    /// <summary>All programs of a machine share the limit, because they connect from its loopback address.</summary>
-    private static bool NoConnections(Problem cause, Problem effect) =>
-        cause.Error == ErrorKind.ConnectionLimit
-        && effect.Part is "mesh" or "gateways"
-        && Is(effect, FindingNames.Silent)
-        && IsAtSameNodes(cause, effect);
-
-    private static bool TakenNodeId(Problem cause, Problem effect) =>
-        Is(cause, "node-id-taken", JobKinds.DuplicateAgent.Name)
-        && (Is(effect, _registrationWork) || Is(effect, JobKinds.Sync.Name, JobKinds.DuplicateAgent.Name))
-        && (IsAtSameNodes(cause, effect) || Is(effect, JobKinds.DuplicateAgent.Name))
-        && cause.Kind != effect.Kind;
+    /// <summary>The token of one service may not overwrite another.</summary>
+    private static bool ReplacedService(Problem cause, Problem effect) =>
+        Is(cause, JobKinds.DuplicateServiceId.Name)
+        && effect.Error == ErrorKind.RegistrationDenied
+        && IsAtSameNodes(cause, effect)
+        && BeganTogether(cause, effect, MomentSeconds);
 
     /// <summary>Each of the two agents takes the other for the copy, so their errors have the same words in another order.</summary>
     private static bool SameDuplicate(Problem cause, Problem effect) =>
-        Is(cause, JobKinds.DuplicateAgent.Name) && cause.Kind == effect.Kind && WordsOf(cause).SetEquals(WordsOf(effect));
-
-    /// <summary>The leader keeps the last report of such a node for a while, and its services count as critical.</summary>
-    private static bool LostNode(Problem cause, Problem effect) =>
-        Is(cause, "agent-failed", "server-silent")
-        && (Is(effect, FindingNames.Silent, "service-down", JobKinds.GossipUdp.Name)
-            || (effect.Part == "agents" && WaitsForServers(effect)))
-        && IsAtSameNodes(cause, effect);
-
-    /// <summary>Requests have failed until an election, or until their agents chose another server. Such a finding is a notice.</summary>
-    private static bool UnwellServer(Problem cause, Problem effect)
-    {
-        if (effect.Severity != Severity.Notice || !Is(cause, "server-silent", "server-behind"))
-        {
-            return false;
-        }
-
-        if (Is(effect, JobKinds.Rpc.Name))
-        {
-            return cause.Nodes.Any(server => Mentions(effect, server));
-        }
-
-        return Is(effect, Names(JobKinds.Commit, JobKinds.Read))
-            && effect.Error is ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout
-            && (Is(cause, "server-silent") || IsAtSameNodes(cause, effect));
-    }
+        Is(effect, JobKinds.DuplicateAgent.Name)
+        && (Is(cause, "node-id-taken") || (cause.Kind == effect.Kind && WordsOf(cause).SetEquals(WordsOf(effect))));
 
     /// <summary>The catalog may not know yet that the instances behind such a proxy cannot be called.</summary>
     private static bool StoppedProxy(Problem cause, Problem effect) =>
@@ -238,10 +300,17 @@ internal static class Causes
     private static bool IsAboutCertificate(Problem problem) =>
         !Is(problem, JobKinds.ProxyReady.Name) || problem.Cause.Contains("certificate", StringComparison.OrdinalIgnoreCase);
 
-    private static bool LostDatacenter(Problem cause, Problem effect) =>
-        Is(cause, JobKinds.DatacenterDown.Name)
-        && Is(effect, JobKinds.Datacenter.Name, "replication-failing")
-        && effect.Error != ErrorKind.Denied;
+    private static bool LostDatacenter(Problem cause, Problem effect)
+    {
+        if (Is(cause, JobKinds.UnknownPrimary.Name))
+        {
+            return effect.Error == ErrorKind.UnknownDatacenter && (effect.Nodes.Count == 0 || IsAtSameNodes(cause, effect));
+        }
+
+        return Is(cause, JobKinds.DatacenterDown.Name)
+            && Is(effect, JobKinds.Datacenter.Name, "replication-failing")
+            && effect.Error != ErrorKind.Denied;
+    }
 
     private static bool WrongClock(Problem cause, Problem effect) =>
         Is(cause, FindingNames.Clock) && Is(effect, "certificate-not-valid-yet");
@@ -271,12 +340,31 @@ internal static class Causes
             || problem is { Kind: FindingNames.Silent or "agent-unregistered", Part: "agents" };
     }
 
+    private static bool LacksIdentity(Problem problem) =>
+        Is(problem, DefaultPolicyProblems.Kind, "node-id-taken", JobKinds.DuplicateAgent.Name)
+        || (problem.Error == ErrorKind.Denied && Is(problem, Names(JobKinds.Sync, JobKinds.Report, JobKinds.AgentCertificate)));
+
+    private static bool IsRefusalOfMember(Problem problem) => Is(problem, Names(JobKinds.Rejoin, JobKinds.RefusedAgent));
+
+    private static bool IsOfSilentAgent(Problem problem) => problem is { Kind: FindingNames.Silent, Part: "agents" };
+
+    private static bool IsOfUnheardProxy(Problem problem) =>
+        problem is { Kind: FindingNames.Silent or FindingNames.NotReporting, Part: "mesh" or "gateways" };
+
+    private static bool BeganTogether(Problem cause, Problem effect, int seconds) =>
+        cause.Seconds > 0 && effect.Seconds > 0 && Math.Abs(cause.Seconds - effect.Seconds) <= seconds;
+
+    /// <summary>Errors put their own words and names before those of their cause.</summary>
+    private static string ReasonOf(Problem problem) => problem.Cause.Split(": ")[^1];
+
     /// <summary>Whether the error has the name as a word. That of a sidecar stands for its service.</summary>
     private static bool Mentions(Problem problem, string name) =>
         name.Length > 0 && WordsOf(problem).Select(ServiceCheck.ServedBy).Contains(name, StringComparer.Ordinal);
 
-    private static HashSet<string> WordsOf(Problem problem) =>
-        new(problem.Cause.TrimEnd('.').Split(' ', ':', '(', ')'), StringComparer.Ordinal);
+    private static HashSet<string> WordsOf(Problem problem) => new(MemberNames.WordsOf(problem.Cause), StringComparer.Ordinal);
+
+    private static bool Shares(IReadOnlyList<string> names, IReadOnlyList<string> others) =>
+        others.Any(name => name.Length > 0 && names.Contains(name, StringComparer.OrdinalIgnoreCase));
 
     private static bool IsAtSameNodes(Problem cause, Problem effect) => Covers(cause.Nodes, effect.Nodes);
 

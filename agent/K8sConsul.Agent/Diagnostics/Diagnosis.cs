@@ -132,6 +132,7 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
             same.Key.NextStep ?? (same.Key.Kind == GapKind.NoResponse ? ErrorAdvice.CheckWayToServers : RunAgain))
         {
             Part = same.First(),
+            Error = ErrorKinds.Of(same.Key.Reason),
         });
 
         // Errors put their own words before those of their cause.

@@ -35,6 +35,12 @@ public sealed record Problem(string Kind, Severity Severity, string Symptom, str
     /// <summary>Where it was seen. An empty name stands for those that are not known.</summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 
+    /// <summary>The members whose name or address its error has.</summary>
+    public IReadOnlyList<string> NamedNodes { get; init; } = [];
+
+    /// <summary>Since it began; 0 if that is not known.</summary>
+    public int Seconds { get; init; }
+
     /// <summary>The services and sidecars that do not work because of it.</summary>
     public IReadOnlyList<string> FailingServices { get; init; } = [];
 

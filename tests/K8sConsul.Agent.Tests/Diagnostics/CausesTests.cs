@@ -1,3 +1,4 @@
+using System.Globalization;
 using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.Model;
@@ -7,6 +8,7 @@ using K8sConsul.Server.Overview;
 namespace K8sConsul.Agent.Tests.Diagnostics;
 
 /// <summary>From observations to causes and effects. A finding is written as <c>KIND@NODE[/SERVICE[/SUBJECT]][=ERROR]</c>.</summary>
+/// <remarks>A notice begins with <c>?</c>, and <c>KIND+SECONDS</c> says when a finding began.</remarks>
 public sealed class CausesTests
 {
     private const string Refused = "dial tcp 10.0.0.1:8300: connection refused";
@@ -46,6 +48,73 @@ public sealed class CausesTests
     [InlineData("sync@a=ACLs deny the service db2: no|upstream@b/web/db=db: no such service", "sync upstream")]
     [InlineData("silent@a/db|upstream@b/web/db=connect to 10.0.0.5:21000: timed out", "silent(upstream)")]
     public void Reports_are_grouped_only_with_evidence(string findings, string expected) => Assert.Equal(expected, Shape(Seen(findings)));
+
+    [Theory]
+    [InlineData("sync+55@a=ACLs deny the service web: ACL not found|sync+50@b=ACLs deny the service db: ACL not found", "sync(sync)")]
+    [InlineData("sync+55@a=ACLs deny the service web: ACL not found|sync+900@b=ACLs deny the service db: ACL not found", "sync sync")]
+    [InlineData("sync+55@a=ACLs deny the service web: ACL not found|sync+55@b=Invalid service address", "sync sync")]
+    [InlineData("upstream+9@a/web/db=to x: timed out|upstream+9@a/web/cache=to y: timed out", "upstream upstream")]
+    [InlineData("sync+55@a=ACLs deny the service db-v2: no|upstream+50@b/web/db=db: no such service", "sync(upstream)")]
+    [InlineData("silent+75@a|upstream+70@b/web/db=db: no such service", "silent(upstream)")]
+    [InlineData("silent+75@a|upstream+900@b/web/db=db: no such service", "upstream silent")]
+    [InlineData("upstream@b/web/db=db: no such service|?empty-lookups@a//db=NXDOMAIN: no such service", "upstream(empty-lookups)")]
+    [InlineData("tls-files+47@a=wrong key|?reload+55@a|?logged-error+55@a", "tls-files(reload logged-error)")]
+    [InlineData("tls-files+47@a=wrong key|?reload+500@a|?logged-error+55@b", "tls-files reload logged-error")]
+    [InlineData("tls-files+47@a=wrong key|?open-anonymous-token+47@a", "tls-files open-anonymous-token")]
+    [InlineData($"rpc@a={Refused}|?not-reporting@a/web", "rpc(not-reporting)")]
+    [InlineData("token@a|?empty-lookups@a//db", "token(empty-lookups)")]
+    public void What_shares_a_reason_or_a_place_and_a_beginning_is_one_problem(string findings, string expected) =>
+        Assert.Equal(expected, Shape(Seen(findings)));
+
+    [Theory]
+    [InlineData("sync+50@a=ACLs deny the service db: no|?duplicate-service-id+50@a", "duplicate-service-id(sync)", Severity.Degraded)]
+    [InlineData("silent@a/web|?no-api-port@a", "no-api-port(silent)", Severity.Degraded)]
+    [InlineData($"silent@a|?refused-agent@s1=node=a error={Denied}", "refused-agent(silent)", Severity.Degraded)]
+    [InlineData(
+        "silent@a|?refused-agent@s1=from=10.0.0.5:1|?refused-agent@s2=from=10.0.0.5:2",
+        "refused-agent(silent refused-agent)",
+        Severity.Degraded)]
+    [InlineData("silent@a|?refused-agent@s1=from=10.9.9.9:1", "silent", Severity.Degraded)]
+    [InlineData("?duplicate-service-id@a", "duplicate-service-id", Severity.Notice)]
+    public void A_mistake_is_shown_as_the_cause_of_what_it_explains(string findings, string expected, Severity severity)
+    {
+        Observations seen = Seen(findings) with { AgentMembers = new([Member("a", MemberStatus.Alive, "10.0.0.5")]) };
+
+        Assert.Equal(expected, Shape(seen));
+        Assert.Equal(severity, Diagnosis.Of(seen, skipped: []).Problems()[0].Severity);
+    }
+
+    [Fact]
+    public void A_forgotten_maintenance_explains_the_failed_calls_and_lookups()
+    {
+        Observations seen = Seen("upstream@b/web/db|?empty-lookups@b//db") with
+        {
+            Services = new(new CatalogOverview([new ServiceTotals("db", 1, 1) { IsInMaintenance = true }], [])),
+        };
+
+        Assert.Equal("service-maintenance(upstream empty-lookups)", Shape(seen));
+    }
+
+    [Fact]
+    public void A_wrong_primary_datacenter_explains_a_failed_check()
+    {
+        Observations seen = Seen("?unknown-primary@s1") with { Tokens = new(null, new Gap(GapKind.Failed, "No path to datacenter")) };
+
+        Assert.Equal("unknown-primary(check-failed)", Shape(seen));
+    }
+
+    [Theory]
+    [InlineData("10.0.0.5", "agent-failed(upstream)")]
+    [InlineData("10.0.0.6", "agent-failed upstream")]
+    public void A_lost_node_explains_the_calls_to_its_address(string address, string expected)
+    {
+        Observations seen = Seen($"upstream@b/web/db=connect to {address}:21000: timed out") with
+        {
+            AgentMembers = new([Member("a", MemberStatus.Failed, "10.0.0.5")]),
+        };
+
+        Assert.Equal(expected, Shape(seen));
+    }
 
     [Theory]
     [InlineData("commit@s1|ca-upkeep@s1|sync@s1=No cluster leader|token@s1", "no-leader(commit ca-upkeep token sync)")]
@@ -249,6 +318,9 @@ public sealed class CausesTests
         Assert.Equal(FindingNames.All.Order(), kinds.Order());
     }
 
+    private static AgentMember Member(string name, MemberStatus status, string address = "", string role = "node") =>
+        new() { Name = name, Addr = address, Status = (int)status, Tags = new Dictionary<string, string> { ["role"] = role } };
+
     private static string Shape(Observations seen) => string.Join(
         ' ',
         Diagnosis.Of(seen, skipped: []).Problems().Select(static problem =>
@@ -272,13 +344,16 @@ public sealed class CausesTests
 
     private static PartFinding Parse(string text)
     {
-        string[] placeAndError = text.Split('=', 2);
+        string[] placeAndError = text.TrimStart('?').Split('=', 2);
         string[] names = [.. placeAndError[0].Split('@', '/'), string.Empty, string.Empty];
+        string[] kindAndAge = [.. names[0].Split('+'), "0"];
         var found = new FindingCase(names[2].Length > 0 ? "connect-proxy" : PartReport.Agent, names[1], names[2], Subject: names[3])
         {
             Error = placeAndError.ElementAtOrDefault(1) ?? string.Empty,
+            Seconds = int.Parse(kindAndAge[1], CultureInfo.InvariantCulture),
         };
-        string area = JobKinds.Find(names[0])?.Area ?? "agents";
-        return new PartFinding(names[0], area, Degrades: true, "It fails.", "The job's advice.", Count: 1) { Cases = [found] };
+        string kind = kindAndAge[0];
+        string area = JobKinds.Find(kind)?.Area ?? (found.Service.Length > 0 ? "mesh" : "agents");
+        return new PartFinding(kind, area, Degrades: text[0] != '?', "It fails.", "The job's advice.", Count: 1) { Cases = [found] };
     }
 }

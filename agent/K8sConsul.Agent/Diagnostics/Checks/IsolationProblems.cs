@@ -26,7 +26,10 @@ internal static class IsolationProblems
             Severity.Down,
             $"The agent {agent.Name} cannot join the datacenter.",
             agent.JoinError,
-            $"{StartServers(seen)} If they run, check retry_join, and that port 8301 is open for TCP and UDP.");
+            $"{StartServers(seen)} If they run, check retry_join, and that port 8301 is open for TCP and UDP.")
+        {
+            Nodes = [agent.Name],
+        };
         if (agent.HasNoAddressToJoin)
         {
             // A lookup finds only the machines and pods that run.

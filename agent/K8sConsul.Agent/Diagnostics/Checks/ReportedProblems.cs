@@ -15,11 +15,35 @@ internal static class ReportedProblems
     /// <summary>Each error of a finding is a problem of its own, up to this number.</summary>
     private const int ErrorsMax = 3;
 
-    public static ILookup<string, Problem> ByPart(Observations seen, IReadOnlyCollection<string> parts) => seen.Findings()
-        .Where(finding => !RepeatsCertificateCheck(finding, seen))
-        .Where(finding => !RepeatsMigrationCheck(finding, seen))
-        .SelectMany(Describe)
-        .ToLookup(found => parts.Contains(found.Part, StringComparer.Ordinal) ? found.Part : DefaultPart, StringComparer.Ordinal);
+    public static ILookup<string, Problem> ByPart(Observations seen, IReadOnlyCollection<string> parts)
+    {
+        Problem[] problems =
+        [
+            .. seen.Findings()
+                .Where(finding => !RepeatsCertificateCheck(finding, seen))
+                .Where(finding => !RepeatsMigrationCheck(finding, seen))
+                .SelectMany(Describe),
+        ];
+        var members = new MemberNames(problems.Length > 0 ? seen.Members().Value ?? [] : []);
+        return problems
+            .Select(found => found with { NamedNodes = members.In(found.Cause) })
+            .Where(found => !IsAboutStranger(found, problems, seen))
+            .ToLookup(found => parts.Contains(found.Part, StringComparer.Ordinal) ? found.Part : DefaultPart, StringComparer.Ordinal);
+    }
+
+    /// <summary>Anybody can ask for a certificate, and so does each new agent. A refusal matters only while a member is missed.</summary>
+    private static bool IsAboutStranger(Problem found, Problem[] all, Observations seen)
+    {
+        if (found.Kind != JobKinds.RefusedAgent.Name || found.Severity != Severity.Notice)
+        {
+            return false;
+        }
+
+        IEnumerable<string> silent = all.Where(static one => one is { Kind: FindingNames.Silent, Part: DefaultPart })
+            .SelectMany(static one => one.Nodes);
+        IEnumerable<string> unregistered = (seen.BareNodes.Value ?? []).Select(static node => node.Node);
+        return !found.NamedNodes.Intersect(silent.Concat(unregistered), StringComparer.Ordinal).Any();
+    }
 
     /// <summary><see cref="CertificateCheck"/> says more about the certificates of the agent that is asked.</summary>
     private static bool RepeatsCertificateCheck(PartFinding finding, Observations seen) =>
@@ -66,6 +90,7 @@ internal static class ReportedProblems
                 Error = error,
                 HasOwnError = same[0].Error.Length > 0,
                 Nodes = Array.ConvertAll(same, static found => found.Node),
+                Seconds = same.Max(static found => found.Seconds),
                 FailingServices = [.. same.Select(found => FailingServiceOf(finding.Name, found)).OfType<string>()],
                 NeededServices = [.. same.Select(found => NeededServiceOf(finding.Name, found)).OfType<string>()],
             };
@@ -88,12 +113,12 @@ internal static class ReportedProblems
     /// <returns>Null unless the failure of a service or a sidecar would explain the case.</returns>
     private static string? NeededServiceOf(string name, FindingCase found)
     {
-        if (name == JobKinds.Upstream.Name || name == JobKinds.Ejection.Name)
+        if (name == JobKinds.Upstream.Name || name == JobKinds.Ejection.Name || name == JobKinds.EmptyLookups.Name)
         {
             return found.Subject;
         }
 
-        if (name == JobKinds.ProxyReady.Name)
+        if (name == JobKinds.ProxyReady.Name || (name == FindingNames.NotReporting && found.Service.Length > 0))
         {
             return RegisteredNameOf(found);
         }

@@ -80,7 +80,10 @@ internal static class ServiceCheck
                 Severity.Notice,
                 $"{Phrases.Count(paused.Length, "service is", "services are")} in maintenance: {NamesOf(paused)}.",
                 $"All instances are in maintenance, or their nodes are.{NodesInMaintenance(seen)}",
-                "To end it, run \"consul maint -disable\" on each node, with -service=ID for an instance.");
+                "To end it, run \"consul maint -disable\" on each node, with -service=ID for an instance.")
+            {
+                FailingServices = Array.ConvertAll(paused, static service => service.Name),
+            };
         }
 
         // A first deployment may well be broken, so each service is listed with its own failing check.
@@ -210,9 +213,17 @@ internal static class ServiceCheck
             return problem;
         }
 
-        return own is null
-            ? problem with { NeededServices = [served] }
-            : problem with { NeededServices = [service.Name], FailingServices = [service.Name, served] };
+        if (own is null)
+        {
+            return problem with { NeededServices = [served] };
+        }
+
+        return problem with
+        {
+            Nodes = Array.ConvertAll(failing, static check => check.Node),
+            NeededServices = [service.Name],
+            FailingServices = [service.Name, served],
+        };
     }
 
     /// <param name="checks">The critical checks of all nodes. Which of these nodes have the services is not known.</param>

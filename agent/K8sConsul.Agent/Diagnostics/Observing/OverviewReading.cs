@@ -1,3 +1,4 @@
+using System.Net;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Gossip;
 using K8sConsul.Server.Assessments;
@@ -24,8 +25,15 @@ internal static class OverviewReading
     public static bool SendsReports(this OverviewMember member) => ReportSchedule.IsKnownTo(member.Release ?? string.Empty);
 
     /// <summary>A member from the agent's own list, which does not tell of suspicions.</summary>
-    public static OverviewMember ToOverview(this AgentMember member) =>
-        new(member.Name, Status: StatusOf(member), Release: member.Tags.GetValueOrDefault(ConsulTags.ReleaseTag, string.Empty));
+    public static OverviewMember ToOverview(this AgentMember member) => new(
+        member.Name,
+        AddressOf(member),
+        StatusOf(member),
+        Release: member.Tags.GetValueOrDefault(ConsulTags.ReleaseTag, string.Empty),
+        IsServer: member.Tags.GetValueOrDefault("role") == ConsulTags.ServerRole);
+
+    private static string AddressOf(AgentMember member) =>
+        IPAddress.TryParse(member.Addr, out IPAddress? address) ? new IPEndPoint(address, (ushort)member.Port).ToString() : string.Empty;
 
     private static string StatusOf(AgentMember member) => (Contracts.Model.MemberStatus)member.Status switch
     {
