@@ -37,6 +37,9 @@ public static class ErrorAdvice
     private static readonly string[] _ownCalls =
         [JobKinds.Rpc.Name, JobKinds.Sync.Name, JobKinds.Report.Name, JobKinds.Views.Name, JobKinds.AgentCertificate.Name];
 
+    /// <summary>The jobs in which a proxy uses its token.</summary>
+    private static readonly string[] _ofProxies = [JobKinds.ProxyConfig.Name, JobKinds.ProxyCertificate.Name, JobKinds.ProxyReady.Name];
+
     /// <summary>The jobs that may write to another disk than that of the data directory.</summary>
     private static readonly string[] _ownFiles =
     [
@@ -64,16 +67,24 @@ public static class ErrorAdvice
 
     /// <param name="job">The name of the finding.</param>
     /// <returns>Null if the error says no more than the job does.</returns>
-    public static string? For(string job, ErrorKind error)
+    public static string? For(string job, string text)
     {
+        ErrorKind error = ErrorKinds.Of(text);
+        if (error is ErrorKind.Denied or ErrorKind.RegistrationDenied && ForDenial(job, error, text) is { } ofToken)
+        {
+            return ofToken;
+        }
+
         if (_ownCalls.Contains(job, StringComparer.Ordinal) && ForOwnCall(job, error) is { } advice)
         {
             return advice;
         }
 
-        if (job == JobKinds.Upstream.Name && error is ErrorKind.NoSuchService or ErrorKind.OtherService)
+        bool isOfUpstream = error
+            is ErrorKind.NoSuchService or ErrorKind.OtherService or ErrorKind.EmptySubset or ErrorKind.Refused or ErrorKind.Timeout;
+        if (job == JobKinds.Upstream.Name && isOfUpstream)
         {
-            return ForUpstream(error);
+            return $"{ForUpstream(error)} \"consul troubleshoot upstream\" checks the whole way.";
         }
 
         return error switch
@@ -83,6 +94,13 @@ public static class ErrorAdvice
             ErrorKind.UnknownDatacenter when job == JobKinds.ProxyConfig.Name =>
                 "Compare that datacenter with \"consul catalog datacenters\". Correct it in the upstream or in the service-resolver that "
                 + "names it, or join it.",
+            ErrorKind.UnknownDatacenter =>
+                "Compare the datacenter that is asked for with \"consul catalog datacenters\". Correct or join it.",
+            ErrorKind.NoLeader when JobKinds.Find(job) is { NeedsLeader: true } =>
+                "The server that was asked knew no leader. If that lasts, run \"consul status\" on each server.",
+            ErrorKind.BlockedRequest => "Check block_endpoints and allow_write_http_from in that agent's http_config.",
+            ErrorKind.UnknownObject => "The program at that address must register its check, or create its session, again.",
+            ErrorKind.TooLarge => "Let the program at that address send less, or raise the limit, such as limits.kv_max_value_size.",
             ErrorKind.ServerDiskFull => "Free space on the disks of the servers' data directories, or enlarge them.",
             ErrorKind.DiskFull when !_ownFiles.Contains(job, StringComparer.Ordinal) =>
                 "Free space on the disk of that agent's data directory, or enlarge it.",
@@ -99,17 +117,46 @@ public static class ErrorAdvice
             "Check that the called proxy runs, and that the firewalls let the caller's machine connect to its port.",
         ErrorKind.NoSuchService => RegisterUpstream,
         ErrorKind.OtherService => CorrectInstanceAddress,
+        ErrorKind.EmptySubset => "Correct the subset's filter in the service-resolver, or register an instance that matches it.",
         ErrorKind.Certificate or ErrorKind.ExpiredCertificate =>
             "Run \"consul status\" to check the CA and the clocks, and read the logs of both proxies.",
         _ => "Read the logs of both proxies, and run \"consul connect proxy status\" beside each.",
     };
 
+    /// <summary>The job says whose token it is, and the error what is wrong with it.</summary>
+    private static string? ForDenial(string job, ErrorKind error, string text)
+    {
+        string? use = null;
+        if (error == ErrorKind.RegistrationDenied)
+        {
+            use = "Register that service or check again with a token that may write it. If it has a proxy, start that with the token too.";
+        }
+        else if (job == JobKinds.RefusedRequests.Name)
+        {
+            use = "Give the program at that address a token that has the permission.";
+        }
+        else if (_ofProxies.Contains(job, StringComparer.Ordinal))
+        {
+            use = "Start the proxy with a token that has service:write for its service.";
+        }
+
+        if (use is null)
+        {
+            bool isAgentToken = job == JobKinds.RefusedAgent.Name || _ownCalls.Contains(job, StringComparer.Ordinal);
+            return isAgentToken && job != JobKinds.Views.Name ? SetAgentToken : null;
+        }
+
+        return ErrorKinds.TokenFaultOf(text) switch
+        {
+            TokenFault.Missing => $"{use} It has no token now.",
+            TokenFault.TooNarrow => $"{use} Or add the permission to a policy of its token; see \"consul acl token read -accessor-id=ID\".",
+            TokenFault.Unknown => $"{use} Its token was deleted, has expired, or is newer than a snapshot that was restored.",
+            _ => use,
+        };
+    }
+
     private static string? ForOwnCall(string job, ErrorKind error) => error switch
     {
-        ErrorKind.Denied when job != JobKinds.Views.Name => SetAgentToken,
-        ErrorKind.RegistrationDenied =>
-            "Register that service or check again, with a valid token that may write it. If it has a proxy, start that with the token too. "
-            + "A token is not found if it was deleted, has expired, or is newer than a snapshot that was restored.",
         ErrorKind.Memory => "Delete data, or raise the memory limit of all servers.",
         ErrorKind.Refused => "Start the server that the error names. If it runs, open its port 8300 for TCP in the firewalls on the way.",
         ErrorKind.Timeout when job == JobKinds.Rpc.Name => OpenRpcPort,

@@ -23,6 +23,9 @@ public enum ErrorKind
     /// <summary>The catalog has no instance of a proxy's upstream.</summary>
     NoSuchService,
 
+    /// <summary>The filter of a service-resolver's subset matches no instance.</summary>
+    EmptySubset,
+
     /// <summary>The proxy of another service responds at the address of an instance.</summary>
     OtherService,
 
@@ -62,4 +65,13 @@ public enum ErrorKind
     DiskFull,
     ReadOnlyDisk,
     OpenFiles,
+
+    /// <summary>An agent's <c>http_config</c> forbids the request.</summary>
+    BlockedRequest,
+
+    /// <summary>A write names a check or a session that does not exist.</summary>
+    UnknownObject,
+
+    /// <summary>The body of a request exceeds a limit.</summary>
+    TooLarge,
 }

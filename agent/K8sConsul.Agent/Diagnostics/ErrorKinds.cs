@@ -16,6 +16,7 @@ public static class ErrorKinds
         ("x509: ", ErrorKind.Certificate),
         (", but the peer is spiffe:", ErrorKind.OtherService),
         (": no such service", ErrorKind.NoSuchService),
+        ("no instance matches the subset", ErrorKind.EmptySubset),
         ("exceeds http_max_conns_per_client", ErrorKind.ConnectionLimit),
         ("only servers may call this method", ErrorKind.NoServerCertificate),
         ("ACLs deny the service", ErrorKind.RegistrationDenied),
@@ -38,7 +39,21 @@ public static class ErrorKinds
         ("no response", ErrorKind.Timeout),
         ("deadline", ErrorKind.Timeout),
         ("lost the connection to ", ErrorKind.Closed),
+        ("status 403: Endpoint is blocked", ErrorKind.BlockedRequest),
+        ("status 403: Access is restricted", ErrorKind.BlockedRequest),
+        ("status 404: what the request names", ErrorKind.UnknownObject),
+        ("status 413: ", ErrorKind.TooLarge),
     ];
+
+    private static readonly (string Text, TokenFault Fault)[] _tokenMarks =
+    [
+        ("anonymous token lacks", TokenFault.Missing),
+        ("lacks permission", TokenFault.TooNarrow),
+        ("ACL not found", TokenFault.Unknown),
+    ];
+
+    public static TokenFault TokenFaultOf(string error) =>
+        Array.Find(_tokenMarks, mark => error.Contains(mark.Text, StringComparison.Ordinal)).Fault;
 
     public static ErrorKind Of(string error) =>
         Array.Find(_marks, mark => error.Contains(mark.Text, StringComparison.OrdinalIgnoreCase)).Kind;

@@ -142,7 +142,8 @@ internal static class ErrorHints
 
         if (Has(cause, "connection refused") || Has(cause, "no such file or directory"))
         {
-            return $"No agent is listening at this address. Start the agent, or give its address with {GiveAddress}.";
+            return "No agent is listening at this address. If one runs, check its ports.http and client_addr, and give its address with "
+                + $"{GiveAddress}. Otherwise start it.";
         }
 
         if (Has(cause, "no such host") || Has(cause, "invalid port") || Has(cause, "no Host in request URL"))

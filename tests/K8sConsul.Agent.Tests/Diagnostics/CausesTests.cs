@@ -178,6 +178,15 @@ public sealed class CausesTests
     [InlineData("upstream@a/web/db=db: no such service", "consul catalog services")]
     [InlineData("upstream@a/web/db=expected db in dc1, but the peer is spiffe://x/svc/web", "an address at which other machines")]
     [InlineData("proxy-config@a/web=No path to datacenter", "service-resolver")]
+    [InlineData("upstream@a/web/db=connect to 10.0.0.5:21000: timed out", "the firewalls")]
+    [InlineData("upstream@a/web/db=db: no instance matches the subset's filter (x)", "service-resolver")]
+    [InlineData("report@s1=No cluster leader", "knew no leader")]
+    [InlineData("sync@a=ACLs deny the service db: ACL not found", "a snapshot that was restored")]
+    [InlineData("proxy-config@a/db=ACL not found", "Start the proxy with a token")]
+    [InlineData("?refused-requests@a=status 403: Permission denied: anonymous token lacks permission 'key:read'", "It has no token")]
+    [InlineData("?refused-requests@a=status 403: Permission denied: token x lacks permission 'key:read'", "add the permission")]
+    [InlineData("?refused-requests@a=status 413: too large", "kv_max_value_size")]
+    [InlineData("?refused-requests@a=status 400: the request is not valid", "The job's advice.")]
     [InlineData("rpc@a=something new", "The job's advice.")]
     public void The_advice_follows_the_error(string finding, string advice) =>
         Assert.Contains(advice, Assert.Single(Diagnosis.Of(Seen(finding), skipped: []).Problems()).NextStep, StringComparison.Ordinal);
@@ -211,6 +220,57 @@ public sealed class CausesTests
         Observations seen = Seen("") with { Leader = new(null, Gap.OfRefusal(500, error, "no permission")) };
 
         Assert.Contains(advice, Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).NextStep, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("db", "dial tcp 127.0.0.1:80: connect: connection refused", "Nothing listens")]
+    [InlineData("db-sidecar-proxy", "dial tcp 127.0.0.1:21000: connect: connection refused", "The sidecar does not listen")]
+    [InlineData("db", "HTTP GET http://127.0.0.1/healthz: 404 Not Found Output: ", "The application does not serve")]
+    [InlineData("db", "HTTP GET http://127.0.0.1/: 500 Internal Server Error Output: connection refused", "The application responds")]
+    [InlineData("db", "TTL expired", "Nothing updates")]
+    [InlineData("db", "disk at 95%", "Run \"consul health db\"")]
+    public void The_advice_for_a_service_follows_the_output_of_its_check(string service, string output, string advice)
+    {
+        Observations seen = Seen("") with
+        {
+            Services = new(new CatalogOverview([new ServiceTotals(service, 1, 1)], [])),
+            CriticalChecks = new([new() { ServiceName = service, Output = output }]),
+        };
+
+        Assert.StartsWith(advice, Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).NextStep, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(MemberStatus.Failed, "Open the gossip port of this agent's machine")]
+    [InlineData(MemberStatus.Alive, "Start the agent again")]
+    public void An_agent_that_misses_most_servers_although_they_have_a_leader_blames_itself(MemberStatus second, string advice)
+    {
+        Observations seen = Seen("") with
+        {
+            AgentMembers = new(
+            [
+                Member("s1", MemberStatus.Alive, role: "consul"),
+                Member("s2", second, role: "consul"),
+                Member("s3", MemberStatus.Failed, role: "consul"),
+            ]),
+        };
+
+        Assert.StartsWith(advice, Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).NextStep, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_server_that_hears_no_leader_is_one_problem_about_its_port()
+    {
+        OverviewServer[] servers =
+        [
+            new() { Name = "s1", Role = "leader", IsVoter = true },
+            new() { Name = "s2", Role = "follower", IsVoter = true, IsHealthy = true },
+            new() { Name = "s3", Role = "candidate", IsVoter = true, LastContact = "1m" },
+        ];
+        Observations seen = Seen("report@s3=No cluster leader|?commit@s3") with { Cluster = new(new() { Servers = [.. servers] }) };
+
+        Assert.Equal("server-behind(report commit)", Shape(seen));
+        Assert.StartsWith("Open port 8300 of s3", Diagnosis.Of(seen, skipped: []).Problems()[0].NextStep, StringComparison.Ordinal);
     }
 
     [Fact]

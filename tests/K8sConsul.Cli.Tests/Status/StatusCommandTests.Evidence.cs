@@ -31,6 +31,20 @@ public sealed partial class StatusCommandTests
         await ExpectAsync(exitCode, text);
     }
 
+    [Theory]
+    [InlineData(true, "tokens unknown only this agent knows the token")]
+    [InlineData(false, "tokens unknown the token does not exist")]
+    public async Task A_token_that_the_agent_accepts_is_not_said_to_be_missing(bool isAccepted, string text)
+    {
+        _responses["acl/tokens"] = (403, "ACL not found");
+        if (!isAccepted)
+        {
+            _responses["agent/status"] = (403, "ACL not found");
+        }
+
+        await ExpectAsync(1, text);
+    }
+
     [Fact]
     public async Task A_service_that_is_down_comes_after_its_causes_and_before_its_effects()
     {

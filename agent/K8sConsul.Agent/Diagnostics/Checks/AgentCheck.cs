@@ -50,7 +50,7 @@ internal static class AgentCheck
             [.. members.Where(member => seen.Cluster.Value?.Servers.Exists(server => server.Name == member.Name) != true)];
         if (Array.FindAll(others, static member => member.HasFailed) is { Length: > 0 } failed)
         {
-            yield return Failed(failed, seen);
+            yield return HasLostGossip(members, seen) ? LostGossip(failed, seen) : Failed(failed, seen);
         }
 
         string[] suspects =
@@ -65,6 +65,24 @@ internal static class AgentCheck
                 "Run this again in a minute. If it keeps happening, check the machine's load, and port 8301 for TCP and UDP.");
         }
     }
+
+    /// <summary>A leader needs most servers. If there is one, and the agent takes most servers for failed, its own view is wrong.</summary>
+    private static bool HasLostGossip(List<OverviewMember> members, Observations seen) =>
+        !seen.Cluster.HasValue
+        && seen.Leader.Value is { Length: > 0 }
+        && members.Count(static member => member is { IsServer: true, HasFailed: true })
+            > members.Count(static member => member is { IsServer: true, IsAlive: true });
+
+    private static Problem LostGossip(OverviewMember[] failed, Observations seen) => new(
+        "agent-failed",
+        Severity.Degraded,
+        "The agent that was asked is cut off from gossip, so its services count as critical.",
+        $"The servers have a leader, but this agent gets no gossip from {Phrases.List([.. failed.Select(static member => member.Name)])}.",
+        "Open the gossip port of this agent's machine, 8301 by default, for TCP and UDP in both directions. "
+        + "If it is open, check the agent's advertise_addr and its gossip key.")
+    {
+        Nodes = [seen.Agent.Value?.Name ?? string.Empty],
+    };
 
     private static Problem Failed(OverviewMember[] members, Observations seen)
     {

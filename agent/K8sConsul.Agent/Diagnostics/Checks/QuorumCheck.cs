@@ -96,7 +96,9 @@ internal static class QuorumCheck
             if (seen.Agent.Value is { } agent && IsolationProblems.LiveServers(seen).Length > 1)
             {
                 // The others may well have a leader.
-                leaderless = leaderless with { Nodes = [agent.Name] };
+                string next = "Gossip reports several servers as alive, so run \"consul status\" on each, with operator:read. "
+                    + "If the others have a leader, open port 8300 of the server that has none for TCP. Otherwise start missing servers.";
+                leaderless = leaderless with { NextStep = next, Nodes = [agent.Name] };
             }
             else if (IsAlone(seen.Members().Value ?? []))
             {
@@ -239,6 +241,16 @@ internal static class QuorumCheck
                 "Wait for it to catch up. It becomes a problem two minutes after its start.");
         }
 
+        if (server is { Role: "candidate" })
+        {
+            return new Problem(
+                "server-behind",
+                Severity.Degraded,
+                $"Server {server.Name} is behind the leader.",
+                $"It receives no messages from the leader. {lag}{age}",
+                $"{OpenInbound(server.Name)} If it is open, check whether the network loses packets.");
+        }
+
         return new Problem(
             "server-behind",
             Severity.Degraded,
@@ -247,6 +259,8 @@ internal static class QuorumCheck
             "After a restart, wait for it to catch up. Otherwise check its CPU, its disk and its network. If it responds but receives no "
             + "entries, the network may lose packets, or drop large ones (MTU).");
     }
+
+    private static string OpenInbound(string server) => $"Open port 8300 of {server} for TCP from the other servers.";
 
     /// <summary>Autopilot's threshold of 200 ms decides about promotions. A busy server misses it often, which must page nobody.</summary>
     private static bool IsBehind(OverviewServer server)
@@ -355,9 +369,14 @@ internal static class QuorumCheck
         if (cluster.IsAliveInGossip(server))
         {
             string error = server.Error.Length > 0 ? server.Error : "no response";
-            string next = ErrorKinds.Of(error) is ErrorKind.Certificate or ErrorKind.ExpiredCertificate
-                ? ErrorAdvice.ReplaceServerCertificate(server.Name, cluster.Kubernetes is not null)
-                : $"Run \"consul status\" on {server.Name}. {CheckSilentServer}";
+            string next = ErrorKinds.Of(error) switch
+            {
+                ErrorKind.Certificate or ErrorKind.ExpiredCertificate =>
+                    ErrorAdvice.ReplaceServerCertificate(server.Name, cluster.Kubernetes is not null),
+                ErrorKind.Timeout => "Gossip takes some seconds to notice that a server has stopped. If this lasts, only gossip reaches "
+                    + $"it. {OpenInbound(server.Name)} If it is open, run \"consul status\" on {server.Name}, and check its load.",
+                _ => $"Run \"consul status\" on {server.Name}. {CheckSilentServer}",
+            };
             return new Problem(
                 "server-silent",
                 Severity.Degraded,

@@ -81,13 +81,12 @@ internal static class ReportedProblems
         {
             string names = Phrases.List([.. same.Select(NameWithId)]);
             string rest = same == errors[^1] ? UnlistedText(unlisted, finding.HasMore) : string.Empty;
-            ErrorKind error = ErrorKinds.Of(same[0].Error);
             yield return general with
             {
                 Symptom = string.Join(' ', ExtentOf(same).Prepend($"{finding.Summary} Seen at {names}.{rest}")),
                 Cause = CauseOf(same),
-                NextStep = ErrorAdvice.For(finding.Name, error) ?? finding.Advice,
-                Error = error,
+                NextStep = ErrorAdvice.For(finding.Name, same[0].Error) ?? finding.Advice,
+                Error = ErrorKinds.Of(same[0].Error),
                 HasOwnError = same[0].Error.Length > 0,
                 Nodes = Array.ConvertAll(same, static found => found.Node),
                 Seconds = same.Max(static found => found.Seconds),

@@ -208,6 +208,11 @@ internal static class ServiceCheck
         HealthCheck? own = Array.Find(failing, static check => check.Type != AliasType);
         Problem problem = ProblemOf(Down, [service], Quote(own ?? failing[0]));
         string served = ServedBy(service.Name);
+        if (own is not null && CheckAdvice.For(own.Output, isOfSidecar: served != service.Name) is { } advice)
+        {
+            problem = problem with { NextStep = $"{advice} {problem.NextStep}" };
+        }
+
         if (served == service.Name)
         {
             return problem;

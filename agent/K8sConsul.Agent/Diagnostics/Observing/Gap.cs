@@ -14,6 +14,10 @@ public sealed record Gap(GapKind Kind, string Reason)
 
     public static Gap OutOfDate { get; } = new(GapKind.Failed, "the data may be out of date");
 
+    public static Gap UnknownToken { get; } = new(GapKind.Denied, "the token does not exist or has expired");
+
+    public static Gap RecoveryToken { get; } = new(GapKind.Denied, "only this agent knows the token, as with a recovery token");
+
     public static Gap OlderRelease(string who) => new(GapKind.Unsupported, $"not reported by {who} (release before 2.1)");
 
     public static Gap Denied(string permission) => new(GapKind.Denied, $"the token lacks {permission}");
@@ -36,7 +40,7 @@ public sealed record Gap(GapKind Kind, string Reason)
     public static Gap OfRefusal(int status, string body, string permission) => (status, RefusalTexts.CodeOf(status, body)) switch
     {
         (_, RefusalCode.PermissionDenied) => Denied(permission),
-        (_, RefusalCode.TokenNotFound) => new Gap(GapKind.Denied, "the token does not exist or has expired"),
+        (_, RefusalCode.TokenNotFound) => UnknownToken,
         (403, _) => new Gap(GapKind.Denied, body.Length > 0 ? body : "the read is forbidden"),
         (401, _) => new Gap(GapKind.Disabled, "ACLs are disabled"),
         (404, _) => OlderRelease("the agent"),

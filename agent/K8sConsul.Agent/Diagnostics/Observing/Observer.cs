@@ -66,23 +66,27 @@ public sealed class Observer(IAgentReader reader, TimeSpan timeout, TimeProvider
         Task<Observed<AutopilotSettings>> autopilot =
             ReadAsync(new("operator/autopilot/configuration", OperatorRead, Stale), AutopilotSettings.Of);
         Observed<MigrationStatus>? migration = await ReadMigrationAsync(members).ConfigureAwait(false);
+        bool agentKnowsToken = (await agent.ConfigureAwait(false)).HasValue;
         return new Observations
         {
             Unreachable = (await version.ConfigureAwait(false)).Gap is { Kind: GapKind.NoResponse } gap ? gap : null,
             Leader = await leader.ConfigureAwait(false),
-            Cluster = await cluster.ConfigureAwait(false),
-            LeaderFindings = await findings.ConfigureAwait(false),
+            Cluster = OfServers(await cluster.ConfigureAwait(false)),
+            LeaderFindings = OfServers(await findings.ConfigureAwait(false)),
             AgentFindings = await ownFindings.ConfigureAwait(false),
             Agent = await agent.ConfigureAwait(false),
             AgentMembers = WithoutSource(await members.ConfigureAwait(false), migration),
-            BareNodes = await nodes.ConfigureAwait(false),
+            BareNodes = OfServers(await nodes.ConfigureAwait(false)),
             Migration = migration,
-            Services = await services.ConfigureAwait(false),
-            CriticalChecks = await checks.ConfigureAwait(false),
-            Tokens = await tokens.ConfigureAwait(false),
-            Autopilot = await autopilot.ConfigureAwait(false),
+            Services = OfServers(await services.ConfigureAwait(false)),
+            CriticalChecks = OfServers(await checks.ConfigureAwait(false)),
+            Tokens = OfServers(await tokens.ConfigureAwait(false)),
+            Autopilot = OfServers(await autopilot.ConfigureAwait(false)),
             Now = time.GetUtcNow(),
         };
+
+        Observed<T> OfServers<T>(Observed<T> read)
+            where T : class => agentKnowsToken && read.Gap == Gap.UnknownToken ? read with { Gap = Gap.RecoveryToken } : read;
     }
 
     /// <summary>Each server reports about itself, so the age of the responding server's data does not matter.</summary>

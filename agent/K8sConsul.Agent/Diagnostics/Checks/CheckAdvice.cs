@@ -1,0 +1,34 @@
+namespace K8sConsul.Agent.Diagnostics.Checks;
+
+/// <summary>The next step for a critical health check, from what the agent has written into its output.</summary>
+internal static class CheckAdvice
+{
+    private const string Refused = "connection refused";
+
+    private const string StartSidecar = "The sidecar does not listen. Start it. If it runs or stops again, its log says why.";
+
+    private const string OpenPort = "The check gets no response. Check whether the application hangs, and the firewall of its port.";
+
+    private const string CheckCredentials = "The application denies the check's request. Send credentials in the check's header.";
+
+    /// <summary>The first match counts. The response of an application follows its status, and may have any text.</summary>
+    private static readonly (string Text, string Advice)[] _marks =
+    [
+        (": 404 ", "The application does not serve the check's path. Correct the check's URL."),
+        (": 401 ", CheckCredentials),
+        (": 403 ", CheckCredentials),
+        (" Output: ", "The application responds with an error. Read its log."),
+        ("TTL expired", "Nothing updates the check within its TTL. Check that the application runs, and calls /v1/agent/check/pass."),
+        ("fork/exec ", "The agent cannot start the check's program. Restore it, or correct its path or its permissions."),
+        ("x509: ", "The agent does not accept the application's certificate. Renew it, or correct the check's TLS settings."),
+        ("no such host", "The check's host name does not resolve on that machine. Correct it."),
+        (Refused, "Nothing listens at the check's address. Start the application, or correct the address and the port."),
+        ("i/o timeout", OpenPort),
+        ("deadline exceeded", OpenPort),
+    ];
+
+    /// <returns>Null if the output names no cause.</returns>
+    public static string? For(string output, bool isOfSidecar) => isOfSidecar && output.Contains(Refused, StringComparison.Ordinal)
+        ? StartSidecar
+        : Array.Find(_marks, mark => output.Contains(mark.Text, StringComparison.Ordinal)).Advice;
+}
