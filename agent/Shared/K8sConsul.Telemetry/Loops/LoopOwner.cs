@@ -191,7 +191,7 @@ public sealed partial class LoopOwner(ILogger logger, TimeProvider time, Action 
         TimeSpan pause = Backoff.Pause(failure.Streak - 1);
         if (entry.Loop.EndsProcess)
         {
-            LogFatal(entry.Title, failure.Error, cause);
+            LogFatal(entry.Title, cause is IOException ? "i/o error" : failure.Error, cause);
         }
         else
         {
