@@ -20,6 +20,9 @@ namespace K8sConsul.Agent.Lifecycle.Preparing;
 /// </remarks>
 public sealed class MachineCheck
 {
+    /// <summary>ENOSPC.</summary>
+    private const int NoSpace = 28;
+
     private readonly RuntimeConfig _config;
 
     private MachineCheck(RuntimeConfig config)
@@ -87,6 +90,7 @@ public sealed class MachineCheck
         if (NodeIdentity.Find(_config.Identity) is null)
         {
             Require("data_dir", data, AccessOfCreatedFolder(Path.GetFullPath(data)));
+            Require("data_dir", data, IsOnFullDisk(Path.GetFullPath(data)) ? NoSpace : 0);
         }
 
         // Its constructor reads the kept tokens.
@@ -141,6 +145,23 @@ public sealed class MachineCheck
     {
         int errno = WriteAccess.OfFolder(folder);
         return errno == WriteAccess.Missing && Path.GetDirectoryName(folder) is { } parent ? AccessOfCreatedFolder(parent) : errno;
+    }
+
+    /// <summary>Root may use the reserved blocks. Some file systems report no size at all.</summary>
+    private static bool IsOnFullDisk(string folder)
+    {
+        if (!Directory.Exists(folder))
+        {
+            return Path.GetDirectoryName(folder) is { } parent && IsOnFullDisk(parent);
+        }
+
+        if (OperatingSystem.IsWindows())
+        {
+            return false;
+        }
+
+        var disk = new DriveInfo(folder);
+        return disk.TotalSize > 0 && (Environment.IsPrivilegedProcess ? disk.TotalFreeSpace : disk.AvailableFreeSpace) == 0;
     }
 
     /// <summary>For a file that the agent writes if it exists, and creates otherwise.</summary>
