@@ -236,6 +236,11 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
         await ExpectAsync("troubleshoot upstream portal wiki", 1, "to fix: there is no api-gateway entry portal");
         await WriteAsync("""kind = "api-gateway" name = "portal" listeners = [{ name = "web", port = 80, protocol = "http" }]""");
         await ExpectAsync("troubleshoot upstream portal wiki", 1, "to fix: no route of portal leads to wiki");
+        await WriteAsync("""
+            kind = "api-gateway" name = "portal"
+            listeners = [{ name = "web", port = 80, protocol = "http", override = { ExternalAuth = { service = "wiki", path = "/" } } }]
+            """);
+        await ExpectAsync("troubleshoot upstream portal wiki", 0, "(?s)asks wiki to authorize requests on port 80.*Nothing to fix");
         await WriteAsync("""kind = "http-route" name = "pages" parents { name = "portal" } rules { services { name = "wiki" } }""");
         await ExpectAsync("troubleshoot upstream portal wiki", 0, "(?s)serves wiki on port 80, by the route pages.*Nothing to fix");
         await RegisterAsync("portal", proxy: null, "warning", kind: "api-gateway");

@@ -111,9 +111,10 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
         }
 
         List<string> warnings = [];
+        IReadOnlyList<GatewayListener> listeners = gateway.ToModel(warnings).Listeners;
         (int Port, GatewayRule Rule)[] served =
         [
-            .. from listener in gateway.ToModel(warnings).Listeners
+            .. from listener in listeners
                from host in listener.Hosts
                from rule in host.Rules
                where rule.Targets.Any(target => target.Backend == destination)
@@ -125,9 +126,19 @@ internal sealed class CallerCheck(MeshReader reader, string source, string desti
             return WithJwtCheck(new(Severity.Ok, Upstream, text), [.. served.Select(static one => one.Rule)]);
         }
 
+        if (listeners.FirstOrDefault(AsksDestination) is { } guarded)
+        {
+            return [new(Severity.Ok, Upstream, $"the gateway {source} asks {destination} to authorize requests on port {guarded.Port}")];
+        }
+
         string fix = warnings.FirstOrDefault() ?? "Add a route, or see its Status with `consul config read`.";
         return [new(Severity.Failure, Upstream, $"no route of {source} leads to {destination}", fix)];
     }
+
+    private bool AsksDestination(GatewayListener listener) => listener.Hosts
+        .SelectMany(static host => host.Rules, static (_, rule) => rule.ExternalAuth)
+        .Concat([listener.Default.ExternalAuth, listener.Override.ExternalAuth])
+        .Any(guard => guard?.Service == destination);
 
     private Finding[] WithJwtCheck(Finding routes, GatewayRule[]? rules) =>
         new JwtCheck(reader, source, destination).Run(rules) is { } token ? [routes, token] : [routes];
