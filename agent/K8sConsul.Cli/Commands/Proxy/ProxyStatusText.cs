@@ -103,7 +103,7 @@ internal static class ProxyStatusText
         string success = instance.SuccessPercent is < 100 and int percent ? $", {Number(percent)}% of recent calls succeeded" : "";
         string verdict = instance switch
         {
-            { EjectedFor.Ticks: > 0 } => $", ejected for {GoDuration.Format(instance.EjectedFor)}",
+            { EjectedFor.Ticks: > 0 } => $", ejected for {GoDuration.Format(instance.EjectedFor)} more",
             { EjectionCause.Length: > 0 } => ", failing but not ejected",
             _ => "",
         };
