@@ -11,11 +11,11 @@ internal static class MissingNames
             return null;
         }
 
+        // A search list with node.consul first asks for a node of every name.
         return target.Kind switch
         {
             QuestionKind.Service or QuestionKind.Connect or QuestionKind.Ingress => OfService(target, answer),
             QuestionKind.VirtualIp => "the service has no virtual address",
-            QuestionKind.Node => "no such node",
             QuestionKind.PreparedQuery => "the prepared query does not exist, or finds no healthy instance",
             _ => null,
         };
@@ -31,6 +31,11 @@ internal static class MissingNames
         if (answer.HasUnhealthyInstances)
         {
             return "no instance that matches is healthy";
+        }
+
+        if (target.Kind != QuestionKind.Service)
+        {
+            return target.Kind == QuestionKind.Connect ? "no instance is in the service mesh" : "no ingress gateway exposes the service";
         }
 
         if (target.Tag.Length > 0)

@@ -32,6 +32,7 @@ public sealed partial class KubernetesTests
         await ChangeSpecAsync("rollout: {canarySeconds: 5}");
         await TimeAsync("a server below the partition is evicted", AssertPartitionOutlastsEvictionAsync);
 
+        await _cluster.LacksAsync("kubectl get consulcluster consul -o jsonpath={.status.problems}", "empty-lookups");
         Tell($"{await requests.AssertNoneFailedAsync()} requests by name, none failed");
         Tell($"{(await writes.EndAsync()).Count} writes, none lost");
     }
