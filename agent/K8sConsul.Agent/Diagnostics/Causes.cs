@@ -169,10 +169,12 @@ internal static class Causes
             return cause.Kind != effect.Kind && Covers(cause.NeededServices, effect.NeededServices);
         }
 
-        bool isOfService = cause.Error == ErrorKind.RegistrationDenied || Is(cause, JobKinds.DuplicateServiceId.Name);
+        // A duplicate ID seems to begin again at each start of its agent.
+        bool isDenied = cause.Error == ErrorKind.RegistrationDenied;
+        bool isOfService = isDenied || Is(cause, JobKinds.DuplicateServiceId.Name);
         bool isOfNode = LacksIdentity(cause) || IsRefusalOfMember(cause) || IsOfSilentAgent(cause);
         return (isOfService && effect.NeededServices.All(service => Mentions(cause, service)))
-            || ((isOfService || isOfNode) && BeganTogether(cause, effect, ReturnSeconds));
+            || ((isDenied || isOfNode) && BeganTogether(cause, effect, ReturnSeconds));
     }
 
     /// <summary>One event, such as a restore, fails the same job for the same reason at many nodes, each with its own names.</summary>
@@ -185,7 +187,8 @@ internal static class Causes
 
     /// <summary>Work that has failed for a while where and when a problem began is part of the same event.</summary>
     private static bool Companion(Problem cause, Problem effect) =>
-        effect.Severity == Severity.Notice
+        cause.Severity != Severity.Notice
+        && effect.Severity == Severity.Notice
         && (JobKinds.Find(effect.Kind) is { IsLasting: false } || Is(effect, JobKinds.Reload.Name))
         && Shares(cause.Nodes, effect.Nodes)
         && BeganTogether(cause, effect, MomentSeconds);

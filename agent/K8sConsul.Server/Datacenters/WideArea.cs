@@ -119,9 +119,18 @@ public sealed class WideArea(Func<IReadOnlyList<WideAreaMember>> members, string
     }
 
     /// <returns>Null if the pool has a server of that datacenter, in any state.</returns>
-    public string? FindUnknownPrimary(string primary) => Servers().Exists(known => known.Server.Datacenter == primary)
-        ? null
-        : $"its primary_datacenter is {primary}, but it is in {datacenter}, and has not joined a server of {primary}";
+    public string? FindUnknownPrimary(string primary)
+    {
+        foreach ((Member member, _, _) in members())
+        {
+            if (ServerParts.TryParse(member, out ServerParts server) && server.Datacenter == primary)
+            {
+                return null;
+            }
+        }
+
+        return $"its primary_datacenter is {primary}, but it is in {datacenter}, and has not joined a server of {primary}";
+    }
 
     /// <inheritdoc cref="DatacenterChoice.Answer"/>
     public void Answer(string name, IReadOnlyList<LeaderAnswer> answers, TimeSpan now)
