@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using K8sConsul.Cli.Commands.Migration;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
+using TxnOperation = K8sConsul.Contracts.Model.TxnOperation;
 
 namespace K8sConsul.Cli.Tests.Migration;
 
@@ -54,7 +55,7 @@ public sealed class CopyTests
     [Theory]
     [InlineData(Released, "k=15")]
     [InlineData("5 {'Key':'k','ModifyIndex':101}", "k=15")]
-    [InlineData("2 {'Key':'k','Value':'rewritten'}", "k=15")]
+    [InlineData("2 {'Key':'k','Value':'rewritten'}", "k=60")]
     [InlineData("2 {'Key':'k','LockIndex':2,'ModifyIndex':101}", "k=60")]
     [InlineData(Released + "|" + Releasing, "k=60")]
     [InlineData("2 {'Key':'k','Session':'t'}|5 {'Key':'k','ModifyIndex':101}|5 {'Key':'','ModifyIndex':101}", "")]
@@ -63,6 +64,51 @@ public sealed class CopyTests
     {
         Dictionary<string, TimeSpan> found = LockDelays.Candidates(Archives.Of(Releasing, Held), Archives.Of(later.Split('|')));
         Assert.Equal(expected, string.Join(' ', found.Select(key => $"{key.Key}={key.Value.TotalSeconds}")));
+    }
+
+    [Fact]
+    public void A_key_without_a_lock_index_may_be_delayed_and_is_examined_after_the_known_locks()
+    {
+        StateArchive later = Archives.Of("2 {'Key':'earlier','ModifyIndex':99}", "2 {'Key':'recent','ModifyIndex':102}", Released);
+
+        Assert.Equal(["k", "recent", "earlier"], LockDelays.Candidates(Archives.Of(), later).Keys);
+    }
+
+    [Fact]
+    public void The_keys_beyond_the_last_probe_are_unknown()
+    {
+        const int Examined = LockDelays.ProbesMax * TxnOperation.OperationsMax;
+        string[] keys = [.. Enumerable.Range(0, Examined + 100).Select(i => $"{i}")];
+
+        (List<string> delayed, List<string> unknown) = LockDelays.Examine(keys, batch => [.. batch.Where(key => key == "7")]);
+
+        Assert.Equal(["7"], delayed);
+        Assert.Equal(keys[Examined..], unknown);
+    }
+
+    [Fact]
+    public void A_name_that_the_source_refuses_leaves_only_that_key_unknown()
+    {
+        (List<string> delayed, List<string> unknown) = LockDelays.Examine(
+            Enumerable.Range(0, 100).Select(i => $"{i}"), batch => batch.Contains("9") ? null : [.. batch.Where(key => key == "7")]);
+
+        Assert.Equal(("7", "9"), (Assert.Single(delayed), Assert.Single(unknown)));
+    }
+
+    [Fact]
+    public void A_source_that_refuses_every_probe_gets_no_more_of_them()
+    {
+        int probes = 0;
+
+        (_, List<string> unknown) = LockDelays.Examine(Enumerable.Range(0, 1000).Select(i => $"{i}"), Refuse);
+
+        Assert.Equal((LockDelays.ProbesMax, 1000), (probes, unknown.Distinct().Count()));
+
+        List<string>? Refuse(string[] keys)
+        {
+            probes++;
+            return null;
+        }
     }
 
     [Fact]

@@ -26,6 +26,9 @@ public sealed class SwitchLockTests : IAsyncDisposable
         await PutAsync(ours, "session/renew/" + holder);
         await PutAsync(ours, "session/destroy/" + await LockAsync(ours, "released", "release"));
         await PutAsync(ours, "session/destroy/" + await LockAsync(ours, "deleted", "delete"));
+        string writer = await LockAsync(ours, "written", "release");
+        await PutAsync(ours, "kv/written", "a plain write resets the lock index");
+        await PutAsync(ours, "session/destroy/" + writer);
         await PutAsync(ours, "kv/free?release=" + await LockAsync(ours, "free", "release"));
         await SwitchAsync(old, ours, exitCode: 0, string.Empty);
         await CheckLocksAsync();
@@ -36,11 +39,13 @@ public sealed class SwitchLockTests : IAsyncDisposable
         async Task CheckLocksAsync()
         {
             Assert.Equal(holder, (string?)(await GetAsync(ours, "kv/held"))[0]!["Session"]);
-            Assert.Equal(["free", "held", "released"], (await GetAsync(ours, "kv/?keys")).AsArray().Select(key => (string?)key));
+            Assert.Equal(
+                ["free", "held", "released", "written"], (await GetAsync(ours, "kv/?keys")).AsArray().Select(key => (string?)key));
             Assert.DoesNotContain("_migration", (await GetAsync(ours, "session/list")).ToJsonString());
             string contender = await LockAsync(ours, "free", "release");
             await PutAsync(ours, "kv/free?release=" + contender);
             Assert.Equal("false", await PutAsync(ours, "kv/released?acquire=" + contender));
+            Assert.Equal("false", await PutAsync(ours, "kv/written?acquire=" + contender));
             Assert.Equal("false", await PutAsync(ours, "kv/deleted?acquire=" + contender));
         }
     }

@@ -24,6 +24,10 @@ public ref struct PlainKey
     /// <summary>Whether a session holds it, or has held it since the last plain write.</summary>
     public readonly bool IsLock => !_session.IsEmpty || _lockIndex > 0;
 
+    public readonly bool IsHeld => !_session.IsEmpty;
+
+    public readonly ulong ModifyIndex => _modifyIndex;
+
     /// <returns>False for any other record.</returns>
     /// <exception cref="MsgPackFormatException">A field has the wrong type.</exception>
     public static bool TryRead(StateRecord record, out PlainKey key)

@@ -98,9 +98,22 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
         }
     }
 
-    /// <summary>Finds the keys that are within a lock delay, or for which that cannot be ruled out.</summary>
-    public List<string> FindDelayed(IEnumerable<string> keys) =>
-        Run("reading the lock delays of", () => keys.Chunk(TxnOperation.OperationsMax).SelectMany(ProbeLocks).ToList());
+    /// <summary>A lock without a session always fails, so nothing changes. Their leader checks the delays before any session.</summary>
+    /// <returns>The keys that are refused for another reason; null if a name or the size of the request is refused.</returns>
+    public List<string>? FindDelayed(string[] keys) => Run("reading the lock delays of", () =>
+    {
+        try
+        {
+            List<TxnOperation> locks = [.. keys.Select(static key => new TxnOperation { KV = new() { Verb = "lock", Key = key } })];
+            List<TxnError> errors = _client.Send(TxnApi.Apply(locks)).Value.Errors ?? [];
+            errors.RemoveAll(static error => RefusalTexts.IsMissingSession(error.What));
+            return keys.Where((_, i) => errors.Exists(error => error.OpIndex == i)).ToList();
+        }
+        catch (ConsulException refused) when (refused.StatusCode is 400 or 413)
+        {
+            return null;
+        }
+    });
 
     /// <summary>A relaying server would pass off the data of HashiCorp's servers as its own.</summary>
     public void RequireOwnData(DatacenterSettings settings)
@@ -192,24 +205,6 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
         using ConsulStream response = _client.Open(RawApi.Get(path));
         return JsonSerializer.Deserialize(response.Body, Json.JsonElement);
     });
-
-    /// <summary>A lock without a session always fails, so nothing changes. Their leader checks the delays before any session.</summary>
-    /// <returns>The keys that are refused for another reason.</returns>
-    private IEnumerable<string> ProbeLocks(string[] keys)
-    {
-        try
-        {
-            List<TxnOperation> locks = [.. keys.Select(static key => new TxnOperation { KV = new() { Verb = "lock", Key = key } })];
-            List<TxnError> errors = _client.Send(TxnApi.Apply(locks)).Value.Errors ?? [];
-            errors.RemoveAll(static error => RefusalTexts.IsMissingSession(error.What));
-            return keys.Where((_, i) => errors.Exists(error => error.OpIndex == i));
-        }
-        catch (ConsulException refused) when (refused.StatusCode is 400 or 413)
-        {
-            // One odd or long name must not prevent every switch.
-            return keys;
-        }
-    }
 
     private T Run<T>(string step, Func<T> request)
     {

@@ -1,6 +1,7 @@
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
 using K8sConsul.State.Records;
+using TxnOperation = K8sConsul.Contracts.Model.TxnOperation;
 
 namespace K8sConsul.Cli.Commands.Migration;
 
@@ -11,45 +12,89 @@ namespace K8sConsul.Cli.Commands.Migration;
 /// </remarks>
 internal static class LockDelays
 {
-    /// <summary>How many of the keys that became free before the first snapshot are examined. Each 64 cost a request in the hold.</summary>
+    /// <summary>Of the keys that changed before the first snapshot, so many former locks and so many others are examined.</summary>
     internal const int EarlierKeysMax = 1024;
+
+    /// <summary>Each request is a transaction at the source, and lengthens the hold.</summary>
+    internal const int ProbesMax = 128;
 
     /// <summary>Both products cut a longer delay to this.</summary>
     private static readonly TimeSpan _delayMax = TimeSpan.FromSeconds(60);
 
     /// <summary>The free keys that a session may have given up lately. Only the source knows which of them are delayed.</summary>
-    /// <returns>By key, the longest delay that can remain.</returns>
+    /// <remarks>A plain write resets the lock index, so any key that has changed may have been a lock.</remarks>
+    /// <returns>By key, the longest delay that can remain. The known locks come first, and then the latest changes.</returns>
     public static Dictionary<string, TimeSpan> Candidates(StateArchive earlier, StateArchive later)
     {
         Dictionary<string, Fields> present = ByName(later.Locks());
-        var candidates = new Dictionary<string, TimeSpan>(StringComparer.Ordinal);
-        List<Fields> freed = [.. present.Values.Where(static key => !key.Has("Session")), .. later.All(CommandType.Tombstone)];
-        int recent = freed.Count(key => key.Number("ModifyIndex") > earlier.LastIndex);
-        foreach (Fields key in freed.OrderByDescending(static key => key.Number("ModifyIndex")).Take(recent + EarlierKeysMax))
-        {
-            candidates[key.Text("Key")] = _delayMax;
-        }
-
         Dictionary<string, Fields> former = ByName(earlier.Locks());
+        List<FreeKey> free = [.. later.Records.Select(FreeKeyOf).OfType<FreeKey>()];
+        List<FreeKey> plain = free.FindAll(static key => !key.WasLock);
+        HashSet<string> plainNames = plain.Select(static key => key.Name).ToHashSet(StringComparer.Ordinal);
+        var candidates = new Dictionary<string, TimeSpan>(StringComparer.Ordinal);
         HashSet<string> living = later.All(CommandType.Session).Select(static one => one.Text("ID")).ToHashSet(StringComparer.Ordinal);
         foreach (SessionFacts ended in SessionFacts.AllOf(earlier).Where(session => !living.Contains(session.Id)))
         {
             foreach (string key in ended.Keys)
             {
-                bool isRetaken = present.TryGetValue(key, out Fields? now) && now.Number("LockIndex") != former[key].Number("LockIndex");
-                bool isCause = !isRetaken && ended.LockDelay > TimeSpan.Zero && ended.LockDelay < _delayMax;
-                candidates[key] = isCause ? ended.LockDelay : _delayMax;
+                bool mayBeRetaken = present.TryGetValue(key, out Fields? now)
+                    ? now.Number("LockIndex") != former[key].Number("LockIndex")
+                    : plainNames.Contains(key);
+                bool isCause = !mayBeRetaken && ended.LockDelay > TimeSpan.Zero && ended.LockDelay < _delayMax;
+                Add(key, isCause ? ended.LockDelay : _delayMax);
             }
         }
 
-        foreach (Fields held in present.Values.Where(static key => key.Has("Session")))
+        foreach (FreeKey key in Latest(free.FindAll(static key => key.WasLock)).Concat(Latest(plain)))
         {
-            candidates.Remove(held.Text("Key"));
+            Add(key.Name, _delayMax);
         }
 
-        // The deletion of all keys leaves a tombstone without a name.
-        candidates.Remove(string.Empty);
         return candidates;
+
+        IEnumerable<FreeKey> Latest(List<FreeKey> keys) => keys
+            .OrderByDescending(static key => key.ModifyIndex)
+            .Take(keys.Count(key => key.ModifyIndex > earlier.LastIndex) + EarlierKeysMax);
+
+        void Add(string key, TimeSpan delay)
+        {
+            // The deletion of all keys leaves a tombstone without a name.
+            bool isHeld = present.TryGetValue(key, out Fields? now) && now.Has("Session");
+            if (key.Length > 0 && !isHeld)
+            {
+                candidates.TryAdd(key, delay);
+            }
+        }
+    }
+
+    /// <summary>Asks the source about the candidates in their order, with at most <see cref="ProbesMax"/> requests.</summary>
+    /// <param name="probe">Returns those of its keys that are delayed, or null if the source refuses the whole request.</param>
+    /// <returns>The keys that are delayed, and those for which there was no answer. Both must be delayed in the copy.</returns>
+    public static (List<string> Delayed, List<string> Unknown) Examine(IEnumerable<string> candidates, Func<string[], List<string>?> probe)
+    {
+        List<string> delayed = [];
+        List<string> unknown = [];
+        var batches = new Queue<string[]>(candidates.Chunk(TxnOperation.OperationsMax));
+        for (int probes = 0; probes < ProbesMax && batches.TryDequeue(out string[]? keys); probes++)
+        {
+            if (probe(keys) is { } found)
+            {
+                delayed.AddRange(found);
+            }
+            else if (keys.Length > 1)
+            {
+                // One odd or long name must not delay the other keys.
+                batches.Enqueue(keys[..(keys.Length / 2)]);
+                batches.Enqueue(keys[(keys.Length / 2)..]);
+            }
+            else
+            {
+                unknown.Add(keys[0]);
+            }
+        }
+
+        unknown.AddRange(batches.SelectMany(static keys => keys));
+        return (delayed, unknown);
     }
 
     /// <returns>The copy with its placeholder sessions, and their IDs.</returns>
@@ -107,6 +152,25 @@ internal static class LockDelays
         };
     }
 
+    /// <returns>Null unless the record is a tombstone, or a key that no session holds.</returns>
+    private static FreeKey? FreeKeyOf(StateRecord record)
+    {
+        if (PlainKey.TryRead(record, out PlainKey plain))
+        {
+            return plain.IsHeld ? null : new FreeKey(plain.Id.Name, plain.ModifyIndex, plain.IsLock);
+        }
+
+        if (record.Type is not (CommandType.Kv or CommandType.Tombstone))
+        {
+            return null;
+        }
+
+        // A session that deletes its keys leaves only tombstones.
+        Fields key = record.Decode();
+        bool wasLock = record.Type == CommandType.Tombstone || key.Has("LockIndex");
+        return key.Has("Session") ? null : new FreeKey(key.Text("Key"), key.Number("ModifyIndex"), wasLock);
+    }
+
     private static Dictionary<string, Fields> ByName(IEnumerable<Fields> keys)
     {
         var byName = new Dictionary<string, Fields>(StringComparer.Ordinal);
@@ -117,4 +181,7 @@ internal static class LockDelays
 
         return byName;
     }
+
+    /// <param name="WasLock">Whether it has a lock index, or is deleted.</param>
+    private sealed record FreeKey(string Name, ulong ModifyIndex, bool WasLock);
 }

@@ -77,8 +77,14 @@ internal sealed partial class MigrateSwitchCommand
             return Stop("These findings are new since the rehearsal.");
         }
 
+        (Dictionary<string, TimeSpan> delays, int assumed) = sides.FindLockDelays(rehearsal.Original, original, evidence);
+        if (assumed > 0)
+        {
+            Progress(FormattableString.Invariant($"Keys that get a lock delay, because they could not be examined for one: {assumed}"));
+        }
+
         Progress($"Restoring it on {sides.To}");
-        (copy, List<string> ended) = LockDelays.Carry(copy, sides.FindLockDelays(rehearsal.Original, original, evidence));
+        (copy, List<string> ended) = LockDelays.Carry(copy, delays);
         if (PrintItems(RestoreAndCompare(sides, copy, hold, findings)))
         {
             return Stop("The target differs from the snapshot.");

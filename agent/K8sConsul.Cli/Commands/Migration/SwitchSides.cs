@@ -58,17 +58,18 @@ internal sealed class SwitchSides(ConsulClientOptions source, ConsulClientOption
     /// <returns>The state that they give.</returns>
     public Inventory Check(StateArchive copy, Findings findings) => IsBack ? copy.ToInventory() : ImportRules.Check(copy, findings);
 
-    /// <returns>By key, the lock delays that run at the source.</returns>
-    public Dictionary<string, TimeSpan> FindLockDelays(StateArchive earlier, StateArchive later, LockEvidence? ours)
+    /// <returns>By key, the lock delays that may run at the source, and how many of them are only assumed.</returns>
+    public (Dictionary<string, TimeSpan> Delays, int Assumed) FindLockDelays(StateArchive earlier, StateArchive later, LockEvidence? ours)
     {
         // Release 2.4 neither tells its delays, nor ends their placeholders before it releases the writes.
         if (IsBack || ours is null)
         {
-            return ours?.LockDelays ?? [];
+            return (ours?.LockDelays ?? [], 0);
         }
 
         Dictionary<string, TimeSpan> candidates = LockDelays.Candidates(earlier, later);
-        return Source.FindDelayed(candidates.Keys).ToDictionary(static key => key, key => candidates[key], StringComparer.Ordinal);
+        (List<string> delayed, List<string> unknown) = LockDelays.Examine(candidates.Keys, Source.FindDelayed);
+        return (delayed.Concat(unknown).ToDictionary(static key => key, key => candidates[key], StringComparer.Ordinal), unknown.Count);
     }
 
     /// <param name="expected">The inventory of the copy.</param>
