@@ -159,18 +159,30 @@ public sealed class CopyTests
         Assert.Equal(expected, string.Concat(found.Select(write => write.IsDeletion ? "deleted" : "written")));
     }
 
+    /// <summary>Only the session "s" holds a key. The second snapshot has the index 100.</summary>
     [Theory]
-    [InlineData("s", false, 0, "")]
-    [InlineData("s,new", false, 1, "")]
-    [InlineData("s", true, 1, "")]
-    [InlineData("", true, 0, "s")]
-    [InlineData("new", true, 1, "s")]
-    public void A_write_after_the_second_snapshot_is_told_from_an_expiry(string left, bool keysChanged, int writes, string ended)
+    [InlineData("s,idle", 100, 0, "")]
+    [InlineData("s,idle,new", 100, 1, "")]
+    [InlineData("s,idle", 101, 1, "")]
+    [InlineData("idle", 101, 0, "s")]
+    [InlineData("s", 101, 1, "idle")]
+    [InlineData("idle,new", 101, 1, "s")]
+    public void A_write_after_the_second_snapshot_is_told_from_an_expiry(string left, ulong keysIndex, int writes, string ended)
     {
-        Inventory state = Archives.Of("3 {'ID':'s','Node':'n'}").ToInventory();
-        var changes = new SourceChanges(state, state, ["s"], [.. left.Split(',', StringSplitOptions.RemoveEmptyEntries)], keysChanged);
+        StateArchive state = Archives.Of(Releasing, Held, "3 {'ID':'idle'}");
+        var changes = new SourceChanges(state.ToInventory(), state, ["s", "idle"], [.. left.Split(',')], keysIndex);
 
         Assert.Equal((writes, ended), (changes.Writes(DateTimeOffset.UnixEpoch).Count, string.Concat(changes.EndedSessions)));
+    }
+
+    [Theory]
+    [InlineData(100, 0)]
+    [InlineData(101, 1)]
+    public void An_expiry_before_the_second_snapshot_hides_no_write_after_it(ulong keysIndex, int writes)
+    {
+        var changes = new SourceChanges(Archives.Of(Releasing, Held).ToInventory(), Archives.Of(Released), ["s"], Left: [], keysIndex);
+
+        Assert.Equal(writes, changes.Writes(DateTimeOffset.UnixEpoch).Count);
     }
 
     [Theory]

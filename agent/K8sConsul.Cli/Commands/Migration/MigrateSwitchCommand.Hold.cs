@@ -29,8 +29,13 @@ internal sealed partial class MigrateSwitchCommand
             return exitCode;
         }
 
-        // On the way back, our leader lets no session expire during the hold.
-        exitCode = !sides.IsBack && _commit is { } commit ? EndRevivedSessions(sides, commit) : ExitCode.Success;
+        // On the way back, our leader lets no session expire during the hold, and no write can bypass it.
+        exitCode = ExitCode.Success;
+        if (!sides.IsBack && _commit is { } commit)
+        {
+            exitCode = Math.Max(EndRevivedSessions(sides, commit), ReportLateWrites(sides, commit));
+        }
+
         Progress(sides.IsBack
             ? "HashiCorp's servers have the data, and ours relay to them. Clients can now move back."
             : "K8sConsul's servers have the data. Run 'consul migrate finish' with -old-http-addr, then stop the old servers.");
@@ -65,7 +70,7 @@ internal sealed partial class MigrateSwitchCommand
         long started = Terminal.Clock.GetTimestamp();
         StateArchive original = sides.SaveSource(rehearsal.Known);
         Inventory before = original.ToInventory();
-        Task<Inventory>? afterwards = Terminal.Clock.GetElapsedTime(started) >= _watchedTimeMin ? SaveAgainAsync() : null;
+        Task<StateArchive>? afterwards = Terminal.Clock.GetElapsedTime(started) >= _watchedTimeMin ? SaveAgainAsync() : null;
 
         MigrationFacts facts = rehearsed.With(original, sides.ListMembers()) with { SessionAges = evidence?.SessionAges };
         var findings = new Findings();
@@ -91,9 +96,9 @@ internal sealed partial class MigrateSwitchCommand
         }
 
         Progress("Checking the source for writes since the snapshot");
-        Inventory after = Await(afterwards ?? SaveAgainAsync());
-        bool keysChanged = !sides.IsBack && sides.Source.ReadIndexOfKeys() > original.LastIndex;
-        var changes = new SourceChanges(before, after, listed, sides.Source.ListSessions(), keysChanged);
+        StateArchive after = Await(afterwards ?? SaveAgainAsync());
+        ulong keysIndex = sides.IsBack ? 0 : sides.Source.ReadIndexOfKeys();
+        var changes = new SourceChanges(before, after, listed, sides.Source.ListSessions(), keysIndex);
         if (changes.Writes(Terminal.Clock.GetUtcNow()) is { Count: > 0 } writes)
         {
             // After the end of the hold, the writes of our own agents would look like direct ones.
@@ -103,11 +108,11 @@ internal sealed partial class MigrateSwitchCommand
         }
 
         ended.AddRange(changes.EndedSessions);
-        _commit = new SentCommit(facts.Sessions, ended, Terminal.Clock.GetTimestamp());
+        _commit = new SentCommit(before, facts.Sessions, ended, Terminal.Clock.GetTimestamp());
         sides.Commit(hold, original.LastIndex, ended);
         return ExitCode.Success;
 
-        Task<Inventory> SaveAgainAsync() => LongWork.RunAsync(() => sides.SaveSource(before).ToInventory(), CancellationToken.None);
+        Task<StateArchive> SaveAgainAsync() => LongWork.RunAsync(() => sides.SaveSource(before), CancellationToken.None);
     }
 
     /// <returns>What the target lacks, apart from the losses that the user has accepted.</returns>
@@ -137,6 +142,25 @@ internal sealed partial class MigrateSwitchCommand
         }
     }
 
+    /// <summary>A snapshot shows the state at its start, so none within the hold can show the writes up to the commit.</summary>
+    private int ReportLateWrites(SwitchSides sides, SentCommit commit)
+    {
+        Progress("Writes go on. Checking the old servers for late writes");
+        try
+        {
+            Inventory present = sides.SaveSource(commit.Source).ToInventory();
+            IEnumerable<ItemId> writes = Expiries.OtherWrites(commit.Source, present, Terminal.Clock.GetUtcNow());
+            return PrintItems(writes.Select(static item => $"Written: {item}"))
+                ? Fail("The switch is done, but the copy lacks these writes to the old servers. "
+                    + "Point their program at a K8sConsul agent, and repeat them there.")
+                : ExitCode.Success;
+        }
+        catch (CommandFailedException failure)
+        {
+            return Fail($"{failure.Message}\nThe switch is done, but the copy may lack a late write to the old servers.");
+        }
+    }
+
     /// <summary>The target's leader keeps the nodes of its members and their serfHealth up to date.</summary>
     private static bool IsKeptByLeader(ItemId id, Inventory state) =>
         state.HasAgent(id.Node) && id is { Kind: ItemId.NodeKind } or { Kind: ItemId.Check, Name: CheckRecord.SerfHealthId };
@@ -161,6 +185,7 @@ internal sealed partial class MigrateSwitchCommand
 
     private static T Await<T>(Task<T> task) => task.GetAwaiter().GetResult();
 
+    /// <param name="Source">The state that was copied.</param>
     /// <param name="Ended">The sessions of the copy that were known to have ended.</param>
-    private sealed record SentCommit(IReadOnlyList<SessionFacts> Copied, List<string> Ended, long SentAt);
+    private sealed record SentCommit(Inventory Source, IReadOnlyList<SessionFacts> Copied, List<string> Ended, long SentAt);
 }

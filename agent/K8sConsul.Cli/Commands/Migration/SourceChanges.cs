@@ -7,13 +7,15 @@ namespace K8sConsul.Cli.Commands.Migration;
 /// <param name="After">The second one.</param>
 /// <param name="Listed">The sessions just before the first snapshot. ACLs may hide some in both lists.</param>
 /// <param name="Left">The sessions just before the commit, which may be long after the second snapshot.</param>
-/// <param name="KeysChanged">Whether any key had changed before <paramref name="Left"/> was read.</param>
-internal sealed record SourceChanges(Inventory Before, Inventory After, List<string> Listed, List<string> Left, bool KeysChanged)
+/// <param name="KeysIndex">That of the last change of any key, from just before <paramref name="Left"/> was read.</param>
+internal sealed record SourceChanges(Inventory Before, StateArchive After, List<string> Listed, List<string> Left, ulong KeysIndex)
 {
+    private readonly Inventory _after = After.ToInventory();
+
     public List<string> EndedSessions =>
     [
         .. Before.Ids
-            .Where(id => id.Kind == ItemId.Session && !After.Contains(id))
+            .Where(id => id.Kind == ItemId.Session && !_after.Contains(id))
             .Select(static id => id.Name)
             .Union(Listed.Except(Left, StringComparer.Ordinal), StringComparer.Ordinal),
     ];
@@ -22,9 +24,14 @@ internal sealed record SourceChanges(Inventory Before, Inventory After, List<str
     public List<string> Writes(DateTimeOffset now)
     {
         IEnumerable<ItemId> created = Left.Select(static id => new ItemId(ItemId.Session, id)).Where(id => !Before.Contains(id));
-        List<string> writes = [.. Expiries.OtherWrites(Before, After, now).Union(created).Select(static id => id.ToString())];
-
-        // The end of a session changes keys too, and the index does not tell which.
-        return writes.Count == 0 && KeysChanged && EndedSessions.Count == 0 ? ["a key"] : writes;
+        List<string> writes = [.. Expiries.OtherWrites(Before, _after, now).Union(created).Select(static id => id.ToString())];
+        return writes.Count == 0 && KeysIndex > After.LastIndex && !HasHolderEnded() ? ["a key"] : writes;
     }
+
+    /// <summary>The end of a session changes its keys too, and the index does not tell which keys have changed.</summary>
+    private bool HasHolderEnded() => SessionFacts.AllOf(After)
+        .Where(static session => session.Keys.Count > 0)
+        .Select(static session => session.Id)
+        .Except(Left, StringComparer.Ordinal)
+        .Any();
 }
