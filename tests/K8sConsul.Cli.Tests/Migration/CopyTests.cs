@@ -145,7 +145,7 @@ public sealed class CopyTests
     [InlineData("2 {'Key':'k','Value':'w','ModifyIndex':7}", "2 {'Key':'k','Value':'v','ModifyIndex':99}", "")]
     [InlineData("2 {'Key':'k','ModifyIndex':8}", "16 {}", "written")]
     [InlineData("2 {'Key':'k','ModifyIndex':8,'LockIndex':1}", "2 {'Key':'k','Value':'v'}", "")]
-    [InlineData("2 {'Key':'k','ModifyIndex':8}", "2 {'Key':'k','Value':'v','Session':'s'}", "")]
+    [InlineData("2 {'Key':'k','ModifyIndex':8}", "2 {'Key':'k','Value':'v','Session':'s'}", "written")]
     [InlineData("16 {}", "2 {'Key':'k','ModifyIndex':7}", "deleted")]
     [InlineData("5 {'Key':'k','ModifyIndex':8}", "2 {'Key':'k','ModifyIndex':7,'Session':'s'}", "")]
     [InlineData("5 {'Key':'k','ModifyIndex':8}", "2 {'Key':'k','ModifyIndex':99}", "")]
@@ -156,7 +156,24 @@ public sealed class CopyTests
     public void Later_writes_are_those_of_programs_that_our_servers_lack(string theirs, string ours, string expected)
     {
         List<LaterWrite> found = LaterWrites.In(Archives.Of(theirs), Archives.Of(ours).ToInventory(), index: 7);
-        Assert.Equal(expected, string.Concat(found.Select(write => write.IsDeletion ? "deleted" : "written")));
+        Assert.Equal(expected, string.Concat(found.Select(write => write.Change)), ignoreCase: true);
+    }
+
+    /// <summary>The switch copied index 7. The key has no lock index at the old servers, and last changed there at index 8.</summary>
+    [Theory]
+    [InlineData(5, 8, "2 {'Key':'k','Value':'new','ModifyIndex':99,'Session':'s'}", null)]
+    [InlineData(5, 8, "2 {'Key':'k','Value':'old','ModifyIndex':99}", null)]
+    [InlineData(5, 8, "2 {'Key':'k','Value':'new','ModifyIndex':99}", "WrittenOrReleased")]
+    [InlineData(5, 8, "16 {}", "WrittenOrReleased")]
+    [InlineData(5, 8, "2 {'Key':'k','Value':'new','ModifyIndex':7}", "Written")]
+    [InlineData(5, 7, "2 {'Key':'k','Value':'new','ModifyIndex':99}", "Written")]
+    [InlineData(8, 9, "2 {'Key':'k','Value':'new','ModifyIndex':99}", "Written")]
+    public void A_key_that_an_expiry_may_have_released_is_not_called_written(int created, int sessionsIndex, string ours, string? expected)
+    {
+        StateArchive old = Archives.Of(
+            $"2 {{'Key':'k','Value':'old','CreateIndex':{created},'ModifyIndex':8}}", $"16 {{'Key':'sessions','Value':{sessionsIndex}}}");
+
+        Assert.Equal(expected, LaterWrites.In(old, Archives.Of(ours).ToInventory(), index: 7).SingleOrDefault()?.Change.ToString());
     }
 
     /// <summary>Only the session "s" holds a key. The second snapshot has the index 100.</summary>

@@ -78,7 +78,7 @@ public sealed class ReadinessTests
         AssertBegins("Blocker: session s on", Judge(MigrationStep.Finish, switched with { Sessions = [new("s", "n", default, [])] }));
         AssertBegins(
             "Loss: Deleted at the old servers after the switch: key \"k\"",
-            Judge(MigrationStep.Finish, switched with { LaterWrites = [new(new(ItemId.Key, "k"), IsDeletion: true)] }));
+            Judge(MigrationStep.Finish, switched with { LaterWrites = [new(new(ItemId.Key, "k"), LaterChange.Deleted)] }));
     }
 
     /// <param name="age">The seconds since our leader saw the session; negative for never.</param>

@@ -13,6 +13,7 @@ internal static class LaterWrites
     {
         Inventory theirs = old.ToInventory();
         HashSet<ItemId> differing = [.. theirs.NotIn(ours).Select(static difference => difference.Id)];
+        ulong sessionsIndex = old.All(CommandType.Index).FirstOrDefault(static row => row.Text("Key") == "sessions")?.Number("Value") ?? 0;
         IEnumerable<ItemId> written = old.Records
             .Select(record => Find(record, index))
             .OfType<ItemId>()
@@ -21,13 +22,21 @@ internal static class LaterWrites
         IEnumerable<ItemId> deleted = ours.Ids.Where(id => id.Kind == ItemId.Key && !theirs.Contains(id) && IsAsCopied(ours[id], index));
         return
         [
-            .. written.Select(static id => new LaterWrite(id, IsDeletion: false)),
-            .. deleted.Select(static id => new LaterWrite(id, IsDeletion: true)),
+            .. written.Select(id => new LaterWrite(id, MayBeRelease(id) ? LaterChange.WrittenOrReleased : LaterChange.Written)),
+            .. deleted.Select(static id => new LaterWrite(id, LaterChange.Deleted)),
         ];
 
         bool IsLacking(ItemId id) => id.Kind == ItemId.Key
-            ? IsKeyLacking(theirs[id], ours.Contains(id) ? ours[id] : null)
+            ? !IsRelease(id) && !(ours.Contains(id) && Comparison.HaveSameValue(theirs[id], ours[id]))
             : !theirs.Contains(id) || differing.Contains(id);
+
+        bool IsRelease(ItemId id) => (!theirs[id].Has("Session") && theirs[id].Has("LockIndex"))
+            || (MayBeRelease(id) && ours.Contains(id) && ours[id].Has("Session"));
+
+        // A plain write resets the lock index of a key that stays held, so a release may leave no trace at the old servers.
+        bool MayBeRelease(ItemId id) => id.Kind == ItemId.Key
+            && MayHaveLostHolder(theirs[id], index, sessionsIndex)
+            && !(ours.Contains(id) && IsAsCopied(ours[id], index));
     }
 
     /// <summary>The sessions that programs have created at the old servers since the switch, or used there to take a lock.</summary>
@@ -47,12 +56,10 @@ internal static class LaterWrites
     private static bool IsAsCopied(Fields key, ulong index) =>
         key.Number("ModifyIndex") <= index && !key.Has("Session") && !key.Has("LockIndex");
 
-    private static bool IsKeyLacking(Fields theirs, Fields? ours)
-    {
-        // A plain write resets the lock index of a key that stays held, so a release may leave no trace at the old servers.
-        bool wasReleased = !theirs.Has("Session") && (theirs.Has("LockIndex") || ours?.Has("Session") == true);
-        return !wasReleased && (ours is null || !Comparison.HaveSameValue(theirs, ours));
-    }
+    /// <summary>Whether a key of the old servers existed at the switch, is free, and may have last changed with a session's end.</summary>
+    /// <param name="sessionsIndex">That of the last change of any session there.</param>
+    private static bool MayHaveLostHolder(Fields key, ulong index, ulong sessionsIndex) =>
+        !key.Has("Session") && key.Number("CreateIndex") <= index && key.Number("ModifyIndex") <= sessionsIndex;
 
     private static ItemId? Find(StateRecord record, ulong index)
     {

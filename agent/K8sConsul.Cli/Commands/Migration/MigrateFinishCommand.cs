@@ -67,7 +67,7 @@ internal sealed class MigrateFinishCommand : MigrateCommand
         if (!Report(_accepted, Terminal.Error))
         {
             string advice = facts.LaterWrites.Count > 0
-                ? " Repeat each listed change at the new servers, or accept its loss with -accept-loss=ID."
+                ? " Repeat at the new servers what a program has changed at the old ones, or accept its loss with -accept-loss=ID."
                 : string.Empty;
             return Stop("The migration is not finished." + advice);
         }

@@ -52,4 +52,13 @@ internal sealed record MigrationChoices
 }
 
 /// <summary>A change of an item at the old servers.</summary>
-internal sealed record LaterWrite(ItemId Item, bool IsDeletion);
+internal sealed record LaterWrite(ItemId Item, LaterChange Change);
+
+internal enum LaterChange
+{
+    Written,
+    Deleted,
+
+    /// <summary>A key that has changed on both sides. At the old servers, the change may be the end of the session that held it.</summary>
+    WrittenOrReleased,
+}

@@ -122,8 +122,16 @@ internal static class Readiness
 
         foreach (LaterWrite write in seen.LaterWrites)
         {
-            string change = write.IsDeletion ? "Deleted at" : "Written to";
-            yield return new Finding(Severity.Loss, $"{change} the old servers after the switch: {write.Item}", write.Item);
+            string text = write.Change switch
+            {
+                LaterChange.Written => $"Written to the old servers after the switch: {write.Item}",
+                LaterChange.Deleted => $"Deleted at the old servers after the switch: {write.Item}",
+                LaterChange.WrittenOrReleased =>
+                    $"Changed on both sides after the switch: {write.Item}; if it was a lock, the old servers have only released it "
+                    + "and their value is outdated, so accept this; otherwise compare the values",
+                _ => throw new UnreachableException(),
+            };
+            yield return new Finding(Severity.Loss, text, write.Item);
         }
     }
 }
