@@ -74,7 +74,7 @@ internal sealed class MigrateFinishCommand : MigrateCommand
 
         if (_oldAddress.IsSet && facts.LaterWrites.Count == 0)
         {
-            PrintText("No write to the old servers was found after the switch.");
+            PrintText("No write was found at the old servers that the new ones lack.");
         }
 
         PrintText("No node is waiting for its agent.");
