@@ -2,6 +2,7 @@ using K8sConsul.Cli.GoFlags;
 using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Model;
+using K8sConsul.State;
 using K8sConsul.State.Migration;
 using ConsulTags = K8sConsul.Gossip.ConsulTags;
 
@@ -88,9 +89,11 @@ internal sealed class MigrateFinishCommand : MigrateCommand
         List<AgentMember> members = target.ListMembers();
         bool sharesPool = _oldAddress.IsSet || (members.Exists(HasSource) && target.IsK8sConsul());
         var facts = new MigrationFacts { Relay = sharesPool ? target.ReadMigration() : null };
-        if (!_oldAddress.IsSet)
+
+        // In another mode than "own", the judgement refuses with the reason.
+        if (!_oldAddress.IsSet || facts.Relay?.Is(MigrationMode.Own) == false)
         {
-            if (facts.Relay is { UsesSource: false, SourceIndex: > 0 })
+            if (!_oldAddress.IsSet && facts.Relay is { UsesSource: false, SourceIndex: > 0 })
             {
                 Findings.Add(Severity.Note, "without -old-http-addr, writes to the old servers are not found");
             }
@@ -98,7 +101,7 @@ internal sealed class MigrateFinishCommand : MigrateCommand
             return facts with { Nodes = NodeFacts.AllOf(state.ToCatalog(), members) };
         }
 
-        if (facts.Relay is not { UsesSource: false, SourceIndex: > 0 and ulong index })
+        if (facts.Relay is not { SourceIndex: > 0 and ulong index })
         {
             throw new CommandFailedException(
                 "-old-http-addr needs servers that got their data from 'consul migrate switch', and have not tried to go back since.");
