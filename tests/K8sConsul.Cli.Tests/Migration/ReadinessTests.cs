@@ -124,6 +124,10 @@ public sealed class ReadinessTests
     }
 
     [Fact]
+    public void Servers_that_never_relayed_are_not_said_to_have_switched() =>
+        Assert.Matches("^Blocker: .* never relayed.*empty data directories$", Check(_own with { Stage = 0 }));
+
+    [Fact]
     public void The_check_names_a_server_with_sessions() =>
         AssertBegins("Note: node \"n\": programs have", Judge(MigrationStep.Check, WithSession("15s", holdsLock: true, "alive server")));
 

@@ -30,7 +30,12 @@ internal static class Readiness
     {
         MigrationStep.Check => [.. RelayLimits.BeforeMove(seen), .. LockHolders.OnServers(seen)],
 
-        // Everything else would be judged by the side that no longer has the data.
+        // Everything else would be judged by a side that does not have the data.
+        MigrationStep.Switch when seen.Relay is { Stage: 0 } first && first.Is(MigrationMode.Own) =>
+        [
+            Finding.Blocker("our servers have data of their own, so they have never relayed, and no switch has copied anything; "
+                + "start new servers with empty data directories"),
+        ],
         MigrationStep.Switch when seen.Relay?.Is(MigrationMode.Own) == true =>
             [Finding.Blocker("the mode is \"own\", so our servers have the data already; after a switch, run 'consul migrate finish'")],
         MigrationStep.Return when seen.Relay?.Is(MigrationMode.Relaying) == true =>
