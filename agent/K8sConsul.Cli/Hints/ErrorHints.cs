@@ -16,18 +16,17 @@ internal static class ErrorHints
     private const int StatusDigits = 3;
     private const string UrlEnd = "\": ";
     private const string RunStatus = "Run \"consul status\"";
-    private const string GiveToken = "with -token, -token-file or CONSUL_HTTP_TOKEN";
-    private const string GiveAddress = "-http-addr or CONSUL_HTTP_ADDR";
-    private const string GiveCertificate = "Give one with -client-cert and -client-key, or CONSUL_CLIENT_CERT and CONSUL_CLIENT_KEY.";
 
     private static readonly string[] _requestMarks = ["Get \"http", "Put \"http", "Post \"http", "Delete \"http"];
 
     /// <param name="message">What a command printed as an error.</param>
     /// <param name="canReadStale">Whether the command could work without a leader if it were given <c>-stale</c>.</param>
     /// <param name="isLogin">A login needs no token, but the API refuses it with the same texts as a request with a bad token.</param>
+    /// <param name="flags">Those of the connection that failed; null for the usual ones.</param>
     /// <returns>Null if the message names no failed request, or one whose text needs no explanation.</returns>
-    public static string? For(string message, bool canReadStale, bool isLogin = false)
+    public static string? For(string message, bool canReadStale, bool isLogin = false, ConnectionFlags? flags = null)
     {
+        flags ??= ConnectionFlags.Usual;
         int start = message.IndexOf(StatusMark, StringComparison.Ordinal);
         if (start >= 0)
         {
@@ -38,7 +37,7 @@ internal static class ErrorHints
             }
 
             string body = rest[StatusDigits..].TrimStart(' ', '(');
-            return ForRefusal(RefusalTexts.CodeOf(status, body), body, canReadStale, isLogin) ?? ForStatus(status, body);
+            return ForRefusal(RefusalTexts.CodeOf(status, body), body, canReadStale, isLogin, flags) ?? ForStatus(status, body, flags);
         }
 
         foreach (string mark in _requestMarks)
@@ -47,7 +46,7 @@ internal static class ErrorHints
             int end = start < 0 ? -1 : message.IndexOf(UrlEnd, start + mark.Length, StringComparison.Ordinal);
             if (end >= 0)
             {
-                return ForConnection(message[(end + UrlEnd.Length)..], isTls: message[start + mark.Length] == 's');
+                return ForConnection(message[(end + UrlEnd.Length)..], isTls: message[start + mark.Length] == 's', flags);
             }
         }
 
@@ -62,7 +61,7 @@ internal static class ErrorHints
         return isAboutServer || kind == ErrorKind.NoCertificate ? ErrorAdvice.ForAgentTls(kind) : null;
     }
 
-    private static string? ForRefusal(RefusalCode code, string body, bool canReadStale, bool isLogin) => code switch
+    private static string? ForRefusal(RefusalCode code, string body, bool canReadStale, bool isLogin, ConnectionFlags flags) => code switch
     {
         RefusalCode.NoLeader when canReadStale =>
             $"The servers have no leader. {RunStatus} to see why. Add -stale to read from any server; its data may be out of date.",
@@ -76,14 +75,14 @@ internal static class ErrorHints
             "No binding rule grants you anything, or the auth method rejected your credentials. An administrator can list the rules with "
             + "\"consul acl binding-rule list\".",
         RefusalCode.TokenNotFound =>
-            $"The token is unknown: it was deleted, has expired or is of another cluster. Give a valid SecretID {GiveToken}.",
+            $"The token is unknown: it was deleted, has expired or is of another cluster. Give a valid SecretID with {flags.Token}.",
         RefusalCode.PermissionDenied when Has(body, "Permission denied: anonymous token") =>
-            $"The request had no ACL token. Give one {GiveToken}.",
+            $"The request had no ACL token. Give one with {flags.Token}.",
         RefusalCode.PermissionDenied when Has(body, "bootstrap no longer allowed") =>
             "The bootstrap token exists already. If it is lost, write the reset index to the file acl-bootstrap-reset in the leader's "
             + "data directory, and run this command again.",
         RefusalCode.PermissionDenied =>
-            $"The token lacks a permission. \"consul acl token read -self\" shows its policies. Give another token {GiveToken}.",
+            $"The token lacks a permission. \"consul acl token read -self\" shows its policies. Give another token with {flags.Token}.",
         RefusalCode.UnknownDatacenter =>
             "The servers cannot reach that datacenter. \"consul catalog datacenters\" lists the known ones, and "
             + "\"consul members -wan\" shows their servers.",
@@ -92,10 +91,10 @@ internal static class ErrorHints
         _ => null,
     };
 
-    private static string? ForStatus(int status, string body) => status switch
+    private static string? ForStatus(int status, string body, ConnectionFlags flags) => status switch
     {
         400 when Has(body, "Client sent an HTTP request to an HTTPS server") =>
-            $"This port serves HTTPS. Begin the address in {GiveAddress} with https://, and give the CA with -ca-file or CONSUL_CACERT.",
+            $"This port serves HTTPS. Begin the address in {flags.Address} with https://, and give the CA with {flags.Ca}.",
         401 when Has(body, "ACL support disabled") =>
             "ACLs are disabled on this agent. To use them, set acl.enabled = true on all agents and restart them.",
         404 when body.StartsWith("No service registered with ID", StringComparison.Ordinal) =>
@@ -123,11 +122,11 @@ internal static class ErrorHints
         _ => null,
     };
 
-    private static string ForConnection(string cause, bool isTls)
+    private static string ForConnection(string cause, bool isTls, ConnectionFlags flags)
     {
         if (cause.StartsWith("x509: ", StringComparison.Ordinal))
         {
-            return ForCertificate(cause);
+            return ForCertificate(cause, flags);
         }
 
         if (cause.StartsWith("reading the response: ", StringComparison.Ordinal))
@@ -137,18 +136,19 @@ internal static class ErrorHints
 
         if (Has(cause, "server gave HTTP response to HTTPS client"))
         {
-            return $"This port serves plain HTTP. Give the agent's HTTPS port in {GiveAddress}, or use http:// and unset CONSUL_HTTP_SSL.";
+            return $"This port serves plain HTTP. Give the agent's HTTPS port in {flags.Address}, "
+                + "or use http:// and unset CONSUL_HTTP_SSL.";
         }
 
         if (Has(cause, "connection refused") || Has(cause, "no such file or directory"))
         {
             return "No agent is listening at this address. If one runs, check its ports.http and client_addr, and give its address with "
-                + $"{GiveAddress}. Otherwise start it.";
+                + $"{flags.Address}. Otherwise start it.";
         }
 
         if (Has(cause, "no such host") || Has(cause, "invalid port") || Has(cause, "no Host in request URL"))
         {
-            return $"Check the host name and port in {GiveAddress}.";
+            return $"Check the host name and port in {flags.Address}.";
         }
 
         if (cause.StartsWith("dial unix ", StringComparison.Ordinal))
@@ -158,16 +158,16 @@ internal static class ErrorHints
 
         if (cause.StartsWith("dial ", StringComparison.Ordinal))
         {
-            return $"The agent cannot be reached. Check the address in {GiveAddress}, and any firewall on the way.";
+            return $"The agent cannot be reached. Check the address in {flags.Address}, and any firewall on the way.";
         }
 
         return isTls
-            ? $"The agent ended the connection. It may require a valid client certificate. {GiveCertificate}"
-            : $"The connection ended without a valid response. Check the agent's log, and that {GiveAddress} names its HTTP port. "
+            ? $"The agent ended the connection. It may require a valid client certificate. Give one with {flags.Certificate}."
+            : $"The connection ended without a valid response. Check the agent's log, and that {flags.Address} names its HTTP port. "
                 + "An agent also closes the connections that exceed its limits.http_max_conns_per_client.";
     }
 
-    private static string ForCertificate(string cause)
+    private static string ForCertificate(string cause, ConnectionFlags flags)
     {
         if (Has(cause, "has expired"))
         {
@@ -177,11 +177,11 @@ internal static class ErrorHints
 
         if (Has(cause, "unknown authority"))
         {
-            return "Give the CA that signed the agent's certificate with -ca-file or CONSUL_CACERT.";
+            return $"Give the CA that signed the agent's certificate with {flags.Ca}.";
         }
 
         return Has(cause, "valid for ") || Has(cause, "IP SANs")
-            ? "The agent's certificate is for another name. Give that name with -tls-server-name or CONSUL_TLS_SERVER_NAME."
+            ? $"The agent's certificate is for another name. Give that name with {flags.ServerName}."
             : "The agent's certificate is not usable for a TLS server. Issue a new one with \"consul tls cert create\".";
     }
 

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json;
+using K8sConsul.Cli.Hints;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Contracts.Model;
@@ -19,6 +20,9 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
     private readonly ConsulClient _client =
         ConsulClient.TryCreate(options with { ConnectTimeout = TimeSpan.FromSeconds(10) }, out string error)
         ?? throw new CommandFailedException($"Error connecting to the {side}: {error}");
+
+    /// <summary>What a hint names after a failure.</summary>
+    public ConnectionFlags Flags { get; init; } = ConnectionFlags.Usual;
 
     private static ConsulJsonContext Json => ConsulJsonContext.Default;
 
@@ -216,7 +220,7 @@ internal sealed class DatacenterClient(string side, ConsulClientOptions options)
             failure is ConsulException or IOException or InvalidDataException or MsgPackFormatException or JsonException)
         {
             string hint = failure is ConsulException { StatusCode: 403 } ? $" (a management token of the {side} is needed)" : string.Empty;
-            throw new CommandFailedException($"Error {step} the {side}: {failure.Message}{hint}", failure);
+            throw new CommandFailedException($"Error {step} the {side}: {failure.Message}{hint}", failure) { Flags = Flags };
         }
     }
 }

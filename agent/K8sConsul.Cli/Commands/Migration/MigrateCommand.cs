@@ -1,3 +1,4 @@
+using K8sConsul.Cli.Hints;
 using K8sConsul.Go;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Migration;
@@ -24,7 +25,7 @@ internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(termin
         }
         catch (CommandFailedException failure)
         {
-            return Fail(failure.Message);
+            return Fail(failure);
         }
         catch (MsgPackFormatException failure)
         {
@@ -63,6 +64,14 @@ internal abstract class MigrateCommand(Terminal terminal) : ClientCommand(termin
         {
             Terminal.Print(line);
         }
+    }
+
+    /// <summary>Prints a failure, with a hint that names the flags of its side.</summary>
+    /// <param name="consequence">A further line, or null.</param>
+    protected int Fail(CommandFailedException failure, string? consequence = null)
+    {
+        Terminal.Advisor = message => ErrorHints.For(message, canReadStale: false, flags: failure.Flags);
+        return Fail(consequence is null ? failure.Message : $"{failure.Message}\n{consequence}");
     }
 
     protected int Stop(string message)

@@ -1,4 +1,5 @@
 using K8sConsul.Cli.GoFlags;
+using K8sConsul.Cli.Hints;
 using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Model;
@@ -107,7 +108,10 @@ internal sealed class MigrateFinishCommand : MigrateCommand
                 "-old-http-addr needs servers that got their data from 'consul migrate switch', and have not tried to go back since.");
         }
 
-        using var old = new DatacenterClient("old server", Http.ToOptions(Terminal) with { Address = _oldAddress.Value });
+        using var old = new DatacenterClient("old server", Http.ToOptions(Terminal) with { Address = _oldAddress.Value })
+        {
+            Flags = ConnectionFlags.Usual with { Address = "-old-http-addr" },
+        };
         Inventory ours = state.ToInventory();
         StateArchive theirs = old.Save(SnapshotApi.Save(), ours);
         return facts with

@@ -47,7 +47,7 @@ internal sealed class MigrateRunCommand : MigrateCommand
         ConsulClientOptions sourceOptions = Http.ToOptions(Terminal);
         ConsulClientOptions targetOptions = _target.ToOptions(Terminal);
         using var source = new DatacenterClient("source", sourceOptions);
-        using var target = new DatacenterClient("target", targetOptions);
+        using var target = new DatacenterClient("target", targetOptions) { Flags = TargetFlags.Names };
         (DatacenterSettings from, DatacenterSettings to) = CheckSides(source, target);
 
         Progress($"Saving a snapshot of {from}");
@@ -73,7 +73,10 @@ internal sealed class MigrateRunCommand : MigrateCommand
         // The target now has the source's tokens only. Agents that are already its members update their own nodes.
         Progress("Comparing the target with the snapshot");
         using var restored = new DatacenterClient(
-            "restored target", targetOptions with { Token = sourceOptions.Token, TokenFile = sourceOptions.TokenFile });
+            "restored target", targetOptions with { Token = sourceOptions.Token, TokenFile = sourceOptions.TokenFile })
+        {
+            Flags = TargetFlags.NamesWithSourceToken,
+        };
         if (PrintItems(expected.NotIn(restored.SaveComplete(to).ToInventory())
             .Where(difference => !present.HasAgent(difference.Id.Node))
             .Select(static difference => $"Differs on the target: {difference.Id}: {difference.What}")))

@@ -56,7 +56,11 @@ internal sealed partial class MigrateSwitchCommand
         {
             return Fail("Interrupted. Releasing the writes.");
         }
-        catch (Exception failure) when (failure is CommandFailedException or MsgPackFormatException)
+        catch (CommandFailedException failure)
+        {
+            return Fail(failure);
+        }
+        catch (MsgPackFormatException failure)
         {
             return Fail(failure.Message);
         }
@@ -138,7 +142,7 @@ internal sealed partial class MigrateSwitchCommand
         }
         catch (CommandFailedException failure)
         {
-            return Fail($"{failure.Message}\nThe switch is done, but a session that ended just before it may hold its locks again.");
+            return Fail(failure, "The switch is done, but a session that ended just before it may hold its locks again.");
         }
     }
 
@@ -157,7 +161,7 @@ internal sealed partial class MigrateSwitchCommand
         }
         catch (CommandFailedException failure)
         {
-            return Fail($"{failure.Message}\nThe switch is done, but the copy may lack a late write to the old servers.");
+            return Fail(failure, "The switch is done, but the copy may lack a late write to the old servers.");
         }
     }
 
@@ -179,7 +183,10 @@ internal sealed partial class MigrateSwitchCommand
         catch (CommandFailedException failure)
         {
             throw new CommandFailedException(
-                $"{failure.Message}\nThe hold ends by itself. Keep all servers running until 'consul status' shows the mode.", failure);
+                $"{failure.Message}\nThe hold ends by itself. Keep all servers running until 'consul status' shows the mode.", failure)
+            {
+                Flags = failure.Flags,
+            };
         }
     }
 

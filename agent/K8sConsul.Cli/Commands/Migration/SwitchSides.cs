@@ -12,11 +12,12 @@ namespace K8sConsul.Cli.Commands.Migration;
 internal sealed class SwitchSides(ConsulClientOptions source, ConsulClientOptions target) : IDisposable
 {
     /// <summary>The target once it has the source's tokens.</summary>
-    private readonly DatacenterClient _restored = new("target", WithTokenOf(source, target));
+    private readonly DatacenterClient _restored = new("target", WithTokenOf(source, target)) { Flags = TargetFlags.NamesWithSourceToken };
 
     public DatacenterClient Source { get; } = new("source", source);
 
-    public DatacenterClient Target { get; } = new("target", target is { Token: "", TokenFile: "" } ? WithTokenOf(source, target) : target);
+    public DatacenterClient Target { get; } =
+        new("target", target is { Token: "", TokenFile: "" } ? WithTokenOf(source, target) : target) { Flags = TargetFlags.Names };
 
     public DatacenterSettings From => field ??= Source.ReadSettings();
 

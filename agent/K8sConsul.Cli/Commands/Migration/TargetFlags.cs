@@ -1,4 +1,5 @@
 using K8sConsul.Cli.GoFlags;
+using K8sConsul.Cli.Hints;
 using K8sConsul.Contracts.Client;
 
 namespace K8sConsul.Cli.Commands.Migration;
@@ -16,6 +17,16 @@ internal sealed class TargetFlags(FlagSet flags)
     private readonly Flag<string> _clientCert = flags.String("target-client-cert", "Like -client-cert, for the target.");
     private readonly Flag<string> _clientKey = flags.String("target-client-key", "Like -client-key, for the target.");
     private readonly Flag<string> _serverName = flags.String("target-tls-server-name", "Like -tls-server-name, for the target.");
+
+    public static ConnectionFlags Names { get; } = new(
+        Address: "-target-http-addr",
+        Token: $"-target-token, -target-token-file or {TokenVariable}",
+        Ca: "-target-ca-file",
+        Certificate: "-target-client-cert and -target-client-key",
+        ServerName: "-target-tls-server-name");
+
+    /// <summary>For a target that relays to the source or has its data, and so knows only the source's tokens.</summary>
+    public static ConnectionFlags NamesWithSourceToken { get; } = Names with { Token = ConnectionFlags.Usual.Token };
 
     public ConsulClientOptions ToOptions(Terminal terminal) => new()
     {
