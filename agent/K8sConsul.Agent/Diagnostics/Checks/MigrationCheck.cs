@@ -9,6 +9,8 @@ internal static class MigrationCheck
 {
     public const string Name = "migration";
 
+    private const string WayBack = "For the way back, keep the setting, and run \"consul migrate switch\" with our servers as the source.";
+
     public static PartStatus Run(Observations seen)
     {
         Observed<MigrationStatus> migration = seen.Migration!;
@@ -76,12 +78,20 @@ internal static class MigrationCheck
         }
 
         bool hasClients = status.RemainingClients.Count > 0;
+        string step = hasClients ? "Move the clients one at a time." : "Run \"consul migrate switch\".";
+
+        // The way back leaves the same state as a switch that was cancelled.
+        if (status.Stage > 1)
+        {
+            step = "If you have taken the way back, move the clients back to HashiCorp's Consul. Otherwise: " + step;
+        }
+
         yield return new Problem(
             "migration-unfinished",
             Severity.Notice,
             "HashiCorp's servers have the data, and ours relay to them.",
             hasClients ? $"HashiCorp's Consul still runs on {Phrases.List(status.RemainingClients)}." : "All clients run K8sConsul.",
-            hasClients ? "Move the clients one at a time." : "Run \"consul migrate switch\".");
+            step);
     }
 
     private static IEnumerable<Problem> WithOwnData(MigrationStatus status)
@@ -95,6 +105,15 @@ internal static class MigrationCheck
                 "They run HashiCorp's Consul, and our servers do not relay.",
                 status.Stage == 0 ? "To relay, start new servers with empty data directories." : "Restart them with K8sConsul.");
         }
+        else if (status.Stage == 0)
+        {
+            yield return new Problem(
+                "migration-unfinished",
+                Severity.Notice,
+                "Our servers have migration.source, but have never relayed.",
+                "They had data of their own, so no switch has copied that of HashiCorp's servers.",
+                "To relay, start new servers with empty data directories. " + WayBack);
+        }
         else if (status.Is(MigrationMode.Own))
         {
             yield return new Problem(
@@ -102,7 +121,19 @@ internal static class MigrationCheck
                 Severity.Notice,
                 "Our servers have the data, and still have migration.source.",
                 string.Empty,
-                "Run \"consul migrate finish\", stop the old servers, and remove the setting.");
+                $"{StepAfterSwitch(status)} {WayBack}");
         }
+    }
+
+    private static string StepAfterSwitch(MigrationStatus status)
+    {
+        if (status.Sources.Count > 0 && status.Sources.TrueForAll(static source => source.Error.Length > 0))
+        {
+            return "If you have stopped the old servers, remove the setting.";
+        }
+
+        // An attempt to go back clears the index that the flag needs.
+        string flag = status.SourceIndex > 0 ? " with -old-http-addr" : string.Empty;
+        return $"Run \"consul migrate finish\"{flag}, stop the old servers, and remove the setting.";
     }
 }
