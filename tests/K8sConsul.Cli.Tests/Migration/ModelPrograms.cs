@@ -17,6 +17,9 @@ internal enum PlantedFault
     TrustsUnseenSessions,
     ForgetsClientsThatAreOff,
     DropsLockDelays,
+
+    /// <summary>Goes on although there are losses, such as an unproven session with a long TTL that waits for the lock.</summary>
+    IgnoresLosses,
 }
 
 /// <summary>
@@ -30,6 +33,9 @@ internal sealed class ModelPrograms
 
     private static readonly TimeSpan _renewalInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _lockDelay = TimeSpan.FromSeconds(15);
+
+    /// <summary>They lie on both sides of the TTL up to which an unproven session without a lock is a blocker.</summary>
+    private static readonly string[] _ttls = ["10s", "15s", "20s", "30s", "60s"];
 
     private readonly SwitchModel _model;
     private readonly SeededRandom _random;
@@ -71,6 +77,9 @@ internal sealed class ModelPrograms
 
     /// <summary>Holds that were cancelled for a direct write.</summary>
     public int Cancellations { get; private set; }
+
+    /// <summary>Whether TTLs vary and holders write their key. Abandoned sessions then last longer, so fewer switches succeed.</summary>
+    public bool IsVaried { get; init; }
 
     private ModelSide InUse => _model.Stage.UsesSource ? _theirs : _ours;
 
@@ -181,7 +190,8 @@ internal sealed class ModelPrograms
             _ => facts,
         };
         return Readiness.Judge(isBack ? MigrationStep.Return : MigrationStep.Switch, facts, new MigrationChoices())
-            .All(finding => finding.Severity == Severity.Note);
+            .All(finding => finding.Severity == Severity.Note
+                || (finding.Severity, _fault) is (Severity.Loss, PlantedFault.IgnoresLosses));
     }
 
     private static AgentMember MemberOf(Machine machine) => machine.Name == OldServer
@@ -202,13 +212,19 @@ internal sealed class ModelPrograms
         {
             machine.Session = ItemId.UuidOf($"{_sessions++}");
             string behavior = _random.Next(2) == 0 ? SessionBehavior.Release : SessionBehavior.Delete;
-            var session = new SessionRecord { Id = machine.Session, Node = machine.Name, Ttl = "15s", LockDelay = _lockDelay };
+            string ttl = IsVaried ? _ttls[_random.Next(_ttls.Length)] : "15s";
+            var session = new SessionRecord { Id = machine.Session, Node = machine.Name, Ttl = ttl, LockDelay = _lockDelay };
             side.Apply(new SessionCommand(Destroy: false, session with { Behavior = behavior }), _now);
             Renew(machine);
         }
         else if (side.Holder.Length == 0 && side.TryAcquire(machine.Session, _now))
         {
             HasSkippedDelay |= _now < _delayEnd;
+        }
+        else if (IsVaried && side.Holder == machine.Session && _random.Next(20) == 0)
+        {
+            // A plain write keeps the holder, and resets the lock index.
+            side.Apply(new KvCommand(KvVerb.Set, new KvRecord { Key = ModelSide.LockKey }), _now);
         }
     }
 
@@ -225,7 +241,7 @@ internal sealed class ModelPrograms
         {
             _sightings.Note(session, _now);
         }
-        else if (machine.HasMoved && _model.Stage.Mode == MigrationMode.Returning)
+        else if (machine.HasMoved && _model.Stage.Mode == MigrationMode.Returning && _theirs.Has(session))
         {
             _theirs.Renew(session, _now);
         }

@@ -1,5 +1,6 @@
 using K8sConsul.Cli.Commands.Migration;
 using K8sConsul.Clustering.Locks;
+using K8sConsul.Go;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
@@ -13,8 +14,6 @@ namespace K8sConsul.Cli.Tests.Migration;
 internal sealed class ModelSide
 {
     public const string LockKey = "leader";
-
-    private static readonly TimeSpan _lifetime = TimeSpan.FromSeconds(30);
 
     private readonly StateStore _store = new();
     private readonly Dictionary<string, TimeSpan> _deadlines = [];
@@ -39,7 +38,7 @@ internal sealed class ModelSide
 
     public bool Has(string session) => _store.Current.SessionGet(session).Session is not null;
 
-    public void Renew(string session, TimeSpan now) => _deadlines[session] = now + _lifetime;
+    public void Renew(string session, TimeSpan now) => _deadlines[session] = now + LifetimeOf(session);
 
     public void RestartTimers() => _deadlines.Clear();
 
@@ -54,7 +53,7 @@ internal sealed class ModelSide
     public List<string> FindExpired(TimeSpan now)
     {
         List<string> sessions = [.. _store.Current.SessionList().Sessions.Select(session => session.Id)];
-        sessions.ForEach(session => _deadlines.TryAdd(session, now + _lifetime));
+        sessions.ForEach(session => _deadlines.TryAdd(session, now + LifetimeOf(session)));
         return sessions.FindAll(session => _deadlines[session] <= now);
     }
 
@@ -73,5 +72,12 @@ internal sealed class ModelSide
         _store.Replace(reader.Finish(), ++_index);
         Delays = new LockDelayTable();
         RestartTimers();
+    }
+
+    /// <summary>Both products end a session after twice its TTL.</summary>
+    private TimeSpan LifetimeOf(string session)
+    {
+        Assert.True(GoDuration.TryParse(_store.Current.SessionGet(session).Session!.Ttl, out TimeSpan ttl, out _));
+        return 2 * ttl;
     }
 }

@@ -46,9 +46,9 @@ internal sealed class SwitchModel(ulong seed)
 
     private WriteHold Leader => _servers[_leader];
 
-    public SwitchModel WithPrograms(PlantedFault fault = PlantedFault.None)
+    public SwitchModel WithPrograms(PlantedFault fault = PlantedFault.None, bool isVaried = false)
     {
-        Programs = new ModelPrograms(this, _random, fault);
+        Programs = new ModelPrograms(this, _random, fault) { IsVaried = isVaried };
         return this;
     }
 

@@ -48,8 +48,29 @@ public sealed class SwitchModelTests
     }
 
     [Fact]
+    public void Locks_are_as_safe_with_other_TTLs_and_with_plain_writes()
+    {
+        int switches = 0;
+        foreach (ulong seed in Seeds.Take(SeedsWithLocks))
+        {
+            SwitchModel model = new SwitchModel(seed) { HasFaults = true }.WithPrograms(isVaried: true).Run(Steps);
+            ModelPrograms programs = model.Programs!;
+            Assert.False(programs.HasHadTwoHolders, $"seed {seed} gives a lock two holders");
+            Assert.False(programs.HasSkippedDelay, $"seed {seed} skips a lock delay");
+            Assert.True(programs.Cancellations == 0, $"seed {seed} takes an expiry for a write");
+            switches += model.Switches;
+        }
+
+        Assert.InRange(switches, SeedsWithLocks / 10, int.MaxValue);
+    }
+
+    [Fact]
     public void The_model_finds_a_switch_that_trusts_sessions_whose_renewals_it_has_not_seen() =>
         Assert.Contains(RunsWith(PlantedFault.TrustsUnseenSessions), programs => programs.HasHadTwoHolders);
+
+    [Fact]
+    public void The_model_finds_a_switch_that_trusts_a_waiting_session_with_a_long_TTL() =>
+        Assert.Contains(RunsWith(PlantedFault.IgnoresLosses, isVaried: true), programs => programs.HasHadTwoHolders);
 
     [Fact]
     public void The_model_finds_a_switch_that_forgets_a_client_that_is_off() =>
@@ -70,6 +91,6 @@ public sealed class SwitchModelTests
     public void The_model_finds_a_leader_that_acknowledges_without_confirming_the_stage() =>
         Assert.Contains(Seeds, seed => new SwitchModel(seed) { HasFaults = true, SkipsConfirmation = true }.Run(Steps).HasLostWrite);
 
-    private static IEnumerable<ModelPrograms> RunsWith(PlantedFault fault) =>
-        Seeds.Take(SeedsWithLocks).Select(seed => new SwitchModel(seed) { HasFaults = true }.WithPrograms(fault).Run(Steps).Programs!);
+    private static IEnumerable<ModelPrograms> RunsWith(PlantedFault fault, bool isVaried = false) => Seeds.Take(SeedsWithLocks)
+        .Select(seed => new SwitchModel(seed) { HasFaults = true }.WithPrograms(fault, isVaried).Run(Steps).Programs!);
 }
