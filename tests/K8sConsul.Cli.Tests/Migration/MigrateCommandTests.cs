@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Net;
 using System.Text;
 using K8sConsul.Cli.Commands.Migration;
 
@@ -156,6 +154,26 @@ public sealed class MigrateCommandTests
         Assert.Equal(["GET", "GET", "PUT", "GET", "GET", "PUT", "PUT"], target.Requests.Select(request => request[..3]));
     }
 
+    [Fact]
+    public async Task Finish_refuses_before_the_switch_also_with_the_address_of_an_old_server()
+    {
+        await using var target = new ScriptedServer(isOurs: true, [[]]);
+        target.Responses["operator/migration"] = "{'Mode':'relaying','Stage':1,'RemainingClients':[]}";
+
+        await RunAsync("finish", 2, "must keep running", "-http-addr=" + target.Address, "-old-http-addr=" + target.Address);
+    }
+
+    [Theory]
+    [InlineData(true, "SecretID with -target-token, -target-token-file or CONSUL_TARGET_HTTP_TOKEN.")]
+    [InlineData(false, "SecretID with -token, -token-file or CONSUL_HTTP_TOKEN.")]
+    public async Task A_hint_names_the_flags_of_the_side_that_refuses(bool isTarget, string hint)
+    {
+        await using var source = new ScriptedServer(isOurs: false) { Refuses = !isTarget };
+        await using var target = new ScriptedServer(isOurs: true) { Refuses = isTarget };
+
+        await CopyAsync(source, target, 1, hint);
+    }
+
     [Theory]
     [InlineData("partition: ")]
     [InlineData("telemetry.circonus_api_token: ")]
@@ -188,74 +206,5 @@ public sealed class MigrateCommandTests
         Assert.True(code == exitCode && text.Contains(expected, StringComparison.Ordinal), $"exit code {code}: {text}");
         Assert.DoesNotMatch("of-source|of-target", text);
         return text;
-    }
-
-    private sealed class ScriptedServer : IAsyncDisposable
-    {
-        private readonly HttpListener _listener = new();
-        private readonly CancellationTokenSource _stop = new();
-        private readonly Task _serving;
-
-        public ScriptedServer(bool isOurs, params string[][] snapshots)
-        {
-            _listener.Prefixes.Add(Address + "/");
-            _listener.Start();
-            _serving = ServeAsync(isOurs, new Queue<string[]>(snapshots));
-        }
-
-        public string Address { get; } = $"http://127.0.0.1:{Ports.Take()}";
-
-        public string DefaultPolicy { get; set; } = "deny";
-
-        /// <summary>JSON with single quotes, by what follows <c>/v1/</c>, with or without the query. Other lists are empty.</summary>
-        public Dictionary<string, string> Responses { get; } = new(StringComparer.Ordinal)
-        {
-            ["kv/"] = "[{'Key':'k'}]",
-            ["connect/intentions/check"] = "{'Allowed':false}",
-        };
-
-        public ConcurrentQueue<string> Requests { get; } = new();
-
-        public async ValueTask DisposeAsync()
-        {
-            await _stop.EndAsync(_serving);
-            _stop.Dispose();
-            _listener.Close();
-        }
-
-        private async Task ServeAsync(bool isOurs, Queue<string[]> snapshots)
-        {
-            while (true)
-            {
-                HttpListenerContext context = await _listener.GetContextAsync().WaitAsync(_stop.Token);
-                string route = $"{context.Request.HttpMethod} {context.Request.Url!.AbsolutePath}";
-                Requests.Enqueue($"{route} {context.Request.Headers["X-Consul-Token"]}");
-                await context.Request.InputStream.CopyToAsync(Stream.Null, _stop.Token);
-                byte[] body = route == "GET /v1/snapshot" ? Pack(snapshots.Dequeue()) : Json(route, context.Request.Url, isOurs);
-                context.Response.Close(body, willBlock: true);
-            }
-        }
-
-        private static byte[] Pack(string[] records)
-        {
-            using var archive = new MemoryStream();
-            Archives.Of(records).Write(archive, DateTimeOffset.UnixEpoch);
-            return archive.ToArray();
-        }
-
-        private byte[] Json(string route, Uri url, bool isOurs) => Encoding.UTF8.GetBytes(route switch
-        {
-            "GET /v1/agent/self" => $$"""
-                {"Config":{"Datacenter":"dc1","Server":true},
-                 "DebugConfig":{"ConnectEnabled":true,"ACLsEnabled":true,"ACLResolverSettings":{"ACLDefaultPolicy":"{{DefaultPolicy}}"} } }
-                """,
-            "GET /v1/agent/version" => isOurs ? """{"K8sConsulVersion":"2.1.0"}""" : "{}",
-            "GET /v1/catalog/datacenters" => """["dc1"]""",
-            _ when route.StartsWith("GET", StringComparison.Ordinal) =>
-                (Scripted(url.PathAndQuery) ?? Scripted(url.AbsolutePath) ?? "[]").Replace('\'', '"'),
-            _ => "true",
-        });
-
-        private string? Scripted(string target) => Responses.GetValueOrDefault(target["/v1/".Length..]);
     }
 }
