@@ -72,7 +72,7 @@ public sealed class ExternalAuthEntryTests
         ApiGatewayEntries gateway = Find(Gateway(), Route("a", "/a", Guard), Route("b", "/b"), Route("c", "/c", service: "blog"));
         GatewayModel marked = GatewayModelGuard.Protect(gateway.ToModel(warnings: []));
 
-        Assert.Equal(["X-User", "X-User", ""], RemovedHeaders(FormatVersion.Release24));
+        Assert.Equal(["", "X-User", ""], RemovedHeaders(FormatVersion.Release24));
         Assert.Equal(["", "", ""], RemovedHeaders(FormatVersion.Release25));
         Assert.Equal([true, true, false], RulesOf(marked).Select(rule => rule.Error.StartsWith(Mark, StringComparison.Ordinal)));
         Assert.All(RulesOf(GatewayModelGuard.Open(marked)), rule => Assert.Empty(rule.Error));
@@ -80,6 +80,17 @@ public sealed class ExternalAuthEntryTests
         IEnumerable<string> RemovedHeaders(FormatVersion reader) =>
             RulesOf(Find([.. IdentityHeaderGuard.EntriesOf(gateway, reader)]).ToModel(warnings: []))
                 .Select(rule => rule.Error + string.Join(',', rule.Filters.RequestHeaders?.Remove ?? []));
+    }
+
+    [Fact]
+    public void A_guarded_rule_behind_an_older_agent_removes_only_the_headers_of_other_guards()
+    {
+        const string Other = "'ExternalAuth':{" + Ask + ",'ResponseHeaders':['x-user','X-Team']}";
+        ApiGatewayEntries gateway = Find(Gateway(), Route("a", "/a", Guard), Route("b", "/b", Other));
+
+        GatewayModel model = Find([.. IdentityHeaderGuard.EntriesOf(gateway, FormatVersion.Release24)]).ToModel(warnings: []);
+
+        Assert.Equal(["X-Team", ""], RulesOf(model).Select(rule => string.Join(',', rule.Filters.RequestHeaders?.Remove ?? [])));
     }
 
     [Fact]

@@ -40,7 +40,10 @@ public static class IdentityHeaderGuard
         RouteFilters filters = rule.Filters;
         IEnumerable<string> services =
             rule.Services.Select(static it => it.Name).Concat(filters.RequestMirrors.Select(static it => it.Name));
-        string[] names = [.. services.SelectMany(service => headers[service]).Distinct(StringComparer.OrdinalIgnoreCase)];
+
+        // A newer gateway behind an older agent serves a guarded rule, and the filter would remove the values of the guard's service.
+        IEnumerable<string> own = filters.ExternalAuth is { } guard ? IdentityHeaders.Of(guard) : [];
+        string[] names = [.. services.SelectMany(service => headers[service]).Except(own, StringComparer.OrdinalIgnoreCase)];
         return names.Length == 0 ? rule : rule with { Filters = filters with { Headers = [new() { Remove = names }, .. filters.Headers] } };
     }
 }
