@@ -166,6 +166,7 @@ public sealed class CopyTests
     [InlineData(5, 8, "2 {'Key':'k','Value':'new','ModifyIndex':99}", "WrittenOrReleased")]
     [InlineData(5, 8, "16 {}", "WrittenOrReleased")]
     [InlineData(5, 8, "2 {'Key':'k','Value':'new','ModifyIndex':7}", "Written")]
+    [InlineData(5, 8, "2 {'Key':'k','Value':'new','ModifyIndex':7,'LockIndex':1}", "Written")]
     [InlineData(5, 7, "2 {'Key':'k','Value':'new','ModifyIndex':99}", "Written")]
     [InlineData(8, 9, "2 {'Key':'k','Value':'new','ModifyIndex':99}", "Written")]
     public void A_key_that_an_expiry_may_have_released_is_not_called_written(int created, int sessionsIndex, string ours, string? expected)

@@ -79,6 +79,10 @@ public sealed class ReadinessTests
         AssertBegins(
             "Loss: Deleted at the old servers after the switch: key \"k\"",
             Judge(MigrationStep.Finish, switched with { LaterWrites = [new(new(ItemId.Key, "k"), LaterChange.Deleted)] }));
+        Assert.Equal(IdOf(LaterChange.Written), IdOf(LaterChange.WrittenOrReleased));
+
+        string IdOf(LaterChange change) =>
+            Readiness.Judge(MigrationStep.Finish, switched with { LaterWrites = [new(new(ItemId.Key, "k"), change)] }, new()).Single().Id;
     }
 
     /// <param name="age">The seconds since our leader saw the session; negative for never.</param>

@@ -22,7 +22,10 @@ public sealed record Finding(Severity Severity, string Text, ItemId? Item)
     private const int IdBytes = 5;
 
     /// <summary>Users accept a loss by this ID. It depends only on the text, so it is the same in each run.</summary>
-    public string Id => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Text)), 0, IdBytes);
+    public string Id => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Identity ?? Text)), 0, IdBytes);
+
+    /// <summary>Replaces the text in the <see cref="Id"/> of a loss whose text can change between two runs.</summary>
+    public string? Identity { get; init; }
 
     public static Finding Blocker(string text) => new(Severity.Blocker, text, Item: null);
 

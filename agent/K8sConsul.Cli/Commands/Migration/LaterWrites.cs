@@ -36,7 +36,7 @@ internal static class LaterWrites
         // A plain write resets the lock index of a key that stays held, so a release may leave no trace at the old servers.
         bool MayBeRelease(ItemId id) => id.Kind == ItemId.Key
             && MayHaveLostHolder(theirs[id], index, sessionsIndex)
-            && !(ours.Contains(id) && IsAsCopied(ours[id], index));
+            && !(ours.Contains(id) && WasFreeAtSwitch(ours[id], index));
     }
 
     /// <summary>The sessions that programs have created at the old servers since the switch, or used there to take a lock.</summary>
@@ -53,8 +53,9 @@ internal static class LaterWrites
     }
 
     /// <summary>A key that a session held at the switch is still held at our servers, or has changed there since.</summary>
-    private static bool IsAsCopied(Fields key, ulong index) =>
-        key.Number("ModifyIndex") <= index && !key.Has("Session") && !key.Has("LockIndex");
+    private static bool WasFreeAtSwitch(Fields key, ulong index) => key.Number("ModifyIndex") <= index && !key.Has("Session");
+
+    private static bool IsAsCopied(Fields key, ulong index) => WasFreeAtSwitch(key, index) && !key.Has("LockIndex");
 
     /// <summary>Whether a key of the old servers existed at the switch, is free, and may have last changed with a session's end.</summary>
     /// <param name="sessionsIndex">That of the last change of any session there.</param>

@@ -127,16 +127,20 @@ internal static class Readiness
 
         foreach (LaterWrite write in seen.LaterWrites)
         {
+            string written = $"Written to the old servers after the switch: {write.Item}";
             string text = write.Change switch
             {
-                LaterChange.Written => $"Written to the old servers after the switch: {write.Item}",
+                LaterChange.Written => written,
                 LaterChange.Deleted => $"Deleted at the old servers after the switch: {write.Item}",
                 LaterChange.WrittenOrReleased =>
                     $"Changed on both sides after the switch: {write.Item}; if it was a lock, the old servers have only released it "
                     + "and their value is outdated, so accept this; otherwise compare the values",
                 _ => throw new UnreachableException(),
             };
-            yield return new Finding(Severity.Loss, text, write.Item);
+
+            // Any later expiry at the old servers can make a write look like a release.
+            string? identity = write.Change == LaterChange.WrittenOrReleased ? written : null;
+            yield return new Finding(Severity.Loss, text, write.Item) { Identity = identity };
         }
     }
 }
