@@ -123,6 +123,15 @@ public sealed class CopyTests
     }
 
     [Fact]
+    public void Ordinary_keys_from_before_the_rehearsal_are_candidates_only_while_they_can_be_examined()
+    {
+        const int Examined = LockDelays.ProbesMax * TxnOperation.OperationsMax;
+        StateArchive later = Archives.Of([.. Enumerable.Range(1, Examined + 90).Select(i => $"2 {{'Key':'{i}','ModifyIndex':{i}}}")]);
+
+        Assert.Equal(Examined, LockDelays.Candidates(Archives.Of() with { Header = new(LastIndex: 100) }, later).Count);
+    }
+
+    [Fact]
     public void The_end_of_the_placeholders_starts_the_delays_and_leaves_the_keys_as_they_were()
     {
         var delays = new Dictionary<string, TimeSpan> { ["k"] = TimeSpan.FromSeconds(1.5), ["deleted"] = TimeSpan.FromSeconds(9) };

@@ -45,16 +45,22 @@ internal static class LockDelays
             }
         }
 
-        foreach (FreeKey key in Latest(free.FindAll(static key => key.WasLock)).Concat(Latest(plain)))
-        {
-            Add(key.Name, _delayMax);
-        }
+        AddLatest(free.FindAll(static key => key.WasLock), EarlierKeysMax);
 
+        // A key that is not examined gets a delay, which an ordinary key of any age must not.
+        int room = (ProbesMax * TxnOperation.OperationsMax) - candidates.Count - plain.Count(HasChanged);
+        AddLatest(plain, Math.Clamp(room, 0, EarlierKeysMax));
         return candidates;
 
-        IEnumerable<FreeKey> Latest(List<FreeKey> keys) => keys
-            .OrderByDescending(static key => key.ModifyIndex)
-            .Take(keys.Count(key => key.ModifyIndex > earlier.LastIndex) + EarlierKeysMax);
+        bool HasChanged(FreeKey key) => key.ModifyIndex > earlier.LastIndex;
+
+        void AddLatest(List<FreeKey> keys, int earlierKeys)
+        {
+            foreach (FreeKey key in keys.OrderByDescending(static key => key.ModifyIndex).Take(keys.Count(HasChanged) + earlierKeys))
+            {
+                Add(key.Name, _delayMax);
+            }
+        }
 
         void Add(string key, TimeSpan delay)
         {
