@@ -197,7 +197,7 @@ public sealed class CopyTests
     public void A_write_after_the_second_snapshot_is_told_from_an_expiry(string left, ulong keysIndex, int writes, string ended)
     {
         StateArchive state = Archives.Of(Releasing, Held, "3 {'ID':'idle'}");
-        var changes = new SourceChanges(state.ToInventory(), state, ["s", "idle"], [.. left.Split(',')], keysIndex);
+        var changes = new SourceChanges(state.ToInventory(), new(state), ["s", "idle"], [.. left.Split(',')], keysIndex);
 
         Assert.Equal((writes, ended), (changes.Writes(DateTimeOffset.UnixEpoch).Count, string.Concat(changes.EndedSessions)));
     }
@@ -207,7 +207,8 @@ public sealed class CopyTests
     [InlineData(101, 1)]
     public void An_expiry_before_the_second_snapshot_hides_no_write_after_it(ulong keysIndex, int writes)
     {
-        var changes = new SourceChanges(Archives.Of(Releasing, Held).ToInventory(), Archives.Of(Released), ["s"], Left: [], keysIndex);
+        Inventory before = Archives.Of(Releasing, Held).ToInventory();
+        var changes = new SourceChanges(before, new(Archives.Of(Released)), ["s"], Left: [], keysIndex);
 
         Assert.Equal(writes, changes.Writes(DateTimeOffset.UnixEpoch).Count);
     }

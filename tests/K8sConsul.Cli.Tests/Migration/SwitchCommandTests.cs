@@ -28,13 +28,15 @@ public sealed class SwitchCommandTests
         Assert.Contains(Commit, target.Requests);
     }
 
-    [Fact]
-    public async Task A_write_that_comes_too_late_to_cancel_the_switch_is_an_error_after_it()
+    [Theory]
+    [InlineData("2 {'Key':'late'}", "Written: key \"late\"\nThe switch is done, but the copy lacks these writes")]
+    [InlineData("3 {'ID':'late','Node':'n'}", "session late on node \"n\"\nThe switch is done, but the copy lacks these sessions")]
+    public async Task A_write_that_comes_too_late_to_cancel_the_switch_is_an_error_after_it(string record, string error)
     {
-        await using ScriptedServer source = Source([Key], [Key], [Key], [Key, "2 {'Key':'late'}"]);
+        await using ScriptedServer source = Source([Key], [Key], [Key], [Key, record]);
         await using ScriptedServer target = Target([], [Key]);
 
-        await RunAsync(source, target, 1, "Written: key \"late\"\nThe switch is done, but the copy lacks");
+        await RunAsync(source, target, 1, error);
         Assert.Contains(Commit, target.Requests);
     }
 

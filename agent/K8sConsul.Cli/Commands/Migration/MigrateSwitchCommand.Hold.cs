@@ -74,7 +74,7 @@ internal sealed partial class MigrateSwitchCommand
         long started = Terminal.Clock.GetTimestamp();
         StateArchive original = sides.SaveSource(rehearsal.Known);
         Inventory before = original.ToInventory();
-        Task<StateArchive>? afterwards = Terminal.Clock.GetElapsedTime(started) >= _watchedTimeMin ? SaveAgainAsync() : null;
+        Task<SourceState>? afterwards = Terminal.Clock.GetElapsedTime(started) >= _watchedTimeMin ? SaveAgainAsync() : null;
 
         MigrationFacts facts = rehearsed.With(original, sides.ListMembers()) with { SessionAges = evidence?.SessionAges };
         var findings = new Findings();
@@ -100,7 +100,7 @@ internal sealed partial class MigrateSwitchCommand
         }
 
         Progress("Checking the source for writes since the snapshot");
-        StateArchive after = Await(afterwards ?? SaveAgainAsync());
+        SourceState after = Await(afterwards ?? SaveAgainAsync());
         ulong keysIndex = sides.IsBack ? 0 : sides.Source.ReadIndexOfKeys();
         var changes = new SourceChanges(before, after, listed, sides.Source.ListSessions(), keysIndex);
         if (changes.Writes(Terminal.Clock.GetUtcNow()) is { Count: > 0 } writes)
@@ -116,7 +116,7 @@ internal sealed partial class MigrateSwitchCommand
         sides.Commit(hold, original.LastIndex, ended);
         return ExitCode.Success;
 
-        Task<StateArchive> SaveAgainAsync() => LongWork.RunAsync(() => sides.SaveSource(before), CancellationToken.None);
+        Task<SourceState> SaveAgainAsync() => LongWork.RunAsync(() => new SourceState(sides.SaveSource(before)), CancellationToken.None);
     }
 
     /// <returns>What the target lacks, apart from the losses that the user has accepted.</returns>
@@ -152,12 +152,26 @@ internal sealed partial class MigrateSwitchCommand
         Progress("Writes go on. Checking the old servers for late writes");
         try
         {
-            Inventory present = sides.SaveSource(commit.Source).ToInventory();
-            IEnumerable<ItemId> writes = Expiries.OtherWrites(commit.Source, present, Terminal.Clock.GetUtcNow());
-            return PrintItems(writes.Select(static item => $"Written: {item}"))
-                ? Fail("The switch is done, but the copy lacks these writes to the old servers. "
-                    + "Point their program at a K8sConsul agent, and repeat them there.")
-                : ExitCode.Success;
+            StateArchive present = sides.SaveSource(commit.Source);
+            List<ItemId> writes = [.. Expiries.OtherWrites(commit.Source, present.ToInventory(), Terminal.Clock.GetUtcNow())];
+            int exitCode = ExitCode.Success;
+            if (PrintItems(writes.Where(static item => item.Kind != ItemId.Session).Select(static item => $"Written: {item}")))
+            {
+                exitCode = Fail("The switch is done, but the copy lacks these writes to the old servers. "
+                    + "Point their program at a K8sConsul agent, and repeat them there.");
+            }
+
+            IEnumerable<SessionFacts> sessions = SessionFacts.AllOf(present).IntersectBy(
+                writes.Where(static item => item.Kind == ItemId.Session).Select(static item => item.Name),
+                static session => session.Id,
+                StringComparer.OrdinalIgnoreCase);
+            if (PrintItems(sessions.Select(static session => $"Created: {session}")))
+            {
+                exitCode = Fail("The switch is done, but the copy lacks these sessions, so their locks can have two holders. "
+                    + "Stop their program at once, and point it at a K8sConsul agent.");
+            }
+
+            return exitCode;
         }
         catch (CommandFailedException failure)
         {

@@ -8,14 +8,12 @@ namespace K8sConsul.Cli.Commands.Migration;
 /// <param name="Listed">The sessions just before the first snapshot. ACLs may hide some in both lists.</param>
 /// <param name="Left">The sessions just before the commit, which may be long after the second snapshot.</param>
 /// <param name="KeysIndex">That of the last change of any key, from just before <paramref name="Left"/> was read.</param>
-internal sealed record SourceChanges(Inventory Before, StateArchive After, List<string> Listed, List<string> Left, ulong KeysIndex)
+internal sealed record SourceChanges(Inventory Before, SourceState After, List<string> Listed, List<string> Left, ulong KeysIndex)
 {
-    private readonly Inventory _after = After.ToInventory();
-
     public List<string> EndedSessions =>
     [
         .. Before.Ids
-            .Where(id => id.Kind == ItemId.Session && !_after.Contains(id))
+            .Where(id => id.Kind == ItemId.Session && !After.Inventory.Contains(id))
             .Select(static id => id.Name)
             .Union(Listed.Except(Left, StringComparer.Ordinal), StringComparer.Ordinal),
     ];
@@ -24,14 +22,20 @@ internal sealed record SourceChanges(Inventory Before, StateArchive After, List<
     public List<string> Writes(DateTimeOffset now)
     {
         IEnumerable<ItemId> created = Left.Select(static id => new ItemId(ItemId.Session, id)).Where(id => !Before.Contains(id));
-        List<string> writes = [.. Expiries.OtherWrites(Before, _after, now).Union(created).Select(static id => id.ToString())];
-        return writes.Count == 0 && KeysIndex > After.LastIndex && !HasHolderEnded() ? ["a key"] : writes;
+        List<string> writes = [.. Expiries.OtherWrites(Before, After.Inventory, now).Union(created).Select(static id => id.ToString())];
+        return writes.Count == 0 && KeysIndex > After.Archive.LastIndex && !HasHolderEnded() ? ["a key"] : writes;
     }
 
     /// <summary>The end of a session changes its keys too, and the index does not tell which keys have changed.</summary>
-    private bool HasHolderEnded() => SessionFacts.AllOf(After)
+    private bool HasHolderEnded() => SessionFacts.AllOf(After.Archive)
         .Where(static session => session.Keys.Count > 0)
         .Select(static session => session.Id)
         .Except(Left, StringComparer.Ordinal)
         .Any();
+}
+
+/// <summary>A snapshot with its inventory, which is costly and is therefore made where the snapshot is read.</summary>
+internal sealed record SourceState(StateArchive Archive)
+{
+    public Inventory Inventory { get; } = Archive.ToInventory();
 }
