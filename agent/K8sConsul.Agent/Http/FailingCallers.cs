@@ -22,11 +22,12 @@ internal sealed class FailingCallers(JobBoard jobs, TimeProvider time)
     /// <param name="route">The path of the route.</param>
     /// <param name="argument">What follows that in the request's path.</param>
     /// <param name="client">Empty for a Unix socket.</param>
-    public void Count(string method, string route, string argument, string client, ApiResponse response)
+    public void Count(string method, string route, string argument, string query, string client, ApiResponse response)
     {
         if (response.Status == 200)
         {
-            if (route is "/v1/health/service/" or "/v1/catalog/service/" && IsEmptyList(response) && _empty.TryAdmit())
+            if (route is "/v1/health/service/" or "/v1/catalog/service/" && IsEmptyList(response) && _empty.TryAdmit()
+                && !IsReadinessProbe(query))
             {
                 string error = $"{route}{argument} from {NameOf(client)}: no instance matches the request and is visible to its token";
                 _empty.Note(argument, request: error, error);
@@ -57,6 +58,9 @@ internal sealed class FailingCallers(JobBoard jobs, TimeProvider time)
 
     private static bool IsProbe(string method, string route) =>
         method == "GET" && Array.Exists(_probedRoutes, prefix => route.StartsWith(prefix, StringComparison.Ordinal));
+
+    /// <summary>It has no token, and looks only at the status.</summary>
+    private static bool IsReadinessProbe(string query) => ApiQuery.Parse(query)?.Has("ready") == true;
 
     /// <summary>The texts of the statuses 400 and 404 may quote the request's body, or the ID of a session.</summary>
     private static string ErrorOf(ApiResponse response)

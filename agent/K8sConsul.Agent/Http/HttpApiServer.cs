@@ -355,13 +355,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         using ApiResponse apiResponse = await DispatchAsync(context, request, route, path, argument, rawQuery, memory, options)
             .ConfigureAwait(false);
         Refusals?.Count(route, apiResponse);
-
-        // A readiness probe has no token, and looks only at the status.
-        if (!request.Query.Has("ready"))
-        {
-            Callers?.Count(request.Method, route.Path, argument, context.ClientAddress, apiResponse);
-        }
-
+        Callers?.Count(request.Method, route.Path, argument, rawQuery, context.ClientAddress, apiResponse);
         int status = await _responses.WriteAsync(context, apiResponse, options, wrapped: true).ConfigureAwait(false);
         span?.SetTag("http.response.status_code", status);
         _metrics.Served(route, request.Method, started, status);

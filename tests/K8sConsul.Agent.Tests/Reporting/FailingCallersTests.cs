@@ -39,6 +39,14 @@ public sealed class FailingCallersTests
         Assert.Equal(error, reported?[..(error?.Length ?? 0)]);
     }
 
+    [Fact]
+    public void A_readiness_probe_that_may_read_no_service_is_not_reported()
+    {
+        Repeat("GET", "/v1/catalog/service/", 200, "[]", query: "ready");
+
+        Assert.Empty(_board.Read().Jobs);
+    }
+
     [Theory]
     [InlineData(100, 0, false)]
     [InlineData(4, 10, false)]
@@ -121,13 +129,13 @@ public sealed class FailingCallersTests
         Assert.Equal(reason, MissingNames.Explain(QuestionTarget.Parse(name.Split('.'), RRType.A), answer));
     }
 
-    private void Repeat(string method, string route, int status, string body)
+    private void Repeat(string method, string route, int status, string body, string query = "")
     {
         var callers = new FailingCallers(_board, _time);
         for (int i = 0; i < 10; i++)
         {
             using ApiResponse response = ApiResponse.Text(status, body);
-            callers.Count(method, route, "db", "10.0.0.9", response);
+            callers.Count(method, route, "db", query, "10.0.0.9", response);
             _time.Advance(TimeSpan.FromSeconds(3));
         }
     }
