@@ -76,10 +76,18 @@ internal static class Causes
         int RootOf(int position) => causeOf[position] == position ? position : RootOf(causeOf[position]);
     }
 
-    private static bool Explains(Problem cause, Problem effect) =>
-        (cause.Severity >= Severity.Degraded || Is(cause, _mistakes))
-        && (!Is(effect, _mistakes) || cause.Kind == effect.Kind || effect.IsFromOldData)
-        && Array.Exists(_rules, rule => rule(cause, effect));
+    private static bool Explains(Problem cause, Problem effect)
+    {
+        // A server that cannot join another datacenter does not know whether the name of its primary one is wrong.
+        if (Is(cause, JobKinds.WanJoin.Name) && Is(effect, JobKinds.UnknownPrimary.Name))
+        {
+            return true;
+        }
+
+        return (cause.Severity >= Severity.Degraded || Is(cause, _mistakes))
+            && (!Is(effect, _mistakes) || cause.Kind == effect.Kind || effect.IsFromOldData)
+            && Array.Exists(_rules, rule => rule(cause, effect));
+    }
 
     /// <summary>Whatever cuts a node off from the leader explains all work there that needs the servers.</summary>
     private static bool CutOffNode(Problem cause, Problem effect) =>

@@ -63,7 +63,7 @@ public sealed class CausesTests
     [InlineData("tls-files+47@a=wrong key|?open-anonymous-token+47@a", "tls-files open-anonymous-token")]
     [InlineData($"rpc@a={Refused}|?not-reporting@a/web", "rpc(not-reporting)")]
     [InlineData("token@a|?empty-lookups@a//db", "token(empty-lookups)")]
-    [InlineData("?wan-join@s1|?unknown-primary@s1", "wan-join")]
+    [InlineData("?wan-join@s1|?unknown-primary@s1", "wan-join(unknown-primary)")]
     [InlineData("upstream+50@b/web/db=db: no such service|?duplicate-service-id+50@a", "upstream duplicate-service-id")]
     public void What_shares_a_reason_or_a_place_and_a_beginning_is_one_problem(string findings, string expected) =>
         Assert.Equal(expected, Shape(Seen(findings)));

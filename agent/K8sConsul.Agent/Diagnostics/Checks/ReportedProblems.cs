@@ -27,13 +27,9 @@ internal static class ReportedProblems
         var members = new MemberNames(problems.Length > 0 ? seen.Members().Value ?? [] : []);
         return problems
             .Select(found => found with { NamedNodes = members.In(found.Cause) })
-            .Where(found => !IsAboutStranger(found, problems, seen) && !FollowsFromWanJoin(found, problems))
+            .Where(found => !IsAboutStranger(found, problems, seen))
             .ToLookup(found => parts.Contains(found.Part, StringComparer.Ordinal) ? found.Part : DefaultPart, StringComparer.Ordinal);
     }
-
-    /// <summary>A server that cannot join another datacenter does not know whether the name of its primary one is wrong.</summary>
-    private static bool FollowsFromWanJoin(Problem found, Problem[] all) =>
-        found.Kind == JobKinds.UnknownPrimary.Name && Array.Exists(all, static one => one.Kind == JobKinds.WanJoin.Name);
 
     /// <summary>Anybody can ask for a certificate, and so does each new agent. A refusal matters only while a member is missed.</summary>
     private static bool IsAboutStranger(Problem found, Problem[] all, Observations seen)
