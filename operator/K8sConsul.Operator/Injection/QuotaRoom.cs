@@ -21,7 +21,7 @@ internal static class QuotaRoom
                 if (present.Count > 0 && AmountOf(next, name) > 0
                     && ResourcePolicy.AmountOf(quota.Status?.Used, name) + growth > hard.ToDecimal())
                 {
-                    return $"the ResourceQuota {quota.Name()} has too little {name}, even without the old pod";
+                    return $"the ResourceQuota {quota.Name()} has no room for more {name}, even without the old pod";
                 }
             }
         }

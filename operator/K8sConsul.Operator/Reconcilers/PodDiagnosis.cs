@@ -145,7 +145,8 @@ internal static class PodDiagnosis
             null => $"{pending}; check resources, nodeSelector and tolerations",
             { Spec.VolumeName: null or "" } => $"{pending}; {claim.Metadata.Name} has no volume yet "
                 + $"(StorageClass: {claim.Spec.StorageClassName ?? "none"}), check servers.storage.storageClassName",
-            _ => $"{pending}; if the node with its volume is lost, replace the server with the annotation "
+            _ => $"{pending}; if the node with its volume is cordoned, uncordon it; "
+                + "if it is lost, replace the server with the annotation "
                 + ReplacementPlan.RequestFor(claim.Name(), claim.Uid()),
         };
     }

@@ -15,7 +15,9 @@ internal static class ServerHealth
             return null;
         }
 
-        string names = string.Join(", ", UnhealthyPeers(state).Order(StringComparer.Ordinal));
+        // The peer of a replaced server has lost its name.
+        string names = string.Join(
+            ", ", UnhealthyPeers(state).Select(static name => name.Length > 0 ? name : "a former server").Order(StringComparer.Ordinal));
         return new Problem(
             "ServersUnhealthy",
             $"the leader cannot reach {names}, or finds the log there far behind; {Tolerance(consensus)}");
