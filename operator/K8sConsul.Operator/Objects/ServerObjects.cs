@@ -60,7 +60,9 @@ public static class ServerObjects
     public static bool NeedsDisruptionBudget(ServersSpec servers) => servers.Replicas >= 3 || servers.MaxUnavailable is not null;
 
     /// <summary>Keeps a drain of nodes from taking the quorum away.</summary>
-    public static DesiredObject DisruptionBudget(ClusterLayout layout)
+    /// <param name="layout">Whose servers.</param>
+    /// <param name="isHeld">Whether it allows no eviction for now.</param>
+    public static DesiredObject DisruptionBudget(ClusterLayout layout, bool isHeld)
     {
         ServersSpec servers = layout.Cluster.Spec.Servers;
         return new DesiredObject<V1PodDisruptionBudget>(KubeResources.PodDisruptionBudgets, new V1PodDisruptionBudget
@@ -68,7 +70,7 @@ public static class ServerObjects
             Metadata = layout.Metadata(layout.ServersName, "server"),
             Spec = new V1PodDisruptionBudgetSpec
             {
-                MaxUnavailable = servers.MaxUnavailable ?? 1,
+                MaxUnavailable = isHeld ? 0 : servers.MaxUnavailable ?? 1,
                 Selector = new V1LabelSelector { MatchLabels = layout.SelectorLabels("server") },
             },
         });

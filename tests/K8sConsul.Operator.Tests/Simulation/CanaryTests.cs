@@ -1,3 +1,4 @@
+using k8s.Models;
 using K8sConsul.Controllers.Api;
 using static K8sConsul.Operator.Tests.Simulation.Script;
 
@@ -227,6 +228,24 @@ public sealed class CanaryTests
 
         Assert.Single(world.ServerPods, static server => server.DeletedAt is not null);
         await SettleAsync(world);
+    }
+
+    [Fact]
+    public async Task A_drain_waits_until_a_replaced_server_votes()
+    {
+        await using World world = await StartAsync();
+        SimulatedPod[] followers = [.. world.ServerPods.Where(pod => pod != world.Consul.Leader!.Pod)];
+        V1PersistentVolumeClaim claim = world.Api.Find(KubeResources.PersistentVolumeClaims, followers[0].Volume!.Claim)!;
+
+        world.Annotate("replace-server", $"{followers[0].Name}:{claim.Metadata.Uid}");
+        await world.RunUntilAsync(() => followers[0].DeletedAt is not null);
+        await world.RunUntilAsync(() =>
+        {
+            world.Evict(followers[1]);
+            return followers[1].DeletedAt is not null;
+        });
+
+        Assert.True(world.Consul.KeepsQuorum, world.History);
     }
 
     [Fact]

@@ -15,12 +15,12 @@ public sealed class OperatorSimulationTests
     [CiTierData(5)]
     [CiTierData(13)]
     [CiTierData(16)]
-    [CiTierData(17)]
-    [CiTierData(19)]
-    [CiTierData(78)]
+    [CiTierData(38)]
+    [CiTierData(63)]
     [CiTierData(83)]
     [CiTierData(105)]
     [CiTierData(109)]
+    [CiTierData(131)]
     [CiTierData(2033)]
     [CiTierData(600059)]
     [CiTierData(7310158)]
@@ -47,7 +47,7 @@ public sealed class OperatorSimulationTests
     [Fact]
     [CiTier]
     public Task It_finds_that_one_absent_agent_stops_a_rollout_that_is_left_to_Kubernetes() =>
-        AssertFindsAsync(seed: 17, LeaveAgentsToKubernetes, "a change does not reach the healthy nodes");
+        AssertFindsAsync(seed: 38, LeaveAgentsToKubernetes, "a change does not reach the healthy nodes");
 
     [Fact]
     public Task It_finds_that_a_bad_change_reaches_more_servers_without_a_canary() =>
@@ -55,12 +55,12 @@ public sealed class OperatorSimulationTests
 
     [Fact]
     public Task It_finds_that_an_operator_which_overlooks_a_deleted_claim_destroys_the_data() =>
-        AssertFindsAsync(seed: 78, HideDeletedClaims, "destroys the last copy");
+        AssertFindsAsync(seed: 63, HideDeletedClaims, "destroys the last copy");
 
     [Fact]
     [CiTier]
     public Task It_finds_that_an_evicted_server_returns_with_a_change_that_has_failed() =>
-        AssertFindsAsync(seed: 19, ForgetServersRollout, "an unproven template stays on consul-server-");
+        AssertFindsAsync(seed: 5, ForgetServersRollout, "an unproven template stays on consul-server-");
 
     [Fact]
     [CiTier]
@@ -70,7 +70,7 @@ public sealed class OperatorSimulationTests
     [Fact]
     [CiTier]
     public Task It_finds_that_a_rollout_goes_on_after_a_server_has_exited_with_zero() =>
-        AssertFindsAsync(seed: 17, HideExitsWithZero, "an unproven template stays on consul-server-");
+        AssertFindsAsync(seed: 131, HideExitsWithZero, "an unproven template stays on consul-server-");
 
     private static void SkipCanary(World world) => world.Change("rollout: {canarySeconds: 0}");
 

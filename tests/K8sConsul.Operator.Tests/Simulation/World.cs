@@ -345,8 +345,8 @@ internal sealed class World : IAsyncDisposable
     private bool AllowsEviction(SimulatedPod server)
     {
         int others = ServerPods.Count(pod => pod != server && pod is { IsReady: true, DeletedAt: null });
-        return Api.Find(KubeResources.PodDisruptionBudgets, Servers) is null
-            || others >= Api.Find(KubeResources.StatefulSets, Servers)?.Spec.Replicas - (Cluster.Spec.Servers.MaxUnavailable ?? 1);
+        return Api.FindJson(KubeResources.PodDisruptionBudgets, Servers)?["spec"]!["maxUnavailable"] is not { } budget
+            || others >= Api.Find(KubeResources.StatefulSets, Servers)?.Spec.Replicas - (int)budget;
     }
 
     private void LogPhase()
