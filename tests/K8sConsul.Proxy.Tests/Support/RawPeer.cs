@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -7,7 +8,8 @@ namespace K8sConsul.Proxy.Tests.Support;
 /// <summary>One end of an HTTP/1 connection, byte by byte. It shares no code with the proxy's parsers.</summary>
 internal sealed class RawPeer(NetworkStream stream) : IDisposable
 {
-    private readonly BufferedStream _input = new(stream);
+    // A BufferedStream would throw NotSupportedException if another thread disposed of the peer between two reads.
+    private readonly Stream _input = PipeReader.Create(stream).AsStream();
 
     public Socket Socket => stream.Socket;
 
