@@ -62,7 +62,7 @@ internal sealed class ReconcileContext
 
     public bool IsBusy =>
         IsPolling || Step is not (Rest or Hibernate) || Plan.Waiting.Count > 0
-        || State.Observed.Consensus?.Peers.All(peer => peer.IsHealthy) == false
+        || State.Observed.Consensus?.Peers.All(peer => peer is { IsHealthy: true, IsVoter: true }) == false
         || (State.AgentRollout.Replace.Count > 0 && !Cluster.Spec.Paused);
 
     /// <summary>The workloads that have been written from the spec.</summary>

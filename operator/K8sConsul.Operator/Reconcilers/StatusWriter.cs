@@ -210,6 +210,13 @@ internal static class StatusWriter
             return new Summary("Degraded", problem.Reason, problem.Message, DegradedBy: problem.Reason);
         }
 
+        // A new server is ready and healthy for some seconds before it gets its vote.
+        if (context.Plan.Servers.All.FirstOrDefault(server => server.Number < wanted && !server.IsVoter) is { } newest)
+        {
+            string unfinished = ServerHealth.UnfinishedOperation(context.State) ?? Operations.ScaleUp;
+            return new Summary(unfinished, NotReady, $"{newest.Name} is not a voter yet", unfinished);
+        }
+
         return agents.IsReady ? new Summary("Ready", "ServersReady", count)
             : agents.IsUpdating ? new Summary(Operations.UpdateAgents, agents.Reason, agents.Message, Operations.UpdateAgents)
             : new Summary("Degraded", agents.Reason, agents.Message, DegradedBy: agents.Reason);
