@@ -43,11 +43,23 @@ public sealed partial class KubernetesTests
     private async Task ChangeReleaseAsync(string command, string image)
     {
         const string Images = "-o jsonpath='{.items[*].spec.containers[0].image}'";
+        string[] before = await ScheduledMembersAsync();
         await ReplaceServersAsync(command);
         await _cluster.PrintsAsync($"kubectl get pods -l app.kubernetes.io/component=operator {Images}", $"^{image}$");
         await _cluster.PrintsAsync($"kubectl get pods -l k8sconsul.io/cluster {Images}", $"^({image} ?){{6}}$");
         await _cluster.PrintsAsync($"kubectl get pods -l k8sconsul.io/api-gateway {Images}", $"^({image} ?){{2}}$");
         await _cluster.RunAsync("kubectl rollout status daemonset/consul-client --timeout=120s");
+
+        // The new image is the only reason for a restart.
+        Assert.Equal(6, (await ScheduledMembersAsync()).Except(before).Count());
+    }
+
+    /// <summary>The UIDs of the pods of servers and agents, including those that are gone.</summary>
+    private async Task<string[]> ScheduledMembersAsync()
+    {
+        const string Members = """.items[].involvedObject | select(.name | test("^consul-(server|client)-[a-z0-9]+$")).uid""";
+        string uids = await _cluster.RunAsync($"kubectl get events --field-selector reason=Scheduled -o json | jq -r '{Members}'");
+        return uids.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
     /// <summary>The pods of <c>api</c> get sidecars of the image, and no call to them has failed so far.</summary>
