@@ -35,6 +35,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
     private readonly ClusterFinalizer _finalizer;
     private readonly MeshReconciler _mesh;
     private readonly ISubReconciler[] _reconcilers;
+    private readonly ISubReconciler[] _whilePaused;
     private readonly ISubReconciler[] _whileHibernated;
     private readonly ExpiringCache _warnings;
 
@@ -67,6 +68,8 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
         _warnings = new ExpiringCache(TimeSpan.FromMinutes(1), time);
         var hibernation = new HibernationReconciler(api, trial, pods);
         var requests = new RequestReconciler(api);
+        var budget = new DisruptionBudgetReconciler(api, objects);
+        _whilePaused = [budget];
         _whileHibernated = [hibernation, requests];
         _reconcilers =
         [
@@ -87,13 +90,13 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new AgentReconciler(objects, workloads, trial, pods),
             new RolloutReconciler(workloads, Workloads.Agents),
             requests,
+            budget,
             new ServerReconciler(api, consul, pods),
             new VolumeReconciler(api),
             new MissingPodReconciler(successors),
 
             // Nothing above depends on these.
             new ObjectsReconciler("Services", objects, ClusterObjects.Services),
-            new DisruptionBudgetReconciler(objects),
             _mesh,
             new GatewayReconciler(api, consul, objects, fitter),
             new MeshCaReconciler(consul, time),
@@ -214,7 +217,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
 
     private ISubReconciler[] ReconcilersOf(ReconcileContext context) => context switch
     {
-        { Cluster.Spec.Paused: true } => [],
+        { Cluster.Spec.Paused: true } => _whilePaused,
         { Step: Hibernate } => _whileHibernated,
         _ => _reconcilers,
     };

@@ -3,6 +3,7 @@ using System.Text;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Objects;
 
@@ -61,17 +62,23 @@ public static class ServerObjects
 
     /// <summary>Keeps a drain of nodes from taking the quorum away.</summary>
     /// <param name="layout">Whose servers.</param>
-    /// <param name="isHeld">Whether it allows no eviction for now.</param>
-    public static DesiredObject DisruptionBudget(ClusterLayout layout, bool isHeld)
+    /// <param name="hold">Not null: it allows no eviction for now.</param>
+    public static DesiredObject DisruptionBudget(ClusterLayout layout, DrainHold? hold)
     {
-        ServersSpec servers = layout.Cluster.Spec.Servers;
+        var selector = new V1LabelSelector { MatchLabels = layout.SelectorLabels("server") };
+        if (hold is { Exempt.Count: > 0 })
+        {
+            selector.MatchExpressions =
+                [new() { Key = "statefulset.kubernetes.io/pod-name", OperatorProperty = "NotIn", Values = [.. hold.Exempt] }];
+        }
+
         return new DesiredObject<V1PodDisruptionBudget>(KubeResources.PodDisruptionBudgets, new V1PodDisruptionBudget
         {
             Metadata = layout.Metadata(layout.ServersName, "server"),
             Spec = new V1PodDisruptionBudgetSpec
             {
-                MaxUnavailable = isHeld ? 0 : servers.MaxUnavailable ?? 1,
-                Selector = new V1LabelSelector { MatchLabels = layout.SelectorLabels("server") },
+                MaxUnavailable = hold is null ? layout.Cluster.Spec.Servers.MaxUnavailable ?? 1 : 0,
+                Selector = selector,
             },
         });
     }

@@ -41,12 +41,6 @@ public static class StopRule
         servers.All.FirstOrDefault(static server => server.State == ServerState.Healthy) is { } healthy
         && Objection(servers, healthy, StopKind.Restart) is null;
 
-    /// <summary>Whether a drain must stop no server, even if all pods are ready. A new server is ready before it votes.</summary>
-    /// <remarks>A pod that stays unready uses up the budget by itself, and a drain must be able to remove it from its node.</remarks>
-    public static bool HoldsDrains(ServerSet servers) =>
-        servers.Observed is { Consensus.FailureTolerance: 0, Replicas: >= 3 }
-        && !servers.All.Any(static server => server is { State: ServerState.Failing or ServerState.Lost, Pod.IsUnscheduled: false });
-
     /// <summary>A copy of the data may be destroyed only while a quorum of other servers has the data and keeps running.</summary>
     private static string? ForData(ServerSet servers, Server server, StopKind kind)
     {

@@ -1,4 +1,6 @@
+using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Entities;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
@@ -6,25 +8,42 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Keeps the servers' PodDisruptionBudget, except before Kubernetes 1.21, which has no policy/v1.</summary>
-internal sealed class DisruptionBudgetReconciler(ObjectApplier objects) : ISubReconciler
+/// <remarks>It runs before the step of the plan, so that a hold begins before a server loses its vote.</remarks>
+internal sealed class DisruptionBudgetReconciler(KubeApi api, ObjectApplier objects) : ISubReconciler
 {
     public string Name => "DisruptionBudget";
 
     public async Task ReconcileAsync(ReconcileContext context, CancellationToken cancellation)
     {
         ClusterLayout layout = context.Layout;
-        bool isWanted = ServerObjects.NeedsDisruptionBudget(context.Cluster.Spec.Servers);
+        ServersSpec spec = context.Cluster.Spec.Servers;
 
-        // A larger budget is the user's consent to lose the quorum. No change of a pod tells when a server gets its vote.
-        bool isHeld = context.Cluster.Spec.Servers.MaxUnavailable is null or 1 && StopRule.HoldsDrains(context.Plan.Servers);
-        context.IsPolling |= isHeld;
+        // A larger budget is the user's consent to lose the quorum, and one of 0 needs no hold.
+        bool mayHold = spec.MaxUnavailable is null or 1;
+        if (context.Cluster.Spec.Paused && !(mayHold && await IsHeldAsync(layout, cancellation)))
+        {
+            return;
+        }
+
+        // No change of a pod tells when a server gets its vote.
+        DrainHold? hold = mayHold ? DrainHold.Of(context.Plan.Servers, context.Step) : null;
+        context.IsPolling |= hold is not null;
         try
         {
-            await objects.SetAsync(layout, ServerObjects.DisruptionBudget(layout, isHeld), isWanted, cancellation);
+            bool isWanted = ServerObjects.NeedsDisruptionBudget(spec);
+            await objects.SetAsync(layout, ServerObjects.DisruptionBudget(layout, hold), isWanted, cancellation);
         }
         catch (KubeApiException refused) when (refused.IsNotFound)
         {
             context.Warnings.Add(new Problem("NoDisruptionBudget", "this Kubernetes has no policy/v1: drain one node at a time"));
         }
+    }
+
+    /// <summary>A hold from before a pause still has to end, or it would block drains for as long as the pause lasts.</summary>
+    private async Task<bool> IsHeldAsync(ClusterLayout layout, CancellationToken cancellationToken)
+    {
+        V1PodDisruptionBudget? budget =
+            await api.GetAsync(KubeResources.PodDisruptionBudgets, layout.Namespace, layout.ServersName, cancellationToken);
+        return budget?.Spec.MaxUnavailable?.Value == "0";
     }
 }

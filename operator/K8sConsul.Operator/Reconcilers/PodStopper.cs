@@ -64,6 +64,20 @@ internal sealed class PodStopper(KubeApi api, SuccessorCheck successors)
         return successor is null ? Task.CompletedTask : successors.RequireAsync(context, successor, mayBeCached: false, cancellationToken);
     }
 
+    /// <summary>The budget lists an evicted pod until that is being deleted, so in this order no eviction is missed.</summary>
+    public async Task<bool> IsAnotherStoppingAsync(ClusterState state, CancellationToken cancellationToken)
+    {
+        ClusterLayout layout = state.Layout;
+        V1PodDisruptionBudget? budget =
+            await api.GetAsync(KubeResources.PodDisruptionBudgets, layout.Namespace, layout.ServersName, cancellationToken);
+        ResourceList<V1Pod> present =
+            await api.ListAsync(KubeResources.Pods, layout.Namespace, new Selection(layout.Selector("server")), cancellationToken);
+        IEnumerable<string> ready = present.Items.Where(ClusterReader.IsReady)
+            .Where(pod => budget?.Status?.DisruptedPods?.ContainsKey(pod.Name()) != true)
+            .Select(static pod => pod.Uid());
+        return state.ServerPods.Where(ClusterReader.IsReady).Select(static pod => pod.Uid()).Except(ready, StringComparer.Ordinal).Any();
+    }
+
     private async Task<bool> TryEvictAsync(ReconcileContext context, V1Pod server, CancellationToken cancellationToken)
     {
         try
@@ -86,19 +100,5 @@ internal sealed class PodStopper(KubeApi api, SuccessorCheck successors)
 
             return false;
         }
-    }
-
-    /// <summary>The budget lists an evicted pod until that is being deleted, so in this order no eviction is missed.</summary>
-    private async Task<bool> IsAnotherStoppingAsync(ClusterState state, CancellationToken cancellationToken)
-    {
-        ClusterLayout layout = state.Layout;
-        V1PodDisruptionBudget? budget =
-            await api.GetAsync(KubeResources.PodDisruptionBudgets, layout.Namespace, layout.ServersName, cancellationToken);
-        ResourceList<V1Pod> present =
-            await api.ListAsync(KubeResources.Pods, layout.Namespace, new Selection(layout.Selector("server")), cancellationToken);
-        IEnumerable<string> ready = present.Items.Where(ClusterReader.IsReady)
-            .Where(pod => budget?.Status?.DisruptedPods?.ContainsKey(pod.Name()) != true)
-            .Select(static pod => pod.Uid());
-        return state.ServerPods.Where(ClusterReader.IsReady).Select(static pod => pod.Uid()).Except(ready, StringComparer.Ordinal).Any();
     }
 }

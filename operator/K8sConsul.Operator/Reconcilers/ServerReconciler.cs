@@ -51,6 +51,11 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul, PodSt
             return await pods.RestartAsync(context, context.State.ServerPods.Single(pod => pod.Uid() == uid), cancellationToken);
         }
 
+        if (context.Step is ReplaceServer && await pods.IsAnotherStoppingAsync(context.State, cancellationToken))
+        {
+            return false;
+        }
+
         await ExecuteAsync(context, cancellationToken);
         return true;
     }

@@ -31,10 +31,17 @@ public sealed partial class KubernetesTests
         await TimeAsync("a server fails late, and another is evicted", AssertEvictedServerLacksChangeAsync);
         await ChangeSpecAsync("rollout: {canarySeconds: 5}");
         await TimeAsync("a server below the partition is evicted", AssertPartitionOutlastsEvictionAsync);
+        await TimeAsync("a server is replaced, and another is evicted", AssertEvictionAwaitsVoteAsync);
 
         await _cluster.LacksAsync("kubectl get consulcluster consul -o jsonpath={.status.problems}", "empty-lookups");
         Tell($"{await requests.AssertNoneFailedAsync()} requests by name, none failed");
         Tell($"{(await writes.EndAsync()).Count} writes, none lost");
+    }
+
+    private static string Eviction(string server)
+    {
+        string eviction = $$$"""{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "{{{server}}}"}}""";
+        return $"echo '{eviction}' | kubectl create -f - --raw /api/v1/namespaces/default/pods/{server}/eviction";
     }
 
     private async Task AssertPolicyStopsNoPodAsync()
@@ -118,13 +125,25 @@ public sealed partial class KubernetesTests
         Assert.Equal("consul-server-2", await _cluster.RunAsync(ChangedMembers));
     }
 
+    private async Task AssertEvictionAwaitsVoteAsync()
+    {
+        const string Claim = "kubectl get pvc data-consul-server-1 --ignore-not-found -o jsonpath={.metadata.uid}";
+        const string Peers = "kubectl exec consul-server-2 -- consul operator raft list-peers -stale";
+        string claim = await _cluster.RunAsync(Claim);
+        await _cluster.RunAsync($"kubectl annotate consulcluster/consul k8sconsul.io/replace-server=consul-server-1:{claim}");
+        await _cluster.LacksAsync(Claim, claim);
+
+        await _cluster.PrintsAsync(Eviction("consul-server-0"), "Success");
+
+        Assert.Matches(@"consul-server-1 .* true ", await _cluster.RunAsync(Peers));
+        await _cluster.RunAsync(Ready);
+    }
+
     /// <summary>Evicts a server as a drain does, and waits until its next pod is ready.</summary>
     private async Task EvictAsync(string server)
     {
         string uid = await _cluster.RunAsync($"kubectl get pod {server} -o jsonpath={{.metadata.uid}}");
-        string eviction = $$$"""{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "{{{server}}}"}}""";
-        await _cluster.PrintsAsync(
-            $"echo '{eviction}' | kubectl create -f - --raw /api/v1/namespaces/default/pods/{server}/eviction", "Success");
+        await _cluster.PrintsAsync(Eviction(server), "Success");
         await _cluster.PrintsAsync(
             $"kubectl get pod {server} -o jsonpath='{{.metadata.uid}} {{.status.containerStatuses[0].ready}}'", $"^(?!{uid}).* true$");
     }

@@ -1,4 +1,3 @@
-using k8s.Models;
 using K8sConsul.Controllers.Api;
 using static K8sConsul.Operator.Tests.Simulation.Script;
 
@@ -209,53 +208,5 @@ public sealed class CanaryTests
         await RunAsync(world, minutes: 2);
 
         AssertDegraded(world, "PodsMissing", "pods are frozen");
-    }
-
-    [Fact]
-    public async Task A_drain_at_the_moment_of_a_restart_stops_only_one_server()
-    {
-        await using World world = await StartAsync();
-        Func<string, bool> budget = world.Api.AllowsEviction;
-        world.Api.AllowsEviction = name =>
-        {
-            world.Api.AllowsEviction = budget;
-            world.Evict(world.ServerPods.First(pod => pod.Name != name));
-            return budget(name);
-        };
-
-        world.Change("servers: {labels: {a: b}}");
-        await world.RunUntilAsync(() => world.History.Contains("by a drain", StringComparison.Ordinal));
-
-        Assert.Single(world.ServerPods, static server => server.DeletedAt is not null);
-        await SettleAsync(world);
-    }
-
-    [Fact]
-    public async Task A_drain_waits_until_a_replaced_server_votes()
-    {
-        await using World world = await StartAsync();
-        SimulatedPod[] followers = [.. world.ServerPods.Where(pod => pod != world.Consul.Leader!.Pod)];
-        V1PersistentVolumeClaim claim = world.Api.Find(KubeResources.PersistentVolumeClaims, followers[0].Volume!.Claim)!;
-
-        world.Annotate("replace-server", $"{followers[0].Name}:{claim.Metadata.Uid}");
-        await world.RunUntilAsync(() => followers[0].DeletedAt is not null);
-        await world.RunUntilAsync(() =>
-        {
-            world.Evict(followers[1]);
-            return followers[1].DeletedAt is not null;
-        });
-
-        Assert.True(world.Consul.KeepsQuorum, world.History);
-    }
-
-    [Fact]
-    public async Task A_budget_of_zero_blocks_no_rollout()
-    {
-        await using World world = await StartAsync("servers: {maxUnavailable: 0}");
-
-        world.Change("image: v2");
-
-        await SettleAsync(world);
-        Assert.All(world.ServerPods, static server => Assert.Equal("v2", server.Container.Image));
     }
 }

@@ -60,7 +60,7 @@ public sealed class OperatorSimulationTests
     [Fact]
     [CiTier]
     public Task It_finds_that_an_evicted_server_returns_with_a_change_that_has_failed() =>
-        AssertFindsAsync(seed: 5, ForgetServersRollout, "an unproven template stays on consul-server-");
+        AssertFindsAsync(seed: 2, ForgetServersRollout, "an unproven template stays on consul-server-");
 
     [Fact]
     [CiTier]

@@ -344,9 +344,15 @@ internal sealed class World : IAsyncDisposable
 
     private bool AllowsEviction(SimulatedPod server)
     {
-        int others = ServerPods.Count(pod => pod != server && pod is { IsReady: true, DeletedAt: null });
-        return Api.FindJson(KubeResources.PodDisruptionBudgets, Servers)?["spec"]!["maxUnavailable"] is not { } budget
-            || others >= Api.Find(KubeResources.StatefulSets, Servers)?.Spec.Replicas - (int)budget;
+        if (Api.FindJson(KubeResources.PodDisruptionBudgets, Servers)?["spec"] is not { } budget)
+        {
+            return true;
+        }
+
+        string[] exempt = [.. budget["selector"]!["matchExpressions"]?[0]!["values"]!.AsArray().GetValues<string>() ?? []];
+        int others = ServerPods.Count(pod => pod != server && !exempt.Contains(pod.Name) && pod is { IsReady: true, DeletedAt: null });
+        return exempt.Contains(server.Name)
+            || others >= Api.Find(KubeResources.StatefulSets, Servers)?.Spec.Replicas - (int)budget["maxUnavailable"]!;
     }
 
     private void LogPhase()
