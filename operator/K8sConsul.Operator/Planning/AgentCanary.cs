@@ -119,9 +119,13 @@ public static class AgentCanary
             return observed.Missing == 0;
         }
 
-        return there.Trouble == AgentTrouble.NodeLost
-            || (!there.IsOutdated && (agents.Away.Contains(there) || OnlySeemsReady(there, observed)));
+        bool isAway = agents.Away.Contains(there) && !MayLackServer(there, observed);
+        return there.Trouble == AgentTrouble.NodeLost || (!there.IsOutdated && (isAway || OnlySeemsReady(there, observed)));
     }
+
+    /// <summary>No new agent becomes ready without a leader, whatever its template and its node are.</summary>
+    private static bool MayLackServer(AgentPod pod, ObservedAgents observed) =>
+        pod.Trouble == AgentTrouble.NeverReady && observed.ServersSettledFor < ServerPlan.LostAfter;
 
     private static bool Proves(AgentPod pod, ObservedAgents observed) =>
         pod is { IsReady: true, IsOutdated: false, HasCrashed: false } && pod.ReadyFor >= observed.CanaryPeriod
@@ -144,7 +148,7 @@ public static class AgentCanary
         return pod.HasCrashed || pod.Trouble switch
         {
             AgentTrouble.NoRoom => pod.RequestsMore,
-            AgentTrouble.NeverReady => observed.ServersSettledFor >= ServerPlan.LostAfter,
+            AgentTrouble.NeverReady => !MayLackServer(pod, observed),
 
             // One pull of an image can fail, as at a registry's rate limit.
             AgentTrouble.Fails => pod.NotReadyFor >= ServerPlan.LostAfter,

@@ -23,6 +23,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(131)]
     [CiTierData(2033)]
     [CiTierData(600059)]
+    [CiTierData(700169)]
     [CiTierData(7310158)]
     [CiTierData(7310208)]
     [CiTierData(9530020)]
