@@ -24,7 +24,8 @@ public static class RestartPlan
         foreach (Server server in servers.All.Where(static server => server.IsDown))
         {
             // Without a rollout, any new pod gets the present template anyway.
-            bool keepsTemplate = server.Number < wanted.UpdatePartition && servers.Observed.Rollout is not null;
+            bool keepsTemplate = servers.Observed.Rollout is not null
+                && (server.Number < wanted.UpdatePartition || ReturnsBeforeItsTurn(servers.Observed, server));
             if (keepsTemplate && !server.LosesDataOnStop)
             {
                 continue;
@@ -87,6 +88,10 @@ public static class RestartPlan
             ? new Wait(Operations.Restart, $"{next.Name} is the only server, and restarts after the agents")
             : NewPodFor(next, "is not up to date, and there is no other server");
     }
+
+    /// <summary>An only server restarts after the agents, also if a drain has just stopped it.</summary>
+    private static bool ReturnsBeforeItsTurn(Observed observed, Server server) =>
+        observed is { Replicas: 1, AreAgentsRolling: true } && server is { State: ServerState.Starting, Pod.HasCrashed: false };
 
     private static Step? Revert(ServerSet servers)
     {

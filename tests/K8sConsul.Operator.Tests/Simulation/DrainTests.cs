@@ -98,6 +98,19 @@ public sealed class DrainTests
     }
 
     [Fact]
+    public async Task An_only_server_that_is_evicted_does_not_get_a_change_before_the_agents()
+    {
+        await using World world = await StartAsync("servers: {replicas: 1}, rollout: {trial: false}");
+        world.Change($"image: {BadTemplates.MissingImage}");
+        await world.RunUntilAsync(() => world.AgentPods.Any(static pod => pod.Container.Image == BadTemplates.MissingImage));
+
+        world.Evict(world.ServerPods.Single());
+        await RunAsync(world, minutes: 5);
+
+        Assert.True(world.ServerPods.Single().Works, world.History);
+    }
+
+    [Fact]
     public async Task A_budget_of_zero_blocks_no_rollout()
     {
         await using World world = await StartAsync("servers: {maxUnavailable: 0}");
