@@ -55,6 +55,9 @@ public sealed class ServerSet
     /// <summary>Whether each server of the StatefulSet is up.</summary>
     public bool AreAllUp => HasLeader && All.Count(static server => server is { IsUp: true, Pod: not null }) == Observed.Replicas;
 
+    /// <summary>A server of the StatefulSet that works, but has no vote. A new one is like that for some seconds.</summary>
+    public Server? WithoutVote => All.FirstOrDefault(static server => server is { IsUp: true, IsVoter: false, Pod: not null });
+
     public static int NumberOf(string name) =>
         int.TryParse(name.AsSpan(name.LastIndexOf('-') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
             ? number

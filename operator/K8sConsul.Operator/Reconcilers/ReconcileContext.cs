@@ -62,7 +62,8 @@ internal sealed class ReconcileContext
 
     public bool IsBusy =>
         IsPolling || Step is not (Rest or Hibernate) || Plan.Waiting.Count > 0
-        || State.Observed.Consensus?.Peers.All(peer => peer is { IsHealthy: true, IsVoter: true }) == false
+        || State.Observed.Consensus?.Peers.All(peer => peer.IsHealthy) == false
+        || Plan.Servers.WithoutVote?.Pod!.ReadyFor < ServerPlan.LostAfter
         || (State.AgentRollout.Replace.Count > 0 && !Cluster.Spec.Paused);
 
     /// <summary>The workloads that have been written from the spec.</summary>

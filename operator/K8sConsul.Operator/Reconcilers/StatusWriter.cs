@@ -210,16 +210,27 @@ internal static class StatusWriter
             return new Summary("Degraded", problem.Reason, problem.Message, DegradedBy: problem.Reason);
         }
 
-        // A new server is ready and healthy for some seconds before it gets its vote.
-        if (context.Plan.Servers.All.FirstOrDefault(server => server.Number < wanted && !server.IsVoter) is { } newest)
+        if (context.Plan.Servers.WithoutVote is { } newest)
         {
-            string unfinished = ServerHealth.UnfinishedOperation(context.State) ?? Operations.ScaleUp;
-            return new Summary(unfinished, NotReady, $"{newest.Name} is not a voter yet", unfinished);
+            return SummaryOf(newest, context.State);
         }
 
         return agents.IsReady ? new Summary("Ready", "ServersReady", count)
             : agents.IsUpdating ? new Summary(Operations.UpdateAgents, agents.Reason, agents.Message, Operations.UpdateAgents)
             : new Summary("Degraded", agents.Reason, agents.Message, DegradedBy: agents.Reason);
+    }
+
+    private static Summary SummaryOf(Server withoutVote, ClusterState state)
+    {
+        const string Reason = "ServersNotReady";
+        if (withoutVote.Pod!.ReadyFor >= ServerPlan.LostAfter)
+        {
+            string message = $"{withoutVote.Name} gets no vote; check read_replica in servers.config, and consul operator autopilot state";
+            return new Summary("Degraded", Reason, message, DegradedBy: "ServersMissing");
+        }
+
+        string operation = ServerHealth.UnfinishedOperation(state) ?? Operations.ScaleUp;
+        return new Summary(operation, Reason, $"{withoutVote.Name} is not a voter yet", operation);
     }
 
     /// <summary>No feature works, and its reconciler does not run to say so.</summary>
