@@ -11,6 +11,8 @@ public sealed class DrainHoldTests
     [InlineData("vvn", 0, "s-2")]
     [InlineData("v-v", 0, "s-1")]
     [InlineData("svv", 0, "s-0")]
+    [InlineData("vss", 0, "")]
+    [InlineData("vsn", 0, "s-2")]
     [InlineData("vvvsn", 0, "s-3 s-4")]
     [InlineData("vvvvn", 1, null)]
     [InlineData("vv", 0, null)]
@@ -18,7 +20,7 @@ public sealed class DrainHoldTests
     {
         DrainHold? hold = DrainHold.Of(new ServerSet(Servers(peers, tolerance)), new Rest());
 
-        Assert.Equal(exempt?.Split(' '), hold?.Exempt);
+        Assert.Equal(exempt?.Split(' ', StringSplitOptions.RemoveEmptyEntries), hold?.Exempt);
     }
 
     [Fact]
@@ -34,6 +36,15 @@ public sealed class DrainHoldTests
         Observed observed = Servers("vvv", tolerance: 1) with { Consensus = null, LeaderlessFor = TimeSpan.FromSeconds(seconds) };
 
         Assert.Equal(isHeld, DrainHold.Of(new ServerSet(observed), new Rest()) is { Exempt: [] });
+    }
+
+    [Fact]
+    public void A_read_replica_on_a_machine_is_not_waited_for()
+    {
+        Observed observed = Servers("vvvn", tolerance: 1);
+
+        Assert.Equal("s-3", new ServerSet(observed).WithoutVote?.Name);
+        Assert.Null(new ServerSet(observed with { Replicas = 3, Pods = [.. observed.Pods.Take(3)] }).WithoutVote);
     }
 
     private static Observed Servers(string peers, int tolerance) => new()

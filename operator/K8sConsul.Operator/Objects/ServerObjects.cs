@@ -13,6 +13,9 @@ public static class ServerObjects
     /// <summary>On the StatefulSet: a copy of status.bootstrapped, which backup tools do not restore.</summary>
     public const string BootstrappedAnnotation = "k8sconsul.io/bootstrapped";
 
+    /// <summary>On the PodDisruptionBudget: tells a <see cref="DrainHold"/> from a budget of 0 that the user has set.</summary>
+    public const string HoldAnnotation = "k8sconsul.io/hold";
+
     /// <summary>
     /// A leader that is told to stop, by a drain of its node for example, lets another one lead first: nobody waits for an election.
     /// </summary>
@@ -65,6 +68,12 @@ public static class ServerObjects
     /// <param name="hold">Not null: it allows no eviction for now.</param>
     public static DesiredObject DisruptionBudget(ClusterLayout layout, DrainHold? hold)
     {
+        var annotations = new Dictionary<string, string>(StringComparer.Ordinal);
+        if (hold is not null)
+        {
+            annotations[HoldAnnotation] = "the quorum may not tolerate the loss of a server";
+        }
+
         var selector = new V1LabelSelector { MatchLabels = layout.SelectorLabels("server") };
         if (hold is { Exempt.Count: > 0 })
         {
@@ -74,7 +83,7 @@ public static class ServerObjects
 
         return new DesiredObject<V1PodDisruptionBudget>(KubeResources.PodDisruptionBudgets, new V1PodDisruptionBudget
         {
-            Metadata = layout.Metadata(layout.ServersName, "server"),
+            Metadata = layout.Metadata(layout.ServersName, "server", annotations),
             Spec = new V1PodDisruptionBudgetSpec
             {
                 MaxUnavailable = hold is null ? layout.Cluster.Spec.Servers.MaxUnavailable ?? 1 : 0,

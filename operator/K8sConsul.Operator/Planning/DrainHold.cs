@@ -23,8 +23,11 @@ public sealed record DrainHold(IReadOnlyList<string> Exempt)
             return null;
         }
 
+        // A voter that merely lags is unhealthy too. The quorum needs it if the healthy ones are too few.
+        int healthy = servers.All.Count(static server => server.Peer is { IsVoter: true, IsHealthy: true });
+        bool needsSickVoters = healthy < ServerPlan.Majority(servers.Voters);
         IEnumerable<Server> needless = servers.All.Where(static server => server.Pod is not null)
-            .Where(static server => server.Peer is not { IsVoter: true, IsHealthy: true });
+            .Where(server => server.Peer is not { IsVoter: true } voter || (!voter.IsHealthy && !needsSickVoters));
         return new DrainHold([.. needless.Select(static server => server.Name)]);
     }
 }

@@ -17,20 +17,20 @@ internal sealed class DisruptionBudgetReconciler(KubeApi api, ObjectApplier obje
     {
         ClusterLayout layout = context.Layout;
         ServersSpec spec = context.Cluster.Spec.Servers;
-
-        // A larger budget is the user's consent to lose the quorum, and one of 0 needs no hold.
-        bool mayHold = spec.MaxUnavailable is null or 1;
-        if (context.Cluster.Spec.Paused && !(mayHold && await IsHeldAsync(layout, cancellation)))
+        bool isPaused = context.Cluster.Spec.Paused;
+        if (isPaused && !await IsHeldAsync(layout, cancellation))
         {
             return;
         }
 
+        // A larger budget is the user's consent to lose the quorum, and one of 0 needs no hold.
+        DrainHold? hold = spec.MaxUnavailable is null or 1 ? DrainHold.Of(context.Plan.Servers, context.Step) : null;
+
         // No change of a pod tells when a server gets its vote.
-        DrainHold? hold = mayHold ? DrainHold.Of(context.Plan.Servers, context.Step) : null;
         context.IsPolling |= hold is not null;
         try
         {
-            bool isWanted = ServerObjects.NeedsDisruptionBudget(spec);
+            bool isWanted = isPaused || ServerObjects.NeedsDisruptionBudget(spec);
             await objects.SetAsync(layout, ServerObjects.DisruptionBudget(layout, hold), isWanted, cancellation);
         }
         catch (KubeApiException refused) when (refused.IsNotFound)
@@ -44,6 +44,6 @@ internal sealed class DisruptionBudgetReconciler(KubeApi api, ObjectApplier obje
     {
         V1PodDisruptionBudget? budget =
             await api.GetAsync(KubeResources.PodDisruptionBudgets, layout.Namespace, layout.ServersName, cancellationToken);
-        return budget?.Spec.MaxUnavailable?.Value == "0";
+        return budget?.GetAnnotation(ServerObjects.HoldAnnotation) is not null;
     }
 }
