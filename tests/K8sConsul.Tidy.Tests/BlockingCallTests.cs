@@ -31,7 +31,7 @@ public sealed partial class BlockingCallTests
         "DockerHost", "GoDialer", "ProcessFigures",
 
         // A backup is a process of its own, which does nothing else.
-        "FolderStore", "S3Credentials", "S3Store", "SnapshotCommand", "SnapshotTransfer",
+        "S3Credentials", "S3Store", "SnapshotCommand",
     ];
 
     [Fact]

@@ -9,9 +9,9 @@ public sealed class PortabilityTests
     [InlineData("OperatingSystem.IsLinux", "HostSystem LinuxCalls PhysicalFileSystem TlsIdentity")]
     [InlineData("PosixSignalRegistration", "SignalHandler")]
     [InlineData("TcpKeepAliveRetryCount", "SocketOptions")]
-    [InlineData("UnixCreateMode", "FileModes PhysicalFileSystem RotatingLogFile")]
+    [InlineData("UnixCreateMode", "FileModes PhysicalFileSystem RotatingLogFile SnapshotFiles")]
     [InlineData("File.Copy(", "FileModes")]
-    [InlineData("overwrite: true", "DurableFile FileModes NativeFiles PhysicalFileSystem")]
+    [InlineData("overwrite: true", "DurableFile FileModes FolderStore NativeFiles PhysicalFileSystem")]
     public void Only_the_boundary_uses_what_differs_between_systems(string call, string owners)
     {
         IEnumerable<string> users = Repository.Files("*.cs", "agent")

@@ -5,7 +5,7 @@ using K8sConsul.Controllers.Api;
 using K8sConsul.Controllers.Reconciliation;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Objects;
-using K8sConsul.Operator.Snapshots.Storage;
+using K8sConsul.SnapshotStores;
 using static K8sConsul.Operator.Snapshots.SnapshotPhase;
 
 namespace K8sConsul.Operator.Snapshots;

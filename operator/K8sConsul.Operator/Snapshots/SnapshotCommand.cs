@@ -3,6 +3,7 @@ using Amazon.Runtime;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Entities;
 using K8sConsul.Operator.Snapshots.Storage;
+using K8sConsul.SnapshotStores;
 
 namespace K8sConsul.Operator.Snapshots;
 

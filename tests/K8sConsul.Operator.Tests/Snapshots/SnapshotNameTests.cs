@@ -1,6 +1,6 @@
 using K8sConsul.Entities;
 using K8sConsul.Operator.Snapshots;
-using K8sConsul.Operator.Snapshots.Storage;
+using K8sConsul.SnapshotStores;
 
 namespace K8sConsul.Operator.Tests.Snapshots;
 

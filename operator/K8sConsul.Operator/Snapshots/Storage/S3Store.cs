@@ -3,6 +3,7 @@ using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
+using K8sConsul.SnapshotStores;
 
 namespace K8sConsul.Operator.Snapshots.Storage;
 

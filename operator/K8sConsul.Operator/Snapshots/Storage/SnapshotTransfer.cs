@@ -1,15 +1,15 @@
-using System.Security.Cryptography;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
-using K8sConsul.Contracts.Model;
-using K8sConsul.Contracts.Snapshot;
 using K8sConsul.Entities;
+using K8sConsul.SnapshotStores;
 
 namespace K8sConsul.Operator.Snapshots.Storage;
 
 /// <summary>Moves snapshots between a cluster and a store. Each is verified before it is stored or restored.</summary>
 public sealed class SnapshotTransfer(ConsulClient consul, ISnapshotStore store, TimeProvider time)
 {
+    private readonly SnapshotFiles _files = new(store);
+
     /// <summary>Takes a snapshot, and then deletes the oldest of this backup beyond <paramref name="keep"/>.</summary>
     /// <returns>The new snapshot, then the other kept ones. Those are not read, so they lack index and checksum.</returns>
     public async Task<IReadOnlyList<SnapshotStatus>> BackUpAsync(string backup, int keep, CancellationToken cancellation)
@@ -41,7 +41,7 @@ public sealed class SnapshotTransfer(ConsulClient consul, ISnapshotStore store, 
                 ?? throw new FileNotFoundException($"there is no snapshot of the backup \"{backup}\"")
             : Path.GetFileName(file);
         await using Stream archive = await store.OpenAsync(name, cancellation).ConfigureAwait(false);
-        List<SnapshotStatus> report = [Verify(archive, name)];
+        List<SnapshotStatus> report = [StatusOf(SnapshotFiles.Verify(archive, name))];
         if (safetyLabel is not null)
         {
             string safety = SnapshotName.OfSafety(safetyLabel, time.GetUtcNow().UtcDateTime);
@@ -53,60 +53,28 @@ public sealed class SnapshotTransfer(ConsulClient consul, ISnapshotStore store, 
         return report;
     }
 
-    /// <summary>A snapshot holds every token and key. An existing file is deleted first, because it would keep its mode.</summary>
-    private static FileStream CreateOwnerOnly(string path)
-    {
-        File.Delete(path);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.None };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
+    private static SnapshotStatus StatusOf(VerifiedSnapshot snapshot) =>
+        new() { File = snapshot.File, Size = snapshot.SizeBytes, Index = (long)snapshot.Index, Sha256 = snapshot.Sha256 };
 
-        return new FileStream(path, options);
-    }
-
-    /// <param name="stagingName">The same for each run, which then overwrites what a killed run left.</param>
     private async Task<SnapshotStatus> SaveAsync(string name, string stagingName, CancellationToken cancellation)
     {
-        string staged = Path.Combine(store.StagingFolder, stagingName);
-        FileStream file = CreateOwnerOnly(staged);
-        try
-        {
-            SnapshotStatus saved;
-            await using (file)
-            {
-                using ConsulStream archive = await consul.OpenAsync(SnapshotApi.Save(), cancellation).ConfigureAwait(false);
-                await archive.Body.CopyToAsync(file, cancellation).ConfigureAwait(false);
-                file.Flush(flushToDisk: true);
-                saved = Verify(file, name);
-            }
+        DateTime taken = default;
+        SnapshotStatus saved = StatusOf(await _files.SaveAsync(name, stagingName, DownloadAsync, cancellation).ConfigureAwait(false));
+        saved.Time = taken;
+        return saved;
 
-            saved.Time = time.GetUtcNow().UtcDateTime;
-            await store.PutAsync(staged, name, cancellation).ConfigureAwait(false);
-            return saved;
-        }
-        finally
+        async Task DownloadAsync(Stream file)
         {
-            File.Delete(staged);
+            using ConsulStream archive = await consul.OpenAsync(SnapshotApi.Save(), cancellation).ConfigureAwait(false);
+            await archive.Body.CopyToAsync(file, cancellation).ConfigureAwait(false);
+            taken = time.GetUtcNow().UtcDateTime;
         }
     }
 
     /// <returns>Newest first.</returns>
     private async Task<List<SnapshotStatus>> ListAsync(string backup, CancellationToken cancellation) =>
     [
-        .. (await store.ListAsync(backup + "-", cancellation).ConfigureAwait(false))
-            .Select(file => new SnapshotStatus { File = file.Name, Size = file.SizeBytes, Time = SnapshotName.TimeOf(file.Name, backup) })
-            .Where(snapshot => snapshot.Time is not null)
-            .OrderByDescending(snapshot => snapshot.Time),
+        .. (await _files.ListAsync(backup, cancellation).ConfigureAwait(false))
+            .Select(static listed => new SnapshotStatus { File = listed.File, Size = listed.SizeBytes, Time = listed.Time }),
     ];
-
-    private static SnapshotStatus Verify(Stream archive, string name)
-    {
-        archive.Position = 0;
-        SnapshotMeta meta = SnapshotArchive.TryVerify(archive, out string error) ?? throw new InvalidDataException($"{name}: {error}");
-        archive.Position = 0;
-        string sha256 = Convert.ToHexStringLower(SHA256.HashData(archive));
-        return new SnapshotStatus { File = name, Size = archive.Length, Index = (long)meta.Index, Sha256 = sha256 };
-    }
 }

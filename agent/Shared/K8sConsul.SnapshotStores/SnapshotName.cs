@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace K8sConsul.Operator.Snapshots.Storage;
+namespace K8sConsul.SnapshotStores;
 
 /// <summary>File names. The time has a fixed length, so each name belongs to at most one backup.</summary>
 public static class SnapshotName

@@ -1,4 +1,4 @@
-namespace K8sConsul.Operator.Snapshots.Storage;
+namespace K8sConsul.SnapshotStores;
 
 /// <summary>Snapshots on a mounted volume.</summary>
 public sealed class FolderStore(string folder) : ISnapshotStore

@@ -1,4 +1,4 @@
-namespace K8sConsul.Operator.Snapshots.Storage;
+namespace K8sConsul.SnapshotStores;
 
 public sealed record StoredFile(string Name, long SizeBytes);
 
