@@ -2,6 +2,7 @@ using K8sConsul.Api;
 using K8sConsul.Server.Acl;
 using K8sConsul.Server.Assessments;
 using K8sConsul.Server.Autopilot;
+using K8sConsul.Server.Backups;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.ConfigEntries;
@@ -66,6 +67,7 @@ public static class ServerModules
         modules.Add((server, cluster) => new FormatModule(server));
         modules.Add((server, cluster) => new UsageModule(server, cluster, RemoteApi(server, cluster, peerRead: null)));
         modules.Add((server, cluster) => new SnapshotModule(server, cluster));
+        modules.Add((server, cluster) => new BackupModule(server, cluster, modules.Get<SnapshotModule>()));
         modules.Add((server, cluster) => new RelayModule(server, cluster, modules.Get<SnapshotModule>()));
         modules.Add((server, cluster) => new PeeringModule(server, cluster, RouterOf(server, modules.Get<CatalogModule>())));
         modules.Add((server, cluster) => new PreparedQueryModule(
@@ -81,7 +83,8 @@ public static class ServerModules
             modules.Get<ConfigEntryModule>(),
             modules.Get<CaModule>(),
             modules.Get<PeeringModule>(),
-            modules.Get<ReplicaModule>()));
+            modules.Get<ReplicaModule>(),
+            modules.Get<BackupModule>()));
         modules.Add((server, cluster) => new FindingModule(server, cluster));
         modules.Add((server, cluster) => new MeshCatalogModule(server));
         modules.Add((server, cluster) => new TimelineModule(server, cluster.Raft));

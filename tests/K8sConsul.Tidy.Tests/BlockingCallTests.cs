@@ -20,8 +20,8 @@ public sealed partial class BlockingCallTests
         "AccessLog", "AclSystemEndpoints", "AgentSession", "AgentTokens", "AllowedFiles", "AwsHost", "ClusterMemoryFiles", "ConfigFiles",
         "ConfigValidation", "ConfigWatcher", "CredentialChain", "DataDirectoryProbe", "DefaultNodeName", "HostInformation", "HostMetrics",
         "JobProgram", "JobRunner", "KeyringFile", "KnownFormats", "PemFiles", "PrivateFile", "QuarantineKeeper", "RegistrationStore",
-        "RestartCheck", "ServerMetadataFile", "SharedProfile", "SnapshotEndpoints", "SnapshotFile", "TlsMaterial", "VitalsReader",
-        "AuditFile", "InitialManagementWatch", "RelayToken", "WebPage",
+        "RestartCheck", "ServerMetadataFile", "SharedProfile", "SnapshotEndpoints", "SnapshotFile", "TlsMaterial", "DiskSize",
+        "AuditFile", "BackupFolder", "InitialManagementWatch", "RelayToken", "WebPage",
 
         // They run when a program starts or stops, or opens a listener.
         "ClusterRecovery", "ConfigHost", "ContainerCommand", "DirectoryOrigin", "HostIdentity", "KubeAccess", "KubeConnection",

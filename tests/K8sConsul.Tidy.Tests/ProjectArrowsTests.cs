@@ -28,8 +28,8 @@ public sealed class ProjectArrowsTests
         ["Proxy"] = ["Contracts", "Fields.Generator", "Mesh", "Platform", "Telemetry", "Timing"],
         ["Server"] =
         [
-            "Acl", "Clustering", "Contracts", "Fields.Generator", "Formats", "Gossip", "Platform", "Raft", "State", "Storage", "Telemetry",
-            "Timing",
+            "Acl", "Clustering", "Contracts", "Fields.Generator", "Formats", "Gossip", "Platform", "Raft", "SnapshotStores", "State",
+            "Storage", "Telemetry", "Timing",
         ],
         ["Agent"] = ["Dns", "Formats", "Platform", "Server", "Telemetry", "Timing"],
         ["Cli"] = ["Agent", "Contracts", "Formats", "Proxy", "Telemetry", "TemplateRunner"],

@@ -26,13 +26,15 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
         ("replication", ReplicationCheck.Run),
         ("peerings", PeeringCheck.Run),
         ("gateways", GatewayCheck.Run),
+        (BackupCheck.Name, BackupCheck.Run),
         ("releases", ReleaseCheck.Run),
     ];
 
     public static IEnumerable<string> PartNames => _checks.Select(static check => check.Name);
 
     /// <summary>The parts that every datacenter has.</summary>
-    public static IEnumerable<string> UsualPartNames => PartNames.Where(static name => name != MigrationCheck.Name);
+    public static IEnumerable<string> UsualPartNames =>
+        PartNames.Where(static name => name is not (MigrationCheck.Name or BackupCheck.Name));
 
     /// <summary>
     /// Never <see cref="Severity.Notice"/>. A part that an older release does not report does not make the whole unknown.
@@ -112,6 +114,7 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
                 .. _checks
                     .Where(check => !skipped.Contains(check.Name, StringComparer.Ordinal))
                     .Where(check => check.Name != MigrationCheck.Name || observations.Migration is not null)
+                    .Where(check => check.Name != BackupCheck.Name || BackupCheck.Applies(observations))
                     .Select(check => (check.Name, check.Check(observations).With(reported[check.Name]))),
             ]);
     }

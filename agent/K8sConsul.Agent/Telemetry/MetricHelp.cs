@@ -23,6 +23,8 @@ internal static class MetricHelp
         "audit.lost_events" => "Events that the sinks of the audit log have lost since the start.",
         "autopilot.failure_tolerance" => "On the leader: the voters that may fail without a loss of the quorum.",
         "autopilot.healthy" => "On the leader: 1 if all servers are healthy, else 0.",
+        "backup.age" => "Seconds since this server took its newest backup, or since its start if it has none.",
+        "backup.copy_age" => "Seconds since this server took the newest backup that it has copied, or since its start if it has none.",
         "cache.entries_count" => "Responses in the agent's cache.",
         "cache.evict_expired" => "Responses that expired in the agent's cache.",
         "cache.fetch_error" => "Failed requests for the agent's cache.",

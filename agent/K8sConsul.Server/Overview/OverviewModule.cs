@@ -3,6 +3,7 @@ using K8sConsul.Api;
 using K8sConsul.Clustering.Serving;
 using K8sConsul.Raft;
 using K8sConsul.Server.Acl;
+using K8sConsul.Server.Backups;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.ConfigEntries;
 using K8sConsul.Server.Consensus;
@@ -27,7 +28,8 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
         ConfigEntryModule entries,
         CaModule ca,
         PeeringModule peering,
-        ReplicaModule replicas)
+        ReplicaModule replicas,
+        BackupModule backups)
     {
         RaftHostOptions raft = server.Options.Raft;
         var roles = new RoleHistory(id => cluster.Directory.FindById(id.Value!)?.Name ?? id.ToString(), raft.Tick, server.Time);
@@ -51,14 +53,15 @@ internal sealed class OverviewModule : IServerModule<OverviewModule>
 
         ServerVitals ReadVitals()
         {
+            ServerVitals own = vitals.Read() with { Backups = backups.ReportSaves(), BackupCopies = backups.ReportCopies() };
             if (cluster.Raft.View.Role != RaftRole.Leader)
             {
-                return vitals.Read();
+                return own;
             }
 
             StateSnapshot state = server.Store.Current;
             FeatureReport gateways = GatewayFindings.Of(state, hasOtherDatacenters: cluster.WideArea.Names.Count > 1);
-            return vitals.Read() with { Peerings = peering.Report(state), Gateways = gateways, Replicas = replicas.Monitor.Report() };
+            return own with { Peerings = peering.Report(state), Gateways = gateways, Replicas = replicas.Monitor.Report() };
         }
     }
 

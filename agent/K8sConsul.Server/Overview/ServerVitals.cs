@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using K8sConsul.Acl;
 using K8sConsul.Api.Memory;
+using K8sConsul.Server.Backups;
 using K8sConsul.Server.Reports;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Settings;
@@ -58,6 +59,14 @@ public record ServerVitals
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasStartedRecently { get; init; }
 
+    /// <summary>Null without <c>backup.path</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BackupReport? Backups { get; init; }
+
+    /// <summary>Null without <c>backup.copy_command</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BackupReport? BackupCopies { get; init; }
+
     /// <summary>The right to read <c>operator</c> includes <c>peering</c> and <c>mesh</c>, unless a rule denies them.</summary>
     internal static T VisibleTo<T>(T vitals, Authorizer authorizer)
         where T : ServerVitals => vitals with
@@ -91,6 +100,8 @@ public record ServerVitals
             Peerings = Peerings?.ToWire(),
             Gateways = Gateways?.ToWire(),
             Replicas = Replicas?.ToWire(),
+            Backups = Backups?.ToWire(),
+            BackupCopies = BackupCopies?.ToWire(),
             Joining = IsJoining,
             Auditing = IsAuditing,
             StartedRecently = HasStartedRecently,
@@ -142,6 +153,8 @@ public record ServerVitals
             Peerings = FeatureReport.FromWire(wire.Peerings),
             Gateways = FeatureReport.FromWire(wire.Gateways),
             Replicas = FeatureReport.FromWire(wire.Replicas),
+            Backups = BackupReport.FromWire(wire.Backups),
+            BackupCopies = BackupReport.FromWire(wire.BackupCopies),
             IsJoining = wire.Joining,
             IsAuditing = wire.Auditing,
             AllowsByDefault = wire.HasAllowsByDefault ? wire.AllowsByDefault : null,

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Reports;
 using K8sConsul.Server.Settings;
 using K8sConsul.State;
 using K8sConsul.State.Records;
@@ -36,7 +37,9 @@ internal sealed class VitalsReader(
         using var patience = new Deadline(_diskPatience, time, CancellationToken.None);
         try
         {
-            await _disk.QueueAsync(() => MeasureDisk(directory), patience.Token).WaitAsync(patience.Token).ConfigureAwait(false);
+            await _disk.QueueAsync(() => _size = DiskSize.Measure(Path.Combine(directory, "raft")), patience.Token)
+                .WaitAsync(patience.Token)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -103,24 +106,5 @@ internal sealed class VitalsReader(
 
         DiskSize size = _size;
         return new DiskUsage(size.TotalBytes, size.FreeBytes, raft.IsOutOfSpace, raft.IsDiskStalled);
-    }
-
-    private void MeasureDisk(string directory)
-    {
-        try
-        {
-            var drive = new DriveInfo(Path.GetFullPath(Path.Combine(directory, "raft")));
-            _size = new DiskSize(drive.TotalSize, drive.AvailableFreeSpace);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            _size = DiskSize.Unknown;
-        }
-    }
-
-    private sealed record DiskSize(long TotalBytes, long FreeBytes)
-    {
-        /// <summary>Readers take a size of 0 for a disk that cannot be queried.</summary>
-        public static DiskSize Unknown { get; } = new(0, 0);
     }
 }

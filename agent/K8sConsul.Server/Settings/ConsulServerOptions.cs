@@ -110,6 +110,9 @@ public sealed record ConsulServerOptions
     /// <summary>When this is null, the checks of nodes without an agent are only stored.</summary>
     public ExternalCheckOptions? ExternalChecks { get; init; }
 
+    /// <summary>When this is null, the server saves no backups.</summary>
+    public BackupOptions? Backup { get; init; }
+
     /// <summary>When this is null, the server cannot relay.</summary>
     public MigrationOptions? Migration { get; init; }
 

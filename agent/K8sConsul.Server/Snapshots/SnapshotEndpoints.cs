@@ -54,23 +54,35 @@ internal sealed class SnapshotEndpoints(
     private ApiResponse Save(ApiRequest request, CompressionLevel compression)
     {
         ReadFreshness now = IsStale(request) ? raft.Freshness : new ReadFreshness(KnownLeader: true, TimeSpan.Zero);
-        AppliedPoint point = raft.Applied;
-        if (point.State.IsUnloaded)
-        {
-            throw ConsensusException.Of(ConsensusFailure.Behind);
-        }
-
+        AppliedPoint point = LoadedPoint();
         SnapshotMeta meta = Describe(point);
         return new ApiResponse
         {
             ContentType = "application/x-gzip",
             SourceBytes = DownloadBytes,
-            Stream = async (output, stop) =>
-            {
-                await using var state = new EnumeratedStream(SnapshotWriter.Write(point.State));
-                await SnapshotArchiveWriter.WriteAsync(output, meta, state, time.GetUtcNow(), compression, stop).ConfigureAwait(false);
-            },
+            Stream = async (output, stop) => await WriteAsync(output, point, meta, compression, stop).ConfigureAwait(false),
         }.WithMeta(new ReadMeta(point.Last.Index.Value, now.KnownLeader, now.LastContact, Consistency: null));
+    }
+
+    /// <summary>Writes an archive of this server's current state. It passes over the state twice, on the caller's thread.</summary>
+    /// <exception cref="ConsensusException">The server is loading a snapshot.</exception>
+    internal Task WriteArchiveAsync(Stream output, CancellationToken cancellationToken)
+    {
+        AppliedPoint point = LoadedPoint();
+        return WriteAsync(output, point, Describe(point), CompressionLevel.Optimal, cancellationToken);
+    }
+
+    private AppliedPoint LoadedPoint()
+    {
+        AppliedPoint point = raft.Applied;
+        return point.State.IsUnloaded ? throw ConsensusException.Of(ConsensusFailure.Behind) : point;
+    }
+
+    private async Task WriteAsync(
+        Stream output, AppliedPoint point, SnapshotMeta meta, CompressionLevel compression, CancellationToken stop)
+    {
+        await using var state = new EnumeratedStream(SnapshotWriter.Write(point.State));
+        await SnapshotArchiveWriter.WriteAsync(output, meta, state, time.GetUtcNow(), compression, stop).ConfigureAwait(false);
     }
 
     internal static Need NeedOfSave(ApiRequest request) => IsStale(request) ? Need.StaleSnapshot : Need.ConsistentRead;

@@ -150,6 +150,7 @@ public sealed class SchemaKeyTests
         {
             _ when key.EndsWith(".local_bind_socket_path", StringComparison.Ordinal) => ["\"/x7\" local_bind_port = 0"],
             _ when key == "audit.sink" => ["{ x { path = \"x7\" } }"],
+            _ when key == "backup.copy_command" => ["[\"x7\", \"{file}\"]"],
             _ when key == "migration.source" => ["[\"http://127.0.0.7:7\"]"],
             _ when key == "dns_config.prefer" => ["{ x = \"node\" }"],
             _ when key == "connect.vault_credential_dirs" => ["[\"/x7\"]"],

@@ -43,6 +43,8 @@ internal static class GeneratedSettings
 
     private static readonly Dictionary<string, string[]> _chosen = Table(
         ("data_dir log_file pid_file ca_file ca_path cert_file key_file ui_dir ui_config/dir", _paths),
+        ("backup/path", Quoted("", "$DIR/file/below", "$DIR/a\\u0000b", "$DIR/data/raft/backups")),
+        ("backup/copy_command", ["[]", """["$DIR/absent"]""", """["$DIR/absent", "{file}"]""", """["", "{file}"]"""]),
         ("bind_addr client_addr serf_lan serf_wan", _bound),
         ("advertise_addr advertise_addr_wan", _advertised),
         ("addresses/http addresses/https addresses/dns addresses/grpc addresses/grpc_tls addresses/peering", _listeners),

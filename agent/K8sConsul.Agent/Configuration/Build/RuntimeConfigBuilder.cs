@@ -176,6 +176,7 @@ internal sealed partial class RuntimeConfigBuilder
             Peering = _settings.Section("peering").Flag("enabled") ?? false,
             ExternalChecks = ExternalChecks(),
             Migration = Migration(),
+            Backup = Backup(),
             BootstrapEntries = BootstrapEntries(),
         };
     }

@@ -48,6 +48,7 @@ internal static class UnbuiltFeatures
         new("raft_logstore.wal", "settings of the log store", Asks),
         new("raft_protocol", "this Raft protocol version (it speaks 3)", value => value is 1L or 2L),
         new("reporting", "reports on its use", Asks),
+        new("snapshot_agent", "the snapshot agent (servers save snapshots with backup.path)", Asks),
         new("tls.defaults.tls_ecdh_curves", Curves, Asks),
         new("tls.grpc.tls_ecdh_curves", Curves, Asks),
         new("tls.https.tls_ecdh_curves", Curves, Asks),

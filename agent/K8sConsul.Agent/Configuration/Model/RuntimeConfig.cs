@@ -137,6 +137,8 @@ public sealed record ServerConfig
 
     public MigrationConfig Migration { get; init; } = new();
 
+    public BackupConfig Backup { get; init; } = new();
+
     /// <summary>Config entries that the leader creates where they are missing.</summary>
     public IReadOnlyList<ConfigEntry> BootstrapEntries { get; init; } = [];
 }

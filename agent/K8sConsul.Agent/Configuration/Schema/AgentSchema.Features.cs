@@ -138,6 +138,16 @@ internal static partial class AgentSchema
                 Integer("max_checks", 1024),
                 Integer("success_before_passing", 1)),
             Section("migration", Key("source", _texts), Text("tls_server_name"), Text("token_file")),
+
+            // Ours alone: Consul Enterprise has a separate snapshot agent. BackupConfig has the defaults, so that a key that is set shows.
+            Section(
+                "backup",
+                Key("copy_command", _texts),
+                Text("copy_timeout"),
+                Text("interval"),
+                Integer("keep"),
+                Integer("keep_daily"),
+                Text("path")),
         ];
     }
 

@@ -1,14 +1,12 @@
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Server.Overview;
+using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
 
 /// <summary>Whether the servers can write their Raft logs.</summary>
 internal static class DiskCheck
 {
-    /// <summary>A tenth of a large disk is much more than the log and two snapshots need.</summary>
-    private const long LowBytesMax = 2L << 30;
-
     private const string FreeSpace = "Free space on the disk of the data directory, or enlarge it. Delete nothing below raft/.";
 
     public static PartStatus Run(Observations seen)
@@ -54,7 +52,7 @@ internal static class DiskCheck
                 "Check the disk and the kernel's log on that machine.");
         }
 
-        return disk.FreeBytes < Math.Min(disk.TotalBytes / 10, LowBytesMax)
+        return disk.FreeBytes < new DiskSize(disk.TotalBytes, disk.FreeBytes).LowBytes
             ? new Problem(
                 "disk-low", Severity.Degraded, $"Server {server} is low on disk space.", $"Its disk is nearly full: {free}", FreeSpace)
             : null;

@@ -96,6 +96,7 @@ public sealed class Preparation
     private PreparedSettings? Prepare(RestartSettings restart)
     {
         CheckPaths();
+        CheckBackupFolder();
         LogLevel level = PrepareLog();
         AgentTls? tls = PrepareTls();
         RefuseIf(NodeIdentity.FindError(_config.Identity));
@@ -131,12 +132,28 @@ public sealed class Preparation
             _config.Identity.DataDirectory,
             _config.Identity.PidFile,
             _config.Log.File,
+            _config.Server.Backup.Folder,
             .. HttpSettings.SocketPaths(_config),
             .. TlsFiles.Of(_config.Tls.Https, _config.Tls.InternalRpc, _config.Tls.Grpc),
         ];
         if (Array.Find(paths, static path => path.Contains('\0', StringComparison.Ordinal)) is { } invalid)
         {
             throw new AgentFailedException($"the path {GoText.Quote(invalid)} contains a null character");
+        }
+    }
+
+    /// <summary>A folder that cannot be written does not stop a server. The diagnosis reports it instead.</summary>
+    private void CheckBackupFolder()
+    {
+        if (_config.Server.Backup.Folder is not { Length: > 0 } folder || _config.Identity.DataDirectory is not { Length: > 0 } data)
+        {
+            return;
+        }
+
+        string raft = Path.GetFullPath(Path.Combine(data, "raft")) + Path.DirectorySeparatorChar;
+        if ((Path.GetFullPath(folder) + Path.DirectorySeparatorChar).StartsWith(raft, StringComparison.Ordinal))
+        {
+            throw new AgentFailedException("backup.path must not be in the folder raft of data_dir, which belongs to the Raft log");
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using K8sConsul.Agent.Backups;
 using K8sConsul.Agent.Checks.External;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Api;
@@ -68,6 +69,7 @@ internal static class ServerSettings
             Mesh = Mesh(config),
             ExternalChecks = ExternalChecks(config.Server.ExternalChecks, agent.Time),
             Migration = Migration(agent),
+            Backup = Backup(config.Server.Backup, agent.Time),
             Acl = AclSettings.Of(agent),
             CoordinatePeriod = config.Timing.CoordinateUpdatePeriod,
             Autopilot = new AutopilotRecord
@@ -113,6 +115,19 @@ internal static class ServerSettings
         string name = config.TlsServerName is "" ? $"server.{agent.Source.Datacenter}.{agent.Config.Tls.Domain}" : config.TlsServerName;
         Uri[] addresses = [.. config.Source.Select(static address => new Uri(address))];
         return new MigrationOptions(addresses, config.TokenFile, () => agent.Tls.HttpsClient(name));
+    }
+
+    private static BackupOptions? Backup(BackupConfig config, TimeProvider time)
+    {
+        if (config.Folder.Length == 0)
+        {
+            return null;
+        }
+
+        return new BackupOptions(Path.GetFullPath(config.Folder), config.Interval, config.Keep, config.KeepDaily)
+        {
+            CopyAsync = config.CopyCommand.Count == 0 ? null : new CopyCommand(config.CopyCommand, config.CopyTimeout, time).RunAsync,
+        };
     }
 
     private static ExternalCheckOptions? ExternalChecks(ExternalChecksConfig config, TimeProvider time)

@@ -1,5 +1,7 @@
+using System.Text;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Go;
+using K8sConsul.Posix;
 
 namespace K8sConsul.Agent.Membership.AutoJoin;
 
@@ -10,6 +12,14 @@ internal static class ForeignText
 
     /// <summary>Shorter words, such as <c>-o</c>, are no secrets, and hiding them would garble the text.</summary>
     private const int SecretLengthMin = 4;
+
+    /// <summary>The program, how it has ended, and its errors without its arguments.</summary>
+    public static string FailureOf(IReadOnlyList<string> command, CapturedProgram run)
+    {
+        // In --token=SECRET, a program may repeat only the value.
+        IEnumerable<string> secrets = command.Skip(1).SelectMany(static argument => argument.Split('=', 2)[1..].Append(argument));
+        return $"{command[0]}: {run.Status}: {Redacted(Encoding.UTF8.GetString(run.Errors), secrets)}";
+    }
 
     /// <returns>One bounded line, without the secrets.</returns>
     public static string Redacted(string text, IEnumerable<string> secrets)

@@ -28,10 +28,7 @@ internal static class JoinCommand
 
         if (!run.Status.IsSuccess)
         {
-            // In --token=SECRET, a program may repeat only the value.
-            IEnumerable<string> secrets = command[1..].SelectMany(static argument => argument.Split('=', 2)[1..].Append(argument));
-            string errors = ForeignText.Redacted(Encoding.UTF8.GetString(run.Errors), secrets);
-            throw new DiscoveryException($"{command[0]}: {run.Status}: {errors}");
+            throw new DiscoveryException(ForeignText.FailureOf(command, run));
         }
 
         return AddressesIn(Encoding.UTF8.GetString(run.Output));

@@ -112,6 +112,7 @@ public sealed class ClusterOverviewTests
     public void Vitals_survive_the_wire_and_only_their_turning_points_are_news()
     {
         ServerVitals vitals = Vitals() with { IsJoining = true, IsAuditing = true, AllowsByDefault = false, HasStartedRecently = true };
+        vitals = vitals with { Backups = new(_start, IsOverdue: false, "full"), BackupCopies = new(Newest: null, IsOverdue: true, "") };
         ServerReport report = Report(ServerRole.Leader, 9, contact: 0);
 
         Assert.Equivalent(vitals, ServerReport.FromWire((report with { Vitals = vitals }).ToWire()).Vitals, strict: true);

@@ -1,0 +1,50 @@
+using K8sConsul.Raft;
+using K8sConsul.Server.Modules;
+using K8sConsul.Server.Settings;
+using K8sConsul.Server.Snapshots;
+
+namespace K8sConsul.Server.Backups;
+
+/// <summary>This server's replica as the source of backups. It needs no token, and costs the leader one read index.</summary>
+internal sealed class RaftBackupSource(ConsulServerOptions options, ClusterParts cluster, SnapshotEndpoints snapshots) : IBackupSource
+{
+    /// <summary>File systems allow 255 bytes, which must hold the cluster ID and the time too.</summary>
+    private const int NodeNameLengthMax = 128;
+
+    /// <summary>With the cluster ID, a rebuilt cluster never prunes its predecessor's files. Servers may share a folder.</summary>
+    public static string NameOf(string nodeName, string nodeId, ClusterId id)
+    {
+        bool isPlain = nodeName.Length is > 0 and <= NodeNameLengthMax
+            && char.IsAsciiLetterOrDigit(nodeName[0])
+            && nodeName.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '.' or '_');
+        return $"{(isPlain ? nodeName : nodeId)}-{id}";
+    }
+
+    public async Task<string> NameAsync(CancellationToken cancellationToken) =>
+        NameOf(options.NodeName, options.NodeId, await cluster.Raft.History.Identified.WaitAsync(cancellationToken).ConfigureAwait(false));
+
+    public BackupSchedule Schedule(TimeSpan interval) =>
+        BackupSchedule.Of(interval, options.NodeId, cluster.Raft.View.Configuration.Servers.Select(static server => server.Id.Value!));
+
+    public async Task<string?> FindObstacleAsync(CancellationToken cancellationToken)
+    {
+        if (cluster.Raft.Quarantine.IsActive)
+        {
+            return "the server is quarantined, because its data differs from that of most servers";
+        }
+
+        if (cluster.Raft.View.Leader.IsNone)
+        {
+            return "the server knows no leader";
+        }
+
+        if (!await cluster.Gate.TryBecomeFreshAsync(cancellationToken).ConfigureAwait(false))
+        {
+            return "the server cannot catch up with a leader";
+        }
+
+        return cluster.Location.UsesSource ? "the server relays to HashiCorp's servers, which have the data" : null;
+    }
+
+    public Task WriteAsync(Stream output, CancellationToken cancellationToken) => snapshots.WriteArchiveAsync(output, cancellationToken);
+}
