@@ -27,6 +27,7 @@ data_dir = "/var/lib/k8s-consul"
 # server           = true
 # bootstrap_expect = 3
 # auto_encrypt { allow_tls = true }
+# backup { path = "/var/lib/k8s-consul-backups" }
 # tls {
 #   defaults {
 #     cert_file = "/etc/k8s-consul/tls/server.pem"
