@@ -47,6 +47,12 @@ public sealed class GeneratedStartTests
         }
     }
 
+    [Theory]
+    [InlineData("pid_file", "$DIR/data")]
+    [InlineData("addresses/http", "unix://$DIR/data")]
+    public async Task A_file_cannot_have_the_name_of_a_data_directory_that_does_not_exist_yet(string key, string path) =>
+        Assert.False(await IsValidOrFailsToStartAsync(isServer: true, [new GeneratedSetting(key, $"\"{path}\"")]));
+
     [Fact]
     public void Each_key_with_chosen_values_is_declared() => Assert.Empty(GeneratedSettings.UnknownKeys);
 

@@ -111,6 +111,7 @@ public sealed class MachineCheck
     {
         if (_config.Identity.PidFile is { Length: > 0 } path)
         {
+            RequireNoFolderOfData("pid_file", path);
             RequireFile("pid_file", path, AccessOnceDataDirectoryExists);
         }
     }
@@ -124,18 +125,28 @@ public sealed class MachineCheck
                 throw new AgentFailedException($"addresses: {path} exists, and is not a socket");
             }
 
+            RequireNoFolderOfData("addresses", path);
             Require("addresses", path, AccessOnceDataDirectoryExists(FolderOf(path)));
             UnixSocketFile.CheckOwner(path, HttpSettings.SocketAccess(_config));
         }
     }
 
-    /// <summary>The agent creates its data directory and the folders above it before it needs this one.</summary>
-    private int AccessOnceDataDirectoryExists(string folder)
+    private void RequireNoFolderOfData(string key, string path)
+    {
+        if (IsFolderOfData(Path.GetFullPath(path)))
+        {
+            throw new AgentFailedException($"{key}: {Path.GetFullPath(path)} is the data directory, or a folder above it");
+        }
+    }
+
+    private int AccessOnceDataDirectoryExists(string folder) =>
+        IsFolderOfData(folder) ? AccessOfCreatedFolder(folder) : WriteAccess.OfFolder(folder);
+
+    /// <summary>The agent creates its data directory and the folders above it before it opens other files.</summary>
+    private bool IsFolderOfData(string fullPath)
     {
         string data = _config.Identity.DataDirectory;
-        bool isCreated = data.Length > 0
-            && WithSeparator(Path.GetFullPath(data)).StartsWith(WithSeparator(folder), StringComparison.Ordinal);
-        return isCreated ? AccessOfCreatedFolder(folder) : WriteAccess.OfFolder(folder);
+        return data.Length > 0 && WithSeparator(Path.GetFullPath(data)).StartsWith(WithSeparator(fullPath), StringComparison.Ordinal);
 
         static string WithSeparator(string path) => Path.EndsInDirectorySeparator(path) ? path : path + Path.DirectorySeparatorChar;
     }
