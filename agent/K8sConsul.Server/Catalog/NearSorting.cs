@@ -30,7 +30,7 @@ internal static class NearSorting
             return rows;
         }
 
-        return [.. rows.OrderBy(row => Coordinate(state, nodeOf(row)) is { } place ? origin.DistanceTo(place) : TimeSpan.MaxValue)];
+        return [.. rows.OrderBy(row => Coordinate(state, nodeOf(row)) is { } to ? origin.NanosecondsTo(to) : double.PositiveInfinity)];
     }
 
     private static CoordinateRecord? Coordinate(StateSnapshot state, string node) =>

@@ -25,8 +25,9 @@ public sealed partial record CoordinateRecord
 
     public bool IsSame(CoordinateRecord other) => Vec.AsSpan().SequenceEqual(other.Vec) && this with { Vec = other.Vec } == other;
 
-    /// <summary>Estimated round-trip time between two coordinates.</summary>
-    public TimeSpan DistanceTo(CoordinateRecord other)
+    /// <summary>The estimated round-trip time between two coordinates, in whole nanoseconds as Consul compares it.</summary>
+    /// <returns>A finite number. A node may store any finite coordinate, so the result need not fit a <see cref="TimeSpan"/>.</returns>
+    public double NanosecondsTo(CoordinateRecord other)
     {
         double sum = 0;
         for (int i = 0; i < Vec.Length && i < other.Vec.Length; i++)
@@ -37,6 +38,7 @@ public sealed partial record CoordinateRecord
 
         double raw = Math.Sqrt(sum) + Height + other.Height;
         double adjusted = raw + Adjustment + other.Adjustment;
-        return TimeSpan.FromSeconds(adjusted > 0 ? adjusted : raw);
+        double nanoseconds = Math.Truncate((adjusted > 0 ? adjusted : raw) * 1e9);
+        return double.IsFinite(nanoseconds) ? nanoseconds : double.MaxValue;
     }
 }

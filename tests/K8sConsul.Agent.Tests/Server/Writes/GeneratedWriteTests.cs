@@ -67,8 +67,13 @@ public sealed class GeneratedWriteTests
 
     [Fact]
     [FullTier(Part.Faults)]
-    public async Task Extreme_values_in_each_field_are_refused_or_harmless() =>
-        await RunAsync(await _small.Value, Unseeded(_all.Concat(_ofAgent).SelectMany(RequestGenerator.WithEachExtreme)));
+    public Task Extreme_values_in_each_field_are_refused_or_harmless() => RunExtremesAsync(_all.Concat(_ofAgent));
+
+    /// <summary>The reads of other callers compute with these values.</summary>
+    [Fact]
+    [CiTier]
+    public Task Extreme_coordinates_are_refused_or_harmless() =>
+        RunExtremesAsync(_all.Where(declared => declared.Route.Path == "/v1/coordinate/update"));
 
     [Fact]
     [FullTier(Part.Faults)]
@@ -85,6 +90,13 @@ public sealed class GeneratedWriteTests
     {
         FreshSeed seed = FreshSeed.Take(fallback: 1_000_000);
         await RunAsync(await _large.Value, Seeded(_usingData, seed.Value, count: 150), replay: seed.Replay);
+    }
+
+    private static async Task RunExtremesAsync(IEnumerable<DeclaredExample> examples)
+    {
+        StartingState start = await (await _small.Value).WithEveryParameterAsync();
+        Assert.Contains(start.VariedReads, read => read.Target.Contains("/health/service/web?") && read.Target.Contains("near=big"));
+        await RunAsync(start, Unseeded(examples.SelectMany(RequestGenerator.WithEachExtreme)));
     }
 
     private static RequestCase Unchanged(DeclaredExample declared) => new(declared, []);

@@ -30,6 +30,9 @@ internal sealed class StartingState
     /// <summary>Reads that need no argument, and succeed on this state. No write may make one of them fail.</summary>
     public IReadOnlyList<GeneratedRequest> Listings { get; }
 
+    /// <summary>Further reads, which no write may make fail with an exception.</summary>
+    public IReadOnlyList<GeneratedRequest> VariedReads { get; private init; } = [];
+
     public ObjectGraph Objects => _objects.Value;
 
     public static async Task<StartingState> SmallAsync()
@@ -37,6 +40,9 @@ internal sealed class StartingState
         StateSnapshot state = Apply(await InitializeAsync(hasCa: true), Catalog(instances: 2).Concat(Keys(10)));
         return new StartingState(state, await FindListingsAsync(state));
     }
+
+    public async Task<StartingState> WithEveryParameterAsync() =>
+        new(State, Listings) { VariedReads = await ParameterReads.FindAsync(State) };
 
     /// <summary>It has no listings, which would take most of the time.</summary>
     public static async Task<StartingState> LargeAsync() =>

@@ -1,3 +1,4 @@
+using K8sConsul.Agent.Tests.Http.Reads;
 using K8sConsul.Agent.Tests.Requests;
 using K8sConsul.Api;
 using K8sConsul.Server.Coordinates;
@@ -48,6 +49,11 @@ internal sealed class WriteTrial
         {
             Reply reply = await _server.SendAsync(read);
             Assert.True(reply.Status < 500, $"after the write, {read} gets {reply}");
+        }
+
+        foreach (GeneratedRequest read in _start.VariedReads)
+        {
+            GeneratedReadTests.AssertExpected(read.Target, await _server.SendAsync(read));
         }
 
         StateChecks.AssertRestores(_server.State);

@@ -128,8 +128,10 @@ public sealed class StoreTests
     {
         var a = new CoordinateRecord { Node = "a", Vec = [3, 0, 0, 0, 0, 0, 0, 0], Height = 0.5, Adjustment = 0.25 };
         var b = new CoordinateRecord { Node = "b", Vec = [0, 4, 0, 0, 0, 0, 0, 0], Height = 0.5, Adjustment = 0.25 };
-        Assert.Equal(TimeSpan.FromSeconds(6.5), a.DistanceTo(b));
-        Assert.Equal(TimeSpan.FromSeconds(6), a.DistanceTo(b with { Adjustment = -100 }));
+        Assert.Equal(6.5e9, a.NanosecondsTo(b));
+        Assert.Equal(6e9, a.NanosecondsTo(b with { Adjustment = -100 }));
+        Assert.Equal(double.MaxValue, a.NanosecondsTo(b with { Height = double.MaxValue }));
+        Assert.Equal(double.MaxValue, a.NanosecondsTo(b with { Height = double.MinValue }));
     }
 
     private static StateSnapshot SnapshotReaderOf(StateSnapshot snapshot)
