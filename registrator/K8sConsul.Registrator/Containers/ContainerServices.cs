@@ -49,7 +49,12 @@ internal sealed class ContainerServices(ContainerOptions options, ContainerHost 
         string number = port.Number.ToString(CultureInfo.InvariantCulture);
         string name = metadata["name"].Length > 0 ? metadata["name"] : ImageName.BaseOf(container.Image);
         string id = $"{IdPrefixOf(container)}{number}{(port.IsUdp ? ":udp" : string.Empty)}";
-        string address = AddressOf(container, networkOwner, binding);
+
+        // Podman shows the published ports of a pod on each of its containers. Docker shows none on a container in another's network.
+        bool isPublished = !options.Internal && container.Bindings.GetValueOrDefault(port) is not null;
+        string address = !isPublished && networkOwner is { OwnAddress.Length: > 0 }
+            ? networkOwner.OwnAddress
+            : AddressOf(container, binding);
 
         // A published port exists only at the host's addresses.
         bool isOwnAddress = address.Length > 0 && (networkOwner ?? container).Addresses.Values.Contains(address, StringComparer.Ordinal);
@@ -66,13 +71,8 @@ internal sealed class ContainerServices(ContainerOptions options, ContainerHost 
         };
     }
 
-    private string AddressOf(Container container, Container? networkOwner, HostBinding? binding)
+    private string AddressOf(Container container, HostBinding? binding)
     {
-        if (networkOwner is { OwnAddress.Length: > 0 })
-        {
-            return networkOwner.OwnAddress;
-        }
-
         if (options.AddressLabel.Length > 0 && container.Labels.GetValueOrDefault(options.AddressLabel) is { Length: > 0 } labelled)
         {
             int slash = labelled.LastIndexOf('/');

@@ -169,10 +169,30 @@ public sealed class ContainerServicesTests
     [Fact]
     public void A_container_in_anothers_network_has_that_ones_address_unless_it_has_none()
     {
-        Container guest = Web with { NetworkMode = "container:fedcba", Addresses = new SortedDictionary<string, string>(StringComparer.Ordinal) };
+        Container guest = Web with
+        {
+            NetworkMode = "container:fedcba",
+            Addresses = new SortedDictionary<string, string>(StringComparer.Ordinal),
+            ExposedPorts = [new ContainerPort(80, "tcp")],
+            Bindings = new Dictionary<ContainerPort, HostBinding?>(),
+        };
         var services = new ContainerServices(new ContainerOptions(), Host);
         Assert.Equal("172.17.0.2", services.Of(guest, Web with { Id = "fedcba" }).Single().Address);
         Assert.Equal("10.0.0.9", services.Of(guest, guest with { Id = "fedcba", NetworkMode = "host" }).Single().Address);
+    }
+
+    /// <summary>Podman shows the pod's published ports on each of its containers.</summary>
+    [Theory]
+    [InlineData("", false, "10.0.0.9:8080")]
+    [InlineData("10.0.0.7", false, "10.0.0.7:8080")]
+    [InlineData("10.0.0.7", true, "172.17.0.2:80")]
+    public void A_published_port_of_a_pod_follows_the_usual_rules(string hostAddress, bool isInternal, string expected)
+    {
+        var services = new ContainerServices(new ContainerOptions { HostAddress = hostAddress, Internal = isInternal }, Host);
+
+        ServiceRegistration member = services.Of(Web with { NetworkMode = "container:fedcba" }, Web with { Id = "fedcba" }).Single();
+
+        Assert.Equal(expected, $"{member.Address}:{member.Port}");
     }
 
     [Theory]
