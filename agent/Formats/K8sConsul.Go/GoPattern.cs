@@ -25,13 +25,17 @@ public sealed class GoPattern
     public string Source { get; }
 
     /// <inheritdoc cref="GoRegex.TryCompile"/>
-    public static bool TryCompile(string pattern, [NotNullWhen(true)] out GoPattern? compiled, [NotNullWhen(false)] out string? error)
+    public static bool TryCompile(
+        string pattern,
+        [NotNullWhen(true)] out GoPattern? compiled,
+        [NotNullWhen(false)] out string? error,
+        PatternDialect dialect = PatternDialect.Stable)
     {
         ArgumentNullException.ThrowIfNull(pattern);
         compiled = null;
         try
         {
-            var parser = new PatternParser(pattern, captures: true);
+            var parser = new PatternParser(pattern, captures: true) { Dialect = dialect };
             compiled = new GoPattern(pattern, PatternCompiler.Compile(parser.Parse()), parser.GroupNames);
             error = null;
             return true;

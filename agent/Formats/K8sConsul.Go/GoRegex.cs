@@ -27,13 +27,17 @@ public sealed class GoRegex
     /// <summary>Checks and compiles a pattern. One that will be stored must also pass <see cref="PatternCompatibility"/>.</summary>
     /// <param name="pattern">In the syntax of Go's <c>regexp</c> package.</param>
     /// <param name="error">If it is invalid, Go's text, such as <c>error parsing regexp: missing closing ): `(`</c>.</param>
-    public static bool TryCompile(string pattern, [NotNullWhen(true)] out GoRegex? regex, [NotNullWhen(false)] out string? error)
+    public static bool TryCompile(
+        string pattern,
+        [NotNullWhen(true)] out GoRegex? regex,
+        [NotNullWhen(false)] out string? error,
+        PatternDialect dialect = PatternDialect.Stable)
     {
         ArgumentNullException.ThrowIfNull(pattern);
         regex = null;
         try
         {
-            regex = new GoRegex(PatternCompiler.Compile(new PatternParser(pattern).Parse()));
+            regex = new GoRegex(PatternCompiler.Compile(new PatternParser(pattern) { Dialect = dialect }.Parse()));
             error = null;
             return true;
         }
@@ -44,7 +48,7 @@ public sealed class GoRegex
         }
     }
 
-    /// <summary>An upper bound of the memory that the pattern retains once it is compiled. Matching adds nothing to it.</summary>
+    /// <summary>An upper bound of the memory that a compiled pattern of the stable dialect retains. Matching adds nothing to it.</summary>
     public static int SizeBytesOf(string pattern)
     {
         ArgumentNullException.ThrowIfNull(pattern);

@@ -15,6 +15,8 @@ internal enum PatternOperation : byte
     LineEnd,
     WordBoundary,
     NoWordBoundary,
+    AsciiWordBoundary,
+    NoAsciiWordBoundary,
     Save,
     Split,
 
@@ -86,6 +88,8 @@ internal readonly struct PatternInstruction
         PatternOperation.LineEnd => position == text.Length || text[position] == '\n',
         PatternOperation.WordBoundary => IsWord(text, position - 1) != IsWord(text, position),
         PatternOperation.NoWordBoundary => IsWord(text, position - 1) == IsWord(text, position),
+        PatternOperation.AsciiWordBoundary => IsAsciiWord(text, position - 1) != IsAsciiWord(text, position),
+        PatternOperation.NoAsciiWordBoundary => IsAsciiWord(text, position - 1) == IsAsciiWord(text, position),
         _ => throw new UnreachableException(),
     };
 
@@ -111,7 +115,10 @@ internal readonly struct PatternInstruction
         return Options.HasFlag(RepeatOptions.Lazy) ? (leave, again) : (again, leave);
     }
 
-    // Go counts only ASCII as word characters. Stored rules must keep their meaning, so this is the wider set of release 2.3.
+    private static bool IsAsciiWord(ReadOnlySpan<char> text, int index) =>
+        (uint)index < (uint)text.Length && (char.IsAsciiLetterOrDigit(text[index]) || text[index] == '_');
+
+    /// <summary>The wider set of <see cref="PatternDialect.Stable"/>.</summary>
     private static bool IsWord(ReadOnlySpan<char> text, int index)
     {
         if (index < 0 || index >= text.Length)

@@ -12,10 +12,10 @@ internal sealed partial class PatternParser
                 Assertion(PatternOperation.TextStart);
                 return;
             case 'b':
-                Assertion(PatternOperation.WordBoundary);
+                Assertion(FollowsGo ? PatternOperation.AsciiWordBoundary : PatternOperation.WordBoundary);
                 return;
             case 'B':
-                Assertion(PatternOperation.NoWordBoundary);
+                Assertion(FollowsGo ? PatternOperation.NoAsciiWordBoundary : PatternOperation.NoWordBoundary);
                 return;
             case 'z':
                 Assertion(PatternOperation.TextEnd);
@@ -72,8 +72,7 @@ internal sealed partial class PatternParser
         char kind = _pattern[_position + 1];
         if (kind is 'p' or 'P')
         {
-            set = RuneSet.Empty;
-            categories = ReadCategories(negated: kind == 'P');
+            (set, categories) = ReadUnicodeClass(negated: kind == 'P');
             return true;
         }
 
@@ -90,11 +89,15 @@ internal sealed partial class PatternParser
         }
 
         _position += 2;
-        set = char.IsAsciiLetterUpper(kind) ? perl.Complement() : perl;
+        set = char.IsAsciiLetterUpper(kind) ? Negate(perl) : perl;
         return true;
     }
 
-    private uint ReadCategories(bool negated)
+    /// <summary>Go adds the other cases before it negates. Otherwise <c>(?i)\W</c> matches <c>k</c>, a case of the Kelvin sign.</summary>
+    private RuneSet Negate(RuneSet set) => (FollowsGo && FoldsCase ? set.FoldCase() : set).Complement();
+
+    /// <summary>Reads the name of a category or a script.</summary>
+    private (RuneSet Set, uint Categories) ReadUnicodeClass(bool negated)
     {
         int start = _position;
         int nameStart = start + 2;
@@ -123,10 +126,21 @@ internal sealed partial class PatternParser
         }
 
         string name = _pattern[nameStart..nameEnd];
+        _position = end;
+        if (FollowsGo && UnicodeScripts.SetOf(name) is { } script)
+        {
+            return (negated ? Negate(script) : script, 0);
+        }
+
         uint categories = UnicodeCategories.MaskOf(name)
             ?? throw new GoRegexSyntaxException("invalid character class range", _pattern[start..end]);
-        _position = end;
-        return negated ? ~categories : categories;
+        if (negated && FollowsGo && FoldsCase)
+        {
+            // The result is no union of categories.
+            return (Negate(UnicodeCategories.SetOf(categories)), 0);
+        }
+
+        return (RuneSet.Empty, negated ? ~categories : categories);
     }
 
     private int ReadEscapedRune()
@@ -303,7 +317,7 @@ internal sealed partial class PatternParser
         RuneSet named = RuneSet.OfPosixName(negated ? name[1..] : name)
             ?? throw new GoRegexSyntaxException("invalid character class range", _pattern[_position..(end + 2)]);
         _position = end + 2;
-        set = negated ? named.Complement() : named;
+        set = negated ? Negate(named) : named;
         return true;
     }
 }

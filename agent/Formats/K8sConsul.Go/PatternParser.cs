@@ -66,6 +66,10 @@ internal sealed partial class PatternParser(string pattern, bool captures = fals
     /// <summary>The tree shows the pattern as it was written, without <see cref="PatternSimplifier"/>.</summary>
     public bool IsVerbatim { get; init; }
 
+    public PatternDialect Dialect { get; init; }
+
+    private bool FollowsGo => Dialect == PatternDialect.Go;
+
     public PatternNode.Group Parse()
     {
         if (_pattern.Length > GoRegex.LengthMax)
@@ -175,7 +179,8 @@ internal sealed partial class PatternParser(string pattern, bool captures = fals
     {
         int start = _position;
         ReadOnlySpan<char> rest = _pattern.AsSpan(start);
-        if (rest.StartsWith("(?P<", StringComparison.Ordinal) && rest.Length > 4)
+        string opening = FollowsGo && rest.StartsWith("(?<", StringComparison.Ordinal) ? "(?<" : "(?P<";
+        if (rest.StartsWith(opening, StringComparison.Ordinal) && rest.Length > opening.Length)
         {
             int end = rest.IndexOf('>');
             if (end < 0)
@@ -183,7 +188,7 @@ internal sealed partial class PatternParser(string pattern, bool captures = fals
                 throw new GoRegexSyntaxException("invalid named capture", _pattern[start..]);
             }
 
-            string name = rest[4..end].ToString();
+            string name = rest[opening.Length..end].ToString();
             if (name.Length == 0 || !name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_'))
             {
                 throw new GoRegexSyntaxException("invalid named capture", rest[..(end + 1)].ToString());

@@ -15,7 +15,7 @@ internal static class UnicodeCategories
 
     private static readonly Lazy<List<(int Low, int High, int Category)>> _runs = new(FindRuns);
 
-    /// <summary>The mask of a name such as <c>L</c> or <c>Lu</c>. Scripts (<c>Greek</c>) give null, as .NET has no data on them.</summary>
+    /// <summary>The mask of a name such as <c>L</c> or <c>Lu</c>. Null for any other, such as that of a script.</summary>
     public static uint? MaskOf(string name)
     {
         if (string.Equals(name, "Any", StringComparison.Ordinal))

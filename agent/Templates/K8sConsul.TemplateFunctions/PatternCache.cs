@@ -21,7 +21,7 @@ internal sealed class PatternCache
             }
         }
 
-        if (!GoPattern.TryCompile(source, out GoPattern? pattern, out string? error))
+        if (!GoPattern.TryCompile(source, out GoPattern? pattern, out string? error, PatternDialect.Go))
         {
             throw new TemplateFunctionException(error);
         }

@@ -69,7 +69,9 @@ internal sealed class TagTemplate
     }
 
     private static Predicate<string> Matching(string pattern) =>
-        GoRegex.TryCompile(pattern, out GoRegex? regex, out string? error) ? regex.IsMatch : throw new TemplateFunctionException(error);
+        GoRegex.TryCompile(pattern, out GoRegex? regex, out string? error, PatternDialect.Go)
+            ? regex.IsMatch
+            : throw new TemplateFunctionException(error);
 
     /// <summary>Empty when there is no good answer: a metadata service that is away must not keep a container out of the catalog.</summary>
     private static byte[] Get(HttpClient http, string url)

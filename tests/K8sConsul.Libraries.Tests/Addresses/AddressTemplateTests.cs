@@ -82,6 +82,7 @@ public sealed class AddressTemplateTests
     [InlineData("""{{ range . | include "name" "^lo$" }}{{ .Name }}={{ .SockAddr }} {{ end }}""", "lo=127.0.0.1/8 lo=::1 ")]
     [InlineData("""{{ range $i, $a := GetPublicInterfaces }}{{ if $i }},{{ end }}{{ $a.SockAddr.NetIP }}{{ end }}""", "8.8.4.4,2600::5")]
     [InlineData("""{{ with GetInterfaceIP "none" }}{{ . }}{{ else }}{{ GetPrivateIP }}{{ end }}""", "192.168.7.9")]
+    [InlineData("""{{ include "name" "^(?P<kind>[[:alpha:]]{2})$" . | len }} {{ include "name" "^(?'kind'lo)$" . | len }}""", "2 2")]
     [InlineData("""{{ $bonds := include "name" "bond" . }}{{ if $bonds }}some{{ else }}none{{ end }} {{ len $bonds }}""", "none 0")]
     [InlineData("""{{ or (GetInterfaceIP "none") (GetInterfaceIP "eth0") | printf "%s:8301" }}""", "10.1.2.3:8301")]
     [InlineData("""{{ slice . 2 4 | join "address" " " }} {{ slice . 2 | attr "name" }} {{ limit 1 nil }}""", "10.1.2.3 fe80::1 eth0 []")]

@@ -26,6 +26,8 @@ public sealed class HelperTests
 
     [Theory]
     [InlineData("{{\"foo123\" | regexMatch \"^foo[0-9]+$\"}}{{regexMatch \"^a$\" \"a\\n\"}}", "truefalse")]
+    [InlineData("{{`eu-west_1a.k8s` | regexReplaceAll `(?i)\\W+` `-`}}|{{sprig_regexFind `\\p{Han}+` `a北京`}}", "eu-west_1a-k8s|北京")]
+    [InlineData("{{`größe 1` | regexReplaceAll `\\b(?<first>\\w)` `<${first}>`}}", "<g>röß<e> <1>")]
     [InlineData("{{\"foobar\" | regexReplaceAll \"(o)(b)\" \"$2-$1\"}}", "fob-oar")]
     [InlineData("{{\"a1b22\" | regexReplaceAll \"(?P<d>[0-9]+)\" \"<${d}>\"}}|{{\"ab\" | regexReplaceAll \"(a)\" \"$1x\"}}", "a<1>b<22>|b")]
     [InlineData("{{\"baaac\" | regexReplaceAll \"a*\" \"x\"}}|{{\"é😀\" | regexReplaceAll \"\" \"-\"}}", "xbxcx|-é-😀-")]

@@ -47,6 +47,12 @@ internal static class AddressFilters
     private static Parts ByPattern(
         string what, string pattern, IReadOnlyList<InterfaceAddress> addresses, Func<InterfaceAddress, string> text)
     {
+        if (GoRegex.TryCompile(pattern, out GoRegex? regex, out _, PatternDialect.Go))
+        {
+            return Parts.Of(addresses, address => regex.IsMatch(text(address)));
+        }
+
+        // Release 2.4 knew only .NET's syntax, so configurations may use it.
         Regex compiled;
         try
         {
