@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using Microsoft.AspNetCore.Connections;
@@ -12,21 +11,26 @@ namespace K8sConsul.Agent.Http;
 
 /// <summary>
 /// The input of an HTTP/1 connection. It admits the head of a request while that arrives, because Kestrel collects megabytes of it before
-/// any handler runs. A head that arrives in one piece is not looked at.
+/// any handler runs. It also shows Kestrel the lines that <see cref="HeadRepair"/> has rewritten in place of those that have arrived.
 /// </summary>
-internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, TimeProvider time) : PipeReader, IDuplexPipe, IDisposable
+internal sealed class ArrivingHeads(PipeReader input, ExplainingWriter output, MemoryBudget budget, TimeProvider time)
+    : PipeReader, IDuplexPipe, IDisposable
 {
     /// <summary>Closing a connection with unread bytes resets it, and the caller would lose the refusal. So it may go on sending.</summary>
     private static readonly TimeSpan _discardTime = TimeSpan.FromSeconds(2);
 
-    private readonly PipeReader _input = transport.Input;
+    private readonly PipeReader _input = input;
     private readonly RequestMemory _memory = new(budget);
+    private readonly HeadRepair _repair = new();
 
     /// <summary>The request whose body is being read. Kestrel clears its target before it reads the next head.</summary>
     private IHttpRequestFeature? _served;
 
     /// <summary>The part of a head that Kestrel is parsing; empty at all other times.</summary>
     private ReadOnlySequence<byte> _parsing;
+
+    /// <summary>If <see cref="_parsing"/> is a repair, the end of the input that it stands for.</summary>
+    private SequencePosition? _replacedEnd;
 
     private long _parsedLines;
     private long _parsedLength;
@@ -35,37 +39,42 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
 
     public PipeReader Input => this;
 
-    public PipeWriter Output => transport.Output;
+    public PipeWriter Output => output;
 
     private ConnectionMemory? Connection { get; init; }
 
-    public static Func<ConnectionDelegate, ConnectionDelegate> Guard(MemoryBudget budget, TimeProvider time) => next => async connection =>
-    {
-        if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual("h2"u8) == true)
+    public static Func<ConnectionDelegate, ConnectionDelegate> Guard(MemoryBudget budget, KestrelRefusals refusals, TimeProvider time) =>
+        next => async connection =>
         {
-            await next(connection).ConfigureAwait(false);
-            return;
-        }
+            IDuplexPipe plain = connection.Transport;
+            using var heads = new ArrivingHeads(plain.Input, new ExplainingWriter(connection, plain.Output, refusals), budget, time)
+            {
+                Connection = connection.Features.Get<ConnectionMemory>(),
+            };
+            if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual("h2"u8) != true)
+            {
+                connection.Features.Set(heads);
+                connection.Transport = heads;
+            }
 
-        IDuplexPipe plain = connection.Transport;
-        using var heads = new ArrivingHeads(plain, budget, time) { Connection = connection.Features.Get<ConnectionMemory>() };
-        connection.Features.Set(heads);
-        connection.Transport = heads;
-        try
-        {
-            await next(connection).ConfigureAwait(false);
-        }
-        finally
-        {
-            connection.Transport = plain;
-        }
-    };
+            try
+            {
+                await next(connection).ConfigureAwait(false);
+            }
+            finally
+            {
+                connection.Transport = plain;
+                refusals.Forget(connection);
+            }
+        };
 
     /// <summary>The head is complete. From here on, a <see cref="RequestMemory"/> counts it.</summary>
     /// <param name="isFromProxy">The later heads on the connection of a proxy count against the share of proxies.</param>
     public void EndHead(IHttpRequestFeature request, bool isFromProxy)
     {
         _served = request;
+        _repair.BeginHead();
+        output.IsReadingHead = false;
         Connection?.SetIdle(isIdle: false);
         _parsedLines = 0;
         _parsedLength = 0;
@@ -88,6 +97,7 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
         }
 
         _served = null;
+        output.IsReadingHead = true;
         Connection?.SetIdle(isIdle: true);
         return ReadHeadAsync(cancellationToken);
     }
@@ -111,7 +121,9 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
             _parsing = default;
         }
 
-        _input.AdvanceTo(consumed, examined);
+        // A repair consists of complete lines, so Kestrel has either parsed all of it or refused the request.
+        _input.AdvanceTo(_replacedEnd ?? consumed, _replacedEnd ?? examined);
+        _replacedEnd = null;
     }
 
     public override void CancelPendingRead() => _input.CancelPendingRead();
@@ -130,6 +142,12 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
         }
 
         ReadResult read = await _input.ReadAsync(cancellationToken).ConfigureAwait(false);
+        if (_repair.FindReplacement(read.Buffer, out long replacedLength) is { } repaired)
+        {
+            _replacedEnd = read.Buffer.GetPosition(replacedLength);
+            read = new ReadResult(new ReadOnlySequence<byte>(repaired), read.IsCanceled, isCompleted: false);
+        }
+
         _parsing = read.Buffer;
         return read;
     }
@@ -151,13 +169,10 @@ internal sealed class ArrivingHeads(IDuplexPipe transport, MemoryBudget budget, 
 
     private async Task RefuseAsync(ApiRefusedException refused)
     {
-        string reason = refused.Status == 429 ? "Too Many Requests" : "Service Unavailable";
-        string response = FormattableString.Invariant($"HTTP/1.1 {refused.Status} {reason}\r\nContent-Type: {ApiResponse.TextType}\r\n")
-            + FormattableString.Invariant($"Content-Length: {refused.Message.Length}\r\nConnection: close\r\n\r\n{refused.Message}");
         using var limit = new CancellationTokenSource(_discardTime, time);
         try
         {
-            await Output.WriteAsync(Encoding.ASCII.GetBytes(response), limit.Token).ConfigureAwait(false);
+            await Output.WriteAsync(new HeadRefusal(refused.Status, refused.Message).ToBytes(), limit.Token).ConfigureAwait(false);
             await _input.CopyToAsync(Stream.Null, limit.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)

@@ -118,6 +118,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         {
             Allowance = new ConnectionAllowance(() => Options.ProxyConnectionsMax),
         };
+        var refusals = new KestrelRefusals(_loggers, _time, _logger);
         foreach (HttpEndpoint listener in listeners)
         {
             Action<ListenOptions> configure = listen =>
@@ -143,7 +144,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
                     listen.Use(new GrpcRefusal(_time).Guard);
                 }
 
-                listen.Use(ArrivingHeads.Guard(_budget, _time));
+                listen.Use(ArrivingHeads.Guard(_budget, refusals, _time));
             };
             if (listener.EndPoint is UnixDomainSocketEndPoint unix)
             {
@@ -160,7 +161,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         _kestrel = new KestrelServer(
             Microsoft.Extensions.Options.Options.Create(options),
             new KestrelTransport(transport, _time, _logger) { WaitForRoom = new AcceptPace(_budget.Pressure, _time).WaitAsync },
-            _loggers);
+            refusals);
         try
         {
             await _kestrel.StartAsync(this, cancellationToken).ConfigureAwait(false);
@@ -208,6 +209,11 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
 
     async Task IHttpApplication<HttpExchange>.ProcessRequestAsync(HttpExchange context)
     {
+        if (context.Http1Heads is null)
+        {
+            context.Request.RawTarget = HeadRepair.EncodeTarget(context.Request.RawTarget);
+        }
+
         IHttpResponseFeature response = context.Response;
         using RequestDeadlines? deadlines = RequestDeadlines.Start(context, Options.Timeouts, _time);
         context.Audited = Audit is null ? null : BeginAudit(Audit, context);

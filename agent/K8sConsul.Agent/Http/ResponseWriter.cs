@@ -30,6 +30,9 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
         if (response.IsEndless)
         {
             SetHeaders(context, response, options, wrapped);
+
+            // Otherwise nginx holds back the lines, and even the headers, until its buffer is full.
+            context.Response.Headers["X-Accel-Buffering"] = "no";
             await WriteEndlessAsync(context, response).ConfigureAwait(false);
             return response.Status;
         }

@@ -31,7 +31,7 @@ public sealed class RelayConformanceTests(ITestOutputHelper output)
         foreach (((string title, string real), (_, string ours)) in RecordedAnswers.Read(name).Zip(relayed))
         {
             IReadOnlyList<string> accepted = AcceptedDifference.Of(name, title)?.Lines ?? [];
-            (string Real, string Ours)[] all = [.. Exchanges(real).Zip(Exchanges(ours))];
+            (string Real, string Ours)[] all = [.. Difference.Exchanges(real).Zip(Difference.Exchanges(ours))];
             (string Real, string Ours)[] differing = [.. all.Where(pair => !Agree(pair.Real, pair.Ours, accepted))];
             string[] heads = [.. differing.Select(pair => string.Join(" => ", pair.Ours.Split('\n').Take(2)))];
             output.WriteLine($"{differing.Length} of {all.Length} responses differ: {title}");
@@ -53,9 +53,6 @@ public sealed class RelayConformanceTests(ITestOutputHelper output)
         () => Task.FromResult(source.Output.Split('\n').Count(line => line.Contains("node info", StringComparison.OrdinalIgnoreCase)) >= 3),
         () => source.Output,
         TimeSpan.FromMinutes(3));
-
-    private static IEnumerable<string> Exchanges(string transcript) =>
-        ("\n" + transcript).Split("\n--- ").Skip(1).Select(exchange => $"--- {exchange.TrimEnd('\n')}\n");
 
     private static bool Agree(string real, string ours, IReadOnlyList<string> accepted) =>
         ours == LaterReleases.WithoutAdditions(real) || Difference.Between(LaterReleases.Upgrade(real), ours).TrueForAll(accepted.Contains);

@@ -6,7 +6,7 @@ namespace K8sConsul.EndToEnd.Tests.BadInput;
 /// </summary>
 internal static class KnownDifferences
 {
-    private const string Kestrel = "our HTTP server refuses this before our code sees it: same meaning, no text";
+    private const string Kestrel = "our HTTP server refuses this before our code sees it: same meaning, another text";
     private const string Lenient = "our HTTP server lets this through, and nothing looks at it";
     private const string Strict = "our HTTP server refuses what Go's lets through; no client sends it";
     private const string Panic = "the real one's handler panics and drops the connection";
@@ -45,7 +45,7 @@ internal static class KnownDifferences
         ["path /v1/kv/%1"] = (400, 400, Kestrel),
         ["path v1/kv/a"] = (400, 400, Kestrel),
         ["path ?"] = (400, 400, Kestrel),
-        ["path *"] = (405, 400, Kestrel),
+        ["path *"] = (400, 400, Kestrel),
         ["path /v1/kv/\u00e9"] = (400, 404, Strict),
         ["path /v1/kv/\u00ff\u00fe"] = (400, 404, Strict),
         ["path http://elsewhere"] = (200, 301, "an address without a path is the root to us, and a detour to the root in Go"),

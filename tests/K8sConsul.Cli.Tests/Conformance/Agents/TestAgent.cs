@@ -45,6 +45,9 @@ internal sealed class TestAgent : IAsyncDisposable
     /// <summary>Where the requests of a script go, if not to this agent itself.</summary>
     public int? FrontPort { get; set; }
 
+    /// <summary>Whether <see cref="FrontPort"/> is that of a <see cref="ReverseProxy"/>.</summary>
+    public bool IsBehindProxy { get; set; }
+
     /// <summary>An index that transcripts rank as another one; see <see cref="OrderRegistrationsAsync"/>.</summary>
     public (ulong Index, ulong RanksAs) IndexAlias { get; private set; }
 

@@ -3,6 +3,10 @@ namespace K8sConsul.Conformance.Tests.Scripts;
 /// <summary>What a case answered otherwise: the lines only the real program has (<c>-</c>) and those only ours has (<c>+</c>).</summary>
 internal static class Difference
 {
+    /// <summary>Each request of a transcript with its response.</summary>
+    public static IEnumerable<string> Exchanges(string transcript) =>
+        ("\n" + transcript).Split("\n--- ").Skip(1).Select(exchange => $"--- {exchange.TrimEnd('\n')}\n");
+
     public static List<string> Between(string real, string ours)
     {
         string[] a = real.TrimEnd('\n').Split('\n');

@@ -135,7 +135,7 @@ internal sealed partial class Player
             Body(step),
             step.Chunked,
             step.Stream);
-        return (answer, started.Elapsed);
+        return (_agent.IsBehindProxy && !step.Elsewhere ? ReverseProxy.WithoutItsHeaders(answer) : answer, started.Elapsed);
     }
 
     private byte[]? Body(ScriptStep step)
@@ -218,7 +218,8 @@ internal sealed partial class Player
         foreach ((string name, string value) in answer.Headers.OrderBy(h => h.Key, StringComparer.OrdinalIgnoreCase))
         {
             // Lengths follow from bodies; the time is the time; who compresses what is stated in Testdata/README.md.
-            if (name.ToLowerInvariant() is not ("date" or "content-length" or "content-encoding" or "transfer-encoding"))
+            if (name.ToLowerInvariant() is not
+                ("date" or "content-length" or "content-encoding" or "transfer-encoding" or "x-accel-buffering"))
             {
                 text.Append(CultureInfo.InvariantCulture, $"{name}: {(IsAgeWithinCase(name, value) ? "0" : value)}\n");
             }

@@ -55,9 +55,10 @@ internal static class WireClient
         {
             head.Append("Transfer-Encoding: chunked\r\n");
         }
-        else if (body is not null || method is "PUT" or "POST")
+        else if (body is not null)
         {
-            head.Append(CultureInfo.InvariantCulture, $"Content-Length: {body?.Length ?? 0}\r\n");
+            // Like curl, a PUT without data has no length.
+            head.Append(CultureInfo.InvariantCulture, $"Content-Length: {body.Length}\r\n");
         }
 
         head.Append("\r\n");
