@@ -9,6 +9,10 @@ namespace K8sConsul.State.Commands;
 [Since(FormatVersion.Release24)]
 public sealed partial record RaiseFormatCommand : ChangeCommand
 {
+    /// <summary>It marks version 12 instead of 11.</summary>
+    [Since(FormatVersion.Release25)]
+    public bool IsRelease25 { get; init; }
+
     public override CommandType Type => CommandType.RaiseFormat;
 
     internal override CommandResult ApplyTo(StateTransaction transaction) => CommandResult.Done;

@@ -11,8 +11,8 @@ namespace K8sConsul.Agent.Audit;
 /// <param name="Omitted">The number of further targets.</param>
 internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitted)
 {
-    /// <summary>The operations of the largest transaction.</summary>
-    public const int ItemsMax = 128;
+    /// <summary>The operations of the largest transaction, with its check of settings.</summary>
+    public const int ItemsMax = 129;
 
     private const string Register = "register";
     private const string Deregister = "deregister";

@@ -49,6 +49,7 @@ internal static class EntryNames
     private static string Describe(TxnOperation operation) => operation switch
     {
         TxnKvOperation kv => $"{kv.Verb} key {kv.Entry.Key}",
+        TxnSettingsCheck settings => $"{settings.Verb} prefix {settings.Prefix}",
         TxnNodeOperation node => $"{node.Verb} node {node.Node.Node}",
         TxnServiceOperation service => $"{service.Verb} service {service.Service.Id}",
         TxnCheckOperation check => $"{check.Verb} check {check.Check.CheckId}",

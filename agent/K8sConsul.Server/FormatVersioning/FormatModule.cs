@@ -20,10 +20,11 @@ internal sealed partial class FormatModule(ServerContext server) : IServerModule
         return [new("/v1/operator/raft/raise-format", raise with { Parameters = [] }) { AddedInRelease = "2.4" }];
     }
 
-    /// <summary>PUT: responds with the format version that is in use afterwards.</summary>
+    /// <summary>PUT: responds with the format version that is in use afterwards. It is 11 while a server cannot read 12.</summary>
     private async ValueTask<ApiResponse> RaiseAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        var command = new RaiseFormatCommand();
+        bool allRead = await server.Formats.AllServersReadAsync(FormatVersion.Release25, cancellationToken).ConfigureAwait(false);
+        var command = new RaiseFormatCommand { IsRelease25 = allRead };
         FormatVersion version = command.RequiredVersion();
         string? warning = null;
         if (!server.Store.Current.Knows(version))

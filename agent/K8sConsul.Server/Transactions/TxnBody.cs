@@ -17,9 +17,12 @@ internal static class TxnBody
     /// <summary>As in Consul from 1.11 on; 1.8.7 allows 64.</summary>
     public const int OperationsMax = 128;
 
-    public static bool IsWrite(TxnOperation operation) => operation is TxnKvOperation
-        ? KvVerb.IsWrite(operation.Verb)
-        : operation.Verb is not CatalogVerb.Get;
+    public static bool IsWrite(TxnOperation operation) => operation switch
+    {
+        TxnKvOperation => KvVerb.IsWrite(operation.Verb),
+        TxnSettingsCheck => false,
+        _ => operation.Verb is not CatalogVerb.Get,
+    };
 
     /// <param name="datacenter">The datacenter for nodes that do not name one.</param>
     /// <exception cref="ApiRefusedException">
@@ -45,8 +48,15 @@ internal static class TxnBody
             throw ApiRefusedException.BadRequest("Failed to parse body: " + error.Message);
         }
 
-        // As in Consul, empty operations count toward the limit, although they do nothing.
-        if (given > OperationsMax)
+        // The check visits all keys of its prefix.
+        int checks = operations.Count(static operation => operation is TxnSettingsCheck);
+        if (checks > 1)
+        {
+            throw ApiRefusedException.BadRequest($"A transaction may have only one {TxnSettingsCheck.Name}");
+        }
+
+        // As in Consul, empty operations count toward the limit, although they do nothing. The check is free, so that it always fits.
+        if (given - checks > OperationsMax)
         {
             throw new ApiRefusedException(413, string.Create(
                 CultureInfo.InvariantCulture, $"Transaction contains too many operations ({given} > {OperationsMax})"));
@@ -131,10 +141,11 @@ internal static class TxnBody
         return kv ?? node ?? service ?? check;
     }
 
-    private static TxnKvOperation Kv(GoJsonValue body)
+    private static TxnOperation Kv(GoJsonValue body)
     {
         string verb = string.Empty;
         string ttl = string.Empty;
+        ulong? count = null;
         var entry = new KvRecord { Key = string.Empty };
         foreach ((string name, GoJsonValue value) in JsonDecode.Members(body, "TxnOp.KV", "api.KVTxnOp"))
         {
@@ -158,6 +169,9 @@ internal static class TxnBody
                 case "session":
                     entry = entry with { Session = JsonDecode.Text(value, "KVTxnOp.KV.Session") };
                     break;
+                case "count":
+                    count = JsonDecode.UInt(value, "KVTxnOp.KV.Count");
+                    break;
                 case "ttl":
                     ttl = JsonDecode.Text(value, "KVTxnOp.KV.TTL");
                     break;
@@ -168,6 +182,11 @@ internal static class TxnBody
             }
         }
 
+        if (count is not null && verb != TxnSettingsCheck.Name)
+        {
+            throw ApiRefusedException.BadRequest($"Only the verb {TxnSettingsCheck.Name} takes a Count, and not {GoText.Quote(verb)}");
+        }
+
         if (ttl.Length > 0)
         {
             // The leader sets the deadline.
@@ -176,7 +195,12 @@ internal static class TxnBody
                 : throw ApiRefusedException.BadRequest($"Only the verbs set and cas take a TTL, and not {GoText.Quote(verb)}");
         }
 
-        return verb == "get-or-empty" ? new TxnKvOperation(KvVerb.Get, entry) { OrEmpty = true } : new TxnKvOperation(verb, entry);
+        return verb switch
+        {
+            "get-or-empty" => new TxnKvOperation(KvVerb.Get, entry) { OrEmpty = true },
+            TxnSettingsCheck.Name => new TxnSettingsCheck(entry.Key, entry.ModifyIndex, count ?? 0),
+            _ => new TxnKvOperation(verb, entry),
+        };
     }
 
     private static TxnNodeOperation Node(GoJsonValue body, string datacenter)

@@ -5,6 +5,7 @@ using K8sConsul.Api.Json;
 using K8sConsul.Clustering.Serving;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Catalog;
 using K8sConsul.Server.Clocks;
 using K8sConsul.Server.Consensus;
@@ -58,6 +59,14 @@ public sealed class TxnEndpoints(
     private async ValueTask<ApiResponse> WriteAsync(ApiRequest request, List<TxnOperation> operations, CancellationToken cancellationToken)
     {
         List<TxnError> refused = Refuse(request.Authorizer, operations);
+
+        // A sync can do without the check, so the check is not worth the way back to release 2.4.
+        int check = operations.FindIndex(static operation => operation is TxnSettingsCheck);
+        if (refused.Count == 0 && check >= 0 && !store.Current.Knows(FormatVersion.Release25))
+        {
+            refused.Add(new TxnError(check, $"{TxnSettingsCheck.Name} needs a cluster that stores format version 12"));
+        }
+
         if (refused.Count > 0)
         {
             return Respond(request, new CommandResult { Errors = refused }, read: null);

@@ -14,6 +14,13 @@ internal static class TxnPermissions
     /// <returns>The reason why the token may not perform a KV operation; null if it may, and for all other operations.</returns>
     public static string? Refuse(Authorizer authorizer, TxnOperation operation)
     {
+        if (operation is TxnSettingsCheck { Prefix: var prefix })
+        {
+            return authorizer.MayBelow(AclAccess.Read, AclResource.Key, prefix)
+                ? null
+                : AclDenial.Refusal(authorizer, AclAccess.Read, AclResource.Key, prefix).Message;
+        }
+
         if (operation is not TxnKvOperation { Verb: not (KvVerb.Get or KvVerb.GetTree), Entry.Key: var key })
         {
             return null;

@@ -49,7 +49,7 @@ public sealed class AuditContentTests
 
         var targets = AuditTargets.Of("/v1/txn", Encoding.UTF8.GetBytes($"[{string.Join(',', Enumerable.Repeat(operation, 130))}]"));
 
-        Assert.Equal((128, 2, 256), (targets.Items.Count, targets.Omitted, targets.Items[0].Name.Length));
+        Assert.Equal((129, 1, 256), (targets.Items.Count, targets.Omitted, targets.Items[0].Name.Length));
     }
 
     [Theory]

@@ -42,7 +42,7 @@ public sealed class MixedHistoryTests : IDisposable
         Assert.Equal(1, await UseHistoryAsync(cluster));
         Assert.Equal(0, (await RunAsync(client, "kv put -message=through-2.3 app/port 1")).ExitCode);
         Assert.Contains("through-2.3", (await RunAsync(client, "kv history app/port")).Output, StringComparison.Ordinal);
-        Assert.Contains("; format version 11\n", (await RunAsync(first, "status")).Output, StringComparison.Ordinal);
+        Assert.Contains("; format version 12\n", (await RunAsync(first, "status")).Output, StringComparison.Ordinal);
         Assert.All(cluster.Servers, static server => Assert.DoesNotMatch("(?i)quarantin", server.Log));
     }
 
@@ -95,7 +95,7 @@ public sealed class MixedHistoryTests : IDisposable
     private Task<ShellResult> RunAsync(AgentProcess agent, string command) =>
         _shell.RunAsync("consul " + command, ("CONSUL_HTTP_ADDR", $"{agent.Address}:{agent.HttpPort}"));
 
-    private static async Task RestartAsync(Cluster cluster, string program, params AgentProcess[] servers)
+    internal static async Task RestartAsync(Cluster cluster, string program, params AgentProcess[] servers)
     {
         foreach (AgentProcess server in servers)
         {
@@ -107,7 +107,7 @@ public sealed class MixedHistoryTests : IDisposable
         }
     }
 
-    private static Task LeadAsync(AgentProcess server) => Eventually.TrueAsync(
+    internal static Task LeadAsync(AgentProcess server) => Eventually.TrueAsync(
         $"{server.Name} leads",
         async () =>
         {

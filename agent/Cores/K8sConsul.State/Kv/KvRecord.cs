@@ -29,6 +29,9 @@ public sealed partial record KvRecord
     /// <summary>Whether a session holds the key, or its flags say that it belongs to a lock, which may be free.</summary>
     public bool IsLock => IsHeld || LockFlags.Contains(Flags);
 
+    /// <summary>Whether the key is no lock, and no session wrote it last.</summary>
+    public bool IsSetting => !IsLock && LockIndex == 0;
+
     public bool IsSame(KvRecord other) =>
         LockIndex == other.LockIndex
         && Flags == other.Flags

@@ -38,6 +38,24 @@ internal sealed partial class StateTransaction
         return tree;
     }
 
+    /// <summary>The highest index and the number of the settings under a prefix.</summary>
+    public (ulong Index, ulong Count) KvSettings(string prefix)
+    {
+        ulong index = 0;
+        ulong count = 0;
+        foreach (KvRecord entry in Freeze(Schema.Kv, TableKey.Exact(prefix)))
+        {
+            Meter.Visit();
+            if (entry.IsSetting)
+            {
+                index = Math.Max(index, entry.ModifyIndex);
+                count++;
+            }
+        }
+
+        return (index, count);
+    }
+
     /// <summary>A plain write: whoever holds the key keeps it, and the lock count is what the request says.</summary>
     /// <param name="expiry">Null makes the key permanent. Call <see cref="RefuseExpiry"/> first.</param>
     public KvRecord KvSet(KvRecord entry, KvExpiry? expiry) => KvSet(entry, KvGet(entry.Key), expiry);

@@ -140,6 +140,7 @@ public sealed partial record TxnCommand(
         {
             "kv" => new TxnKvOperation(verb, KvRecord.Read(ref reader)),
             "kv-or-empty" => new TxnKvOperation(verb, KvRecord.Read(ref reader)) { OrEmpty = true },
+            TxnSettingsCheck.Name => TxnSettingsCheck.ReadObject(ref reader) with { Verb = verb },
             "node" => new TxnNodeOperation(verb, RegisterCommand.Read(ref reader).Node),
             "service" => new TxnServiceOperation(verb, CatalogCodec.ReadService(ref reader, string.Empty) ?? throw Missing()),
             "check" => new TxnCheckOperation(verb, CatalogCodec.ReadCheck(ref reader, string.Empty) ?? throw Missing()),

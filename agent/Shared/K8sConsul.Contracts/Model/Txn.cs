@@ -23,7 +23,10 @@ public sealed class TxnOperation
 
 public sealed class TxnKvOperation
 {
-    /// <summary>set, cas, lock, unlock, get, get-tree, check-index, check-session, check-not-exists, delete, delete-tree, delete-cas.</summary>
+    /// <summary>
+    /// set, cas, lock, unlock, get, get-tree, check-index, check-session, check-not-exists, check-settings, delete, delete-tree,
+    /// delete-cas.
+    /// </summary>
     public string Verb { get; set; } = string.Empty;
 
     public string Key { get; set; } = string.Empty;
@@ -43,6 +46,10 @@ public sealed class TxnKvOperation
     /// <summary>For set and cas: the key is deleted after this Go duration. Releases before 2.3 refuse any value but null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TTL { get; set; }
+
+    /// <summary>For check-settings: the number of settings under the prefix. Releases before 2.5 refuse any value but null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ulong? Count { get; set; }
 }
 
 public sealed class TxnNodeOperation

@@ -4,7 +4,7 @@ using K8sConsul.Server.Tests.Support;
 
 namespace K8sConsul.Server.Tests.KvHistory;
 
-/// <summary>When a cluster of whole agents begins to store format version 11.</summary>
+/// <summary>When a cluster of whole agents begins to store format version 11 or 12.</summary>
 [Collection(nameof(IdleClock))]
 public sealed class RaiseFormatTests(IdleClock clock) : IAsyncDisposable
 {
@@ -27,9 +27,9 @@ public sealed class RaiseFormatTests(IdleClock clock) : IAsyncDisposable
 
     /// <summary>Without its ledger, a data directory is as an earlier release has left it.</summary>
     [Theory]
-    [InlineData(Raise)]
-    [InlineData("/v1/kv/app/k?message=first")]
-    public async Task An_upgraded_cluster_keeps_its_format_until_it_is_raised_or_a_message_is_stored(string path)
+    [InlineData(Raise, FormatVersion.Release25)]
+    [InlineData("/v1/kv/app/k?message=first", FormatVersion.Release24)]
+    public async Task An_upgraded_cluster_keeps_its_format_until_it_is_raised_or_a_message_is_stored(string path, FormatVersion version)
     {
         ServerAgent server = await _servers.FormAsync(1);
         await server.StopAsync();
@@ -44,8 +44,30 @@ public sealed class RaiseFormatTests(IdleClock clock) : IAsyncDisposable
 
         Assert.Equal(200, (await server.CallAsync("PUT", path)).Status);
 
-        Assert.Equal(FormatVersion.Release24, server.Server.Store.Current.UsedVersion);
+        Assert.Equal(version, server.Server.Store.Current.UsedVersion);
+        Assert.Equal((200, "12"), await server.CallAsync("PUT", Raise));
+    }
+
+    [Fact]
+    public async Task It_is_raised_only_as_far_as_the_servers_allow()
+    {
+        ServerAgent server = await _servers.FormAsync(1, "max_format_version = 11");
+
         Assert.Equal((200, "11"), await server.CallAsync("PUT", Raise));
+    }
+
+    [Fact]
+    public async Task A_check_of_settings_never_raises_it()
+    {
+        const string Txn = """[{"KV": {"Verb": "check-settings", "Key": "app/", "Count": 0}}, {"KV": {"Verb": "set", "Key": "app/k"}}]""";
+        ServerAgent server = await _servers.FormAsync(1);
+
+        Assert.Equal(409, (await server.CallAsync("PUT", "/v1/txn", Txn)).Status);
+        Assert.Equal(409, (await server.CallAsync("PUT", "/v1/txn?message=first", Txn)).Status);
+        Assert.False(server.Server.Store.Current.Knows(FormatVersion.Release25));
+
+        await server.CallAsync("PUT", Raise);
+        Assert.Equal(200, (await server.CallAsync("PUT", "/v1/txn", Txn)).Status);
     }
 
     [Fact]

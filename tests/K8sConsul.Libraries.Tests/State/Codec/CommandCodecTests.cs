@@ -27,11 +27,12 @@ public sealed class CommandCodecTests
             6 => new RestoreCommand(records.Text(), random.Pick(RestoreStep.Begin, RestoreStep.Piece, RestoreStep.Commit), random.Bytes(random.Next(300))),
             7 => new AutopilotCommand(records.Autopilot(), random.Chance(50)),
             8 => new PreparedQueryCommand(random.Pick(PreparedQueryOperation.Create, PreparedQueryOperation.Delete, "bogus"), records.Query()),
-            _ => new TxnCommand(records.List<TxnOperation>(() => random.Next(4) switch
+            _ => new TxnCommand(records.List<TxnOperation>(() => random.Next(5) switch
             {
                 0 => new TxnKvOperation(random.Pick(KvVerb.Get, KvVerb.DeleteTree), records.Kv()),
                 1 => new TxnNodeOperation(random.Pick(CatalogVerb.Get, CatalogVerb.Cas), records.Node()),
                 2 => new TxnServiceOperation(CatalogVerb.Set, records.Service()),
+                3 => new TxnSettingsCheck(records.Text(), records.Number(), records.Number()),
                 _ => new TxnCheckOperation(CatalogVerb.DeleteCas, records.Check()),
             })),
         };
