@@ -1,6 +1,7 @@
 using System.Collections;
 using K8sConsul.Cli.Hints;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 using K8sConsul.Server.Consensus;
 
@@ -131,7 +132,9 @@ internal abstract class ClientCommand : Command
     {
         (T value, QueryMeta meta) = client.Send(request);
         NoteAge(meta);
-        NoteWarnings(meta, request.HasMessage);
+
+        // A transaction can be refused before the leader has looked at its message.
+        NoteWarnings(meta, request.HasMessage && value is not TxnResponse { Errors.Count: > 0 });
         return value;
     }
 

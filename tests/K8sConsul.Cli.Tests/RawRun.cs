@@ -10,18 +10,23 @@ internal static class RawRun
     /// <param name="line">The arguments, separated by spaces.</param>
     /// <param name="variables">More environment variables.</param>
     public static Task<RunResult> OfAsync(string address, string line, params (string Name, string Value)[] variables) =>
-        RunAsync(address, line, isTerminal: false, variables);
+        RunAsync(address, line, isTerminal: false, PatientTime.Instance, variables);
+
+    /// <summary>For a command that pauses between its attempts. The other methods would stretch each pause to a minute.</summary>
+    public static Task<RunResult> WithPausesAsync(string address, string line, params (string Name, string Value)[] variables) =>
+        RunAsync(address, line, isTerminal: false, PatientTime.ForLongDeadlines, variables);
 
     public static Task<RunResult> OnTerminalAsync(string address, string line, params (string Name, string Value)[] variables) =>
-        RunAsync(address, line, isTerminal: true, variables);
+        RunAsync(address, line, isTerminal: true, PatientTime.Instance, variables);
 
-    private static async Task<RunResult> RunAsync(string address, string line, bool isTerminal, (string Name, string Value)[] variables)
+    private static async Task<RunResult> RunAsync(
+        string address, string line, bool isTerminal, TimeProvider time, (string Name, string Value)[] variables)
     {
         Dictionary<string, string> environment = variables.ToDictionary(StringComparer.Ordinal);
         environment["CONSUL_HTTP_ADDR"] = address;
         using var output = new MemoryStream();
         using var error = new MemoryStream();
-        var terminal = new Terminal(output, error, () => Stream.Null, environment.GetValueOrDefault, PatientTime.Instance)
+        var terminal = new Terminal(output, error, () => Stream.Null, environment.GetValueOrDefault, time)
         {
             IsOutputTerminal = () => isTerminal,
         };

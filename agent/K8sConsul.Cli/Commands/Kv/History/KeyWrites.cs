@@ -25,8 +25,15 @@ internal sealed class KeyWrites
     /// <summary>An operation that is too large for any transaction stands alone. See <see cref="FitsTransaction"/>.</summary>
     public IReadOnlyList<List<TxnOperation>> Transactions { get; }
 
+    public bool IsOneTransaction => Transactions is [[var first, ..]] && FitsTransaction(first);
+
+    /// <summary>Whether both would write the same keys, and have read them at the same indexes.</summary>
+    public bool HasSameBasis(KeyWrites other) => Basis().SequenceEqual(other.Basis());
+
     /// <summary>The largest values do not fit in base64, and need a plain write.</summary>
     public static bool FitsTransaction(TxnOperation operation) => 1 + SizeOf(operation) <= BytesMax;
+
+    private IEnumerable<(string, ulong?)> Basis() => Changes.Select(static change => (change.Key, change.Current?.ModifyIndex));
 
     private static int BytesIfAlone(KeyChange change) => FitsTransaction(change.ToOperation()) ? 0 : change.Value?.Length ?? 0;
 

@@ -8,4 +8,7 @@ internal static class LockEntries
 {
     /// <inheritdoc cref="KvRecord.IsLock"/>
     public static bool IsLock(this KvPair entry) => entry.Session is { Length: > 0 } || LockFlags.Contains(entry.Flags);
+
+    /// <inheritdoc cref="KvRecord.IsSetting"/>
+    public static bool IsSetting(this KvPair entry) => !entry.IsLock() && entry.LockIndex == 0;
 }

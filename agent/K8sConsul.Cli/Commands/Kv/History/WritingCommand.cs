@@ -9,6 +9,12 @@ namespace K8sConsul.Cli.Commands.Kv.History;
 /// <summary>A command that shows a difference, and then writes it by check-and-set.</summary>
 internal abstract class WritingCommand : KeyCommand
 {
+    /// <summary>The index of an error of the check, which stands before the first write.</summary>
+    private const int CheckIndex = -1;
+
+    /// <summary>The index of an error of the whole request.</summary>
+    private const int NoIndex = -2;
+
     private readonly Flag<bool> _brief;
     private readonly Flag<bool> _dryRun;
     private readonly Flag<string> _message;
@@ -34,6 +40,8 @@ internal abstract class WritingCommand : KeyCommand
     /// <summary>Only a dry run may be stale, because a plan from old data would leave out the keys that have changed since.</summary>
     protected QueryOptions ReadOptions => IsDryRun ? Http.Query : QueryOptions.None;
 
+    private string Past => char.ToUpperInvariant(Participle[0]) + Participle[1..];
+
     protected void Show(KeyWrites writes)
     {
         foreach (KeyChange change in writes.Changes)
@@ -45,6 +53,18 @@ internal abstract class WritingCommand : KeyCommand
     /// <summary>Carries out writes that were shown, unless this is a dry run.</summary>
     /// <param name="scope">Follows the number of keys in the last message, such as "in app/".</param>
     protected int Write(ConsulClient client, KeyWrites writes, string scope)
+    {
+        if (StopBeforeWriting(writes) is { } code)
+        {
+            return code;
+        }
+
+        WriteOutcome outcome = Apply(client, writes, scope, check: null);
+        return outcome.Failure is null ? ReportSuccess(outcome.Done, scope) : ReportFailure(outcome);
+    }
+
+    /// <returns>The exit code of a dry run, or of writes that need <c>-split</c>. Null if they may be applied.</returns>
+    protected int? StopBeforeWriting(KeyWrites writes)
     {
         string count = KeyNames.Count(writes.Changes.Count);
         if (writes.Transactions.Count > 1 && !_split.Value)
@@ -59,78 +79,90 @@ internal abstract class WritingCommand : KeyCommand
             return ExitCode.Success;
         }
 
-        return Apply(client, writes, scope);
+        return null;
     }
 
+    /// <param name="check">An operation that goes before the writes, which must then be one transaction.</param>
     /// <remarks>
     /// Once it has written, the command goes on without the keys that are refused. The writes of a rollback can push versions out of the
     /// history, so its plan may be their last copy. But it deletes nothing after a refused write, which may be a key's new name.
     /// </remarks>
-    private int Apply(ConsulClient client, KeyWrites writes, string scope)
+    protected WriteOutcome Apply(ConsulClient client, KeyWrites writes, string scope, TxnOperation? check)
     {
         // The history then shows the transactions as one change, which can be undone as a whole.
         string? changeId = writes.Transactions.Count > 1 ? Guid.NewGuid().ToString("N") : null;
         int total = writes.Changes.Count;
-        int done = 0;
+        var outcome = new WriteOutcome();
         bool mayDelete = true;
         for (int i = 0; i < writes.Transactions.Count; i++)
         {
-            List<TxnOperation> operations = mayDelete ? writes.Transactions[i] : WithoutDeletions(writes.Transactions[i]);
-            while (operations.Count > 0 && TryWrite(client, operations, changeId, out bool isInDoubt) is [var first, ..] errors)
+            List<TxnOperation> operations = mayDelete ? writes.Transactions[i] : WithoutDeletions(writes.Transactions[i], outcome);
+            while (operations.Count > 0 && TryWrite(client, operations, check, changeId, out bool isInDoubt) is [var first, ..] errors)
             {
-                if (done == 0 && !isInDoubt)
+                List<TxnOperation> others = [.. operations.Where((_, index) => !errors.Exists(error => error.OpIndex == index))];
+                outcome.Refused.AddRange(operations.Except(others).Select(static operation => operation.KV!));
+                if (outcome.Done == 0 && !isInDoubt)
                 {
-                    return Fail($"{FailedText}: {first.What}");
+                    outcome.IsCheckRefused = first.OpIndex == CheckIndex;
+                    outcome.Failure = $"{FailedText}: {first.What}";
+                    return outcome;
                 }
 
-                List<TxnOperation> others = [.. operations.Where((_, index) => !errors.Exists(error => error.OpIndex == index))];
                 if (others.Count == operations.Count)
                 {
-                    NameKeys(isInDoubt ? "Perhaps" : "Not", operations);
-                    NameKeys("Not", writes.Transactions.Skip(i + 1).SelectMany(static later => later));
+                    NameKeys(isInDoubt ? "Perhaps" : "Not", operations, outcome);
+                    NameKeys("Not", writes.Transactions.Skip(i + 1).SelectMany(static later => later), outcome);
                     string doubt = isInDoubt ? $", and perhaps {operations.Count} more" : string.Empty;
-                    int code = Fail($"Error! The {Noun} {scope} stopped after {done} of {total} keys{doubt}: {first.What}");
-                    Terminal.Hint("Run the command again for the remaining keys.");
-                    return code;
+                    outcome.Failure = $"Error! The {Noun} {scope} stopped after {outcome.Done} of {total} keys{doubt}: {first.What}";
+                    outcome.HasStoppedHalfway = true;
+                    return outcome;
                 }
 
-                errors.ForEach(error => Terminal.Error($"Error! {error.What}"));
+                outcome.Details.AddRange(errors.Select(static error => $"Error! {error.What}"));
                 mayDelete &= operations.Except(others).All(IsDeletion);
-                operations = mayDelete ? others : WithoutDeletions(others);
+                operations = mayDelete ? others : WithoutDeletions(others, outcome);
             }
 
-            done += operations.Count;
+            outcome.Done += operations.Count;
         }
 
-        string past = char.ToUpperInvariant(Participle[0]) + Participle[1..];
-        if (done < total)
-        {
-            return Fail($"Error! {past} only {done} of {total} keys {scope}");
-        }
+        outcome.Failure = outcome.Done < total ? $"Error! {Past} only {outcome.Done} of {total} keys {scope}" : null;
+        return outcome;
+    }
 
-        Terminal.Print($"Success! {past} {KeyNames.Count(done)} {scope}.");
+    protected int ReportSuccess(int keys, string scope)
+    {
+        Terminal.Print($"Success! {Past} {KeyNames.Count(keys)} {scope}.");
         return ExitCode.Success;
+    }
+
+    protected int ReportFailure(WriteOutcome outcome)
+    {
+        outcome.Details.ForEach(line => Terminal.Error(line));
+        int code = Fail(outcome.Failure!);
+        if (outcome.HasStoppedHalfway)
+        {
+            Terminal.Hint("Run the command again for the remaining keys.");
+        }
+
+        return code;
     }
 
     private static bool IsDeletion(TxnOperation operation) => operation.KV!.Verb == KeyChange.DeleteVerb;
 
-    private List<TxnOperation> WithoutDeletions(List<TxnOperation> operations)
+    private List<TxnOperation> WithoutDeletions(List<TxnOperation> operations, WriteOutcome outcome)
     {
-        NameKeys("Not", operations.Where(IsDeletion));
+        NameKeys("Not", operations.Where(IsDeletion), outcome);
         return operations.FindAll(static operation => !IsDeletion(operation));
     }
 
-    private void NameKeys(string outcome, IEnumerable<TxnOperation> operations)
-    {
-        foreach (TxnOperation operation in operations)
-        {
-            Terminal.Error($"{outcome} {Participle}: {PrintableText.Line(operation.KV!.Key)}");
-        }
-    }
+    private void NameKeys(string adverb, IEnumerable<TxnOperation> operations, WriteOutcome outcome) =>
+        outcome.Details.AddRange(operations.Select(operation => $"{adverb} {Participle}: {PrintableText.Line(operation.KV!.Key)}"));
 
     /// <summary>Sets <paramref name="isInDoubt"/> if a request has failed in a way that does not tell whether it was applied.</summary>
-    /// <returns>Empty after a success. An error of the whole request has the index of no operation.</returns>
-    private List<TxnError> TryWrite(ConsulClient client, List<TxnOperation> transaction, string? changeId, out bool isInDoubt)
+    /// <returns>Empty after a success. An error has the index of its write, <see cref="CheckIndex"/> or <see cref="NoIndex"/>.</returns>
+    private List<TxnError> TryWrite(
+        ConsulClient client, List<TxnOperation> transaction, TxnOperation? check, string? changeId, out bool isInDoubt)
     {
         isInDoubt = false;
         TxnKvOperation? large = transaction is [var only] && !KeyWrites.FitsTransaction(only) ? only.KV : null;
@@ -138,7 +170,10 @@ internal abstract class WritingCommand : KeyCommand
         {
             if (large is null)
             {
-                return Receive(client, TxnApi.Apply(transaction).WithMessage(_message.Value).With("change-id", changeId)).Errors ?? [];
+                ConsulRequest<TxnResponse> request = TxnApi.Apply(check is null ? transaction : [check, .. transaction]);
+                List<TxnError> errors = Receive(client, request.WithMessage(_message.Value).With("change-id", changeId)).Errors ?? [];
+                int before = check is null ? 0 : 1;
+                return errors.ConvertAll(error => new TxnError { OpIndex = error.OpIndex - before, What = error.What });
             }
 
             // The route for a TTL refuses the change ID before release 2.4. A message needs that release anyway.
@@ -147,11 +182,16 @@ internal abstract class WritingCommand : KeyCommand
                 ? []
                 : [new TxnError { What = $"failed to set key {GoText.Quote(large.Key)}, index is stale" }];
         }
+        catch (ConsulException failure) when (check is not null && failure.StatusCode is 400 or 413)
+        {
+            // Older servers do not know the fields of the check, and it may take the request beyond a limit.
+            return [new TxnError { OpIndex = CheckIndex, What = failure.MessageWithBody }];
+        }
         catch (ConsulException failure)
         {
             isInDoubt = failure.StatusCode is < 400 or >= 500 && failure.Code != RefusalCode.UpgradeRequired;
             string subject = large is null ? string.Empty : $"failed to set key {GoText.Quote(large.Key)}: ";
-            return [new TxnError { OpIndex = -1, What = subject + failure.MessageWithBody }];
+            return [new TxnError { OpIndex = NoIndex, What = subject + failure.MessageWithBody }];
         }
     }
 

@@ -8,7 +8,7 @@ using K8sConsul.State.Records;
 
 namespace K8sConsul.Cli.Commands.Kv.Sync;
 
-internal sealed class SyncCommand : WritingCommand
+internal sealed partial class SyncCommand : WritingCommand
 {
     /// <summary>The exit code of <c>-check</c> for a prefix that differs.</summary>
     private const int Drift = 2;
@@ -39,10 +39,10 @@ internal sealed class SyncCommand : WritingCommand
         Usage: consul kv sync [options] SOURCE PREFIX
 
           Makes the keys below a prefix equal to the files of a directory. The command
-          shows the difference, and then writes it in one transaction. It changes
-          nothing if one of those keys changes meanwhile. Values keep their bytes.
-          Locks and the keys of sessions are left as they are, and the files of Git and
-          of editors are skipped.
+          shows the difference, and then writes it in one transaction. If other
+          settings of the prefix change meanwhile, it tries again. Values keep their
+          bytes. Locks and the keys of sessions are left as they are, and the files of
+          Git and of editors are skipped.
 
               $ consul kv sync -prune -message="$(git rev-parse HEAD)" ./settings app/
 
@@ -113,19 +113,31 @@ internal sealed class SyncCommand : WritingCommand
             return Fail($"{FailedText}: {failure.Message}");
         }
 
-        List<KvPair> present = Read(client, KvApi.List(prefix, ReadOptions));
-        present.RemoveAll(entry => exclusions.Covers(entry.Key[prefix.Length..]) || source.Skips(entry.Key[prefix.Length..]));
-        var plan = new SyncPlan(prefix, source.Keys, present, ReadExpiring(client, prefix), _prune.Value);
-        if (plan.Writes.Changes.FirstOrDefault(static change => change.Current is null) is { } missing && IsDryRun)
+        Reading reading = ReadPrefix();
+        if (reading.Plan.Writes.Changes.FirstOrDefault(static change => change.Current is null) is { } missing && IsDryRun)
         {
             // A list leaves out what the token may not read, whereas the request for one such key fails.
             Receive(client, KvApi.Get(missing.Key, ReadOptions));
         }
 
-        return !_allowWipe.Value && FindAccident(source, plan, prefix) is { } accident
-            ? Fail($"{FailedText}: {accident}. If that is intended, add -allow-wipe")
-            : Finish(client, plan, Shown(prefix));
+        if (reading.Accident is { } accident)
+        {
+            return RefuseAccident(accident);
+        }
+
+        return Present(reading.Plan, Shown(prefix)) ?? WriteUntilEqual(client, reading, ReadPrefix, $"in {Shown(prefix)}");
+
+        Reading ReadPrefix()
+        {
+            List<KvPair> present = Read(client, KvApi.List(prefix, ReadOptions));
+            var check = SettingsCheck.Of(prefix, present);
+            present.RemoveAll(entry => exclusions.Covers(entry.Key[prefix.Length..]) || source.Skips(entry.Key[prefix.Length..]));
+            var plan = new SyncPlan(prefix, source.Keys, present, ReadExpiring(client, prefix), _prune.Value);
+            return new Reading(present, check, plan, _allowWipe.Value ? null : FindAccident(source, plan, prefix));
+        }
     }
+
+    private int RefuseAccident(string accident) => Fail($"{FailedText}: {accident}. If that is intended, add -allow-wipe");
 
     /// <summary>A failed checkout or a wrong prefix looks like a source from which all settings were removed.</summary>
     /// <returns>Null if nothing suggests such a mistake.</returns>
@@ -209,8 +221,10 @@ internal sealed class SyncCommand : WritingCommand
         return keys;
     }
 
+    /// <summary>Shows the difference and the warnings.</summary>
     /// <param name="prefix">As the user types it.</param>
-    private int Finish(ConsulClient client, SyncPlan plan, string prefix)
+    /// <returns>The exit code, or null if there is something to write.</returns>
+    private int? Present(SyncPlan plan, string prefix)
     {
         Show(plan.Writes);
         if (plan.FreeLocks.Count > 0 && _prune.Value)
@@ -254,7 +268,7 @@ internal sealed class SyncCommand : WritingCommand
                 Terminal.Print($"The sync deletes {KeyNames.Count(plan.Surplus.Count)}.");
             }
 
-            return Write(client, plan.Writes, $"in {prefix}");
+            return null;
         }
 
         Terminal.Print($"Nothing to sync: no {(differing == 0 ? "key" : "other key")} of the source differs in {prefix}.");

@@ -35,7 +35,7 @@ internal sealed class SyncPlan
         KvPair[] surplus =
         [
             .. others.Values
-                .Where(entry => !entry.IsLock() && entry.LockIndex == 0 && !(entry.Value is null or [] && folders.Contains(entry.Key)))
+                .Where(entry => entry.IsSetting() && !(entry.Value is null or [] && folders.Contains(entry.Key)))
                 .OrderBy(static entry => entry.Key, StringComparer.Ordinal),
         ];
         Surplus = Array.ConvertAll(surplus, static entry => entry.Key);
