@@ -156,9 +156,13 @@ public static class AgentCanary
         };
     }
 
-    /// <summary>One young pod is no obstacle, because it becomes the canary.</summary>
-    private static int SettledSeconds(ObservedAgents observed) =>
-        SettledSeconds(observed.Pods, exceptions: Math.Max(1, observed.Nodes / NodesPerYoungPod));
+    /// <summary>One young pod is no obstacle, because it becomes the canary, unless Kubernetes is replacing another one.</summary>
+    private static int SettledSeconds(ObservedAgents observed)
+    {
+        bool isReplacing = !observed.IsCurrent || observed.Missing > 0
+            || observed.Pods.Any(static pod => pod.Trouble == AgentTrouble.None && (!pod.IsReady || pod.IsOutdated));
+        return SettledSeconds(observed.Pods, exceptions: Math.Max(isReplacing ? 0 : 1, observed.Nodes / NodesPerYoungPod));
+    }
 
     /// <summary>How long these pods have been ready. One that has crashed does not count, because the change may repair it.</summary>
     private static int SettledSeconds(IEnumerable<AgentPod> pods, int exceptions) => pods
