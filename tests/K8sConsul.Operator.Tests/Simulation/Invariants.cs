@@ -16,6 +16,7 @@ internal sealed class Invariants(World world)
     private readonly Dictionary<bool, DateTime> _lastContained = new() { [true] = world.Now, [false] = world.Now };
 
     private bool _wasReady;
+    private bool _hasProvenTemplate;
 
     /// <summary>Whether every acknowledged write is on a volume that stays, or that a pod keeps from being deleted.</summary>
     public bool KeepsData => world.Volumes.Exists(volume => volume.Data.Index >= Math.Max(1, world.Consul.Acknowledged)
@@ -53,7 +54,9 @@ internal sealed class Invariants(World world)
     /// <remarks>While a node is not well, the quorum may need a server that has it.</remarks>
     public void CheckSpread()
     {
-        bool isExcused = !_wasReady || world.HadMistake;
+        // A cluster that is created with a bad template has no proven one.
+        _hasProvenTemplate |= world.Cluster.Status?.Phase == "Ready" && !world.Pods.Any(FailsLate);
+        bool isExcused = !_hasProvenTemplate || world.HadMistake;
         foreach (bool ofServers in (bool[])[true, false])
         {
             SimulatedPod[] failing = [.. world.Pods.Where(pod => pod.IsServer == ofServers && FailsLate(pod))];
