@@ -97,6 +97,9 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
         // After the pods: a claim is created before its pod, so a listed pod without a listed claim has none.
         ResourceList<V1PersistentVolumeClaim> claims =
             await source.ListAsync(KubeResources.PersistentVolumeClaims, inNamespace, Selection.All, cancellation);
+        V1ConfigMap? saved = servers is null && pods.Count > 0
+            ? await api.GetAsync(KubeResources.ConfigMaps, inNamespace, SavedTemplate.NameOf(layout), cancellation)
+            : null;
         return new ClusterState
         {
             Layout = layout,
@@ -105,6 +108,7 @@ public sealed class ClusterReader(KubeApi api, IConsulGateway consul, TimeProvid
             Agents = agents,
             StoredServerRollout = StoredRollout.Of(servers?.Metadata),
             StoredAgentRollout = StoredRollout.Of(agents?.Metadata),
+            SavedServerTemplate = SavedTemplate.Of(saved, pods),
             ServerPods = [.. pods.Where(pod => OrdinalOf(pod, layout) is not null).OrderBy(pod => OrdinalOf(pod, layout))],
             Claims = [.. claims.Items.Where(claim => Ownership.OrdinalOf(claim, layout) is not null)],
         };

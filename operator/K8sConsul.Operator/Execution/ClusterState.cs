@@ -21,6 +21,9 @@ public sealed record ClusterState
 
     public StoredRollout? StoredAgentRollout { get; init; }
 
+    /// <summary>Null while the StatefulSet exists.</summary>
+    public SavedTemplate? SavedServerTemplate { get; init; }
+
     /// <summary>The template that all servers are to get. During a rollout, the StatefulSet may have the proven one instead.</summary>
     public V1PodTemplateSpec? ServerTemplate => StoredServerRollout?.Next ?? Servers?.Spec.Template;
 

@@ -19,6 +19,9 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
 
     public ConfigMaps ConfigMaps => new(Name, new[] { Template, Rollout?.Proven }.OfType<V1PodTemplateSpec>(), Pods);
 
+    /// <summary>What the pods have, if the operator has deleted the workload to create it again.</summary>
+    protected virtual SavedTemplate? Saved => null;
+
     public abstract V1PodTemplateSpec TemplateOf(T workload);
 
     /// <summary>Identifies the wanted template of a workload.</summary>
@@ -50,9 +53,16 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
             return progress is null ? null : Rollout! with { Progress = progress, Next = TemplateOf(wanted) };
         }
 
-        if (Live is null || first is null || hash == Rollout?.ProvenHash)
+        if (first is null || hash == Rollout?.ProvenHash)
         {
             return null;
+        }
+
+        if (Live is null)
+        {
+            return Saved is { } saved && saved.Hash != hash
+                ? new StoredRollout(first, saved.Hash, WithoutRestart(saved.Template), TemplateOf(wanted))
+                : null;
         }
 
         if (isEstablished)
@@ -103,6 +113,8 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
 internal sealed record ServerWorkload(ClusterState State) : Workload<V1StatefulSet>(
     KubeResources.StatefulSets, State.Layout.ServersName, State.Servers, State.StoredServerRollout, State.ServerPods)
 {
+    protected override SavedTemplate? Saved => State.SavedServerTemplate;
+
     public override V1PodTemplateSpec TemplateOf(V1StatefulSet workload) => workload.Spec.Template;
 
     public override string HashOf(V1StatefulSet workload) => workload.Metadata.Annotation(Recovery.BaseTemplateAnnotation) ?? "";

@@ -44,10 +44,10 @@ public sealed partial record StoredRollout(Rollout Progress, string ProvenHash, 
         {
             return null;
         }
-
-        static bool IsWhole(V1PodTemplateSpec? template) => template is { Metadata: not null, Spec.Containers: { } containers }
-            && containers.Any(it => it?.Name == PodParts.AgentContainer);
     }
+
+    public static bool IsWhole(V1PodTemplateSpec? template) => template is { Metadata: not null, Spec.Containers: { } containers }
+        && containers.Any(it => it?.Name == PodParts.AgentContainer);
 
     public static string TextOf(Rollout progress) => JsonSerializer.Serialize(progress, RolloutJson.Default.Rollout);
 

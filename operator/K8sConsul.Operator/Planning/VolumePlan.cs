@@ -25,7 +25,7 @@ public static class VolumePlan
     public static bool HasOutdatedTemplate(Wanted wanted, Observed observed) => observed.VolumeTemplateSize != wanted.VolumeSize
         || observed.VolumeTemplateClass != wanted.StorageClass || observed.HasOutdatedVolumeLabels;
 
-    /// <summary>The last proven pod template is stored only in the StatefulSet.</summary>
+    /// <summary>The state of a rollout is stored only in the StatefulSet.</summary>
     public static bool KeepsStatefulSet(Observed observed) => observed.Rollout is { Reach: not Reach.All };
 
     /// <summary>Unbound claims are immutable. They are deleted while no StatefulSet can create them from the old template.</summary>

@@ -55,6 +55,11 @@ internal sealed class StatefulSetReconciler(KubeApi api, WorkloadWriter writer) 
             context.Record(context.Step);
         }
 
+        if (state.SavedServerTemplate is not null)
+        {
+            await SavedTemplate.ConfigMap(layout, saved: null).DeleteAsync(api, cancellation);
+        }
+
         RecordStage(context, Operations.ChangeAcl, "access control", state.Layout.Access, layout.Access);
         RecordStage(context, Operations.ChangeTls, "TLS", state.Layout.Tls, layout.Tls);
         RecordStage(context, Operations.ChangeGossip, "gossip encryption", state.Layout.Gossip.Stage, layout.Gossip.Stage);
@@ -65,7 +70,8 @@ internal sealed class StatefulSetReconciler(KubeApi api, WorkloadWriter writer) 
     {
         // The configuration from before the first election would let a server with an empty volume found another cluster.
         ClusterState state = context.State;
-        bool isFormed = state.Servers?.Metadata.Annotation(ServerObjects.BootstrappedAnnotation) == "true";
+        bool isFormed = state.Servers?.Metadata.Annotation(ServerObjects.BootstrappedAnnotation) == "true"
+            || state.SavedServerTemplate is not null;
         return isFormed && !state.Observed.IsRecovering && context.Step is not RecoverQuorum
             ? new Rollout { EarlierPods = [.. state.Observed.Pods.Select(static pod => pod.Uid)] }
             : null;

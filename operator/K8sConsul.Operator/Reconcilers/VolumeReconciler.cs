@@ -36,8 +36,7 @@ internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
         {
             // A new StatefulSet would get its template without a trial.
             case ReplaceStatefulSet replace when !context.IsBlocked(Workloads.Servers) && !context.IsPlanStale:
-                await api.DeleteAsync(
-                    KubeResources.StatefulSets, layout.Namespace, layout.ServersName, cancellation, state.Servers!.Metadata.Uid, "Orphan");
+                await DeleteStatefulSetAsync(state, cancellation);
                 Record(context, replace);
                 break;
             case GrowVolume grow:
@@ -54,6 +53,21 @@ internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
         {
             Refuse(context, volume.Claim, "cannot shrink or change its StorageClass");
         }
+    }
+
+    private async Task DeleteStatefulSetAsync(ClusterState state, CancellationToken cancellationToken)
+    {
+        ClusterLayout layout = state.Layout;
+        V1StatefulSet servers = state.Servers!;
+
+        // No server may return with the configuration from before the first election.
+        if (servers.Metadata.Annotation(ServerObjects.BootstrappedAnnotation) == "true")
+        {
+            var saved = new SavedTemplate(new ServerWorkload(state).Hash!, servers.Status?.UpdateRevision ?? "", state.ServerTemplate!);
+            await SavedTemplate.ConfigMap(layout, saved).ApplyAsync(api, cancellationToken);
+        }
+
+        await api.DeleteAsync(KubeResources.StatefulSets, layout.Namespace, layout.ServersName, cancellationToken, servers.Uid(), "Orphan");
     }
 
     private async Task GrowAsync(ReconcileContext context, GrowVolume grow, CancellationToken cancellation)
