@@ -1,6 +1,6 @@
 namespace K8sConsul.Operator.Planning;
 
-/// <summary>Keeps drains from stopping a server although all pods may be ready, since a new server is ready before it votes. Pure.</summary>
+/// <summary>Keeps drains from stopping a server although all pods may be ready: a new one is ready before it votes. Pure.</summary>
 /// <param name="Exempt">The pods that the quorum does not count on. To drain their nodes is harmless, and may be the remedy.</param>
 public sealed record DrainHold(IReadOnlyList<string> Exempt)
 {
