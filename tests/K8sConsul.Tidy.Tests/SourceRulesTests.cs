@@ -18,6 +18,7 @@ public sealed partial class SourceRulesTests
         "agent/K8sConsul.Cli/Commands/Cni/WaitCommand.cs",
         "agent/K8sConsul.Cli/Commands/Debugging/DebugCommand.cs",
         "agent/K8sConsul.Cli/Commands/Development/DevCommand.cs",
+        "agent/K8sConsul.Cli/Commands/Kv/Sync/SyncCommand.Attempts.cs",
         "agent/K8sConsul.Cli/Commands/Locks/LockCommand.cs",
         "agent/K8sConsul.Cli/Commands/LoginCommand.cs",
         "agent/K8sConsul.Cli/Commands/Migration/MigrateSwitchCommand.Hold.cs",
