@@ -53,8 +53,8 @@ internal sealed class SimulatedUser(World world)
     {
         _message = world.Cluster.Status?.Message ?? "";
 
-        // While a server crashes again and again, these two take turns, and the rest of the message changes too.
-        string subject = Says(GiveUpClaim) || Says(AddServers) ? "a deleted claim" : _message;
+        // While a server crashes again and again, the advice for its claim changes back and forth, and so does the rest.
+        string subject = Says("because its claim is being deleted") ? "a deleted claim" : _message;
         if (subject != _subject)
         {
             _subject = subject;
