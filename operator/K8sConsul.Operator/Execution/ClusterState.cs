@@ -84,6 +84,12 @@ public sealed record ClusterState
     /// <summary>Whether changes that cut a member off go on without this server. One that has outlived its kubelet still votes.</summary>
     public bool IsAbsent(ServerPod server) => server.IsLost && !IsAlive(server.Name);
 
+    /// <summary>The pod that agents return to if their canary fails, if any. No stage may leave it behind.</summary>
+    public IEnumerable<V1Pod> AgentFallback =>
+        StoredAgentRollout is { Progress.Reach: Reach.One, Proven: var proven } && AgentPods.Any(pod => !IsAbsent(pod))
+            ? [new V1Pod { Metadata = proven.Metadata, Spec = proven.Spec }]
+            : [];
+
     public StageMember<TStage>[] Members<TStage>(Func<V1Pod, TStage> stageOf, bool withAgents) =>
     [
         .. ServerPods.Select(pod => new StageMember<TStage>(stageOf(pod), ClusterReader.IsReady(pod), IsAbsentServer(pod))
@@ -92,6 +98,7 @@ public sealed record ClusterState
         }),
         .. AgentPods.Where(_ => withAgents)
             .Select(pod => new StageMember<TStage>(stageOf(pod), ClusterReader.IsReady(pod), IsAbsent(pod))),
+        .. AgentFallback.Where(_ => withAgents).Select(pod => new StageMember<TStage>(stageOf(pod), IsReady: true, IsAway: false)),
     ];
 
     private bool IsAbsentServer(V1Pod server) => Observed.Pods.Any(pod => pod.Name == server.Metadata.Name && IsAbsent(pod));

@@ -42,6 +42,7 @@ internal static class PlanInputs
     {
         static bool Has(V1Pod pod, AccessMode mode) => ClusterReader.IsReady(pod) && ClusterTokens.ModeOf(pod.Metadata) == mode;
         return state.PresentServerPods.All(pod => Has(pod, AccessPlan.OfServers(state.Layout.Access)))
-            && state.AgentPods.All(pod => state.IsAbsent(pod) || Has(pod, AccessPlan.OfAgents(state.Layout.Access)));
+            && state.AgentPods.All(pod => state.IsAbsent(pod) || Has(pod, AccessPlan.OfAgents(state.Layout.Access)))
+            && state.AgentFallback.All(pod => ClusterTokens.ModeOf(pod.Metadata) == AccessPlan.OfAgents(state.Layout.Access));
     }
 }

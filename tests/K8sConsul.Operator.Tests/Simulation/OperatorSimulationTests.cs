@@ -28,6 +28,8 @@ public sealed class OperatorSimulationTests
     [CiTierData(710207)]
     [CiTierData(710257)]
     [CiTierData(710285)]
+    [CiTierData(720229)]
+    [CiTierData(720264)]
     [CiTierData(7310158)]
     [CiTierData(7310208)]
     [CiTierData(9530020)]
