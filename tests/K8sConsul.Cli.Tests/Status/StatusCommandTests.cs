@@ -194,6 +194,10 @@ public sealed partial class StatusCommandTests
     [InlineData(3, "4", 0, 0, "Notice: The datacenter has 3 voters, but bootstrap_expect is 4.")]
     [InlineData(1, "3", 0, 1, "Problem: The datacenter has 1 voter, but bootstrap_expect is 3.")]
     [InlineData(1, "3", 1, 0, "Notice: The datacenter has 1 voter")]
+    [InlineData(1, "0", 3, 1, "Problem: The datacenter has 1 voter, but min_quorum is 3.")]
+    [InlineData(3, "3", 5, 1, "Problem: The datacenter has 3 voters, but min_quorum is 5.")]
+    [InlineData(3, "0", 4, 0, "Notice: The datacenter has 3 voters, but min_quorum is 4.")]
+    [InlineData(3, "0", 3, 0, "has no problems. Server Role")]
     [InlineData(4, "3", 0, 0, "Notice: There are 4 voters")]
     [InlineData(5, "3", 0, 0, "has no problems. Server Role")]
     public async Task A_server_that_was_removed_is_missed(int voters, string expect, int minQuorum, int exitCode, string text)

@@ -289,7 +289,8 @@ internal static class QuorumCheck
         int expected = seen.ExpectedServers;
 
         // Servers keep announcing the old bootstrap_expect until they restart. min_quorum can state the new size at once.
-        bool isIntended = seen.Autopilot.Value?.MinQuorum is long least and > 0 && least <= voters && voters % 2 == 1;
+        long least = seen.Autopilot.Value?.MinQuorum ?? 0;
+        bool isIntended = least > 0 && least <= voters && voters % 2 == 1;
         if (voters == 2)
         {
             yield return new Problem(
@@ -298,6 +299,16 @@ internal static class QuorumCheck
                 "There are only 2 voters, and both are needed for a quorum.",
                 cause,
                 "Start a third server. It gets its vote after 10 seconds.");
+        }
+        else if (voters < least && least > expected)
+        {
+            yield return new Problem(
+                "too-few-voters",
+                (voters - 1) / 2 < (least - 1) / 2 ? Severity.Degraded : Severity.Notice,
+                $"The datacenter has {Phrases.Count(voters, "voter")}, but min_quorum is {Phrases.Number(least)}.",
+                cause,
+                $"Add servers until there are {Phrases.Number(least)}. If fewer are intended, "
+                + "run \"consul operator autopilot set-config -min-quorum=NUMBER\".");
         }
         else if (voters < expected)
         {
