@@ -38,6 +38,7 @@ internal sealed partial class AgentContext
         Loops = new LoopOwner(Logger, Time, fail) { Jobs = Jobs };
         Restart = setup.Settings.Restart;
         Tls = setup.Settings.Tls;
+        Tls.IssueBy(Time, Logger);
         Dns = setup.Settings.Dns;
         Telemetry = new AgentTelemetry(_config.Telemetry, Loops, Time, Logs.CreateLogger("agent.telemetry"));
         Memory = MemoryBudget.OfProcess(Time);

@@ -7,6 +7,7 @@ using K8sConsul.Mesh;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Settings;
+using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Tls;
 
@@ -23,6 +24,9 @@ public sealed class AgentTls : IRpcTls
 
     /// <summary>Null unless the gRPC port with TLS is in use.</summary>
     private volatile TlsMaterial? _grpc;
+
+    /// <summary>Null until <see cref="IssueBy"/>.</summary>
+    private (TimeProvider Clock, ILogger Logger)? _issuing;
 
     /// <exception cref="TlsRefusedException">With Consul's text.</exception>
     public AgentTls(TlsConfig config)
@@ -42,6 +46,12 @@ public sealed class AgentTls : IRpcTls
     /// <summary>Why the last request for that certificate reached no server; empty if it did, or none was made.</summary>
     public string SignerError { get; set; } = string.Empty;
 
+    /// <summary>The content of <c>tls.ca_key_file</c>, in PEM; null without that setting. It must reach no log and no API.</summary>
+    public string? CaKey => _now.Own?.Key;
+
+    /// <summary>Lets a server with <c>tls.ca_key_file</c> issue and renew its certificate. Call it before the first handshake.</summary>
+    public void IssueBy(TimeProvider clock, ILogger logger) => _issuing = (clock, logger);
+
     /// <summary>When the certificates that new connections use begin and end.</summary>
     public IReadOnlyList<CertificateValidity> Validity()
     {
@@ -50,6 +60,12 @@ public sealed class AgentTls : IRpcTls
         if (_issued is { } issued)
         {
             certificates.Add(CertificateValidity.Of(CertificateValidity.AutoEncrypt, "auto_encrypt", issued.TargetCertificate));
+        }
+
+        if (now is { Own: { } own, NeedsOwn: true } && IssuedOf(now) is { } current)
+        {
+            certificates.Add(CertificateValidity.Of(CertificateValidity.SelfIssued, "tls.ca_key_file", current.TargetCertificate));
+            return [.. certificates.Union([own.Authority])];
         }
 
         return certificates;
@@ -84,7 +100,7 @@ public sealed class AgentTls : IRpcTls
     /// <exception cref="AuthenticationException">No certificate is configured.</exception>
     public SslServerAuthenticationOptions HttpsServer()
     {
-        SslServerAuthenticationOptions options = _now.Https.ForServer(_issued);
+        SslServerAuthenticationOptions options = ForServer(static now => now.Https);
         options.ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
         return options;
     }
@@ -92,7 +108,8 @@ public sealed class AgentTls : IRpcTls
     /// <summary>Of a connection to another agent's HTTPS port, with this agent's CA and certificate for HTTPS.</summary>
     public SslClientAuthenticationOptions HttpsClient(string serverName)
     {
-        SslClientAuthenticationOptions options = _now.Https.ForClient(_issued);
+        Loaded now = _now;
+        SslClientAuthenticationOptions options = now.Https.ForClient(IssuedOf(now));
         options.TargetHost = serverName;
         return options;
     }
@@ -116,7 +133,7 @@ public sealed class AgentTls : IRpcTls
             return mistake;
         }
 
-        bool awaitsCertificate = config.GrpcUsesAutoCert && config.AutoEncrypt.Tls;
+        bool awaitsCertificate = config.IssuesOwn || (config.GrpcUsesAutoCert && config.AutoEncrypt.Tls);
         try
         {
             var material = new TlsMaterial(config.Grpc, awaitsCertificate);
@@ -138,14 +155,14 @@ public sealed class AgentTls : IRpcTls
     /// <exception cref="AuthenticationException">The certificate of <c>auto_encrypt</c> has not come yet.</exception>
     public SslServerAuthenticationOptions GrpcServer()
     {
-        SslServerAuthenticationOptions options = _grpc!.ForServer(_issued);
+        SslServerAuthenticationOptions options = _grpc!.ForServer(IssuedOf(_now));
         options.ApplicationProtocols = [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2];
         return options;
     }
 
     /// <summary>Of the internal RPC port. Clients must show a certificate with <c>verify_incoming_rpc</c>.</summary>
     /// <exception cref="AuthenticationException">No certificate is configured.</exception>
-    public SslServerAuthenticationOptions RpcServer() => _now.Rpc.ForServer(_issued);
+    public SslServerAuthenticationOptions RpcServer() => ForServer(static now => now.Rpc);
 
     /// <summary>
     /// Of a connection to a server: verified by name with <c>verify_server_hostname</c>, by its authority alone with <c>verify_outgoing</c>, and
@@ -171,7 +188,7 @@ public sealed class AgentTls : IRpcTls
             return null;
         }
 
-        SslClientAuthenticationOptions options = now.Rpc.ForClient(_issued);
+        SslClientAuthenticationOptions options = now.Rpc.ForClient(IssuedOf(now));
         options.TargetHost = now.Config.ServerName.Length > 0 ? now.Config.ServerName : now.Config.NodeName;
         if (now.Rpc.Anchors.Count == 0)
         {
@@ -182,9 +199,19 @@ public sealed class AgentTls : IRpcTls
         return options;
     }
 
+    /// <summary>The certificate of the endpoints that have none in a file.</summary>
+    private SslStreamCertificateContext? IssuedOf(Loaded now) =>
+        now.Own is { } own && _issuing is var (clock, logger) ? own.At(clock.GetUtcNow(), logger) : _issued;
+
+    private SslServerAuthenticationOptions ForServer(Func<Loaded, TlsMaterial> endpoint)
+    {
+        Loaded now = _now;
+        return endpoint(now).ForServer(IssuedOf(now));
+    }
+
     private SslClientAuthenticationOptions RpcClientOf(Loaded now, string datacenter)
     {
-        SslClientAuthenticationOptions options = now.Rpc.ForClient(_issued);
+        SslClientAuthenticationOptions options = now.Rpc.ForClient(IssuedOf(now));
         options.TargetHost = $"server.{datacenter}.{now.Config.Domain}";
         bool verify = now.Config.VerifyServerHostname || now.Config.InternalRpc.VerifyOutgoing;
         SslPolicyErrors ignored = now.Config.VerifyServerHostname ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateNameMismatch;
@@ -199,16 +226,30 @@ public sealed class AgentTls : IRpcTls
     private static bool Verifies(TlsConfig config) =>
         config.InternalRpc.VerifyIncoming || config.InternalRpc.VerifyOutgoing || config.VerifyServerHostname;
 
-    private sealed class Loaded(TlsConfig config)
+    private sealed class Loaded
     {
         /// <summary>Empty if the certificate is accepted. Building a chain is slow, and the files of this object do not change.</summary>
         private string? _distrust;
 
-        public TlsConfig Config { get; } = config;
+        public Loaded(TlsConfig config)
+        {
+            bool getsCertificate = config.AutoEncrypt.Tls || config.IssuesOwn;
+            Config = config;
+            Https = new TlsMaterial(config.Https, getsCertificate);
+            Rpc = new TlsMaterial(config.InternalRpc, getsCertificate);
+            Own = config.IssuesOwn ? new ServerCertificates(config, Rpc.Anchors) : null;
+        }
 
-        public TlsMaterial Https { get; } = new(config.Https, config.AutoEncrypt.Tls);
+        public TlsConfig Config { get; }
 
-        public TlsMaterial Rpc { get; } = new(config.InternalRpc, config.AutoEncrypt.Tls);
+        public TlsMaterial Https { get; }
+
+        public TlsMaterial Rpc { get; }
+
+        /// <summary>Null without <c>tls.ca_key_file</c>.</summary>
+        public ServerCertificates? Own { get; }
+
+        public bool NeedsOwn => !Rpc.HasCertificate || !Https.HasCertificate;
 
         public string? FindDistrust(DateTimeOffset now)
         {

@@ -24,7 +24,7 @@ internal sealed class TlsMaterial
     private readonly CipherSuitesPolicy? _suites;
     private readonly bool _verifyIncoming;
 
-    /// <param name="awaitsCertificate">A server gives the agent a certificate, so that none in a file is no mistake.</param>
+    /// <param name="awaitsCertificate">The agent gets or issues a certificate, so it needs none in a file.</param>
     /// <exception cref="TlsRefusedException">In the order of Consul: certificate, authorities, what is set without them.</exception>
     public TlsMaterial(TlsEndpointConfig config, bool awaitsCertificate)
     {

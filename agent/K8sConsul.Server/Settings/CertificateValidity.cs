@@ -16,6 +16,7 @@ public sealed record CertificateValidity(
     public const string AgentCertificate = "certificate";
     public const string AgentCa = "ca";
     public const string AutoEncrypt = "auto-encrypt";
+    public const string SelfIssued = "self-issued";
     public const string MeshRoot = "mesh-root";
     public const string MeshIntermediate = "mesh-intermediate";
 

@@ -343,7 +343,8 @@ public sealed class AgentTlsTests : IDisposable
     }
 
     /// <summary>A byte goes over as well, since a server of TLS 1.3 refuses the client only after the client's handshake.</summary>
-    private static async Task<TlsCipherSuite> ShakeHandsAsync(SslServerAuthenticationOptions serverOptions, SslClientAuthenticationOptions clientOptions)
+    internal static async Task<TlsCipherSuite> ShakeHandsAsync(
+        SslServerAuthenticationOptions serverOptions, SslClientAuthenticationOptions clientOptions)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

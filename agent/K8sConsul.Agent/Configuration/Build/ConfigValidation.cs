@@ -347,9 +347,19 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
     /// <summary>Consul listens all the same, and a reload may bring them.</summary>
     private void CheckCertificate()
     {
-        if (config.Ports.Https > 0 && !config.Tls.AutoEncrypt.Tls && config.Tls.Https is { CertFile: "" } or { KeyFile: "" })
+        if (config.Ports.Https > 0 && !config.Tls.AutoEncrypt.Tls && !config.Tls.HttpsHasCertificate)
         {
             warnings.Add("ports.https: no client can connect without cert_file and key_file");
+        }
+
+        if (config.Tls.IssuesOwn && !config.Server.Enabled)
+        {
+            Refuse("tls.ca_key_file can only be used on a server. Remove the CA's key from this machine, and use auto_encrypt.tls");
+        }
+
+        if (config.Tls is { IssuesOwn: true, InternalRpc: { CertFile: not "", KeyFile: not "" } })
+        {
+            warnings.Add("tls.ca_key_file does not renew the certificate for RPC, because cert_file takes precedence");
         }
     }
 

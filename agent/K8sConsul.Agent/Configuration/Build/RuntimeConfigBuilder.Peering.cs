@@ -27,7 +27,7 @@ internal sealed partial class RuntimeConfigBuilder
         return addresses with
         {
             Peering = listeners.ConvertAll(static listener => listener.Address!),
-            PeeringUsesTls = tls.Https is { CertFile: not "", KeyFile: not "" },
+            PeeringUsesTls = tls.HttpsHasCertificate,
         };
     }
 }

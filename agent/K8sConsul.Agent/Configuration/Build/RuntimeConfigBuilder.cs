@@ -66,7 +66,7 @@ internal sealed partial class RuntimeConfigBuilder
         TelemetryConfig telemetry = Telemetry();
         RaftConfig raft = Raft();
         IdentityConfig identity = running is null ? Identity(datacenter) : running.Identity with { NodeMeta = NodeMeta };
-        TlsConfig tls = new TlsSettings(_settings, Mistakes).Resolve(dns.Domain, identity.NodeName);
+        TlsConfig tls = new TlsSettings(_settings, Mistakes).Resolve(dns.Domain, identity, addresses);
         JudgeUnused();
         AclConfig acl;
         return new RuntimeConfig

@@ -32,7 +32,7 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
     /// <summary>Endpoints share their texts, and a mistake in one is told once.</summary>
     private readonly Dictionary<string, List<TlsCipherSuite>> _read = new(StringComparer.Ordinal);
 
-    public TlsConfig Resolve(string domain, string nodeName)
+    public TlsConfig Resolve(string domain, IdentityConfig identity, AddressConfig addresses)
     {
         bool verifyHostname = _tls.Section("internal_rpc").Flag("verify_server_hostname")
             ?? _tls.Section("defaults").Flag("verify_server_hostname")
@@ -52,8 +52,11 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
             Domain = domain.TrimEnd('.'),
             UseForChecks = _tls.Flag("enable_agent_tls_for_checks") ?? settings.Flag("enable_agent_tls_for_checks") ?? false,
             ServerName = _tls.Text("server_name") ?? settings.Text("server_name") ?? string.Empty,
-            NodeName = nodeName,
+            NodeName = identity.NodeName,
             AutoEncrypt = autoEncrypt,
+            CaKeyFile = _tls.Text("ca_key_file") ?? string.Empty,
+            Datacenter = identity.Datacenter,
+            AdvertisedAddresses = [addresses.AdvertiseLan, addresses.AdvertiseWan],
         };
     }
 

@@ -34,6 +34,20 @@ public sealed record TlsConfig
     public required string NodeName { get; init; }
 
     public required AutoEncryptConfig AutoEncrypt { get; init; }
+
+    /// <summary>The key of a CA of <see cref="InternalRpc"/>, with which a server signs its own certificate; empty for none.</summary>
+    public required string CaKeyFile { get; init; }
+
+    /// <summary>For the name in that certificate.</summary>
+    public required string Datacenter { get; init; }
+
+    /// <summary>For that certificate too.</summary>
+    public required IReadOnlyList<IPAddress> AdvertisedAddresses { get; init; }
+
+    internal bool IssuesOwn => CaKeyFile.Length > 0;
+
+    /// <summary>Whether the HTTPS port has a certificate from the start.</summary>
+    internal bool HttpsHasCertificate => IssuesOwn || Https is { CertFile: not "", KeyFile: not "" };
 }
 
 /// <summary>Certificates that servers sign for client agents (<c>auto_encrypt</c>).</summary>

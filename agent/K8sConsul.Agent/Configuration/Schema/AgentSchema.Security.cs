@@ -69,6 +69,7 @@ internal static partial class AgentSchema
             Section("internal_rpc", [.. common, Flag("verify_server_hostname")]),
             Section("https", common),
             Section("grpc", [.. common, Flag("use_auto_cert")]),
+            Text("ca_key_file"),
             Flag("enable_agent_tls_for_checks"),
             Text("server_name"),
         ];

@@ -38,6 +38,7 @@ public sealed class ConfigWatcher
             path => Describe(path, SearchOption.TopDirectoryOnly, file => _inputs.Format.Length > 0 || ConfigFiles.HasFormat(file)));
         IEnumerable<string> certificates = new[] { tls.Https, tls.Grpc, tls.InternalRpc }
             .SelectMany(static endpoint => new[] { endpoint.CaFile, endpoint.CaPath, endpoint.CertFile, endpoint.KeyFile })
+            .Append(tls.CaKeyFile)
             .Where(static path => path.Length > 0)
             .Select(static path => Describe(path, SearchOption.AllDirectories, static _ => true));
         return string.Join('\n', configuration.Concat(certificates));

@@ -57,7 +57,8 @@ internal static class CertificateCheck
         }
 
         Severity severity = Expiry.Of(certificate.NotBefore, certificate.NotAfter, now, _horizon);
-        bool isRenewed = certificate.Kind is CertificateValidity.AutoEncrypt or CertificateValidity.MeshIntermediate;
+        bool isRenewed = certificate.Kind
+            is CertificateValidity.AutoEncrypt or CertificateValidity.SelfIssued or CertificateValidity.MeshIntermediate;
         return isRenewed && severity == Severity.Notice ? Severity.Well : severity;
     }
 
@@ -69,6 +70,8 @@ internal static class CertificateCheck
                 ("TLS CA", "Add a new CA to ca_file on all agents, issue new certificates, and run \"consul reload\"."),
             CertificateValidity.AutoEncrypt =>
                 ("auto_encrypt certificate", "Its renewal fails. Read the agent's log, and check its agent token."),
+            CertificateValidity.SelfIssued =>
+                ("TLS certificate", "The server renews it by its own clock while its CA is valid. Check that clock and the CA."),
             CertificateValidity.MeshRoot => ("root certificate", "Rotate the root with \"consul connect ca set-config\"."),
             CertificateValidity.MeshIntermediate => ("intermediate certificate", "Its renewal fails. Read the leader's log."),
             _ =>

@@ -133,6 +133,7 @@ public sealed class Preparation
             _config.Identity.PidFile,
             _config.Log.File,
             _config.Server.Backup.Folder,
+            _config.Tls.CaKeyFile,
             .. HttpSettings.SocketPaths(_config),
             .. TlsFiles.Of(_config.Tls.Https, _config.Tls.InternalRpc, _config.Tls.Grpc),
         ];
@@ -182,7 +183,7 @@ public sealed class Preparation
         catch (Exception failure) when (failure is TlsRefusedException or IOException or UnauthorizedAccessException)
         {
             // Files are often validated by another user, or before their certificates are installed.
-            if (_purpose != Purpose.FilesAlone || TlsFiles.Of(_config.Tls.Https, _config.Tls.InternalRpc).All(TlsFiles.CanRead))
+            if (_purpose != Purpose.FilesAlone || TlsFiles.OfStart(_config.Tls).All(TlsFiles.CanRead))
             {
                 throw Refusal(failure.Message, "tls configuration");
             }

@@ -9,6 +9,9 @@ internal static class TlsFiles
         .SelectMany(static endpoint => new[] { endpoint.CaFile, endpoint.CaPath, endpoint.CertFile, endpoint.KeyFile })
         .Where(static path => path.Length > 0);
 
+    /// <summary>Those without which an agent does not start.</summary>
+    public static IEnumerable<string> OfStart(TlsConfig tls) => Of(tls.Https, tls.InternalRpc).Concat(tls.IssuesOwn ? [tls.CaKeyFile] : []);
+
     /// <summary>A folder counts if it has files, and all of them can be read.</summary>
     public static bool CanRead(string path)
     {

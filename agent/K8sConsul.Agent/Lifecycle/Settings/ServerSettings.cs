@@ -160,7 +160,7 @@ internal static class ServerSettings
             return config.Addresses.PeeringUsesTls ? WithTls(peering) : Of(Uri.UriSchemeHttp, peering);
         }
 
-        if (tls is { VerifyIncoming: false, CertFile: not "", KeyFile: not "" } && Find(config.Addresses.Https) is { } https)
+        if (!tls.VerifyIncoming && config.Tls.HttpsHasCertificate && Find(config.Addresses.Https) is { } https)
         {
             return WithTls(https);
         }

@@ -3,6 +3,7 @@ using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Server.Consensus;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace K8sConsul.Cli.Commands.Operator.Recovery;
 
@@ -93,7 +94,9 @@ internal sealed class RaftRecoverCommand : OfflineRaftCommand
     {
         var source =
             new ApiSource(plan.Peers.First(static peer => peer.IsSelf).Name, config?.Identity.Datacenter ?? string.Empty, string.Empty);
-        using var probe = new PeerProbe(config is null ? null : new AgentTls(config.Tls), source, Terminal.Clock);
+        AgentTls? tls = config is null ? null : new AgentTls(config.Tls);
+        tls?.IssueBy(Terminal.Clock, NullLogger.Instance);
+        using var probe = new PeerProbe(tls, source, Terminal.Clock);
         return plan with { Peers = await Task.WhenAll(plan.Peers.Select(AskAsync)).ConfigureAwait(false) };
 
         async Task<RecoveryPeer> AskAsync(RecoveryPeer peer)
