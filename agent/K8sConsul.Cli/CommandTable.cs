@@ -9,6 +9,7 @@ using K8sConsul.Cli.Commands.Acl.Roles;
 using K8sConsul.Cli.Commands.Acl.TemplatedPolicies;
 using K8sConsul.Cli.Commands.Acl.Tokens;
 using K8sConsul.Cli.Commands.Catalog;
+using K8sConsul.Cli.Commands.Cluster;
 using K8sConsul.Cli.Commands.Config;
 using K8sConsul.Cli.Commands.ConnectCa;
 using K8sConsul.Cli.Commands.Debugging;
@@ -86,6 +87,8 @@ internal static class CommandTable
         new("catalog datacenters", "List the datacenters"),
         new("catalog nodes", "List the nodes of a datacenter"),
         new("catalog services", "List the services of a datacenter"),
+        new("cluster", "Create a secure cluster on machines"),
+        new("cluster init", "Make this machine the first server of a cluster"),
         new("config", "Manage config entries"),
         new("config delete", "Delete a config entry"),
         new("config list", "List the config entries"),
@@ -206,6 +209,7 @@ internal static class CommandTable
             "acl" => CreateAcl(name, terminal),
             "agent" => CreateAgent(name, terminal),
             "catalog" => CreateCatalog(name, terminal),
+            "cluster" => CreateCluster(name, terminal),
             "config" => CreateConfig(name, terminal),
             "connect" => CreateConnect(name, terminal),
             "intention" => CreateIntention(name, terminal),
@@ -405,6 +409,16 @@ internal static class CommandTable
             "catalog datacenters" => new CatalogDatacentersCommand(terminal),
             "catalog nodes" => new CatalogNodesCommand(terminal),
             "catalog services" => new CatalogServicesCommand(terminal),
+            _ => null,
+        };
+    }
+
+    private static Command? CreateCluster(string name, Terminal terminal)
+    {
+        return name switch
+        {
+            "cluster" => new CommandGroup(terminal, GroupTexts.Cluster),
+            "cluster init" => new ClusterInitCommand(terminal),
             _ => null,
         };
     }

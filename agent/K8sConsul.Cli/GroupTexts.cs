@@ -38,6 +38,17 @@ internal static class GroupTexts
               $ consul kv history app/port
         """;
 
+    public const string Cluster = """
+        Usage: consul cluster <subcommand> [options] [args]
+
+          Sets up a cluster on machines, with gossip encryption, verified TLS and
+          ACLs that deny by default. The commands write ordinary configuration.
+
+          Create the cluster on its first server:
+
+              $ sudo consul cluster init
+        """;
+
     public const string Config = """
         Usage: consul config <subcommand> [options] [args]
 

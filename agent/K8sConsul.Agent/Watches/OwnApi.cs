@@ -5,7 +5,7 @@ using K8sConsul.Contracts.Client;
 namespace K8sConsul.Agent.Watches;
 
 /// <summary>How the agent reaches its own HTTP API.</summary>
-internal static class OwnApi
+public static class OwnApi
 {
     /// <summary>By plain HTTP where there is a port for it, else by HTTPS.</summary>
     /// <param name="config">With at least one port for HTTP or HTTPS.</param>

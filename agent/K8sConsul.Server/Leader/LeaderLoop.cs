@@ -84,12 +84,16 @@ public sealed partial class LeaderLoop(
 
         // The reconciler begins anew after a failure or a quarantine, and must not miss a restore in between.
         int restores = raft.State.Restores;
-        LeaderDuty[] all =
+        List<LeaderDuty> all =
         [
             new("orphaned restore", raft.DropOrphanedRestoreAsync) { MayFinish = true, OutlivesRestore = true, RunsInQuarantine = true },
             .. duties,
-            new("member reconciler", token => reconciler.RunAsync(announced, restores, token)) { OutlivesRestore = true },
         ];
+        if (options.ReconcilesMembers)
+        {
+            all.Add(new("member reconciler", token => reconciler.RunAsync(announced, restores, token)) { OutlivesRestore = true });
+        }
+
         await Task.WhenAll(all.Select(duty => KeepAsync(duty.Name, WorkOf(duty), duty.MayFinish, cancellationToken))).ConfigureAwait(false);
     }
 
@@ -136,4 +140,8 @@ public sealed partial class LeaderLoop(
 /// <summary>What the loop tells the agent around it.</summary>
 /// <param name="OnLeader">Some server is known to lead.</param>
 /// <param name="OnElectedAsync">This one was elected; it tells the others by gossip.</param>
-public sealed record LeaderLoopOptions(Action<ConsensusView> OnLeader, Func<CancellationToken, Task> OnElectedAsync);
+public sealed record LeaderLoopOptions(Action<ConsensusView> OnLeader, Func<CancellationToken, Task> OnElectedAsync)
+{
+    /// <summary>False for a server without gossip, to which every node would seem to be gone.</summary>
+    public bool ReconcilesMembers { get; init; } = true;
+}

@@ -19,6 +19,21 @@ public sealed record ServerGossip(
     Func<string, CancellationToken, Task> ForceLeaveAsync,
     Func<Member, Task<bool>>? IsForeignAsync = null)
 {
+    /// <summary>For a server that runs alone and without ports. It leaves the nodes of the catalog as they are.</summary>
+    public static ServerGossip None => new(
+        Lan: static () => MemberList.Empty,
+        Suspects: static () => new Dictionary<string, DateTimeOffset>(StringComparer.Ordinal),
+        NextMembersAsync: static () => new TaskCompletionSource().Task,
+        Wan: static () => [],
+        AnnounceLeadershipAsync: static _ => Task.CompletedTask,
+        ForceLeaveAsync: static (_, _) => Task.CompletedTask)
+    {
+        IsRunning = false,
+    };
+
+    /// <summary>False only for <see cref="None"/>.</summary>
+    public bool IsRunning { get; private init; } = true;
+
     /// <summary>Why this server must not act as its node, or null. Another machine may have its node ID.</summary>
     public Func<CancellationToken, ValueTask<string?>>? FindOwnRefusalAsync { get; init; }
 

@@ -1,4 +1,5 @@
 using K8sConsul.Agent.Configuration.Schema;
+using K8sConsul.Go;
 
 namespace K8sConsul.Agent.Configuration;
 
@@ -92,6 +93,9 @@ public sealed class ConfigLoader(ConfigHost host)
             && settings.Keys.Count > 0
             && settings.Keys.All(static key => key is "services" or "checks");
     }
+
+    /// <summary>Whether a file of this name is read from a configuration folder.</summary>
+    public static bool IsReadInFolder(string path) => ConfigFiles.HasFormat(path) && !EditorFiles.IsOne(Path.GetFileName(path));
 
     private const string BadFormat = "config: -config-format must be either 'hcl' or 'json'";
 

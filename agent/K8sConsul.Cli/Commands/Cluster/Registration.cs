@@ -1,0 +1,64 @@
+using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Watches;
+using K8sConsul.Contracts.Api;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Timing;
+
+namespace K8sConsul.Cli.Commands.Cluster;
+
+/// <summary>Waits until the catalog has this machine's node. That proves its gossip key, its certificate and its token.</summary>
+internal static class Registration
+{
+    private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _pause = TimeSpan.FromMilliseconds(250);
+
+    /// <exception cref="CommandFailedException">The node was not registered in time.</exception>
+    public static async Task WaitAsync(RuntimeConfig config, TimeProvider time, CancellationToken cancellationToken)
+    {
+        if (config.Addresses is { Http: [], Https: [] })
+        {
+            throw new CommandFailedException("The agent has started, but it has no HTTP port at which to check its registration.");
+        }
+
+        using ConsulClient client = ConsulClient.TryCreate(OwnApi.Options(config) with { Token = config.Acl.AgentToken }, out string error)
+            ?? throw new CommandFailedException(error);
+        using var deadline = new Deadline(_timeout, time, cancellationToken);
+        string obstacle = "the agent has not responded";
+        try
+        {
+            while (await FindObstacleAsync(client, config.Identity, deadline.Token) is { } found)
+            {
+                obstacle = found;
+                await Task.Delay(_pause, time, deadline.Token);
+            }
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new CommandFailedException(
+                $"The agent runs, but its node is not registered after {_timeout.Minutes} minutes: {obstacle}. "
+                + $"It keeps trying. Read its log with \"journalctl -u {SystemdUnit.Name}\".");
+        }
+    }
+
+    private static async Task<string?> FindObstacleAsync(ConsulClient client, IdentityConfig identity, CancellationToken cancellationToken)
+    {
+        try
+        {
+            string? registered = (await client.SendAsync(CatalogApi.Node(identity.NodeName), cancellationToken)).Value?.Node?.ID;
+            if (registered is null)
+            {
+                return "the catalog does not have it";
+            }
+
+            // A machine that replaces another one finds that machine's node at first.
+            string own = identity.NodeId.Length > 0
+                ? identity.NodeId
+                : await File.ReadAllTextAsync(Path.Combine(identity.DataDirectory, "node-id"), cancellationToken);
+            return registered.Equals(own.Trim(), StringComparison.OrdinalIgnoreCase) ? null : "another node has its name";
+        }
+        catch (ConsulException failure)
+        {
+            return failure.Message;
+        }
+    }
+}
