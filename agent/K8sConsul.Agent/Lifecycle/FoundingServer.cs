@@ -45,7 +45,7 @@ public sealed class FoundingServer : IAsyncDisposable
         RuntimeConfig config = wanted with
         {
             Identity = wanted.Identity with { DataDirectory = folder, NodeId = NodeIdentity.Find(wanted.Identity) ?? string.Empty },
-            Server = wanted.Server with { Bootstrap = true, ExternalChecks = new(), Migration = new() },
+            Server = wanted.Server with { Bootstrap = true, ExternalChecks = new(), Migration = new(), Backup = new() },
             Join = wanted.Join with { StartLan = [], RetryLan = [] },
             Acl = wanted.Acl with { InitialManagementToken = managementToken },
         };

@@ -46,6 +46,22 @@ public sealed class ClusterInitTests : IAsyncDisposable
         Assert.Contains("1 voter, but min_quorum is 3", (await _server.RunAsync("status", Token)).Output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("data/backups", false)]
+    [InlineData("elsewhere", true)]
+    public async Task The_server_saves_backups_from_which_it_can_be_rebuilt(string folder, bool isConfigured)
+    {
+        string path = Path.Combine(_server.Folder, folder);
+        string own = isConfigured ? $"backup {{ path = \"{path}\" }}" : string.Empty;
+        await File.WriteAllTextAsync(Path.Combine(_server.ConfigFolder, "backup.hcl"), own);
+        Succeeded(await _server.InitAsync());
+
+        await _server.StartAsync();
+
+        await Eventually.TrueAsync(() => Directory.Exists(path) && Directory.GetFiles(path, "*.snap").Length > 0, "a backup is saved");
+        Succeeded(await _client.InitAsync($"-secrets={_server.SecretsFile} -restore={Directory.GetFiles(path, "*.snap")[0]}"));
+    }
+
     [Fact]
     public async Task A_repetition_changes_nothing_and_one_for_another_cluster_is_refused()
     {

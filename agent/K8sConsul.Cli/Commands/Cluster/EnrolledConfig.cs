@@ -6,11 +6,12 @@ namespace K8sConsul.Cli.Commands.Cluster;
 /// <summary>The text of <c>enrolled.hcl</c>. It has only settings that a user could write by hand.</summary>
 internal static class EnrolledConfig
 {
-    public static string Render(Enrolment enrolment, EnrolledPaths paths, string dataDirectory)
+    public static string Render(Enrolment enrolment, EnrolledPaths paths, string dataDirectory, string backupFolder)
     {
         List<string> lines =
         [
-            "# Written by \"consul cluster\", which may replace it. Put your own settings into other files. It contains secrets.",
+            "# Written by \"consul cluster\", which may replace it. It contains secrets.",
+            "# Put your own settings into other files. One whose name sorts after this one, such as local.hcl, overrides it.",
             $"datacenter = {Quote(enrolment.Datacenter)}",
             $"domain     = {Quote(enrolment.Domain)}",
             $"node_name  = {Quote(enrolment.Node)}",
@@ -28,7 +29,7 @@ internal static class EnrolledConfig
         }
 
         lines.Add(Acl(enrolment));
-        lines.Add(enrolment.IsServer ? Server(enrolment, paths) : Client(paths));
+        lines.Add(enrolment.IsServer ? Server(enrolment, paths, backupFolder) : Client(paths));
         return string.Join('\n', lines) + "\n";
     }
 
@@ -45,10 +46,11 @@ internal static class EnrolledConfig
         }
         """;
 
-    private static string Server(Enrolment enrolment, EnrolledPaths paths) => $$"""
+    private static string Server(Enrolment enrolment, EnrolledPaths paths, string backupFolder) => $$"""
 
         server = true
         autopilot { min_quorum = {{enrolment.MinQuorum.ToString(CultureInfo.InvariantCulture)}} }
+        backup { path = {{Quote(backupFolder)}} }
         auto_encrypt { allow_tls = true }
         tls {
           ca_key_file = {{Quote(paths.CaKey)}}

@@ -247,7 +247,21 @@ internal sealed class Machine
             Account.WriteConfig(paths.CaKey, key);
         }
 
-        Account.WriteConfig(paths.Config, EnrolledConfig.Render(enrolment, paths, DataDirectory));
+        Account.WriteConfig(paths.Config, EnrolledConfig.Render(enrolment, paths, DataDirectory, FindBackupFolder()));
+    }
+
+    /// <summary>A folder that the configuration names already stays. Only a server's configuration shows it.</summary>
+    private string FindBackupFolder()
+    {
+        ConfigFlagValues flags = FlagsOf(_options);
+        flags.Set("server", value: true);
+        RuntimeConfig? asServer = _loader.Load(new ConfigInputs { Paths = SourcesWith(Paths), Flags = flags }).Config;
+        if (asServer?.Server.Backup.Folder is { Length: > 0 } configured)
+        {
+            return configured;
+        }
+
+        return IsPackaged ? SystemdUnit.BackupFolder : InData("backups");
     }
 
     /// <summary><c>encrypt</c> takes only one key, and a stored keyring would take precedence over it.</summary>

@@ -12,6 +12,9 @@ internal static class SystemdUnit
     /// <summary>The unit reads no other folder.</summary>
     public const string ConfigFolder = "/etc/k8s-consul";
 
+    /// <summary>One of the unit's state directories.</summary>
+    public const string BackupFolder = "/var/lib/k8s-consul-backups";
+
     private const int OutputBytesMax = 64 * 1024;
 
     /// <summary>A little more than the unit's <c>TimeoutStartSec</c>.</summary>
