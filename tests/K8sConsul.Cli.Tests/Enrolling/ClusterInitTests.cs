@@ -5,7 +5,7 @@ using K8sConsul.Cli.Commands.Cluster;
 using K8sConsul.Cli.Tests.Transcripts;
 using K8sConsul.Posix;
 
-namespace K8sConsul.Cli.Tests.Cluster;
+namespace K8sConsul.Cli.Tests.Enrolling;
 
 /// <summary><c>consul cluster init</c>, and the agents that start from its files.</summary>
 public sealed class ClusterInitTests : IAsyncDisposable

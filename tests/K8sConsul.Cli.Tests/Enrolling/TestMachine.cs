@@ -5,7 +5,7 @@ using K8sConsul.Cli.Commands.Cluster;
 using K8sConsul.Cli.Tests.AgentCommands;
 using K8sConsul.Cli.Tests.Transcripts;
 
-namespace K8sConsul.Cli.Tests.Cluster;
+namespace K8sConsul.Cli.Tests.Enrolling;
 
 /// <summary>A configuration folder, a data directory and ports of the loopback address, with an agent that runs in this process.</summary>
 internal sealed class TestMachine : IAsyncDisposable
