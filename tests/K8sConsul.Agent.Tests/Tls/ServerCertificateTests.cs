@@ -35,7 +35,7 @@ public sealed class ServerCertificateTests : IDisposable
 
         X509Certificate2 own = CertificateOf(first);
         Assert.NotEqual(own.GetPublicKey(), CertificateOf(second).GetPublicKey());
-        Assert.Equal((_now.AddDays(-1), _now.AddDays(89)), (own.NotBefore.ToUniversalTime(), own.NotAfter.ToUniversalTime()));
+        Assert.Equal((_now.AddDays(-1), _now.AddDays(89)), (new DateTimeOffset(own.NotBefore), new DateTimeOffset(own.NotAfter)));
         Assert.All(["server.dc1.consul", "localhost", "n1", "127.0.0.1", "10.1.2.3"], name => Assert.True(own.MatchesHostname(name)));
         Assert.Null(first.ReloadGrpc());
         Assert.Equal(own, first.HttpsServer().ServerCertificateContext!.TargetCertificate);
@@ -58,7 +58,7 @@ public sealed class ServerCertificateTests : IDisposable
 
         time.Suspend(TimeSpan.FromHours(hours));
 
-        Assert.Equal(isRenewed ? time.GetUtcNow().AddDays(-1) : _now.AddDays(-1), CertificateOf(tls).NotBefore.ToUniversalTime());
+        Assert.Equal(isRenewed ? time.GetUtcNow().AddDays(-1) : _now.AddDays(-1), new DateTimeOffset(CertificateOf(tls).NotBefore));
         Assert.Equal(isRenewed, first.Thumbprint != CertificateOf(tls).Thumbprint);
     }
 
