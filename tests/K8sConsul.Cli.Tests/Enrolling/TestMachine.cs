@@ -20,7 +20,6 @@ internal sealed class TestMachine : IAsyncDisposable
         File.WriteAllText(Path.Combine(ConfigFolder, "consul.hcl"), FormattableString.Invariant($$"""
             data_dir = "{{DataDirectory}}" bind_addr = "127.0.0.1" node_name = "{{node}}" retry_interval = "200ms"
             ports { http = {{_ports[0]}} server = {{_ports[1]}} serf_lan = {{_ports[2]}} serf_wan = -1 dns = -1 }
-            performance { raft_multiplier = 1 }
             gossip_lan { suspicion_mult = 100000 }
             leave_on_terminate = false
             """));
