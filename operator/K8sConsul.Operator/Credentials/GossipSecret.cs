@@ -44,6 +44,13 @@ internal static class GossipSecret
             return secret;
         }
 
+        // The keys cannot be listed while a member has no encryption, and a failure would stop the rollout that changes that.
+        if (KeyInUse(plan) is null && HasPlainMember(plan.State))
+        {
+            plan.IsPolling = true;
+            return secret;
+        }
+
         string key = KeyInUse(plan) ?? throw FailureOf(plan);
         plan.IsPolling = true;
         if (secret.Entry(KeyEntry) != key)
@@ -88,6 +95,9 @@ internal static class GossipSecret
 
     private static bool Uses(PodGossip gossip, ClusterLayout layout) =>
         gossip.Stage != GossipStage.Off && gossip.SecretName == layout.GossipSecretName;
+
+    private static bool HasPlainMember(ClusterState state) => state.ServerPods.Concat(state.AgentPods)
+        .Any(pod => !state.IsAbsent(pod) && PodGossip.Of(pod.Spec).Stage == GossipStage.Off);
 
     private static string? KeyInUse(CredentialPlan plan) =>
         plan.Seen.Keyring?.PrimaryKeys is { Count: > 0 } used ? used.MaxBy(static count => count.Value).Key : null;
