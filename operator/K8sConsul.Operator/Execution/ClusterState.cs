@@ -84,9 +84,9 @@ public sealed record ClusterState
     /// <summary>Whether changes that cut a member off go on without this server. One that has outlived its kubelet still votes.</summary>
     public bool IsAbsent(ServerPod server) => server.IsLost && !IsAlive(server.Name);
 
-    /// <summary>The pod that agents return to if their canary fails, if any. No stage may leave it behind.</summary>
+    /// <summary>The pod that agents get while a change is unproven, if any. No stage may leave it behind.</summary>
     public IEnumerable<V1Pod> AgentFallback =>
-        StoredAgentRollout is { Progress.Reach: Reach.One, Proven: var proven } && AgentPods.Any(pod => !IsAbsent(pod))
+        StoredAgentRollout is { Progress.Reach: not Reach.All, Proven: var proven } && AgentPods.Any(pod => !IsAbsent(pod))
             ? [new V1Pod { Metadata = proven.Metadata, Spec = proven.Spec }]
             : [];
 
