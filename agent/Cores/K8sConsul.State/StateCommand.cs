@@ -2,6 +2,7 @@ using System.Buffers;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Acl;
+using K8sConsul.State.Joining;
 using K8sConsul.State.Limits;
 using K8sConsul.State.Transactions;
 
@@ -88,6 +89,16 @@ public enum CommandType : byte
     /// <summary>The log only.</summary>
     [Since(FormatVersion.Release24)]
     Migration = 212,
+
+    [Since(FormatVersion.Release25)]
+    JoinToken = 213,
+
+    [Since(FormatVersion.Release25)]
+    Enrolment = 214,
+
+    /// <summary>The log only.</summary>
+    [Since(FormatVersion.Release25)]
+    JoinDelete = 215,
 }
 
 /// <summary>
@@ -162,6 +173,9 @@ public abstract record StateCommand : IVersioned
             CommandType.KvSweep => KvSweepCommand.Read(ref reader),
             CommandType.RaiseFormat => RaiseFormatCommand.Read(ref reader),
             CommandType.Migration => MigrationCommand.Read(ref reader),
+            CommandType.JoinToken => JoinTokenCommand.Read(ref reader),
+            CommandType.Enrolment => EnrolCommand.Read(ref reader),
+            CommandType.JoinDelete => JoinDeleteCommand.Read(ref reader),
             CommandType type when AclKind.Of(type) is { } kind => kind.ReadCommand(type, ref reader),
             _ => throw new MsgPackFormatException($"command type {entry[0]} is unknown to this version"),
         };

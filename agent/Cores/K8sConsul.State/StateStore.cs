@@ -158,6 +158,7 @@ public sealed partial class StateStore
         if (isRestore)
         {
             _tables = restored.TablesRestoredAt(_appliedIndex + _indexLead);
+            _tables = StateSnapshot.WithoutJoinTokens(_tables, _appliedIndex + _indexLead);
             _tables = MigrationRows.Keep(_migration, _tables, _appliedIndex + _indexLead);
             Observer?.OnRestored(_appliedIndex + _indexLead);
         }

@@ -260,6 +260,7 @@ internal sealed partial class StateTransaction
         }
 
         NoteCheck(existing, stored);
+        NoteJoined(stored);
         Set(Schema.Checks, stored);
         Touch(Schema.Checks);
         TouchServicesOfCheck(stored);

@@ -41,6 +41,7 @@ public sealed class Inventory
         CommandType.ExportedServices => new(ItemId.ConfigEntry, "exported-services/default"),
         CommandType.KvRetention or CommandType.KvVersion => new("history of keys", string.Empty),
         CommandType.KvDeadline => new("deadlines of keys", string.Empty),
+        CommandType.JoinToken or CommandType.Enrolment => new("join tokens and enrolments", string.Empty),
         _ => new(string.Create(CultureInfo.InvariantCulture, $"records of unknown type {(int)type}"), string.Empty),
     };
 

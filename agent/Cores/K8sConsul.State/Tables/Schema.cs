@@ -1,6 +1,7 @@
 using K8sConsul.Mesh;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Joining;
 using K8sConsul.State.Radix;
 using K8sConsul.State.Records;
 using K8sConsul.State.Snapshots;
@@ -139,6 +140,12 @@ internal static class Schema
         static entry => SourcesOf(entry)
             .Where(static source => source.LegacyId.Length > 0)
             .Select(source => new TableKey(source.LegacyId) { Text = entry.Name }));
+
+    public static readonly Table<JoinTokenRecord> JoinTokens = Declare<JoinTokenRecord>(
+        "join-tokens", static token => new(token.Id), CommandType.JoinToken, JoinTokenRecord.Write, JoinTokenRecord.Read);
+
+    public static readonly Table<EnrolmentRecord> Enrolments = Declare<EnrolmentRecord>(
+        "enrolments", static enrolment => new(enrolment.Node), CommandType.Enrolment, EnrolmentRecord.Write, EnrolmentRecord.Read);
 
     /// <summary>By the name of a table, or of a part of one.</summary>
     public static readonly Table<IndexRecord> Indexes = Declare<IndexRecord>(

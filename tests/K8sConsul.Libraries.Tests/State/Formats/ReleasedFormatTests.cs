@@ -3,6 +3,7 @@ using System.Reflection;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Joining;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.State.Tests.Formats;
@@ -18,7 +19,7 @@ public sealed class ReleasedFormatTests
     private static readonly FormatInventory Inventory = new();
 
     private static readonly Type[] RecordsOfNoCommand =
-        [typeof(IndexRecord), typeof(TombstoneRecord), typeof(KvVersionRecord), typeof(KvHold), typeof(KvDeadlineRecord)];
+        [typeof(IndexRecord), typeof(TombstoneRecord), typeof(KvVersionRecord), typeof(KvHold), typeof(KvDeadlineRecord), typeof(EnrolmentRecord)];
 
     [Fact]
     public void What_no_release_stores_has_a_newer_version_and_what_one_stores_is_unchanged()
@@ -148,6 +149,11 @@ public sealed class ReleasedFormatTests
         foreach (KvDeadlineRecord deadline in samples.Of(typeof(KvDeadlineRecord)).Cast<KvDeadlineRecord>())
         {
             Collect(CommandType.KvDeadline, writer => KvDeadlineRecord.Write(writer, deadline));
+        }
+
+        foreach (EnrolmentRecord enrolment in samples.Of(typeof(EnrolmentRecord)).Cast<EnrolmentRecord>())
+        {
+            Collect(CommandType.Enrolment, writer => EnrolmentRecord.Write(writer, enrolment));
         }
 
         return keys;
