@@ -10,6 +10,7 @@ using K8sConsul.Server.Coordinates;
 using K8sConsul.Server.Dispatch;
 using K8sConsul.Server.ExternalChecks;
 using K8sConsul.Server.FormatVersioning;
+using K8sConsul.Server.Joining;
 using K8sConsul.Server.Kv;
 using K8sConsul.Server.KvChanges;
 using K8sConsul.Server.KvHistory;
@@ -65,6 +66,7 @@ public static class ServerModules
         modules.Add((server, cluster) => new AutopilotModule(server, cluster));
         modules.Add((server, cluster) => new RaftPeerModule(cluster, modules.Get<AutopilotModule>()));
         modules.Add((server, cluster) => new FormatModule(server));
+        modules.Add((server, cluster) => new JoinModule(server, cluster));
         modules.Add((server, cluster) => new UsageModule(server, cluster, RemoteApi(server, cluster, peerRead: null)));
         modules.Add((server, cluster) => new SnapshotModule(server, cluster));
         modules.Add((server, cluster) => new BackupModule(server, cluster, modules.Get<SnapshotModule>()));

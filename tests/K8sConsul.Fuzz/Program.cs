@@ -38,6 +38,7 @@ internal static class Program
 
         // A label of two bytes becomes an object with its dictionaries, in each of several readers.
         new("hcl", HclTarget.Run, HclTarget.Seeds) { AllocationPerInputByte = 4096 },
+        new("join-token", JoinTokenTarget.Run, JoinTokenTarget.Seeds),
         new("jwt-keys", JwtTargets.RunKeySet, JwtTargets.KeySetSeeds),
         new("jwt-token", JwtTargets.RunToken, JwtTargets.TokenSeeds),
         new("messagepack", MessagePackTarget.Run, MessagePackTarget.Seeds),

@@ -1,4 +1,5 @@
 using K8sConsul.Contracts.GoJson;
+using K8sConsul.Server.Joining;
 
 namespace K8sConsul.Agent.Audit;
 
@@ -72,6 +73,8 @@ internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitte
         "/v1/acl/login" or "/v1/acl/oidc/callback" => static body => [new("login", "auth-method", Text(body, "AuthMethod"))],
         "/v1/query" => static body => [new(Set, "query", Text(body, "Name"))],
         "/v1/peering/token" or "/v1/peering/establish" => static body => [new(Set, "peering", Text(body, "PeerName"))],
+        JoinPaths.Token => static body => [new(Set, "join-token", Text(body, "Role"), Node: Text(body, "Replace", "Prefix"))],
+        JoinPaths.Enrol => static body => [new("join", "join-token", Text(body, "Role"), Text(body, "JoinTokenID"), Text(body, "Node"))],
         _ => null,
     };
 

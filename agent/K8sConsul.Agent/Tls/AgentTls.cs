@@ -71,6 +71,13 @@ public sealed class AgentTls : IRpcTls
         return certificates;
     }
 
+    /// <summary>The CAs and the key of one reload, so that they fit together.</summary>
+    public JoinSettings ForJoining()
+    {
+        Loaded now = _now;
+        return new JoinSettings(now.Config.Domain, [.. now.Rpc.Anchors.Select(static anchor => anchor.RawData)], now.Own?.Key);
+    }
+
     /// <summary>Whether the agent's own CA would refuse its certificate for RPC. An expired one is a problem of another kind.</summary>
     /// <returns>Null if it is accepted, or if nothing verifies it.</returns>
     public string? FindDistrust(DateTimeOffset now)

@@ -47,11 +47,15 @@ public static class SigningProtocol
         {
             return await TlsDialer.AuthenticateAsync(transport, tls, cancellationToken).ConfigureAwait(false);
         }
-        catch (TlsHandshakeException refused) when (refused.GetBaseException().Message.Contains("no application protocol", StringComparison.Ordinal))
+        catch (TlsHandshakeException refused) when (IsProtocolRefused(refused))
         {
             throw new TlsHandshakeException("the server does not sign certificates: set auto_encrypt.allow_tls there", refused);
         }
     }
+
+    /// <summary>Whether a handshake has failed because the server does not have the ALPN protocol.</summary>
+    internal static bool IsProtocolRefused(TlsHandshakeException failure) =>
+        failure.GetBaseException().Message.Contains("no application protocol", StringComparison.Ordinal);
 
     internal static async Task WriteAsync(Stream stream, IMessage message, CancellationToken cancellationToken)
     {

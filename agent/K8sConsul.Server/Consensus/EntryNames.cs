@@ -21,7 +21,8 @@ internal static class EntryNames
         "AclAuthMethodSet.Name", "AclBindingRuleSet.ID", "AclBootstrap.Token.AccessorID", "AclPolicySet.Name", "AclRoleSet.Name",
         "AclTokenSet.AccessorID", "Deregister.CheckID", "Deregister.Node", "Deregister.ServiceID", "Kv.DirEnt.Key", "Kv.Op", "KvPurge.Key",
         "KvRetention.Rule.Prefix", "Peering.Peering.Name", "PreparedQuery.Op", "PreparedQuery.Query.Name", "Register.Checks.CheckID",
-        "Register.Node", "Register.Service.ID", "Register.Service.Service", "Session.Op", "Session.Session.Name", "Session.Session.Node");
+        "Register.Node", "Register.Service.ID", "Register.Service.Service", "Session.Op", "Session.Session.Name", "Session.Session.Node",
+        "Enrolment.Application.Node", "JoinToken.Token.ID");
 
     /// <param name="entry">Any entry.</param>
     /// <param name="command">Its command; null if it has none, or cannot be decoded.</param>

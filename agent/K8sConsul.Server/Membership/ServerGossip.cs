@@ -37,6 +37,9 @@ public sealed record ServerGossip(
     /// <summary>Why this server must not act as its node, or null. Another machine may have its node ID.</summary>
     public Func<CancellationToken, ValueTask<string?>>? FindOwnRefusalAsync { get; init; }
 
+    /// <summary>The keys of the LAN pool in Base64, the primary one first; empty without encryption.</summary>
+    public Func<IReadOnlyList<string>> Keys { get; init; } = static () => [];
+
     /// <summary>Whether a server of HashiCorp's Consul is alive in the LAN pool.</summary>
     public Func<bool> HasForeignServers { get; init; } = static () => false;
 

@@ -61,6 +61,7 @@ internal static class RelayRoutes
         internal/mesh-gateways internal/proxy-inputs internal/virtual-ip/
         internal/acl/replica/ internal/config-entries/replica internal/query/execute
         internal/peering/end internal/peering/introduce internal/peering/read/ internal/peering/trust
+        cluster/join-token cluster/join-token/ cluster/join-tokens cluster/node/ internal/cluster/enrol
         """;
 
     /// <summary>By the route's path.</summary>

@@ -77,6 +77,9 @@ public sealed record ConsulServerOptions
     /// <summary>Sign certificates for client agents (<c>auto_encrypt.allow_tls</c>); needs <see cref="RpcTls"/>.</summary>
     public bool SignsForClients { get; init; }
 
+    /// <summary>Returns what joining machines get. A reload can change it.</summary>
+    public Func<JoinSettings> Joining { get; init; } = static () => JoinSettings.None;
+
     /// <summary>Other clusters may become peers of this one (<c>peering.enabled</c>).</summary>
     public bool HasPeering { get; init; } = true;
 

@@ -2,6 +2,7 @@ using K8sConsul.Api.Memory;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
 using K8sConsul.State.Commands;
+using K8sConsul.State.Joining;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Writes;
@@ -53,6 +54,7 @@ internal static class GrowthRule
         ConfigEntryCommand entries => entries.Changes.Any(change => AddsData(change, entryBytes, state)),
         PreparedQueryCommand query => query.Operation != PreparedQueryOperation.Delete,
         PeeringCommand peering => peering is { IsDeletion: false, ExpectedIndex: 0 },
+        EnrolCommand enrol => state.Enrolment(enrol.Application.Node) is null,
         _ => false,
     };
 

@@ -51,6 +51,8 @@ internal static class RouteSamples
         new("GET", "/v1/status/leader"), new("GET", "/v1/status/peers"),
         new("GET", "/v1/operator/raft/configuration"), new("DELETE", "/v1/operator/raft/peer", "?id=none"), new("POST", "/v1/operator/raft/transfer-leader", "?id=none"),
         new("PUT", "/v1/operator/raft/raise-format"),
+        new("GET", "/v1/cluster/join-tokens"), new("PUT", "/v1/cluster/join-token"), new("DELETE", "/v1/cluster/node/", "none"),
+        new("DELETE", "/v1/cluster/join-token/", "33333333-3333-3333-3333-333333333333"),
         new("GET", "/v1/operator/migration"), new("PUT", "/v1/operator/migration/hold"), new("DELETE", "/v1/operator/migration/hold"),
         new("GET", "/v1/operator/migration/locks"),
         new("GET", "/v1/operator/migration/state"), new("PUT", "/v1/operator/migration/state"), new("PUT", "/v1/operator/migration/commit"),

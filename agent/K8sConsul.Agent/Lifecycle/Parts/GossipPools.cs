@@ -114,6 +114,7 @@ internal sealed partial class GossipPools : IAgentPart
     {
         FindOwnRefusalAsync = Lan.FindIdentityRefusalAsync,
         ForeignAddresses = () => [.. Foreign.AddressesIn(Lan.Members)],
+        Keys = () => Lan.LocalKeys,
         HasForeignServers = HasLiveForeignServer,
         NextWanMembersAsync = () => Wan?.NextMembersAsync() ?? new TaskCompletionSource().Task,
     };

@@ -56,6 +56,7 @@ internal static class ServerSettings
             RpcTls = agent.Tls,
             Certificates = agent.Tls.Validity,
             SignsForClients = config.Tls.AutoEncrypt.AllowTls,
+            Joining = agent.Tls.ForJoining,
             HasPeering = config.Server.Peering,
             IsAuditing = config.Audit.Sinks.Count > 0,
             EnableStreaming = config.EnableStreaming,

@@ -589,6 +589,14 @@ public static class JobKinds
         "Correct primary_datacenter in that server's configuration, and restart it. If the name is right, run \"consul join -wan\".")
     { IsLasting = true, IsMinor = true };
 
+    public static readonly JobKind JoinTokenExpiry = new(
+        "join-token-expiry",
+        "tokens",
+        "A reusable join token expires soon, or has expired. New machines cannot join with it then.",
+        "Create another with \"consul cluster token create -reusable\" and the same prefix, and give it to the new machines. "
+        + "If no more of them will join, delete the token.")
+    { IsLasting = true, IsMinor = true };
+
     public static readonly JobKind OpenAnonymousToken = new(
         "open-anonymous-token",
         "tokens",
@@ -616,6 +624,7 @@ public static class JobKinds
         JwtKeys, Inbound, Delivery, Upstream, Ejection, Handshake, AccessLog, RegistratorSilent, RegistratorSource, Registration,
         ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, ServerSpread, GatewayApiRule, GossipUdp, WanJoin,
         DuplicateServiceId, NoApiPort, UnknownPrimary, OpenAnonymousToken, RefusedAgent, RefusedRequests, EmptyLookups,
+        JoinTokenExpiry,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =

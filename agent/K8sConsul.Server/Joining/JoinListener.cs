@@ -1,0 +1,94 @@
+using System.Net;
+using System.Net.Security;
+using Google.Protobuf;
+using K8sConsul.Go;
+using K8sConsul.Server.Certificates;
+using K8sConsul.Server.Joining.Wire;
+using K8sConsul.Server.Rpc;
+using K8sConsul.Timing;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Microsoft.Extensions.Logging;
+
+namespace K8sConsul.Server.Joining;
+
+/// <summary>
+/// Adds the <see cref="JoinProtocol"/> to the RPC port of a server that signs for client agents. Its callers have no certificate, so it
+/// reads nothing from them unless the rate limit admits them and the datacenter has a join token.
+/// </summary>
+/// <param name="signer">Lets callers without a certificate complete the handshake, and closes their other connections.</param>
+internal sealed partial class JoinListener(CertificateSigner signer, JoinExchange exchange, TimeProvider time, ILogger<JoinListener> logger)
+    : IRpcTls
+{
+    /// <summary>Of all callers together. Each admitted one may cost a write.</summary>
+    internal const int RequestsPerSecond = 20;
+
+    internal const int Burst = 100;
+
+    /// <summary>It includes two waits for a leader, of <c>rpc_hold_timeout</c> each.</summary>
+    internal static readonly TimeSpan ExchangeTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly RateLimiter _limiter = new(time);
+
+    public bool VerifiesRpcClients => signer.VerifiesRpcClients;
+
+    public bool VerifiesRpcServers => signer.VerifiesRpcServers;
+
+    public bool VerifiesServerHostname => signer.VerifiesServerHostname;
+
+    public SslClientAuthenticationOptions RpcClient(string datacenter) => signer.RpcClient(datacenter);
+
+    public SslClientAuthenticationOptions? VerifyingRpcClient(string datacenter) => signer.VerifyingRpcClient(datacenter);
+
+    public SslServerAuthenticationOptions RpcServer()
+    {
+        SslServerAuthenticationOptions options = signer.RpcServer();
+        options.ApplicationProtocols = [.. options.ApplicationProtocols!, JoinProtocol.Protocol];
+        return options;
+    }
+
+    public ConnectionDelegate Guard(ConnectionDelegate next)
+    {
+        ConnectionDelegate others = signer.Guard(next);
+        return connection => IsJoin(connection) ? ServeAsync(connection) : others(connection);
+    }
+
+    private static bool IsJoin(ConnectionContext connection) =>
+        connection.Features.Get<ITlsApplicationProtocolFeature>() is { } tls
+        && tls.ApplicationProtocol.Span.SequenceEqual(JoinProtocol.Protocol.Protocol.Span);
+
+    private async Task ServeAsync(ConnectionContext connection)
+    {
+        using var limit = new CancellationTokenSource(ExchangeTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, connection.ConnectionClosed);
+        var sender = (IPEndPoint)connection.RemoteEndPoint!;
+        try
+        {
+            JoinRefusal? refusal = _limiter.TryTake(RequestsPerSecond, Burst)
+                ? await exchange.FindClosureAsync(either.Token).ConfigureAwait(false)
+                : new JoinRefusal { Reason = "too many machines are joining", IsTemporary = true };
+            await SendAsync(new JoinGreeting { Refusal = refusal }).ConfigureAwait(false);
+            if (refusal is null)
+            {
+                Stream input = connection.Transport.Input.AsStream(leaveOpen: true);
+                JoinRequest request = await SigningProtocol.ReadAsync(input, JoinRequest.Parser, either.Token).ConfigureAwait(false);
+                await SendAsync(await exchange.AnswerAsync(request, sender, either.Token).ConfigureAwait(false)).ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException)
+        {
+            // A machine that does not trust this server's certificate closes the connection.
+            string reason = failure is EndOfStreamException or OperationCanceledException
+                ? "the machine has closed the connection"
+                : GoNetError.Reason(failure);
+            LogBroken(sender, limit.IsCancellationRequested ? "i/o timeout" : reason);
+        }
+
+        // A machine that has its reply may close the connection before the write completes, so only the timeout cancels it.
+        Task SendAsync(IMessage message) =>
+            SigningProtocol.WriteAsync(connection.Transport.Output.AsStream(leaveOpen: true), message, limit.Token);
+    }
+
+    [LoggerMessage(1641, LogLevel.Warning, "a request to join did not end: from={From} error={Error}")]
+    private partial void LogBroken(IPEndPoint from, string error);
+}
