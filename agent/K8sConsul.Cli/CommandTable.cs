@@ -89,6 +89,12 @@ internal static class CommandTable
         new("catalog services", "List the services of a datacenter"),
         new("cluster", "Create a secure cluster on machines"),
         new("cluster init", "Make this machine the first server of a cluster"),
+        new("cluster join", "Add this machine to a cluster, with a join token"),
+        new("cluster remove", "Remove a machine and its ACL token"),
+        new("cluster token", "Manage the tokens with which machines join"),
+        new("cluster token create", "Create a join token"),
+        new("cluster token delete", "Delete a join token"),
+        new("cluster token list", "List the join tokens"),
         new("config", "Manage config entries"),
         new("config delete", "Delete a config entry"),
         new("config list", "List the config entries"),
@@ -419,6 +425,12 @@ internal static class CommandTable
         {
             "cluster" => new CommandGroup(terminal, GroupTexts.Cluster),
             "cluster init" => new ClusterInitCommand(terminal),
+            "cluster join" => new ClusterJoinCommand(terminal),
+            "cluster remove" => new ClusterRemoveCommand(terminal),
+            "cluster token" => new CommandGroup(terminal, GroupTexts.ClusterToken),
+            "cluster token create" => new JoinTokenCreateCommand(terminal),
+            "cluster token delete" => new JoinTokenDeleteCommand(terminal),
+            "cluster token list" => new JoinTokenListCommand(terminal),
             _ => null,
         };
     }

@@ -47,6 +47,20 @@ internal static class GroupTexts
           Create the cluster on its first server:
 
               $ sudo consul cluster init
+
+          For each further machine, create a token, and run what it prints there:
+
+              $ consul cluster token create
+        """;
+
+    public const string ClusterToken = """
+        Usage: consul cluster token <subcommand> [options] [args]
+
+          Manages join tokens. "consul cluster join" exchanges one for the secrets
+          that a machine needs as a client or a server.
+
+              $ consul cluster token create
+              $ consul cluster token list
         """;
 
     public const string Config = """

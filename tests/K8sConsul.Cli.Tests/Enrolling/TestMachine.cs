@@ -51,20 +51,11 @@ internal sealed class TestMachine : IAsyncDisposable
 
     /// <param name="flags">Separated by spaces. They override the machine's folder and secrets file.</param>
     /// <param name="clock">Null for the system's.</param>
-    public async Task<RunResult> InitAsync(string flags = "", TimeProvider? clock = null)
-    {
-        using var output = new MemoryStream();
-        using var error = new MemoryStream();
-        var terminal = new Terminal(output, error, () => Stream.Null, _ => null, clock ?? PatientTime.ForLongDeadlines);
-        string[] arguments =
-        [
-            "cluster", "init", $"-config-dir={ConfigFolder}", $"-secrets={SecretsFile}",
-            .. flags.Split(' ', StringSplitOptions.RemoveEmptyEntries),
-        ];
-        int code = await Task.Factory.StartNew(
-            () => CommandLine.Run(arguments, terminal), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        return new RunResult(Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()), code);
-    }
+    public Task<RunResult> InitAsync(string flags = "", TimeProvider? clock = null) =>
+        EnrolAsync(["init", $"-secrets={SecretsFile}"], flags, input: string.Empty, clock);
+
+    /// <param name="arguments">The flags and the token, separated by spaces.</param>
+    public Task<RunResult> JoinAsync(string arguments, string input = "") => EnrolAsync(["join"], arguments, input, clock: null);
 
     /// <summary>Runs the agent as the systemd unit does, and waits as the commands do.</summary>
     public async Task StartAsync()
@@ -128,5 +119,18 @@ internal sealed class TestMachine : IAsyncDisposable
     {
         await StopAsync();
         Directory.Delete(Folder, recursive: true);
+    }
+
+    private async Task<RunResult> EnrolAsync(string[] command, string rest, string input, TimeProvider? clock)
+    {
+        using var output = new MemoryStream();
+        using var error = new MemoryStream();
+        using var given = new MemoryStream(Encoding.UTF8.GetBytes(input));
+        var terminal = new Terminal(output, error, () => given, _ => null, clock ?? PatientTime.ForLongDeadlines);
+        string[] arguments =
+            ["cluster", .. command, $"-config-dir={ConfigFolder}", .. rest.Split(' ', StringSplitOptions.RemoveEmptyEntries)];
+        int code = await Task.Factory.StartNew(
+            () => CommandLine.Run(arguments, terminal), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        return new RunResult(Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()), code);
     }
 }

@@ -1,0 +1,170 @@
+using System.Text;
+using K8sConsul.Cli.GoFlags;
+using K8sConsul.Contracts.Client;
+using K8sConsul.Server.Joining;
+using K8sConsul.Server.Joining.Wire;
+
+namespace K8sConsul.Cli.Commands.Cluster;
+
+/// <summary><c>consul cluster join</c>: exchanges a join token for this machine's secrets, and writes its configuration.</summary>
+/// <remarks>All that can be checked is checked before the exchange, which spends the token.</remarks>
+internal sealed class ClusterJoinCommand : EnrolmentCommand
+{
+    private readonly Flag<bool> _again;
+    private string _lastReason = string.Empty;
+
+    public ClusterJoinCommand(Terminal terminal)
+        : base(terminal)
+    {
+        _again = Flags.Bool("again", "Joins a member anew, after it has missed a rotation of the gossip key, or a restore.");
+    }
+
+    protected override string UsageText => """
+        Usage: consul cluster join [options] TOKEN
+
+          Makes this machine a client or a server of a cluster, as the token says.
+          It writes the configuration, and starts the systemd unit if there is one.
+          "consul cluster token create" prints the whole command:
+
+              $ sudo consul cluster join k8sconsul-join.CiQ1YjFj...
+
+          Other users of the machine can see arguments, so the token can also come
+          from a file, or with "-" from standard input:
+
+              $ sudo consul cluster join @/run/join-token
+
+          It waits up to five minutes for the servers. A repetition changes nothing.
+        """;
+
+    protected override async Task<EnrolmentOutcome> EnrolAsync(
+        Machine machine, IReadOnlyList<string> arguments, CancellationToken cancellationToken)
+    {
+        JoinToken token = ReadToken(arguments);
+        if (machine.Earlier is { } earlier)
+        {
+            RequireSameMember(machine, earlier, token);
+            if (!_again.Value)
+            {
+                return Repeat(machine, earlier);
+            }
+        }
+
+        Enrolment draft = DraftOf(machine, token);
+        machine.Validate(draft);
+        JoinRequest request = JoinProtocol.RequestOf(token, machine.Node, machine.KeepAttemptSecret(), machine.Earlier?.AgentToken ?? "");
+        JoinReply reply = await new JoinClient(Terminal.Clock, ReportWaiting).JoinAsync(token, request, cancellationToken);
+        if (reply.Refusal is { } refusal)
+        {
+            throw new CommandFailedException(
+                refusal.IsTemporary ? $"No server has admitted this machine in time: {refusal.Reason}" : $"Cannot join: {refusal.Reason}");
+        }
+
+        machine.Write(draft with
+        {
+            RetryJoin = [.. draft.RetryJoin.Union(reply.GossipAddresses, StringComparer.Ordinal)],
+            CaCertificates = reply.CaCertificates,
+            CaKey = token.IsServer ? reply.CaKey : null,
+            GossipKeys = [.. reply.GossipKeys],
+            AgentToken = reply.AgentToken,
+            MinQuorum = (int)reply.MinQuorum,
+        });
+        return new EnrolmentOutcome(Changed: true);
+    }
+
+    private static bool SharesAuthority(Enrolment earlier, JoinToken token) => new PemText(earlier.CaCertificates).Sections
+        .Any(section => section.IsCertificate && token.Authorities.Any(authority => authority.AsSpan().SequenceEqual(section.Decode())));
+
+    private JoinToken ReadToken(IReadOnlyList<string> arguments)
+    {
+        if (arguments is not [string argument])
+        {
+            throw new CommandFailedException("The command takes one join token, @FILE or -, after its options.");
+        }
+
+        byte[] content = DataArgument.TryLoad(argument, Terminal, out string error) ?? throw new CommandFailedException(error);
+
+        // A file may hold the whole line that "token create" prints.
+        string text = Encoding.UTF8.GetString(content).Trim();
+        return JoinToken.TryParse(text[(text.LastIndexOf(' ') + 1)..], out error)
+            ?? throw new CommandFailedException($"Cannot join: {error}");
+    }
+
+    /// <summary>Only <c>-again</c> accepts another CA, which a cluster has after a rebuild without its secrets file.</summary>
+    private void RequireSameMember(Machine machine, Enrolment earlier, JoinToken token)
+    {
+        if (earlier.Datacenter != token.Datacenter || earlier.Domain != token.Domain)
+        {
+            throw new CommandFailedException(
+                $"This machine belongs to the datacenter {earlier.Datacenter} in the domain {earlier.Domain}, and the token does not.");
+        }
+
+        if (earlier.IsServer != token.IsServer)
+        {
+            string role = earlier.IsServer ? "server" : "client";
+            throw new CommandFailedException($"This machine is a {role}, and the token is not for one.");
+        }
+
+        if (machine.Node != earlier.Node)
+        {
+            throw new CommandFailedException($"This machine is enrolled as {earlier.Node}, and cannot be renamed.");
+        }
+
+        if (SharesAuthority(earlier, token))
+        {
+            return;
+        }
+
+        if (!_again.Value)
+        {
+            throw new CommandFailedException(
+                "This machine belongs to a cluster with another CA. If that cluster was rebuilt with new secrets, give -again.");
+        }
+
+        if (Directory.Exists(machine.InData("raft")))
+        {
+            throw new CommandFailedException(
+                $"{machine.InData("raft")} has the data of a cluster with another CA. Stop the agent, and move that folder away first.");
+        }
+    }
+
+    private EnrolmentOutcome Repeat(Machine machine, Enrolment earlier)
+    {
+        if (machine.Bind != earlier.Bind || machine.RetryJoin.Except(earlier.RetryJoin, StringComparer.Ordinal).Any())
+        {
+            Warn($"-bind and -retry-join do not change an enrolled machine. Edit {machine.Paths.Config}, and restart the agent.");
+        }
+
+        // A run that was killed just before its end has left it.
+        File.Delete(machine.Paths.AttemptSecret);
+        return new EnrolmentOutcome(Changed: false);
+    }
+
+    /// <summary>The enrolment with made-up secrets in place of those that only the servers have.</summary>
+    private Enrolment DraftOf(Machine machine, JoinToken token)
+    {
+        ClusterSecrets madeUp = ClusterSecrets.Create(token.Datacenter, token.Domain, Terminal.Clock.GetUtcNow());
+        return new Enrolment
+        {
+            Datacenter = token.Datacenter,
+            Domain = token.Domain,
+            Node = machine.Node,
+            IsServer = token.IsServer,
+            Bind = machine.Bind,
+            RetryJoin = machine.RetryJoin.Count > 0 ? machine.RetryJoin : machine.Earlier?.RetryJoin ?? [],
+            CaCertificates = madeUp.CaCertificate,
+            CaKey = token.IsServer ? madeUp.CaKey : null,
+            GossipKeys = [madeUp.GossipKey],
+            AgentToken = Enrolment.NewSecret(),
+            RecoveryToken = machine.Earlier?.RecoveryToken ?? Enrolment.NewSecret(),
+        };
+    }
+
+    private void ReportWaiting(string reason)
+    {
+        if (reason != _lastReason)
+        {
+            Terminal.Error($"Waiting for a server: {reason}");
+            _lastReason = reason;
+        }
+    }
+}
