@@ -21,7 +21,7 @@ public sealed partial class BlockingCallTests
         "ConfigValidation", "ConfigWatcher", "CredentialChain", "DataDirectoryProbe", "DefaultNodeName", "HostInformation", "HostMetrics",
         "JobProgram", "JobRunner", "KeyringFile", "KnownFormats", "PemFiles", "PrivateFile", "QuarantineKeeper", "RegistrationStore",
         "RestartCheck", "ServerMetadataFile", "SharedProfile", "SnapshotEndpoints", "SnapshotFile", "TlsMaterial", "DiskSize",
-        "AuditFile", "BackupFolder", "InitialManagementWatch", "RelayToken", "ServerCertificates", "WebPage",
+        "AuditFile", "BackupFolder", "FollowedCas", "InitialManagementWatch", "RelayToken", "ServerCertificates", "WebPage",
 
         // They run when a program starts or stops, or opens a listener.
         "ClusterRecovery", "ConfigHost", "ContainerCommand", "DirectoryOrigin", "HostIdentity", "KubeAccess", "KubeConnection",

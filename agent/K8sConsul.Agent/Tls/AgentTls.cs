@@ -17,6 +17,9 @@ namespace K8sConsul.Agent.Tls;
 /// </summary>
 public sealed class AgentTls : IRpcTls
 {
+    /// <summary>Keeps <see cref="Follow"/> from undoing a reload that happens at the same time.</summary>
+    private readonly Lock _changeLock = new();
+
     private volatile Loaded _now;
 
     /// <summary>By a server (<c>auto_encrypt</c>); null before the first, and where there is none. A reload keeps it.</summary>
@@ -99,8 +102,41 @@ public sealed class AgentTls : IRpcTls
     {
         Loaded next = read._now;
         IReadOnlyList<string> warnings = Verifies(next.Config) ? TrustChange.Warnings(_now.Rpc, next.Rpc, now) : [];
-        _now = next;
+        lock (_changeLock)
+        {
+            _now = next;
+        }
+
         return warnings;
+    }
+
+    public string ServerCas(DateTimeOffset now)
+    {
+        TlsMaterial rpc = _now.Rpc;
+        bool isTrusted = !rpc.HasCertificate || TrustChange.FindError(rpc, rpc.Chain, now) is null;
+        return isTrusted ? FollowedCas.ToPem(rpc.Anchors) : string.Empty;
+    }
+
+    /// <summary>Verifies servers with these CAs from now on, also after a restart. See <see cref="FollowedCas"/>.</summary>
+    /// <param name="cas">At least one, from a server whose name was verified.</param>
+    /// <returns>False if they are the present ones.</returns>
+    /// <exception cref="IOException">They cannot be stored, and the present ones stay.</exception>
+    /// <exception cref="UnauthorizedAccessException">The same.</exception>
+    /// <exception cref="TlsRefusedException">They are stored, but the configured files can no longer be read.</exception>
+    public bool Follow(IReadOnlyList<X509Certificate2> cas)
+    {
+        lock (_changeLock)
+        {
+            Loaded now = _now;
+            if (FollowedCas.ToPem(cas) == FollowedCas.ToPem(now.Rpc.Anchors))
+            {
+                return false;
+            }
+
+            FollowedCas.Store(now.Config, now.ConfiguredCas, cas);
+            _now = new Loaded(now.Config);
+            return true;
+        }
     }
 
     /// <summary>Of the HTTPS port. Clients must show a certificate with <c>verify_incoming_https</c>.</summary>
@@ -244,6 +280,12 @@ public sealed class AgentTls : IRpcTls
             Config = config;
             Https = new TlsMaterial(config.Https, getsCertificate);
             Rpc = new TlsMaterial(config.InternalRpc, getsCertificate);
+            ConfiguredCas = Rpc.Anchors;
+            if (FollowedCas.Find(config, ConfiguredCas) is { } followed)
+            {
+                Rpc = new TlsMaterial(config.InternalRpc with { CaFile = followed }, getsCertificate);
+            }
+
             Own = config.IssuesOwn ? new ServerCertificates(config, Rpc.Anchors) : null;
         }
 
@@ -252,6 +294,9 @@ public sealed class AgentTls : IRpcTls
         public TlsMaterial Https { get; }
 
         public TlsMaterial Rpc { get; }
+
+        /// <summary>Those of <see cref="Rpc"/>, unless <see cref="FollowedCas"/> have replaced them.</summary>
+        public IReadOnlyList<X509Certificate2> ConfiguredCas { get; }
 
         /// <summary>Null without <c>tls.ca_key_file</c>.</summary>
         public ServerCertificates? Own { get; }

@@ -126,7 +126,8 @@ internal sealed partial class CertificateSigner(
             LogSigned(csr.Node);
 
             // Send only the chain of this certificate: all roots together could exceed the maximum size of a message.
-            return new SignReply { Certificate = certificate, Roots = ca.AgentIssuers(time.GetUtcNow()) };
+            var reply = new SignReply { Certificate = certificate, Roots = ca.AgentIssuers(time.GetUtcNow()) };
+            return request.WantsServerCas ? WithServerCas(reply) : reply;
         }
         catch (ApiRefusedException refused)
         {
@@ -134,6 +135,22 @@ internal sealed partial class CertificateSigner(
             return new SignReply { Refusal = refused.Message };
         }
     }
+
+    /// <summary>The client needs its certificate more urgently, so CAs that do not fit into the message are left out.</summary>
+    private SignReply WithServerCas(SignReply reply)
+    {
+        reply.ServerCas = tls.ServerCas(time.GetUtcNow());
+        if (reply.CalculateSize() > SigningProtocol.MessageBytesMax)
+        {
+            LogTooManyCas(reply.ServerCas.Length);
+            reply.ServerCas = string.Empty;
+        }
+
+        return reply;
+    }
+
+    [LoggerMessage(1660, LogLevel.Warning, "ca_file is too large to be sent to clients with auto_encrypt.follow_ca: bytes={Bytes}")]
+    private partial void LogTooManyCas(int bytes);
 
     [LoggerMessage(LogEvents.RpcWithoutCertificate, LogLevel.Warning,
         "refused a connection without a certificate, as verify_incoming is set: from={From}")]

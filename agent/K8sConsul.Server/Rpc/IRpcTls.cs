@@ -15,6 +15,9 @@ public interface IRpcTls
     /// <summary>A server's certificate must have the name <c>server.DATACENTER.DOMAIN</c> (<c>verify_server_hostname</c>).</summary>
     bool VerifiesServerHostname { get; }
 
+    /// <summary>The CAs with which this server verifies the others, in PEM. Empty if they would not verify this server itself.</summary>
+    string ServerCas(DateTimeOffset now) => string.Empty;
+
     /// <summary>For one connection that a client makes to us.</summary>
     /// <exception cref="AuthenticationException">No certificate is configured.</exception>
     SslServerAuthenticationOptions RpcServer();

@@ -41,6 +41,7 @@ public sealed class SchemaKeyTests
         ("advertise_reconnect_timeout", "server = false"),
         ("audit.enabled", "acl { enabled = true } audit { sink { x { path = \"x7\" } } }"),
         ("audit.sink", "acl { enabled = true } audit { enabled = true }"),
+        ("auto_encrypt.follow_ca", "server = false verify_server_hostname = true auto_encrypt { tls = true }"),
         ("auto_encrypt.tls", "server = false"),
         ("connect.enable_mesh_gateway_wan_federation", "connect { enabled = true }"),
         ("primary_gateways", "primary_datacenter = \"other\""),

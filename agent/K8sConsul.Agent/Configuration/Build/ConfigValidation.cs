@@ -352,6 +352,12 @@ internal sealed class ConfigValidation(RuntimeConfig config, Settings settings, 
             warnings.Add("ports.https: no client can connect without cert_file and key_file");
         }
 
+        // Without the name, any agent with a certificate could pose as a server, and replace this agent's CAs.
+        if (config.Tls is { AutoEncrypt.FollowsCa: true } and not { AutoEncrypt.Tls: true, VerifyServerHostname: true })
+        {
+            Refuse("auto_encrypt.follow_ca needs auto_encrypt.tls and verify_server_hostname");
+        }
+
         if (config.Tls.IssuesOwn && !config.Server.Enabled)
         {
             Refuse("tls.ca_key_file can only be used on a server. Remove the CA's key from this machine, and use auto_encrypt.tls");

@@ -56,6 +56,7 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
             AutoEncrypt = autoEncrypt,
             CaKeyFile = _tls.Text("ca_key_file") ?? string.Empty,
             Datacenter = identity.Datacenter,
+            DataDirectory = identity.DataDirectory,
             AdvertisedAddresses = [addresses.AdvertiseLan, addresses.AdvertiseWan],
         };
     }
@@ -65,6 +66,7 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
     {
         AllowTls = section.Flag("allow_tls") ?? false,
         Tls = section.Flag("tls") ?? false,
+        FollowsCa = section.Flag("follow_ca") ?? false,
         DnsNames = section.Texts("dns_san"),
         IpAddresses = [.. section.Texts("ip_san").Where(static text => IpText.TryParse(text, out _)).Select(IPAddress.Parse)],
     };

@@ -44,6 +44,9 @@ public sealed record TlsConfig
     /// <summary>For that certificate too.</summary>
     public required IReadOnlyList<IPAddress> AdvertisedAddresses { get; init; }
 
+    /// <summary>For <see cref="AutoEncryptConfig.FollowsCa"/>.</summary>
+    public required string DataDirectory { get; init; }
+
     internal bool IssuesOwn => CaKeyFile.Length > 0;
 
     /// <summary>Whether the HTTPS port has a certificate from the start.</summary>
@@ -58,6 +61,9 @@ public sealed record AutoEncryptConfig
 
     /// <summary>A client asks for its certificate, and shows it where no file has one.</summary>
     public required bool Tls { get; init; }
+
+    /// <summary>A client takes over the servers' present CAs with each certificate.</summary>
+    public required bool FollowsCa { get; init; }
 
     /// <summary>Of the certificate, besides <c>localhost</c>.</summary>
     public required IReadOnlyList<string> DnsNames { get; init; }

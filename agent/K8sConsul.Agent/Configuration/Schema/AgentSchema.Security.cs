@@ -23,6 +23,7 @@ internal static partial class AgentSchema
             "auto_encrypt",
             Flag("allow_tls").ShownAs("AutoEncryptAllowTLS", c => c.Tls.AutoEncrypt.AllowTls),
             Key("dns_san", _texts).ShownAs("AutoEncryptDNSSAN", c => c.Tls.AutoEncrypt.DnsNames),
+            Flag("follow_ca"),
             Key("ip_san", _texts).ShownAs("AutoEncryptIPSAN", c => c.Tls.AutoEncrypt.IpAddresses),
             Flag("tls").ShownAs("AutoEncryptTLS", c => c.Tls.AutoEncrypt.Tls)),
         Section("tls", Tls()).Reloadable(),

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Tls;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Outcomes;
@@ -108,7 +109,9 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
                 agent.Tls.SignerError = string.Empty;
                 if (reply.Refusal.Length == 0)
                 {
-                    return Join(reply, key);
+                    Issued issued = Join(reply, key);
+                    await FollowCasAsync(reply.ServerCas, cancellationToken).ConfigureAwait(false);
+                    return issued;
                 }
 
                 NoteFailure(server, reply.Refusal);
@@ -125,6 +128,29 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
         }
 
         return null;
+    }
+
+    /// <summary>After a failure the agent keeps its CAs, which have just verified a server, until its next certificate.</summary>
+    private async Task FollowCasAsync(string pem, CancellationToken cancellationToken)
+    {
+        if (!agent.Config.Tls.AutoEncrypt.FollowsCa || pem.Length == 0)
+        {
+            return;
+        }
+
+        try
+        {
+            X509Certificate2Collection cas = new PemText(pem).Certificates();
+            if (cas.Count > 0 && await LongWork.RunAsync(() => agent.Tls.Follow([.. cas]), cancellationToken).ConfigureAwait(false))
+            {
+                LogNewCas(cas.Count);
+            }
+        }
+        catch (Exception failure)
+            when (failure is IOException or UnauthorizedAccessException or TlsRefusedException or CryptographicException)
+        {
+            LogCasUnchanged(failure.Message);
+        }
     }
 
     private void NoteFailure(string server, string error)
@@ -144,6 +170,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
             Names = { "localhost", wanted.DnsNames },
             Addresses = { "127.0.0.1", "::1", wanted.IpAddresses.Select(static address => address.ToString()) },
             Token = agent.Tokens.Agent,
+            WantsServerCas = wanted.FollowsCa,
         };
     }
 
@@ -162,6 +189,12 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
 
     [LoggerMessage(3052, LogLevel.Warning, "cannot get a certificate, will try again: server={Server} error={Error}")]
     private partial void LogFailed(string server, string error);
+
+    [LoggerMessage(3160, LogLevel.Information, "the servers' CAs have changed, and this agent now trusts only these: count={Count}")]
+    private partial void LogNewCas(int count);
+
+    [LoggerMessage(3161, LogLevel.Warning, "cannot take over the servers' CAs, will try again at the next renewal: error={Error}")]
+    private partial void LogCasUnchanged(string error);
 
     private sealed record Issued(X509Certificate2 Certificate, X509Certificate2Collection Chain);
 }

@@ -115,6 +115,28 @@ public sealed class CertificateAuthority : IDisposable
         return null;
     }
 
+    /// <summary>
+    /// Certifies the name and the key of another CA. A peer that trusts only this CA then accepts what the other one has issued, if it
+    /// is sent the result as an intermediate certificate.
+    /// </summary>
+    /// <param name="other">A self-signed CA. The result has its validity period and its restrictions.</param>
+    public X509Certificate2 CrossSign(X509Certificate2 other)
+    {
+        var request = new CertificateRequest(other.SubjectName, other.PublicKey, HashAlgorithmName.SHA256);
+        foreach (X509Extension extension in other.Extensions.Where(static one => one is not X509AuthorityKeyIdentifierExtension))
+        {
+            request.CertificateExtensions.Add(extension);
+        }
+
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(IdOfIssuer().Span));
+        return request.Create(
+            _certificate.SubjectName,
+            _signer,
+            new DateTimeOffset(other.NotBefore),
+            new DateTimeOffset(other.NotAfter),
+            RandomNumberGenerator.GetBytes(SerialBytes));
+    }
+
     public void Dispose()
     {
         _key.Dispose();
