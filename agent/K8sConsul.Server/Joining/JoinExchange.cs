@@ -4,7 +4,6 @@ using System.Text.Json;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Go;
-using K8sConsul.Gossip;
 using K8sConsul.Server.Joining.Wire;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
@@ -64,7 +63,8 @@ internal sealed partial class JoinExchange(ServerContext server, ClusterParts cl
         {
             AgentToken = body,
             GossipKeys = { cluster.Gossip.Keys() },
-            GossipAddresses = { GossipAddresses() },
+            GossipAddresses = { JoinAddresses.ForRetryJoin(server, cluster) },
+            ServerAddresses = { JoinAddresses.OfServers(cluster) },
             CaCertificates = string.Concat(settings.Authorities.Select(JoinToken.ToPem)),
             CaKey = request.IsServer ? settings.CaKey : string.Empty,
             MinQuorum = (uint)(server.Store.Current.Autopilot?.MinQuorum ?? 0),
@@ -112,17 +112,6 @@ internal sealed partial class JoinExchange(ServerContext server, ClusterParts cl
             Body = JsonSerializer.SerializeToUtf8Bytes(body, JoinJson.Default.EnrolBody),
             Source = server.Source with { ClientAddress = sender.ToString() },
         };
-    }
-
-    private IEnumerable<string> GossipAddresses()
-    {
-        MemberList members = cluster.Gossip.Lan();
-        return cluster.Directory.Servers
-            .Select(known => members.Find(known.Name))
-            .OfType<Member>()
-            .Where(static member => member.Status == MemberStatus.Alive)
-            .Select(static member => member.Address.ToString())
-            .Take(JoinToken.AddressesMax);
     }
 
     private JoinReply Refuse(JoinRequest request, IPEndPoint sender, JoinRefusal refusal)

@@ -113,10 +113,6 @@ internal sealed partial class JoinTokenEndpoints(ServerContext server, ClusterPa
             throw ApiRefusedException.BadRequest($"Machines cannot join with a token, because the leader needs {lack}");
         }
 
-        // Any member can call itself a server in gossip, so the addresses come from Raft.
-        IEnumerable<string> live = cluster.Raft.View.Configuration.Servers
-            .Where(peer => cluster.Directory.FindById(peer.Id.ToString()) is { IsAlive: true })
-            .Select(static peer => peer.Address);
         var token = new JoinToken
         {
             Id = record.Id,
@@ -124,7 +120,7 @@ internal sealed partial class JoinTokenEndpoints(ServerContext server, ClusterPa
             Domain = settings.Domain,
             Addresses = wish.Addresses is { Count: > 0 } given
                 ? [.. given.Select(static address => address ?? string.Empty)]
-                : [.. live.Take(JoinToken.AddressesMax)],
+                : [.. JoinAddresses.ForToken(server, cluster)],
             Authorities = settings.Authorities,
             IsServer = record.Role == JoinRoles.Server,
             Secret = secret,

@@ -80,6 +80,9 @@ public sealed record ConsulServerOptions
     /// <summary>Returns what joining machines get. A reload can change it.</summary>
     public Func<JoinSettings> Joining { get; init; } = static () => JoinSettings.None;
 
+    /// <summary>A host that leads to the RPC and LAN gossip ports of the servers (<c>join_address</c>); empty for none.</summary>
+    public string JoinAddress { get; init; } = string.Empty;
+
     /// <summary>Other clusters may become peers of this one (<c>peering.enabled</c>).</summary>
     public bool HasPeering { get; init; } = true;
 

@@ -1,5 +1,6 @@
 using K8sConsul.Go;
 using K8sConsul.Mesh;
+using K8sConsul.Server.Joining;
 
 namespace K8sConsul.Agent.Configuration;
 
@@ -50,6 +51,21 @@ internal sealed partial class RuntimeConfigBuilder
         }
 
         return (FormatVersion)Clamped(version);
+    }
+
+    private string JoinAddress()
+    {
+        string host = Text("join_address");
+        if (host.Length > 0 && !JoinAddresses.IsHost(host))
+        {
+            Mistakes.Add($"join_address: {GoText.Quote(host)} is not a DNS name or an IP address without a port");
+        }
+        else if (host.Length > 0 && !Flag("server"))
+        {
+            _warnings.Add("join_address has no effect on a client agent");
+        }
+
+        return host;
     }
 
     private TimeSpan AdvertiseReconnectTimeout()

@@ -172,6 +172,7 @@ internal sealed partial class RuntimeConfigBuilder
             ReadReplica = ReadReplica(bootstrap),
             RejoinAgeMax = RejoinAgeMax(),
             FormatVersionMax = FormatVersionMax(),
+            JoinAddress = JoinAddress(),
             RpcHoldTimeout = Duration("performance", "rpc_hold_timeout"),
             Peering = _settings.Section("peering").Flag("enabled") ?? false,
             ExternalChecks = ExternalChecks(),

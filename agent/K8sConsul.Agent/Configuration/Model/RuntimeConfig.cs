@@ -128,6 +128,9 @@ public sealed record ServerConfig
     /// <summary>The cluster does not begin to use a higher format version. Null is no limit.</summary>
     public FormatVersion? FormatVersionMax { get; init; }
 
+    /// <summary>The host that joining machines get in place of the servers' own addresses; empty for none.</summary>
+    public string JoinAddress { get; init; } = string.Empty;
+
     public required TimeSpan RpcHoldTimeout { get; init; }
 
     /// <summary>Other clusters may become peers of this one.</summary>

@@ -107,6 +107,7 @@ internal static partial class AgentSchema
         Integer("raft_trailing_logs", 10240).Reloadable().ShownAs("RaftTrailingLogs", c => c.Raft.TrailingLogs),
         Flag("read_replica"),
         Flag("server", false).ShownAs("ServerMode", c => c.Server.Enabled),
+        Text("join_address"),
         Text("server_rejoin_age_max"),
         Section(
             "autopilot",

@@ -57,6 +57,7 @@ internal static class ServerSettings
             Certificates = agent.Tls.Validity,
             SignsForClients = config.Tls.AutoEncrypt.AllowTls,
             Joining = agent.Tls.ForJoining,
+            JoinAddress = config.Server.JoinAddress,
             HasPeering = config.Server.Peering,
             IsAuditing = config.Audit.Sinks.Count > 0,
             EnableStreaming = config.EnableStreaming,

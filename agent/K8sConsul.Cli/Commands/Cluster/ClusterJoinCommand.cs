@@ -1,4 +1,5 @@
 using System.Text;
+using K8sConsul.Agent.Tls;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Joining;
@@ -59,6 +60,7 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
                 refusal.IsTemporary ? $"No server has admitted this machine in time: {refusal.Reason}" : $"Cannot join: {refusal.Reason}");
         }
 
+        await RequireDirectRouteAsync(token, reply, cancellationToken);
         machine.Write(draft with
         {
             RetryJoin = [.. draft.RetryJoin.Union(reply.GossipAddresses, StringComparer.Ordinal)],
@@ -71,8 +73,14 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
         return new EnrolmentOutcome(Changed: true);
     }
 
-    private static bool SharesAuthority(Enrolment earlier, JoinToken token) => new PemText(earlier.CaCertificates).Sections
-        .Any(section => section.IsCertificate && token.Authorities.Any(authority => authority.AsSpan().SequenceEqual(section.Decode())));
+    /// <summary>A new token has the cluster's present CAs, which the agent may have taken over since the enrolment.</summary>
+    private static bool SharesAuthority(Machine machine, Enrolment earlier, JoinToken token)
+    {
+        string followed = machine.InData(FollowedCas.FileName);
+        string known = File.Exists(followed) ? $"{earlier.CaCertificates}\n{File.ReadAllText(followed)}" : earlier.CaCertificates;
+        return new PemText(known).Sections.Any(
+            section => section.IsCertificate && token.Authorities.Any(authority => authority.AsSpan().SequenceEqual(section.Decode())));
+    }
 
     private JoinToken ReadToken(IReadOnlyList<string> arguments)
     {
@@ -109,7 +117,7 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
             throw new CommandFailedException($"This machine is enrolled as {earlier.Node}, and cannot be renamed.");
         }
 
-        if (SharesAuthority(earlier, token))
+        if (SharesAuthority(machine, earlier, token))
         {
             return;
         }
@@ -124,6 +132,31 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
         {
             throw new CommandFailedException(
                 $"{machine.InData("raft")} has the data of a cluster with another CA. Stop the agent, and move that folder away first.");
+        }
+    }
+
+    /// <summary>One server is enough, because the others may be restarting. A repetition gets the same reply, and tests again.</summary>
+    private async Task RequireDirectRouteAsync(JoinToken token, JoinReply reply, CancellationToken cancellationToken)
+    {
+        string[] servers = [.. reply.ServerAddresses.Take(JoinToken.AddressesMax)];
+        if (servers.Length == 0 || token.Addresses.All(servers.Contains))
+        {
+            // The exchange itself has used a server's own address.
+            return;
+        }
+
+        string[] failures = await DirectRoute.FindFailuresAsync(servers, Terminal.Clock, cancellationToken);
+        if (failures.Length == servers.Length)
+        {
+            throw new CommandFailedException(
+                $"This machine reaches no server at its own address, so its configuration is unchanged: {string.Join("; ", failures)}\n"
+                + "All members must reach each other directly, also if they are pods. Add the routes or open the firewall, and repeat "
+                + "this command. If that is not possible, give the machines a datacenter of their own.");
+        }
+
+        foreach (string failure in failures)
+        {
+            Warn($"This machine does not reach one of the servers: {failure}");
         }
     }
 

@@ -68,7 +68,10 @@ internal static class EnrolledConfig
     private static string Client(EnrolledPaths paths) => $$"""
 
         server = false
-        auto_encrypt { tls = true }
+        auto_encrypt {
+          tls       = true
+          follow_ca = true
+        }
         tls {
           defaults {
             ca_file         = {{Quote(paths.CaCertificates)}}

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle.Preparing;
+using K8sConsul.Agent.Tls;
 using K8sConsul.Hcl;
 
 namespace K8sConsul.Cli.Commands.Cluster;
@@ -135,6 +136,7 @@ internal sealed class Machine
     {
         Validate(enrolment);
         WriteKeyrings(enrolment);
+        File.Delete(InData(FollowedCas.FileName));
         WriteFiles(Paths, enrolment);
         File.Delete(Paths.AttemptSecret);
     }
