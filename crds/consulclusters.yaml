@@ -1114,6 +1114,31 @@ spec:
                       type: object
                       additionalProperties:
                         type: string
+                machines:
+                  description: 'Lets machines outside of Kubernetes join this datacenter as client agents. It needs TLS, ACLs that deny by default, gossip encryption, and an image of version 2.5 or later. Default: off.'
+                  type: object
+                  properties:
+                    enabled:
+                      description: Whether machines can join with a token from consul cluster token create.
+                      type: boolean
+                      default: false
+                    expose:
+                      description: The type of the Service at which machines first reach the servers. Use ClusterIP only if the machines have a route to the addresses of Services. With both types, machines and pods must also reach each other at their own addresses.
+                      type: string
+                      enum:
+                        - ClusterIP
+                        - LoadBalancer
+                      default: ClusterIP
+                    address:
+                      description: "A DNS name or an IP address, without a port, that leads to that Service. Machines store it when they join, so it must not change. Default: the Service's own address."
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    annotations:
+                      description: Annotations of the Service, for example to make a load balancer internal.
+                      type: object
+                      additionalProperties:
+                        type: string
                 migration:
                   description: "Makes a new cluster part of an existing datacenter of HashiCorp's Consul, whose servers keep the data until you run consul migrate switch. It needs an image of version 2.4 or later. Default: the cluster is a datacenter of its own."
                   type: object
@@ -2954,6 +2979,12 @@ spec:
                   message: "migration needs the datacenter's CA: set tls.mode to secret, or to off if it has no TLS"
                 - rule: '!has(self.migration) || !(has(self.federation) || (has(self.mesh) && (self.mesh.enabled || has(self.mesh.ca))))'
                   message: migration cannot be combined with federation, mesh.enabled or mesh.ca
+                - rule: "!has(self.machines) || !self.machines.enabled || (self.tls.mode != 'off' && self.tls.verify)"
+                  message: 'machines needs TLS: set tls.mode to auto or secret, and keep tls.verify true'
+                - rule: "!has(self.machines) || !self.machines.enabled || (self.acl.enabled && self.acl.defaultPolicy == 'deny')"
+                  message: machines needs acl.enabled, with defaultPolicy deny
+                - rule: '!has(self.machines) || !self.machines.enabled || self.gossip.encryption'
+                  message: machines needs gossip.encryption
               description: The desired state of the cluster. Every field has a default, so an empty spec gives a cluster of three servers.
               default: {}
             status:
@@ -3047,6 +3078,13 @@ spec:
                             description: The number of its servers that are alive.
                             type: integer
                             format: int32
+                machines:
+                  description: How machines outside of Kubernetes join. It is absent without machines.enabled.
+                  type: object
+                  properties:
+                    address:
+                      description: The address that servers put into join tokens. It is absent until the Service has one and the cluster is secured.
+                      type: string
                 members:
                   description: The servers in the Raft configuration.
                   type: array

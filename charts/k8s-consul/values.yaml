@@ -500,6 +500,10 @@ dns:
 # Joins the datacenter with others: spec.federation of the ConsulCluster, such as {expose: NodePort, join: ["192.0.2.10:30802"]}.
 federation: {}
 
+# Lets machines outside of Kubernetes join: spec.machines of the ConsulCluster, such as {enabled: true, expose: LoadBalancer}.
+# It needs global.tls.enabled, global.acls.manageSystemACLs and gossip encryption.
+machines: {}
+
 # Makes a new cluster part of a datacenter of HashiCorp's Consul: spec.migration, such as {source: ["https://192.0.2.10:8501"]}.
 migration: {}
 

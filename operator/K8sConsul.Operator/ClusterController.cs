@@ -81,6 +81,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             new ObjectsReconciler("RegistratorRbac", objects, ClusterObjects.RegistratorRbac),
             new WanServiceReconciler(api, objects),
             new CredentialReconciler(api, consul, new CredentialWriter(api, consul, objects, pods, time), time),
+            new MachinesReconciler(api, objects),
             new LabelReconciler(api, time),
 
             // The workloads.

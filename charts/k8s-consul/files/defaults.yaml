@@ -302,6 +302,7 @@ dns:
   annotations: null
   forwarding: null
 federation: {}
+machines: {}
 migration: {}
 externalChecks: {}
 audit: {}

@@ -82,6 +82,16 @@
   {{- if and $policy.enabled (not $policy.membersFrom) (or (.Consul.spec).federation ((.Consul.spec).agents).join) -}}
     {{- include "consul.refuse" (list . "networkPolicy.membersFrom" "list the servers elsewhere, or the policy would block them") -}}
   {{- end -}}
+  {{- if ((.Consul.spec).machines).enabled -}}
+    {{- $spec := .Consul.spec -}}
+    {{- if not (and .Consul.cluster.tls (ne (toString $spec.tls.verify) "false") .Consul.cluster.acls $spec.gossip.encryption) -}}
+      {{- $message := "it needs global.tls.enabled with verify, global.acls.manageSystemACLs and global.gossipEncryption" -}}
+      {{- include "consul.refuse" (list . "machines.enabled" $message) -}}
+    {{- end -}}
+    {{- if and $policy.enabled (not $policy.membersFrom) -}}
+      {{- include "consul.refuse" (list . "networkPolicy.membersFrom" "list the machines' networks, or the policy would block them") -}}
+    {{- end -}}
+  {{- end -}}
   {{- if and $policy.enabled $monitor.enabled (not $policy.metricsFrom) -}}
     {{- include "consul.warn" (list . "networkPolicy.metricsFrom" "it is empty, so the policy blocks Prometheus") -}}
   {{- end -}}
@@ -91,7 +101,7 @@
 {{- define "consul.checkUnused" -}}
   {{- $v := .Values -}}
   {{- $ofOwnCluster := join "|" (list
-    `server|client|dns|federation|registrator|cluster\.spec`
+    `server|client|dns|federation|machines|registrator|cluster\.spec`
     `global\.(name|datacenter|log|recursors|gossip|secretsBackend|metrics|compat|acls\.bootstrap|tls\.(verify|ca|server))`) -}}
   {{- $mayEditDns := or (not $v.operator.watchNamespaces) $v.operator.manageClusterDns -}}
   {{- $hasMesh := and .Consul.create (include "consul.injects" .) -}}

@@ -52,6 +52,7 @@
     "labels" $global.extraLabels
     "openShift" ($global.openshift).enabled
     "federation" .Values.federation
+    "machines" .Values.machines
     "migration" .Values.migration
     "externalChecks" .Values.externalChecks
     "audit" .Values.audit

@@ -107,7 +107,7 @@ Every template begins with this. It reads the values once, fails with all errors
 {{- /* For "if": whether a value asks for something that only a cluster has. */ -}}
 {{- define "consul.configuresCluster" -}}
   {{- include "consul.injects" . -}}
-  {{- $sections := `server|client|ui|dns|federation|syncCatalog\.enabled|cluster\.spec` -}}
+  {{- $sections := `server|client|ui|dns|federation|machines|syncCatalog\.enabled|cluster\.spec` -}}
   {{- $globals := `name|datacenter|domain|recursors|gossipEncryption|acls|tls|peering\.enabled` -}}
   {{- range $path, $value := .Consul.changed -}}
     {{- if and $value (regexMatch (printf `^(%s|global\.(%s))(\.|$)` $sections $globals) $path) }}true{{ end -}}

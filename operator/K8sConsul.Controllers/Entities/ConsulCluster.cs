@@ -47,8 +47,13 @@ public sealed class ConsulCluster : IKubernetesObject<V1ObjectMeta>
 [Rule(
     "!has(self.migration) || !(has(self.federation) || (has(self.mesh) && (self.mesh.enabled || has(self.mesh.ca))))",
     MigrationSpec.ExcludesFeatures)]
+[Rule(WithoutMachines + " || (self.tls.mode != 'off' && self.tls.verify)", MachinesSpec.NeedsTls)]
+[Rule(WithoutMachines + " || (self.acl.enabled && self.acl.defaultPolicy == 'deny')", MachinesSpec.NeedsAcls)]
+[Rule(WithoutMachines + " || self.gossip.encryption", MachinesSpec.NeedsGossipKey)]
 public sealed class ConsulClusterSpec
 {
+    private const string WithoutMachines = "!has(self.machines) || !self.machines.enabled";
+
     /// <summary>
     /// The image of the servers, agents and registrators. Default: the operator's own image, so that upgrading the operator upgrades the
     /// cluster.
@@ -159,6 +164,13 @@ public sealed class ConsulClusterSpec
     /// <summary>Joins this datacenter with others. Default: no federation.</summary>
     [JsonPropertyName("federation")]
     public FederationSpec? Federation { get; set; }
+
+    /// <summary>
+    /// Lets machines outside of Kubernetes join this datacenter as client agents. It needs TLS, ACLs that deny by default, gossip
+    /// encryption, and an image of version 2.5 or later. Default: off.
+    /// </summary>
+    [JsonPropertyName("machines")]
+    public MachinesSpec? Machines { get; set; }
 
     /// <summary>
     /// Makes a new cluster part of an existing datacenter of HashiCorp's Consul, whose servers keep the data until you run consul migrate

@@ -81,6 +81,10 @@ public sealed class ConsulClusterStatus
     [JsonPropertyName("federation")]
     public FederationStatus? Federation { get; set; }
 
+    /// <summary>How machines outside of Kubernetes join. It is absent without machines.enabled.</summary>
+    [JsonPropertyName("machines")]
+    public MachinesStatus? Machines { get; set; }
+
     /// <summary>The servers in the Raft configuration.</summary>
     [JsonPropertyName("members")]
     public IList<MemberStatus>? Members { get; set; }
@@ -156,6 +160,13 @@ public sealed class FederationStatus
     /// <summary>The other datacenters.</summary>
     [JsonPropertyName("datacenters")]
     public IList<DatacenterStatus>? Datacenters { get; set; }
+}
+
+public sealed class MachinesStatus
+{
+    /// <summary>The address that servers put into join tokens. It is absent until the Service has one and the cluster is secured.</summary>
+    [JsonPropertyName("address")]
+    public string? Address { get; set; }
 }
 
 public sealed class DatacenterStatus

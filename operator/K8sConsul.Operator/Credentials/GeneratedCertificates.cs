@@ -22,6 +22,9 @@ internal static class GeneratedCertificates
     private const string NextKeyEntry = "next.key";
     private const string FormerTrustEntry = "former.crt";
 
+    /// <summary>See <see cref="CrossCertificates"/>. Only a cluster with machines gets this entry.</summary>
+    private const string LinksEntry = "cross.crt";
+
     /// <returns>False while it waits for pods.</returns>
     public static bool Plan(CredentialPlan plan, MountedCertificates mounted)
     {
@@ -39,7 +42,7 @@ internal static class GeneratedCertificates
                 Agents = mounted.Agents?.Certificate,
                 AreLoaded = plan.Seen.LoadedCertificates == mounted.Ids,
             });
-            ca = RecordFormerTrust(plan, ca, mounted);
+            ca = LinkSuccessor(plan, RecordFormerTrust(plan, ca, mounted));
             switch (step)
             {
                 case KeepCertificates:
@@ -68,9 +71,11 @@ internal static class GeneratedCertificates
     {
         string certificate = ca.RequiredEntry(step.ByNext ? NextCertificateEntry : CertificateEntry);
         string key = ca.RequiredEntry(step.ByNext ? NextKeyEntry : KeyEntry);
+        IssuedCertificate servers = CertificateDelivery.Issue(plan.State, certificate, key, isServer: true);
+        string? links = CrossCertificates.ChainOf(certificate, ca.Entry(LinksEntry), CertificateCheck.ExpiryOf(servers.Certificate));
         var issued = new CertificateSet(
             BundleOf(ca),
-            CertificateDelivery.Issue(plan.State, certificate, key, isServer: true),
+            servers with { Certificate = servers.Certificate + links },
             CertificateDelivery.Issue(plan.State, certificate, key, isServer: false));
         if (CertificateDelivery.Install(plan, mounted, issued))
         {
@@ -98,12 +103,31 @@ internal static class GeneratedCertificates
         }
     }
 
-    private static void Retire(CredentialPlan plan, V1Secret ca) => plan.Update(
-        ca,
-        [
-            (CertificateEntry, ca.Entry(NextCertificateEntry)), (KeyEntry, ca.Entry(NextKeyEntry)),
-            (NextCertificateEntry, null), (NextKeyEntry, null),
-        ]);
+    /// <summary>Lets the present CA sign its successor, while its key exists.</summary>
+    private static V1Secret? LinkSuccessor(CredentialPlan plan, V1Secret? ca)
+    {
+        if (plan.State.Cluster.Spec.Machines is not { Enabled: true } || ca?.Entry(NextCertificateEntry) is not { } next
+            || CrossCertificates.ChainOf(next, ca.Entry(LinksEntry), DateTime.MinValue) is not null)
+        {
+            return ca;
+        }
+
+        var present = new IssuedCertificate(ca.RequiredEntry(CertificateEntry), ca.RequiredEntry(KeyEntry));
+        return plan.Update(ca, [(LinksEntry, CrossCertificates.Create(present, next) + ca.Entry(LinksEntry))]);
+    }
+
+    private static void Retire(CredentialPlan plan, V1Secret ca)
+    {
+        string next = ca.RequiredEntry(NextCertificateEntry);
+        List<(string, string?)> entries =
+            [(CertificateEntry, next), (KeyEntry, ca.Entry(NextKeyEntry)), (NextCertificateEntry, null), (NextKeyEntry, null)];
+        if (ca.Entry(LinksEntry) is { } links)
+        {
+            entries.Add((LinksEntry, CrossCertificates.ChainOf(next, links, plan.State.Now)));
+        }
+
+        plan.Update(ca, [.. entries]);
+    }
 
     /// <summary>While pods trust another CA, the CA's Secret says so, because all other Secrets that show it can be lost.</summary>
     private static V1Secret? RecordFormerTrust(CredentialPlan plan, V1Secret? ca, MountedCertificates mounted)

@@ -36,6 +36,9 @@ internal static class PresentStages
             Mesh = state.AgentTemplate?.Metadata.Annotation(MeshObjects.IdentitiesAnnotation) is { } mesh
                 ? MeshIdentities.Parse(mesh)
                 : null,
+            JoinAddress = state.ServerTemplate is null
+                ? status?.Machines?.Address
+                : state.ServerTemplate.Metadata.Annotation(MachineObjects.AddressAnnotation),
             IsHttpClosed = all.Any(pod => PodParts.AgentOf(pod.Spec).Ports?.Any(port => port.Name == "http") == false),
         };
     }

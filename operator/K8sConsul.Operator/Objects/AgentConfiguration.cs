@@ -28,6 +28,7 @@ public static class AgentConfiguration
         file["server"] = true;
         file["retry_join"] = new JsonArray(RetryJoin(layout));
         MigrationSettings.Configure(file, layout);
+        MachineObjects.Configure(file, layout);
         if (PeeringObjects.HasDedicatedPort(layout.Cluster.Spec))
         {
             file["ports"] ??= new JsonObject();

@@ -56,6 +56,9 @@ public sealed record ClusterLayout(ConsulCluster Cluster, string Instance)
     /// <summary>What servers announce to other datacenters. Null: the addresses of their pods.</summary>
     public ServersWan? Wan { get; init; }
 
+    /// <summary>Where machines reach the servers to join. Null: the servers accept no machines.</summary>
+    public string? JoinAddress { get; init; }
+
     /// <summary>The other datacenter that manages policies and tokens, or null.</summary>
     public string? Primary =>
         Cluster.Spec.Federation?.PrimaryDatacenter is { Length: > 0 } primary && primary != Cluster.Spec.Datacenter ? primary : null;

@@ -93,6 +93,12 @@ internal static class PodParts
             annotations[WanObjects.RevisionAnnotation] = wan.Revision;
         }
 
+        if (component == "server" && layout.JoinAddress is { } joinAddress)
+        {
+            labels[MachineObjects.Label] = "true";
+            annotations[MachineObjects.AddressAnnotation] = joinAddress;
+        }
+
         if (component == "server" && layout.Cluster.Spec.Migration is not null)
         {
             annotations[MigrationSettings.Annotation] = "true";

@@ -16,6 +16,7 @@ internal sealed partial class SpecValidator : ISubReconciler
     [
         ClusterTokens.ModeAnnotation, ClusterCertificates.StageAnnotation, ClusterCertificates.TrustAnnotation,
         Recovery.TemplateAnnotation, Recovery.BaseTemplateAnnotation, MeshObjects.IdentitiesAnnotation, MigrationSettings.Annotation,
+        MachineObjects.AddressAnnotation,
     ];
 
     [GeneratedRegex("^[a-z][a-z0-9-]*$", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
@@ -42,6 +43,12 @@ internal sealed partial class SpecValidator : ISubReconciler
             {
                 throw ReconcileException.InvalidSpec($"{field}.annotations cannot set {annotation}: the operator depends on it");
             }
+        }
+
+        // This stops all templates, so servers that machines can reach never lose TLS, ACLs or their gossip key.
+        if (MachinesReconciler.WhyInvalid(spec) is { } invalid)
+        {
+            throw ReconcileException.InvalidSpec(invalid);
         }
 
         // Replication would replace this datacenter's policies and global tokens with those of the other one.

@@ -16,6 +16,8 @@ internal sealed class StatusReports(ConsulClusterStatus? former)
 
     public WanView? Wan { get; set; }
 
+    public MachinesStatus? Machines { get; set; } = former?.Machines;
+
     public (FederationStatus Status, FederationReport Report)? Federation { get; set; }
 
     public MigrationReport? Migration { get; set; }

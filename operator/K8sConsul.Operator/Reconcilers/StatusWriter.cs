@@ -47,6 +47,7 @@ internal static class StatusWriter
             Federation = cluster.Spec is { Federation: null, Paused: false, Hibernated: not true }
                 ? null
                 : context.Reports.Federation?.Status ?? former?.Federation,
+            Machines = context.Reports.Machines,
             Members = consensus?.Peers.OrderBy(peer => peer.Name, StringComparer.Ordinal).Select(MemberOf).ToList() ?? former?.Members,
             Operation = summary.Operation.Length == 0 ? null : new OperationStatus
             {

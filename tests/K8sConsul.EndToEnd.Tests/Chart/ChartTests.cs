@@ -4,6 +4,9 @@ namespace K8sConsul.Chart.Tests;
 
 public sealed partial class ChartTests
 {
+    private const string Machines =
+        "machines.enabled=true,global.tls.enabled=true,global.acls.manageSystemACLs=true,global.gossipEncryption.autoGenerate=true";
+
     private const string Vault = "global.secretsBackend.vault.enabled=true,global.secretsBackend.vault.consulServerRole=servers,"
         + "global.secretsBackend.vault.connectCA.address=https://vault:8200,global.secretsBackend.vault.connectCA.rootPKIPath=root,"
         + "global.secretsBackend.vault.connectCA.intermediatePKIPath=dc1";
@@ -97,6 +100,7 @@ public sealed partial class ChartTests
     [InlineData(Vault, "spec.mesh.ca.vault.role", "servers")]
     [InlineData(Vault + ",connectInject.enabled=true", "spec.mesh.ca.vault.intermediatePKIPath", "dc1")]
     [InlineData(Vault + ",global.secretsBackend.vault.ca.secretName=ca", "spec.mesh.ca.vault.caCert.secretName", "ca")]
+    [InlineData(Machines + ",machines.expose=LoadBalancer", "spec.machines.expose", "LoadBalancer")]
     [InlineData("audit.enabled=true", "spec.audit.enabled", "true")]
     [InlineData("externalChecks.allowedTargets={10.20.0.0/16}", "spec.externalChecks.allowedTargets[0]", "10.20.0.0/16")]
     [InlineData("migration.source={http://192.0.2.10:8500}", "spec.migration.source[0]", "http://192.0.2.10:8500")]
@@ -129,6 +133,10 @@ public sealed partial class ChartTests
     [InlineData("global.tls.enabled=true,global.tls.caCert.secretName=a", "server.serverCert.secretName: required")]
     [InlineData("global.tls.enabled=true,server.serverCert.secretName=a,client.enabled=true", "client.clientCert.secretName: required")]
     [InlineData("cluster.create=false,networkPolicy.enabled=true", "networkPolicy.enabled: it needs a cluster")]
+    [InlineData("machines.enabled=true", "machines.enabled: it needs global.tls.enabled")]
+    [InlineData(Machines + ",global.tls.verify=false", "machines.enabled: it needs")]
+    [InlineData(Machines + ",global.gossipEncryption.autoGenerate=false", "machines.enabled: it needs")]
+    [InlineData(Machines + ",networkPolicy.enabled=true", "networkPolicy.membersFrom: list the machines' networks")]
     [InlineData("global.tls.enabled=yes", "/global/tls/enabled")]
     [InlineData("global.acls.manageSystemACLs=true,global.acls.bootstrapToken.secretName=a", "global.acls.bootstrapToken.secretKey: required")]
     [InlineData("global.federation.enabled=true", "set federation.expose and federation.join instead")]

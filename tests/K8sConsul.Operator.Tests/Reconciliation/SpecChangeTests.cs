@@ -45,6 +45,7 @@ public sealed class SpecChangeTests
         "datacenter", "domain", "paused", "servers.updatePartition", "dns.clusterIP", "tls.verify",
         "hibernated", "rollout.canarySeconds", "rollout.trial", "peering.dedicatedPort",
         "migration.source", "migration.join", "migration.tlsServerName",
+        "machines.enabled", "machines.expose", "machines.address", "machines.annotations",
         "servers.replicas", "servers.storage.size", "servers.storage.storageClassName", "servers.storage.retention",
         "gossip.encryption", "gossip.secretName", "gossip.secretKey", "federation.join", "federation.primaryDatacenter",
         "acl.enabled", "acl.secretName", "acl.secretKey", "acl.serviceSync.nodeName",
