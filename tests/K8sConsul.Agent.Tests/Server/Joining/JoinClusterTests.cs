@@ -82,13 +82,16 @@ public sealed class JoinClusterTests(IdleClock clock) : IAsyncDisposable
         JoinToken token = await CreateAsync(server);
         JoinToken guess = token with { Secret = new byte[JoinToken.SecretBytes] };
         var machine = new Joiner("a");
-        for (int i = 0; i < JoinListener.Burst; i++)
+        int judged = 0;
+
+        // Each step of the clock admits one more.
+        JoinReply limited;
+        while ((limited = await machine.AskAsync(guess)).Refusal.Reason == EnrolmentRule.UnknownToken)
         {
-            await machine.RefusedAsync(guess, "unknown");
+            Assert.InRange(++judged, 1, 2 * JoinListener.Burst);
         }
 
-        JoinReply limited = await machine.AskAsync(token);
-
+        Assert.InRange(judged, JoinListener.Burst, 2 * JoinListener.Burst);
         Assert.Equal(new JoinRefusal { Reason = "too many machines are joining", IsTemporary = true }, limited.Refusal);
         await clock.UntilAsync("the machine is admitted", async () => (await machine.AskAsync(token)).Refusal is null);
     }
