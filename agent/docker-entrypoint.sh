@@ -31,11 +31,23 @@ if [ -n "${K8SCONSUL_CONNECT:-}" ]; then
   printf '{"connect": %s}\n' "$K8SCONSUL_CONNECT" >"$config/connect.json"
 fi
 
+# The files of `consul cluster` are kept in the data volume, so a new container is the same member.
+enrolled=$data/config
+enrols=
+if [ -n "${CONSUL_CLUSTER_INIT:-}" ] && [ -n "${CONSUL_CLUSTER_JOIN:-}" ]; then
+  echo "==> Set either CONSUL_CLUSTER_INIT or CONSUL_CLUSTER_JOIN, and not both" >&2
+  exit 1
+fi
+
 # A leading option, or the name of a command of consul, means consul.
 case "${1:-}" in
   -*) set -- consul "$@" ;;
   agent)
     shift
+    enrols=${CONSUL_CLUSTER_INIT:+init}${CONSUL_CLUSTER_JOIN:+join}
+    if [ -n "$enrols" ] || [ -f "$enrolled/enrolled.hcl" ]; then
+      set -- -config-dir="$enrolled" "$@"
+    fi
     # Unquoted: CONSUL_BIND and CONSUL_CLIENT may hold several options.
     set -- consul agent -data-dir="$data" -config-dir="$config" ${CONSUL_BIND:-} ${bind:+"$bind"} ${CONSUL_CLIENT:-} ${client:+"$client"} "$@" ;;
   *)
@@ -46,6 +58,7 @@ esac
 
 # Started as root, the agent goes on as the user consul, to whom a mounted folder is handed over. A capability that the
 # process inherits opens the low ports and leaves the program's file as it is.
+as_agent=
 if [ "${1:-}" = consul ] && [ "$(id -u)" = 0 ] && [ -z "${CONSUL_DISABLE_PERM_MGMT+set}" ]; then
   uid=${CONSUL_UID:-$(id -u consul)}
   gid=${CONSUL_GID:-$(id -g consul)}
@@ -58,8 +71,24 @@ if [ "${1:-}" = consul ] && [ "$(id -u)" = 0 ] && [ -z "${CONSUL_DISABLE_PERM_MG
     ports='--inh-caps=+net_bind_service --ambient-caps=+net_bind_service'
   fi
   # With its path: the shell has a lesser command of that name.
-  set -- /usr/bin/setpriv --reuid="$uid" --regid="$gid" --clear-groups $ports -- "$@"
+  as_agent="/usr/bin/setpriv --reuid=$uid --regid=$gid --clear-groups $ports --"
 fi
 
+# enrol COMMAND ARGUMENT... Both commands change nothing in a container that is enrolled already.
+enrol() {
+  command=$1
+  shift
+  $as_agent consul cluster "$command" -no-start -data-dir="$data" -config-dir="$config" -config-dir="$enrolled" \
+    ${CONSUL_BIND:-} ${bind:+"$bind"} "$@"
+}
+
+case "$enrols" in
+  init) enrol init -secrets="$data/secrets.json" ${CONSUL_CLUSTER_OPTIONS:-} ;;
+  join) enrol join ${CONSUL_CLUSTER_OPTIONS:-} "$CONSUL_CLUSTER_JOIN" ;;
+esac
+
+# Script checks and watches inherit the agent's environment.
+unset CONSUL_CLUSTER_JOIN
+
 # -s: orphans are its own also where another process is the first.
-exec tini -s -- "$@"
+exec tini -s -- $as_agent "$@"
