@@ -1,6 +1,7 @@
 # The agent reads all .hcl and .json files of this folder in alphabetical order. Put your settings into files of their own, so that
 # an upgrade can replace this one. `consul validate /etc/k8s-consul` checks them, and `systemctl enable --now k8s-consul` starts the agent.
-# The manual's page "Production on machines" sets up a cluster step by step.
+# `consul cluster init` and `consul cluster join` write all settings of a secured cluster, and start the agent. The manual's page
+# "Production on machines" shows them. The examples below are for a cluster that you set up by hand.
 
 data_dir = "/var/lib/k8s-consul"
 

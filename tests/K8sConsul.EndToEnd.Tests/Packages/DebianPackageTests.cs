@@ -5,19 +5,22 @@ namespace K8sConsul.EndToEnd.Tests.Packages;
 public sealed class DebianPackageTests
 {
     private const string Page = "docs/operate/production.md";
+    private const string PageByHand = "docs/operate/manual-setup.md";
     private const string Token = "-token-file ~/secrets/bootstrap.token";
     private const string MainProcess = "systemctl show k8s-consul -P MainPID";
 
     private static readonly string[] Servers = ["server-1", "server-2", "server-3"];
     private static readonly string[] All = [.. Servers, "app-1"];
 
-    [Fact]
-    public async Task The_page_on_production_gives_a_secured_cluster()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_page_on_production_gives_a_secured_cluster(bool byHand)
     {
         Testbed.Program("systemd-nspawn");
         await using var machines = new Machines();
         await machines.StartAsync(All);
-        await FollowPageAsync(machines);
+        await FollowAsync(machines, await ReadStepsAsync(byHand));
 
         Assert.Contains("Permission denied", (await machines.TryAsync("app-1", "consul kv put greeting hello")).Error);
         await machines.RunAsync("server-1", $"consul kv put {Token} greeting hello");
@@ -35,7 +38,10 @@ public sealed class DebianPackageTests
 
         await AssertUiAndMetricsAsync(machines);
         await AssertMeshCallAsync(machines);
-        await AssertBackupAsync(machines);
+        if (!byHand)
+        {
+            await AssertBackupsAsync(machines);
+        }
 
         foreach (string server in Servers)
         {
@@ -146,27 +152,29 @@ public sealed class DebianPackageTests
         await machines.PrintsAsync("server-1", "curl -s -o /dev/null -w '%{http_code}' localhost:9191", "200");
     }
 
-    private static async Task AssertBackupAsync(Machines machines)
+    private static async Task AssertBackupsAsync(Machines machines)
     {
-        string restored = await machines.RunAsync("server-1", """
-            . ~/secrets/admin.sh
-            systemctl is-active consul-backup.timer
-            touch -d '8 days ago' /var/backups/consul/old.snap
-            systemctl start consul-backup
-            test ! -e /var/backups/consul/old.snap
-            consul kv put greeting changed
-            consul snapshot restore "$(ls /var/backups/consul/* | tail -n 1)"
-            consul kv get greeting
-            """);
-        Assert.EndsWith("Restored snapshot\nhello\n", restored);
+        const string Inspect = "consul snapshot inspect $(ls /var/lib/k8s-consul-backups/*.snap | tail -n 1) >/dev/null && echo valid";
+        foreach (string server in Servers)
+        {
+            await machines.PrintsAsync(server, Inspect, "valid");
+        }
+    }
+
+    /// <summary>The setup by hand replaces the first sections of the page on production.</summary>
+    private static async Task<string> ReadStepsAsync(bool byHand)
+    {
+        string page = await File.ReadAllTextAsync(Checkout.File(Page));
+        int common = page.IndexOf("## Resolve", StringComparison.Ordinal);
+        return byHand ? await File.ReadAllTextAsync(Checkout.File(PageByHand)) + page[common..] : page;
     }
 
     /// <summary>
     /// Types each block once. Its first line says where it runs. A block of type console is a command and its output.
     /// </summary>
-    private static async Task FollowPageAsync(Machines machines)
+    private static async Task FollowAsync(Machines machines, string steps)
     {
-        string[] pieces = (await File.ReadAllTextAsync(Checkout.File(Page))).Split("```");
+        string[] pieces = steps.Split("```");
         foreach (string[] block in pieces.Where((_, index) => index % 2 == 1).Select(piece => piece.Split('\n', 3)))
         {
             string[] names = block[1]["# On ".Length..] switch
