@@ -67,7 +67,7 @@ public sealed class TlsReloadTests : IDisposable
 
     /// <summary>A certificate fits only its own key, so the two change together.</summary>
     [Theory]
-    [InlineData("*cert_file *key_file")]
+    [InlineData("*cert_file key_file *.key_file")]
     public async Task A_reload_changes_the_certificate(string keys)
     {
         await using OurAgent agent = await ReloadedKeys.StartAsync(Listening, ports: _ports);
@@ -82,6 +82,21 @@ public sealed class TlsReloadTests : IDisposable
                 Assert.StartsWith("CN=" + name, await ConnectAsync(PortOf(level).Port), StringComparison.Ordinal);
             }
         }
+    }
+
+    [Theory]
+    [InlineData("tls.ca_key_file")]
+    public async Task A_reload_lets_a_server_issue_its_own_certificate(string key)
+    {
+        var authority = Contracts.Certificates.CertificateAuthority.Create(days: 9, permitted: [], DateTimeOffset.UtcNow.AddDays(-2));
+        await File.WriteAllTextAsync(_own.PathOf("signer.pem"), authority.Certificate);
+        await File.WriteAllTextAsync(_own.PathOf("signer-key.pem"), authority.Key);
+        await using OurAgent agent = await ReloadedKeys.StartAsync(Listening, ports: _ports);
+        Assert.StartsWith(Accepted, await ConnectAsync(_https), StringComparison.Ordinal);
+
+        await agent.ReloadKeyAsync(key, $"'{_own.PathOf("signer-key.pem")}'", $"ca_file = '{_own.PathOf("signer.pem")}'");
+
+        Assert.StartsWith("CN=server.dc1.consul", await ConnectAsync(_https), StringComparison.Ordinal);
     }
 
     /// <summary>The server's certificate is not from the other CA, and does not have the name of a server.</summary>
