@@ -34,6 +34,11 @@ public sealed class ValidationTests
     [InlineData("service-splitter a 'Splits':[{'Weight':33.333},{'Weight':66.666,'Service':'b'}]", "")]
     [InlineData("service-splitter a 'Splits':[{'Weight':150},{'Weight':-50,'Service':'b'}]", "between 0 and 100")]
     [InlineData("service-splitter a 'Splits':[{'Weight':50},{'Weight':50,'Service':'a'}]", "more than once")]
+    [InlineData("service-splitter a 'Splits':[{'Weight':50},{'Weight':50,'RequestHeaders':{}}]", "more than once")]
+    [InlineData("service-splitter a 'Splits':[{'Weight':50},{'Weight':50,'RequestHeaders':{'Set':{'x':'1'}}}]", "")]
+    [InlineData("service-splitter a 'Splits':[{'Weight':100,'ResponseHeaders':{'Remove':'x'}},{'RequestHeaders':{'Remove':'x'}}]", "")]
+    [InlineData("service-splitter a 'Splits':[{'Weight':100,'RequestHeaders':{'Set':{'x':'1','y':'2'}}},"
+        + "{'RequestHeaders':{'Set':{'y':'2','x':'1'}}}]", "more than once")]
     [InlineData("service-resolver a 'Subsets':{'V1':{}}", "lower case")]
     [InlineData("service-resolver a 'Subsets':{'v1':{'Filter':'=='}}", "not a valid expression")]
     [InlineData("service-resolver a 'Subsets':{'v1':{'Filter':'"

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using static K8sConsul.Go.GoText;
 using static K8sConsul.Mesh.Rules.CommonRules;
 
@@ -28,7 +29,8 @@ internal static class RoutingRules
         double sum = entry.Splits.Sum(static split => split.Weight);
         return When(entry.Splits.Count == 0, "no splits configured")
             ?? Unique(
-                entry.Splits.Select(split => (Service: split.Service.Or(entry.Name), Subset: split.ServiceSubset)),
+                entry.Splits.Select(split =>
+                    (Service: split.Service.Or(entry.Name), Subset: split.ServiceSubset, Headers: HeadersOf(split))),
                 static key => $"split destination occurs more than once: service={Quote(key.Service)}, subset={Quote(key.Subset)}")
             ?? Each(entry.Splits, static (split, i) => Within(
                 $"Splits[{i}] ",
@@ -37,6 +39,13 @@ internal static class RoutingRules
             ?? When(
                 Math.Abs(sum - 100) > 0.005,
                 string.Create(CultureInfo.InvariantCulture, $"the sum of all split weights must be 100, not {sum:F6}"));
+    }
+
+    /// <summary>A text that is equal for splits with the same changes of headers. Record equality would compare references.</summary>
+    private static string HeadersOf(ServiceSplit split)
+    {
+        HeaderModifiers[] modifiers = [split.RequestHeaders ?? new(), split.ResponseHeaders ?? new()];
+        return Encoding.UTF8.GetString(MeshJson.Serialize(modifiers));
     }
 
     private static string? Route(HttpMatch match, ServiceRouteDestination destination) =>
