@@ -58,6 +58,21 @@ public sealed class CurrentCommandTests(CurrentCommandTests.Server server) : ICl
         Assert.Equal(1, result.ExitCode);
     }
 
+    [Theory]
+    [InlineData("namespace")]
+    [InlineData("partition")]
+    public async Task An_export_with_another_tenant_imports_nothing(string field)
+    {
+        string data =
+            $$"""[{"key":"{{field}}/a","value":"","{{field}}":"default"},{"key":"{{field}}/b","value":"","{{field}}":"team-a"}]""";
+
+        RunResult result = await RunAsync("kv", "import", data);
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains($"entry 2 is in the {field} \"team-a\"", result.Error, StringComparison.Ordinal);
+        Assert.Contains("No key exists", (await RunAsync("kv", "get", $"{field}/a")).Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Imported_keys_show_in_the_statistics_and_records_of_a_snapshot()
     {

@@ -7,6 +7,9 @@ public static class MeshNames
 
     public const string Wildcard = "*";
 
+    /// <summary>Whether a namespace or partition is the only one that exists. An empty name stands for it.</summary>
+    public static bool IsDefaultTenant(ReadOnlySpan<char> name) => name is "" or Default;
+
     internal static string Or(this string? name, string fallback) => string.IsNullOrEmpty(name) ? fallback : name;
 
     internal static bool IsDnsLabel(string label) =>

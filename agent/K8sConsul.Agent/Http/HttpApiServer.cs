@@ -510,6 +510,11 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
                 Memory = memory,
             };
             audited?.Targets = RequestTargets.Of(apiRequest);
+            if (NamespaceRule.RefuseWrite(apiRequest, route, operation, request.Headers) is { } otherTenant)
+            {
+                return ApiResponse.Text(400, otherTenant);
+            }
+
             if (AdmitIfBlocking(apiRequest, memory, body) is { } noMemory)
             {
                 return noMemory;

@@ -16,7 +16,8 @@ internal sealed class AuthorizeEndpoint(Func<RuntimeConfig> config, ProxyInputSo
     public IEnumerable<ApiRoute> Routes()
     {
         var writesTarget = Permission.CheckedByHandler(AclAccess.Write, AclResource.Service);
-        yield return new ApiRoute("/v1/agent/connect/authorize", new ApiOperation("POST", ApiScope.Agent, writesTarget, AuthorizeAsync))
+        ApiOperation authorize = new ApiOperation("POST", ApiScope.Agent, writesTarget, AuthorizeAsync).AsRead();
+        yield return new ApiRoute("/v1/agent/connect/authorize", authorize)
         {
             BodyBytesMax = BodyBytesMax,
         };

@@ -127,10 +127,10 @@ internal sealed class AclModule : IServerModule<AclModule>
             "bootstrap",
             bind.Put(ApiScope.Leader, Permission.Open, static m => m._system.BootstrapAsync).WithExamples(AclExamples.Bootstrap)),
         Local("replication", bind.Get(ApiScope.Server, Permission.Open, static m => m._system.ReplicationAsync)),
-        Local("rules/translate", bind.Post(ApiScope.Server, Read, static m => m._system.TranslateAsync).StoringNothing()),
+        Local("rules/translate", bind.Post(ApiScope.Server, Read, static m => m._system.TranslateAsync).AsRead()),
         new(
             "/v1/internal/acl/authorize",
-            bind.Post(ApiScope.Server, Permission.Open, static m => m._system.AuthorizeAsync).StoringNothing() with { UsesToken = true })
+            bind.Post(ApiScope.Server, Permission.Open, static m => m._system.AuthorizeAsync).AsRead() with { UsesToken = true })
         {
             NeedsAcls = true,
         },
@@ -198,7 +198,7 @@ internal sealed class AclModule : IServerModule<AclModule>
         Local("templated-policy/name/", bind.Get(ApiScope.Server, Read, static _ => TemplatedPolicyEndpoints.ReadAsync)),
         Local(
             "templated-policy/preview/",
-            bind.Post(ApiScope.Server, Read, static _ => TemplatedPolicyEndpoints.PreviewAsync).StoringNothing()),
+            bind.Post(ApiScope.Server, Read, static _ => TemplatedPolicyEndpoints.PreviewAsync).AsRead()),
     ];
 
     private static ApiRoute[] LoginRoutes(RouteBinder<AclModule> bind) =>

@@ -23,6 +23,9 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
     /// <summary>Whether the response depends on the caller's token. An open operation whose handler consults it must say so.</summary>
     public bool UsesToken { get; init; } = Permission != Permission.Open;
 
+    /// <summary>Whether a request only reads, although its method and the scope are those of a write. Null if none does.</summary>
+    public Predicate<ApiRequest>? OnlyReads { get; init; }
+
     /// <summary>Null if the need follows from the scope, as it does for nearly every operation.</summary>
     private Func<ApiRequest, Need>? DeclaredNeed { get; init; }
 
@@ -48,12 +51,18 @@ public sealed record ApiOperation(string Method, ApiScope Scope, Permission Perm
         _ => Need.Nothing,
     };
 
+    /// <summary>Whether the request can change anything, in the servers' data or at an agent.</summary>
+    public bool IsWrite(ApiRequest request) => Method != "GET" && Scope != ApiScope.Read && OnlyReads?.Invoke(request) != true;
+
     public ApiOperation WithExamples(RequestExample[] examples) => this with { Examples = examples };
 
     public ApiOperation WithoutExamples(string reason) => this with { ReasonForNoExamples = reason };
 
     /// <summary>Declares that the operation proposes no command, although its method is that of a write.</summary>
     public ApiOperation StoringNothing() => WithoutExamples("it proposes no command");
+
+    /// <summary>Declares that the operation is a read, which has the method of a write only because it takes a body.</summary>
+    public ApiOperation AsRead() => StoringNothing() with { OnlyReads = static _ => true };
 
     /// <summary>Checks the permission and runs the handler. <see cref="ApiRequest.Authorizer"/> must already be set.</summary>
     /// <exception cref="ApiRefusedException">403: the token does not grant the permission. 429, 503: the body lacks memory.</exception>

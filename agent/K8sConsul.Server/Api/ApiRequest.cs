@@ -36,6 +36,12 @@ public sealed class ApiRequest
     /// <summary>The whole body. It is valid only while the request is being handled; a handler that keeps it must copy it.</summary>
     public ReadOnlyMemory<byte> Body { get; init; }
 
+    /// <summary>Whether the body is stored or passed on as it is. It is not decoded, even if it is JSON.</summary>
+    public bool HasOpaqueBody =>
+        Path.StartsWith("/v1/kv/", StringComparison.Ordinal)
+        || Path.StartsWith("/v1/kv-ttl/", StringComparison.Ordinal)
+        || Path.StartsWith("/v1/event/", StringComparison.Ordinal);
+
     /// <summary>The body of a request that is too large to hold in memory, such as a snapshot; null for all other requests.</summary>
     public Stream? BodyStream { get; init; }
 

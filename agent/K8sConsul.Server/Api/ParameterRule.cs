@@ -7,7 +7,7 @@ internal static class ParameterRule
 {
     private const int QuotedLengthMax = 64;
 
-    /// <summary>Clients add these to every request. The HTTP port has refused a namespace already.</summary>
+    /// <summary>Clients add these to every request. The HTTP port has checked namespaces and partitions already.</summary>
     private static readonly string[] _ofAllRequests = ["dc", "datacenter", "token", "pretty", "ns", "partition"];
 
     private static readonly string[] _ofReads = ["stale", "max_stale", "consistent", "leader"];

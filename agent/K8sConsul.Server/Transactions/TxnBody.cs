@@ -24,6 +24,19 @@ internal static class TxnBody
         _ => operation.Verb is not CatalogVerb.Get,
     };
 
+    /// <summary>Whether a body is valid, and has no operation that writes.</summary>
+    public static bool OnlyReads(ReadOnlySpan<byte> body)
+    {
+        try
+        {
+            return !Decode(body, datacenter: string.Empty, valueBytesMax: long.MaxValue).Exists(IsWrite);
+        }
+        catch (ApiRefusedException)
+        {
+            return false;
+        }
+    }
+
     /// <param name="datacenter">The datacenter for nodes that do not name one.</param>
     /// <exception cref="ApiRefusedException">
     /// 400: the body is not a list of operations; 413: the list is too long, or a value is too large.

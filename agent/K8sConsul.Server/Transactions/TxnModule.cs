@@ -26,9 +26,10 @@ internal sealed class TxnModule(ServerContext server, ClusterParts cluster, KvMo
     {
         long bytesMax = Math.Max(bind.Settings.TxnBytesMax, bind.Settings.KvValueBytesMax);
         Permission write = Permission.CheckedByHandler(AclAccess.Write, AclResource.Key, AclResource.Node, AclResource.Service);
+        ApiOperation run = bind.Put(ApiScope.Server, write, static m => m._transactions.RunAsync).WithExamples(TxnExamples.Run);
         return
         [
-            new("/v1/txn", bind.Put(ApiScope.Server, write, static m => m._transactions.RunAsync).WithExamples(TxnExamples.Run))
+            new("/v1/txn", run with { OnlyReads = static request => TxnBody.OnlyReads(request.Body.Span) })
             {
                 BodyBytesMax = bytesMax,
                 BodyTooLarge = bytes => TxnEndpoints.TooLarge(bytes, bytesMax),

@@ -105,7 +105,7 @@ internal static class IntentionRules
         ?? Name(field, name);
 
     private static string? Tenancy(string field, string value) =>
-        When(value is not ("" or MeshNames.Default), $"{field}: namespaces and partitions are a Consul Enterprise feature");
+        When(!MeshNames.IsDefaultTenant(value), $"{field}: namespaces and partitions are a Consul Enterprise feature");
 
     private static string? Action(string action) =>
         When(!IntentionActions.All.Contains(action), "Action must be set to 'allow' or 'deny'");

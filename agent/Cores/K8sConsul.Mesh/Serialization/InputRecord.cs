@@ -71,7 +71,7 @@ public sealed class InputRecord
 
     private void RefuseOtherTenant(string key, string value)
     {
-        if (value is not ("" or MeshNames.Default))
+        if (!MeshNames.IsDefaultTenant(value))
         {
             _errors.BadKey(_prefix + key, EnterpriseOnly);
         }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
+using K8sConsul.Mesh;
 
 namespace K8sConsul.Cli.Commands.Kv;
 
@@ -116,6 +117,13 @@ internal readonly record struct KvImportEntry(string Key, ulong Flags, string Va
         {
             string known = name.ToLowerInvariant();
             hasValue |= known is "value";
+            if (known is "namespace" or "partition" && !value.IsNull && !MeshNames.IsDefaultTenant(TextOf(value, known)))
+            {
+                throw new GoJsonException(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"entry {number} is in the {known} {GoText.Quote(value.Text)}, and {known}s are a Consul Enterprise feature"));
+            }
+
             if (known is not ("key" or "value" or "flags"))
             {
                 if (!_passedOver.Contains(known, StringComparer.Ordinal))

@@ -17,13 +17,10 @@ internal static class DecodedSize
     /// <summary>A shorter body cannot exceed <see cref="FreeBytes"/>, because each object takes three bytes with its comma.</summary>
     private const int LengthMin = FreeBytes / ObjectBytes * 3;
 
-    /// <summary>The beginnings of the paths whose bodies are stored as they are.</summary>
-    private static readonly string[] _opaquePaths = ["/v1/kv/", "/v1/kv-ttl/", "/v1/event/"];
-
     private static readonly JsonReaderOptions _options = new() { MaxDepth = int.MaxValue };
 
     /// <summary>Whether the body can exceed <see cref="FreeBytes"/>. Every request asks this, so it does not read the body.</summary>
-    public static bool MayBeLarge(ApiRequest request) => request.Body.Length >= LengthMin && !IsOpaque(request.Path);
+    public static bool MayBeLarge(ApiRequest request) => request.Body.Length >= LengthMin && !request.HasOpaqueBody;
 
     /// <summary>It counts up to the first mistake, as far as a decoder gets.</summary>
     public static long Of(ReadOnlySpan<byte> json)
@@ -44,8 +41,6 @@ internal static class DecodedSize
 
         return bytes;
     }
-
-    private static bool IsOpaque(string path) => Array.Exists(_opaquePaths, start => path.StartsWith(start, StringComparison.Ordinal));
 
     private static int BytesOf(JsonTokenType token) => token switch
     {
