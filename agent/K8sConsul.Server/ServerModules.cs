@@ -22,6 +22,7 @@ using K8sConsul.Server.PreparedQueries;
 using K8sConsul.Server.RaftPeers;
 using K8sConsul.Server.Relaying;
 using K8sConsul.Server.Replicas;
+using K8sConsul.Server.Replication;
 using K8sConsul.Server.Sessions;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Snapshots;
@@ -77,6 +78,8 @@ public static class ServerModules
         modules.Add((server, cluster) => new CaModule(
             server, cluster.Dispatcher.InvokeAsync, cluster.Gate.FindAuthorizerAsync, () => cluster.Gossip.Lan().All));
         modules.Add((server, cluster) => new ConfigEntryModule(server, modules.Get<CaModule>().Endpoints.EnsureInitializedAsync));
+        modules.Add((server, cluster) => new ReplicationModule(
+            server, cluster, modules.Get<AclModule>(), modules.Get<ConfigEntryModule>()));
         modules.Add((server, cluster) => new ReplicaModule(server, cluster));
         modules.Add((server, cluster) => new OverviewModule(
             server,

@@ -83,6 +83,8 @@ internal sealed class AclModule : IServerModule<AclModule>
             member => member is { Acls: "1", Release.Length: > 0, Id.Length: > 0 } && new ServerId(member.Id) == leader);
     }
 
+    public AclCatchUps CatchUps { get; } = new();
+
     public static IEnumerable<ApiRoute> Routes(RouteBinder<AclModule> bind)
     {
         RouteBinder<AclModule> held = bind.After(static m => m._builtins);
@@ -111,7 +113,10 @@ internal sealed class AclModule : IServerModule<AclModule>
             _server.LeaderLog,
             _replication,
             _server.Time,
-            _server.Loggers.CreateLogger<AclReplicator>());
+            _server.Loggers.CreateLogger<AclReplicator>())
+        {
+            CatchUps = CatchUps,
+        };
 
         // A restart of the reconciler would add the initial management token to a restored state that has its own tokens.
         return
@@ -125,6 +130,7 @@ internal sealed class AclModule : IServerModule<AclModule>
     [
         Replicated(
             "bootstrap",
+            ReplicatedData.Tokens,
             bind.Put(ApiScope.Leader, Permission.Open, static m => m._system.BootstrapAsync).WithExamples(AclExamples.Bootstrap)),
         Local("replication", bind.Get(ApiScope.Server, Permission.Open, static m => m._system.ReplicationAsync)),
         Local("rules/translate", bind.Post(ApiScope.Server, Read, static m => m._system.TranslateAsync).AsRead()),
@@ -141,7 +147,7 @@ internal sealed class AclModule : IServerModule<AclModule>
     private static ApiRoute[] TokenRoutes(RouteBinder<AclModule> bind) =>
     [
         Token("tokens", bind.Get(ApiScope.Read, Read, static m => m._tokens.ListAsync)),
-        Local("token", bind.Put(ApiScope.Leader, Write, static m => m._tokens.CreateAsync).WithExamples(AclExamples.CreateToken)),
+        OfTokens("token", bind.Put(ApiScope.Leader, Write, static m => m._tokens.CreateAsync).WithExamples(AclExamples.CreateToken)),
         Token("token/self", bind.Get(ApiScope.Read, Permission.Open, static m => m._tokens.ReadSelfAsync) with { UsesToken = true }),
         Token(
             "token/",
@@ -155,15 +161,19 @@ internal sealed class AclModule : IServerModule<AclModule>
     [
         Replicated(
             "create",
+            ReplicatedData.Tokens,
             bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.CreateAsync).WithExamples(AclExamples.CreateLegacyToken)),
         Replicated(
             "update",
+            ReplicatedData.Tokens,
             bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.UpdateAsync).WithExamples(AclExamples.UpdateLegacyToken)),
         Replicated(
             "destroy/",
+            ReplicatedData.Tokens,
             bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.DestroyAsync).WithExamples(AclExamples.DestroyLegacyToken)),
         Replicated(
             "clone/",
+            ReplicatedData.Tokens,
             bind.Put(ApiScope.Leader, Write, static m => m._legacyTokens.CloneAsync).WithExamples(AclExamples.CloneLegacyToken)),
         Local("info/", bind.Get(ApiScope.Read, Permission.Open, static m => m._legacyTokens.InfoAsync) with { UsesToken = true }),
         Local("list", bind.Get(ApiScope.Read, Write, static m => m._legacyTokens.ListAsync)),
@@ -177,19 +187,27 @@ internal sealed class AclModule : IServerModule<AclModule>
     private static ApiRoute[] PolicyRoutes(RouteBinder<AclModule> bind) =>
     [
         Local("policies", bind.Get(ApiScope.Read, Read, static m => m._policies.ListAsync)),
-        Replicated("policy", bind.Put(ApiScope.Leader, Write, static m => m._policies.CreateAsync).WithExamples(AclExamples.CreatePolicy)),
+        Replicated(
+            "policy",
+            ReplicatedData.Policies,
+            bind.Put(ApiScope.Leader, Write, static m => m._policies.CreateAsync).WithExamples(AclExamples.CreatePolicy)),
         Local("policy/name/", bind.Get(ApiScope.Read, Read, static m => m._policies.ReadByNameAsync)),
         Replicated(
             "policy/",
+            ReplicatedData.Policies,
             bind.Get(ApiScope.Read, Read, static m => m._policies.ReadAsync),
             bind.Put(ApiScope.Leader, Write, static m => m._policies.UpdateAsync).WithExamples(AclExamples.UpdatePolicy),
             bind.Delete(ApiScope.Leader, Write, static m => m._policies.DeleteAsync).WithExamples(AclExamples.DeletePolicy)),
 
         Local("roles", bind.Get(ApiScope.Read, Read, static m => m._roles.ListAsync)),
-        Replicated("role", bind.Put(ApiScope.Leader, Write, static m => m._roles.CreateAsync).WithExamples(AclExamples.CreateRole)),
+        Replicated(
+            "role",
+            ReplicatedData.Roles,
+            bind.Put(ApiScope.Leader, Write, static m => m._roles.CreateAsync).WithExamples(AclExamples.CreateRole)),
         Local("role/name/", bind.Get(ApiScope.Read, Read, static m => m._roles.ReadByNameAsync)),
         Replicated(
             "role/",
+            ReplicatedData.Roles,
             bind.Get(ApiScope.Read, Read, static m => m._roles.ReadAsync),
             bind.Put(ApiScope.Leader, Write, static m => m._roles.UpdateAsync).WithExamples(AclExamples.UpdateRole),
             bind.Delete(ApiScope.Leader, Write, static m => m._roles.DeleteAsync).WithExamples(AclExamples.DeleteRole)),
@@ -224,7 +242,9 @@ internal sealed class AclModule : IServerModule<AclModule>
             bind.Delete(ApiScope.Leader, Write, static m => m._bindingRules.DeleteAsync).WithExamples(AclExamples.DeleteRule)),
 
         Local("login", bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LoginAsync).WithExamples(AclExamples.Login)),
-        Local("logout", bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LogoutAsync).WithExamples(AclExamples.Logout)),
+        OfTokens(
+            "logout",
+            bind.Post(ApiScope.Leader, Permission.Open, static m => m._logins.LogoutAsync).WithExamples(AclExamples.Logout)),
 
         Oidc("auth-url", bind.Post(ApiScope.Leader, Permission.Open, static m => m._oidc.AuthUrlAsync).StoringNothing()),
         Oidc(
@@ -241,16 +261,23 @@ internal sealed class AclModule : IServerModule<AclModule>
         new("/v1/acl/oidc/" + path, operation) { NeedsAcls = true, BodyBytesMax = OidcEndpoints.BodyBytesMax };
 
     /// <summary>A route that each datacenter serves itself.</summary>
-    private static ApiRoute Local(string path, params ApiOperation[] operations) => Route(path, PrimaryForwarding.None, operations);
+    private static ApiRoute Local(string path, params ApiOperation[] operations) =>
+        Route(path, PrimaryForwarding.None, ReplicatedData.None, operations);
+
+    /// <summary>A route whose handler passes the writes of global tokens to the primary datacenter.</summary>
+    private static ApiRoute OfTokens(string path, params ApiOperation[] operations) =>
+        Route(path, PrimaryForwarding.None, ReplicatedData.Tokens, operations);
 
     /// <summary>A route whose writes go to the primary datacenter.</summary>
-    private static ApiRoute Replicated(string path, params ApiOperation[] operations) => Route(path, PrimaryForwarding.Writes, operations);
+    private static ApiRoute Replicated(string path, ReplicatedData data, params ApiOperation[] operations) =>
+        Route(path, PrimaryForwarding.Writes, data, operations);
 
     /// <summary>A route whose reads go to the primary datacenter, unless tokens are replicated.</summary>
-    private static ApiRoute Token(string path, params ApiOperation[] operations) => Route(path, PrimaryForwarding.TokenReads, operations);
+    private static ApiRoute Token(string path, params ApiOperation[] operations) =>
+        Route(path, PrimaryForwarding.TokenReads, ReplicatedData.Tokens, operations);
 
-    private static ApiRoute Route(string path, PrimaryForwarding primary, ApiOperation[] operations) =>
-        new("/v1/acl/" + path, operations) { NeedsAcls = true, BodyBytesMax = BodyBytesMax, Primary = primary };
+    private static ApiRoute Route(string path, PrimaryForwarding primary, ReplicatedData data, ApiOperation[] operations) =>
+        new("/v1/acl/" + path, operations) { NeedsAcls = true, BodyBytesMax = BodyBytesMax, Primary = primary, Replicated = data };
 
     private static ApiRoute Internal(string path, ApiOperation operation) => new(path, operation) { IsInternal = true, NeedsAcls = true };
 

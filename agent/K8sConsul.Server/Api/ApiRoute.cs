@@ -55,6 +55,9 @@ public sealed class ApiRoute(string path, params ApiOperation[] operations)
     /// <summary>Which of the route's requests are forwarded to the primary datacenter.</summary>
     public PrimaryForwarding Primary { get; init; }
 
+    /// <summary>What a secondary datacenter must copy before it can read a write of this route that it has passed to the primary.</summary>
+    public ReplicatedData Replicated { get; init; }
+
     /// <summary>
     /// Says why the agent's configuration turns this route off, or returns null. The HTTP port then responds with status 401.
     /// </summary>

@@ -16,11 +16,22 @@ public static class ResponseWarnings
 
     private const string Ellipsis = "...";
 
+    /// <summary>Adds warnings before those that the response already has.</summary>
     /// <param name="warnings">Full sentences that say only what the request's token may know. Nulls are left out.</param>
     public static ApiResponse WithWarnings(this ApiResponse response, params IEnumerable<string?> warnings)
     {
         string text = string.Join('\n', warnings.OfType<string>().Select(static warning => PrintableText.Line(warning)));
-        return text.Length == 0 ? response : response.WithHeader(Header, Encode(text));
+        if (text.Length == 0)
+        {
+            return response;
+        }
+
+        if (response.Headers.FirstOrDefault(static header => header.Key == Header).Value is { } earlier)
+        {
+            text += '\n' + Uri.UnescapeDataString(earlier);
+        }
+
+        return response.WithoutHeader(Header).WithHeader(Header, Encode(text));
     }
 
     /// <summary>The warning for deleting what does not exist.</summary>

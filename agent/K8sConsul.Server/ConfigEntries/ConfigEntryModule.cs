@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Leader;
 using K8sConsul.Server.Modules;
 using Microsoft.Extensions.Logging;
@@ -31,6 +32,8 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
         _chains = new DiscoveryChainEndpoint(server.Reader, server.Options.Datacenter, ensureCa);
     }
 
+    public CatchUpQueue CatchUps { get; } = new();
+
     public static IEnumerable<ApiRoute> Routes(RouteBinder<ConfigEntryModule> bind) =>
         [.. EntryRoutes(bind), .. IntentionRoutes(bind), .. ChainRoutes(bind)];
 
@@ -55,7 +58,10 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
         }
 
         var replicator = new ConfigEntryReplicator(
-            ReadReplicaPageAsync, _server.Store, _server.LeaderLog, _server.Formats, _server.Time, logger);
+            ReadReplicaPageAsync, _server.Store, _server.LeaderLog, _server.Formats, _server.Time, logger)
+        {
+            CatchUps = CatchUps,
+        };
         _replicator = replicator;
         _server.Metrics.Registry.Gauge("leader.replication.config-entries.status", () => replicator.Index > 0 ? 1 : 0);
         _server.Metrics.Registry.Gauge("leader.replication.config-entries.index", () => replicator.Index);
@@ -73,11 +79,15 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
                 bind.Put(ApiScope.Leader, write, static m => m._entries.WriteAsync).WithExamples(ConfigEntryExamples.Write))
             {
                 BodyBytesMax = BodyBytesMax,
+                Replicated = ReplicatedData.ConfigEntries,
             },
             new(
                 "/v1/config/",
                 bind.Get(ApiScope.Read, read, static m => m._entries.ReadAsync),
-                bind.Delete(ApiScope.Leader, write, static m => m._entries.DeleteAsync).WithExamples(ConfigEntryExamples.Delete)),
+                bind.Delete(ApiScope.Leader, write, static m => m._entries.DeleteAsync).WithExamples(ConfigEntryExamples.Delete))
+            {
+                Replicated = ReplicatedData.ConfigEntries,
+            },
             new(ConfigEntryReplicaEndpoint.Path, bind.Get(ApiScope.Read, read, static m => m._replica.ReadAsync)) { IsInternal = true },
         ];
     }
@@ -112,8 +122,12 @@ internal sealed class ConfigEntryModule : IServerModule<ConfigEntryModule>
             Route("/check", bind.Get(ApiScope.Read, readService, static m => m.WithMesh(m._intentionReads.CheckAsync))),
         ];
 
-        static ApiRoute Route(string path, params ApiOperation[] operations) =>
-            new("/v1/connect/intentions" + path, operations) { BodyBytesMax = BodyBytesMax, Primary = PrimaryForwarding.Writes };
+        static ApiRoute Route(string path, params ApiOperation[] operations) => new("/v1/connect/intentions" + path, operations)
+        {
+            BodyBytesMax = BodyBytesMax,
+            Primary = PrimaryForwarding.Writes,
+            Replicated = ReplicatedData.ConfigEntries,
+        };
     }
 
     private static ApiRoute[] ChainRoutes(RouteBinder<ConfigEntryModule> bind)

@@ -4,6 +4,7 @@ using K8sConsul.Api;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Datacenters;
 using K8sConsul.Server.Writes;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -25,6 +26,9 @@ internal sealed partial class ConfigEntryReplicator(
     /// <summary>Bounds how long an upgrade of the local servers, which allows newer entries, goes unnoticed.</summary>
     private const string Wait = "60s";
 
+    /// <summary>Sorts after every key, so that the page after it is empty.</summary>
+    private const string LastKey = "~";
+
     /// <summary>The first pause also follows a success, so that changes that follow each other closely are copied together.</summary>
     private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(8));
 
@@ -34,10 +38,29 @@ internal sealed partial class ConfigEntryReplicator(
     /// <summary>Why the last attempt failed; null if it succeeded, or replication does not run.</summary>
     public string? Error { get; private set; }
 
+    /// <summary>The writes that wait for their copy. They get one without the pause.</summary>
+    public CatchUpQueue CatchUps { get; init; } = new();
+
     /// <summary>Exports name peerings, which each datacenter has for itself.</summary>
     public static bool Replicates(ConfigEntry entry) => entry is not ExportedServicesEntry;
 
     public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        using var turn = new SemaphoreSlim(1);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task serving = CatchUps.ServeAsync(token => CopyInTurnAsync(turn, token), stop.Token);
+        try
+        {
+            await FollowAsync(turn, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false);
+            await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task FollowAsync(SemaphoreSlim turn, CancellationToken cancellationToken)
     {
         int failures = 0;
         try
@@ -46,7 +69,8 @@ internal sealed partial class ConfigEntryReplicator(
             {
                 try
                 {
-                    Index = await CopyAsync(Index, cancellationToken).ConfigureAwait(false);
+                    await ReadPageAsync([], LastKey, FormatVersions.Current, waitAbove: Index, cancellationToken).ConfigureAwait(false);
+                    Index = await CopyInTurnAsync(turn, cancellationToken).ConfigureAwait(false);
                     (failures, Error) = (0, null);
                 }
                 catch (Exception failure) when (failure is ApiRefusedException or MsgPackFormatException)
@@ -69,16 +93,32 @@ internal sealed partial class ConfigEntryReplicator(
         }
     }
 
+    /// <param name="turn">Held from reading to storing, so that an older read never overwrites a newer one.</param>
+    private async Task<ulong> CopyInTurnAsync(SemaphoreSlim turn, CancellationToken cancellationToken)
+    {
+        await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await CopyAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
     /// <returns>The index of the first page, so that a change between two pages starts the next round at once.</returns>
-    internal async Task<ulong> CopyAsync(ulong waitAbove, CancellationToken cancellationToken)
+    internal async Task<ulong> CopyAsync(CancellationToken cancellationToken)
     {
         // With the leader's own version, one older follower would make the gate refuse the entries, and no later deny would arrive.
         FormatVersion format = await formats.HighestEntryVersionAsync(cancellationToken).ConfigureAwait(false);
         var wanted = new List<ConfigEntry>();
-        (ulong index, bool hasMore) = await ReadPageAsync(wanted, format, waitAbove, cancellationToken).ConfigureAwait(false);
+        (ulong index, bool hasMore) =
+            await ReadPageAsync(wanted, string.Empty, format, waitAbove: 0, cancellationToken).ConfigureAwait(false);
         while (hasMore)
         {
-            (_, hasMore) = await ReadPageAsync(wanted, format, waitAbove: 0, cancellationToken).ConfigureAwait(false);
+            string after = ConfigEntryReplicaEndpoint.KeyOf(wanted[^1]);
+            (_, hasMore) = await ReadPageAsync(wanted, after, format, waitAbove: 0, cancellationToken).ConfigureAwait(false);
         }
 
         foreach (List<ConfigEntryChange> batch in Batches(Difference(store.Current, wanted)))
@@ -89,11 +129,10 @@ internal sealed partial class ConfigEntryReplicator(
         return index;
     }
 
-    /// <summary>Appends the page that follows the last of <paramref name="entries"/>.</summary>
+    /// <summary>Appends the page that follows the key <paramref name="after"/>.</summary>
     private async Task<(ulong Index, bool HasMore)> ReadPageAsync(
-        List<ConfigEntry> entries, FormatVersion format, ulong waitAbove, CancellationToken cancellationToken)
+        List<ConfigEntry> entries, string after, FormatVersion format, ulong waitAbove, CancellationToken cancellationToken)
     {
-        string after = entries is [.., var last] ? ConfigEntryReplicaEndpoint.KeyOf(last) : string.Empty;
         var query = ApiQuery.Of(
         [
             new("after", after),

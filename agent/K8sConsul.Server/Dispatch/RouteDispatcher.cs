@@ -28,6 +28,9 @@ public sealed class RouteDispatcher(
     /// <summary>Null unless this server has <c>migration.source</c>. It is set before the first request.</summary>
     public IRelay? Relay { get; set; }
 
+    /// <summary>It is set before the first request.</summary>
+    public IReplicaWait? Replicas { get; set; }
+
     private static ReadMeta FailedReadMeta => new(0, KnownLeader: false, TimeSpan.Zero, Consistency: null);
 
     /// <summary>For a route that does not support <c>?peer</c>.</summary>
@@ -136,8 +139,7 @@ public sealed class RouteDispatcher(
     /// <returns>The other datacenter that must handle the request, or null for this one.</returns>
     private string? DatacenterOf(ApiRequest request, ApiRoute route)
     {
-        // The datacenter that the caller named may have passed the request on to the primary, which must not send it back.
-        if (request.Hops == 0 && request.Query["dc"] is { Length: > 0 } asked && !route.IgnoresDatacenter && !IsOwn(asked))
+        if (OtherDatacenterAskedFor(request, route) is { } asked)
         {
             return asked;
         }
@@ -152,6 +154,10 @@ public sealed class RouteDispatcher(
         };
         return isOfPrimary && acl.HasPrimaryElsewhere ? acl.PrimaryDatacenter : null;
     }
+
+    /// <remarks>The datacenter that the caller named may have passed the request on to the primary, which must not send it back.</remarks>
+    private string? OtherDatacenterAskedFor(ApiRequest request, ApiRoute route) =>
+        request.Hops == 0 && request.Query["dc"] is { Length: > 0 } asked && !route.IgnoresDatacenter && !IsOwn(asked) ? asked : null;
 
     /// <summary>Reports, which are internal, do not go through the log, so they say nothing about it.</summary>
     private static bool IsWrite(ApiRoute route, ApiOperation operation) =>
@@ -175,7 +181,17 @@ public sealed class RouteDispatcher(
             }
 
             ApiRequest remote = request.ForRemoteDatacenter(keepsToken: !authorizers.IsLocal(request.Token));
-            return await datacenters.InvokeAsync(datacenter, remote, route.StreamsBody, cancellationToken).ConfigureAwait(false);
+            ApiResponse response = await datacenters.InvokeAsync(datacenter, remote, route.StreamsBody, cancellationToken)
+                .ConfigureAwait(false);
+
+            // A caller that named another datacenter reads there too.
+            bool isOwnWrite = request.Method != "GET" && OtherDatacenterAskedFor(request, route) is null;
+            if (isOwnWrite && response.Status == 200 && Replicas is not null)
+            {
+                response.WithWarnings(await Replicas.WaitAsync(route.Replicated, cancellationToken).ConfigureAwait(false));
+            }
+
+            return response;
         }
         catch (ApiRefusedException refused)
         {

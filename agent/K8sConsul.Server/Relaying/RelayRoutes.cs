@@ -59,7 +59,7 @@ internal static class RelayRoutes
         kv-history/ kv-retention/ kv-ttl/ acl/oidc/auth-url acl/oidc/callback
         internal/connect/ca/initialize internal/connect/ca/intermediate internal/connect/ca/leaf/ internal/connect/ca/status
         internal/mesh-gateways internal/proxy-inputs internal/virtual-ip/
-        internal/acl/replica/ internal/config-entries/replica internal/query/execute
+        internal/acl/replica/ internal/config-entries/replica internal/replication/catch-up/ internal/query/execute
         internal/peering/end internal/peering/introduce internal/peering/read/ internal/peering/trust
         cluster/join-token cluster/join-token/ cluster/join-tokens cluster/node/ internal/cluster/enrol
         """;

@@ -2,9 +2,11 @@ using System.Globalization;
 using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Loops;
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
+using K8sConsul.Server.Datacenters;
 using K8sConsul.State;
 using K8sConsul.State.Acl;
 using K8sConsul.Timing;
@@ -34,10 +36,12 @@ public sealed partial class AclReplicator(
     /// <summary>Sorts after every ID, so that the page after it is empty.</summary>
     private const string LastKey = "~";
 
-    /// <summary>Changes that follow each other closely are copied together.</summary>
+    /// <summary>Changes that follow each other closely are copied together. A write that waits for its copy gets one at once.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(0.5);
 
     private static readonly ExponentialBackoff Backoff = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(8));
+
+    public AclCatchUps CatchUps { get; init; } = new();
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -51,18 +55,21 @@ public sealed partial class AclReplicator(
         try
         {
             await Task.WhenAll(
-                FollowAsync(ReplicatedKind.Policies, turn, cancellationToken),
-                FollowAsync(ReplicatedKind.Roles, turn, cancellationToken),
-                FollowAsync(options.ReplicatesTokens ? ReplicatedKind.Tokens : ReplicatedKind.AnonymousToken, turn, cancellationToken))
+                ReplicateAsync(ReplicatedKind.Policies, CatchUps.Policies),
+                ReplicateAsync(ReplicatedKind.Roles, CatchUps.Roles),
+                ReplicateAsync(options.ReplicatesTokens ? ReplicatedKind.Tokens : ReplicatedKind.AnonymousToken, CatchUps.Tokens))
                 .ConfigureAwait(false);
         }
         finally
         {
             status.End();
         }
+
+        Task ReplicateAsync(ReplicatedKind kind, CatchUpQueue catchUps) => Task.WhenAll(
+            FollowAsync(kind, turn, cancellationToken),
+            catchUps.ServeAsync(stop => CopyInTurnAsync(kind, turn, stop), cancellationToken));
     }
 
-    /// <param name="turn">Held from reading to storing, so that an older read never overwrites a newer one.</param>
     private async Task FollowAsync(ReplicatedKind kind, SemaphoreSlim turn, CancellationToken cancellationToken)
     {
         ulong index = 0;
@@ -72,18 +79,8 @@ public sealed partial class AclReplicator(
             try
             {
                 await ReadPageAsync(kind, LastKey, waitAbove: index, cancellationToken).ConfigureAwait(false);
-                await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
-                try
-                {
-                    index = await CopyAsync(kind, cancellationToken).ConfigureAwait(false);
-                }
-                finally
-                {
-                    turn.Release();
-                }
-
+                index = await CopyInTurnAsync(kind, turn, cancellationToken).ConfigureAwait(false);
                 failures = 0;
-                status.Copied(kind, index);
                 await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception failure) when (IsExpected(failure) || !cancellationToken.IsCancellationRequested)
@@ -111,6 +108,22 @@ public sealed partial class AclReplicator(
     }
 
     private static bool IsExpected(Exception failure) => failure is ApiRefusedException or ConsensusException or MsgPackFormatException;
+
+    /// <param name="turn">Held from reading to storing, so that an older read never overwrites a newer one.</param>
+    private async Task<ulong> CopyInTurnAsync(ReplicatedKind kind, SemaphoreSlim turn, CancellationToken cancellationToken)
+    {
+        await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            ulong index = await CopyAsync(kind, cancellationToken).ConfigureAwait(false);
+            status.Copied(kind, index);
+            return index;
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
 
     /// <returns>The primary's index that the copy has reached.</returns>
     private async Task<ulong> CopyAsync(ReplicatedKind kind, CancellationToken cancellationToken)
@@ -161,7 +174,12 @@ public sealed partial class AclReplicator(
         {
             Method = "GET",
             Path = AclReplicaEndpoints.Path + kind.Name,
-            Query = ApiQuery.Of([new("after", after), new("index", waitAbove.ToString(CultureInfo.InvariantCulture))]),
+            Query = ApiQuery.Of(
+            [
+                new("after", after),
+                new("index", waitAbove.ToString(CultureInfo.InvariantCulture)),
+                new(FormatVersions.Parameter, store.Current.UsedVersion.ToNumber()),
+            ]),
             Token = options.ReplicationToken(),
             Source = source,
         };

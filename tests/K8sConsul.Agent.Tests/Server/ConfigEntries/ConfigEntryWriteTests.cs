@@ -129,7 +129,7 @@ public sealed class ConfigEntryWriteTests
         var replicator = new ConfigEntryReplicator(
             (_, _) => new(ApiResponse.EmptyWithStatus(404)), _log.Store, WithOldServer, OldServer, new ManualTime(), NullLogger.Instance);
 
-        await Assert.ThrowsAsync<ApiRefusedException>(() => replicator.CopyAsync(waitAbove: 0, default));
+        await Assert.ThrowsAsync<ApiRefusedException>(() => replicator.CopyAsync(default));
 
         Assert.Equal(["service-defaults"], Kinds);
     }
@@ -143,5 +143,5 @@ public sealed class ConfigEntryWriteTests
         WithOldServer,
         OldServer,
         new ManualTime(),
-        NullLogger.Instance).CopyAsync(waitAbove: 0, default);
+        NullLogger.Instance).CopyAsync(default);
 }

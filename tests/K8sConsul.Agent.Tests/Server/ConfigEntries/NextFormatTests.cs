@@ -184,13 +184,13 @@ public sealed class NextFormatTests
             NullLogger.Instance);
         primary.Apply(new ConfigEntryCommand([Intentions($"{Narrowed},{Plain}")]));
 
-        await replicator.CopyAsync(waitAbove: 0, default);
+        await replicator.CopyAsync(default);
         ServiceIntentionsEntry copy = secondary.Store.Current.ServiceIntentions("db")!;
         Assert.Equal(["web deny", "api allow"], copy.Sources.Select(s => $"{s.Name} {s.Action}"));
         Assert.Contains("field=Sources.SourceCIDR first_destination=db sources=web", Assert.Single(logger.Lines));
 
         oldest = FormatVersions.Current;
-        await replicator.CopyAsync(waitAbove: 0, default);
+        await replicator.CopyAsync(default);
         Assert.True(primary.Store.Current.ServiceIntentions("db")!.HasSameContent(secondary.Store.Current.ServiceIntentions("db")));
     }
 
