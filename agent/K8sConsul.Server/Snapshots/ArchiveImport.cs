@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Migration;
@@ -15,9 +16,10 @@ internal sealed partial class ArchiveImport(ILogger<ArchiveImport> logger)
 
     /// <summary>Replaces the content of <paramref name="state"/> by its conversion. A snapshot of K8sConsul stays as it is.</summary>
     /// <param name="scratch">A file whose content is overwritten.</param>
+    /// <param name="used">The format version that this cluster uses.</param>
     /// <returns>Warnings about what was left out or added.</returns>
     /// <exception cref="ApiRefusedException">500: the snapshot is damaged, or needs a newer release.</exception>
-    public IReadOnlyList<string> Convert(Stream state, Stream scratch, CancellationToken cancellationToken)
+    public IReadOnlyList<string> Convert(Stream state, Stream scratch, FormatVersion used, CancellationToken cancellationToken)
     {
         var findings = new Findings(WarningsPerSeverityMax);
         try
@@ -29,7 +31,7 @@ internal sealed partial class ArchiveImport(ILogger<ArchiveImport> logger)
             }
 
             scratch.SetLength(0);
-            IEnumerable<StateRecord> records = SnapshotImport.Convert(RecordStream.Split(Pieces(state, cancellationToken)), findings);
+            IEnumerable<StateRecord> records = SnapshotImport.Convert(RecordStream.Split(Pieces(state, cancellationToken)), findings, used);
             foreach (ReadOnlyMemory<byte> piece in RecordStream.Join(header, TrialRestore.InBatches(header, records, findings)))
             {
                 scratch.Write(piece.Span);

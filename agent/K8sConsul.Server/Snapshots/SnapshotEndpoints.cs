@@ -211,9 +211,11 @@ internal sealed class SnapshotEndpoints(
     private async Task<ApiResponse> ReplaceStateAsync(FileStream state, FileStream archive, CancellationToken cancellationToken)
     {
         state.Position = 0;
+        FormatVersion formerVersion = raft.State.UsedVersion;
         List<string> warnings =
         [
-            .. await LongWork.RunAsync(() => import.Convert(state, scratch: archive, cancellationToken), cancellationToken).ConfigureAwait(false),
+            .. await LongWork.RunAsync(() => import.Convert(state, scratch: archive, formerVersion, cancellationToken), cancellationToken)
+                .ConfigureAwait(false),
         ];
         await RestoreGate.RequireReadersAsync(formats, state, cancellationToken).ConfigureAwait(false);
         if (FindRelease23() is { } server)
@@ -225,7 +227,6 @@ internal sealed class SnapshotEndpoints(
         state.Position = 0;
         long started = time.GetTimestamp();
         metrics.Restore.Increment();
-        FormatVersion formerVersion = raft.State.UsedVersion;
         RestoreOutcome outcome = await raft.RestoreAsync(state, cancellationToken).ConfigureAwait(false);
         if (outcome.Refused is { } refused)
         {

@@ -95,6 +95,10 @@ public sealed partial record TokenRecord : GrantRecord
 
     public DateTimeOffset? ExpirationTime { get; init; }
 
+    /// <summary>How far east of UTC <see cref="ExpirationTime"/> was written. It only affects how responses show that time.</summary>
+    [Since(FormatVersion.Release25)]
+    public int ExpirationOffsetMinutes { get; init; }
+
     /// <summary>
     /// <see cref="ClientType"/> or <see cref="ManagementType"/> of a token that the calls of before Consul 1.4 made and may change; empty for all
     /// others. The first token of a cluster has a type too, since those calls always showed it.
@@ -107,6 +111,10 @@ public sealed partial record TokenRecord : GrantRecord
     public string LegacyRules { get; init; } = string.Empty;
 
     public bool IsExpiredAt(DateTimeOffset now) => ExpirationTime <= now;
+
+    /// <summary>The token for a cluster with this format version in use. The offset of a time is no reason to raise that version.</summary>
+    public TokenRecord WithOffsetFor(FormatVersion used) =>
+        used >= FormatVersion.Release25 ? this : this with { ExpirationOffsetMinutes = 0 };
 
     /// <summary>For logs and traces: never the secret.</summary>
     public override string ToString() => $"token {AccessorId}";

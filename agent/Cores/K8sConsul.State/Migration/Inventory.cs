@@ -191,6 +191,6 @@ public sealed class Inventory
         _ => [(path, Convert.ToString(value, CultureInfo.InvariantCulture))],
     };
 
-    private static bool IsImplied(Fields map, string name) => name == "TemplateID"
+    private static bool IsImplied(Fields map, string name) => name is "TemplateID" or ExpirationOffset.Field
         || (name is "Namespace" or "Partition" or "DestinationNamespace" or "DestinationPartition" && map.Text(name) == "default");
 }

@@ -1,5 +1,6 @@
 using System.Text.Unicode;
 using K8sConsul.Go;
+using K8sConsul.Mesh;
 using K8sConsul.State.Commands;
 using K8sConsul.State.Snapshots;
 
@@ -20,16 +21,18 @@ public sealed class SnapshotImport
     private readonly HashSet<string> _usedAuthMethods = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _virtualIpNames = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _namesWithAddresses = new(StringComparer.OrdinalIgnoreCase);
+    private readonly FormatVersion _target;
+    private bool _hasOffsets;
 
-    private SnapshotImport(Findings findings)
+    private SnapshotImport(Findings findings, FormatVersion target)
     {
         _findings = findings;
+        _target = target;
         _spellings = new SpellingCopies(findings);
     }
 
     /// <summary>Marks a snapshot that a switch has converted, so that the leader does not do it too. A restore replaces the row.</summary>
-    public static StateRecord MarkOfSwitch =>
-        StateRecord.Of(CommandType.Index, new Fields { ["Key"] = MigrationRows.Number, ["Value"] = 1UL });
+    public static StateRecord MarkOfSwitch => Mark(MigrationRows.Number);
 
     /// <summary>Whether a snapshot may be from HashiCorp's Consul.</summary>
     /// <remarks>One of ours has no mark until it uses a field of release 2.0 or later. The conversion does not change it.</remarks>
@@ -65,10 +68,12 @@ public sealed class SnapshotImport
     }
 
     /// <summary>The findings are complete when the result has been read to its end.</summary>
+    /// <param name="target">The format version that the target uses. It decides whether expiration times keep their offsets.</param>
     /// <exception cref="MessagePack.MsgPackFormatException">A record is damaged.</exception>
-    public static IEnumerable<StateRecord> Convert(IEnumerable<StateRecord> records, Findings findings)
+    public static IEnumerable<StateRecord> Convert(
+        IEnumerable<StateRecord> records, Findings findings, FormatVersion target = FormatVersion.Initial)
     {
-        var import = new SnapshotImport(findings);
+        var import = new SnapshotImport(findings, target);
         foreach (StateRecord record in records)
         {
             if (import.Convert(record) is { } converted)
@@ -80,6 +85,12 @@ public sealed class SnapshotImport
         foreach (StateRecord copy in import._spellings.Create())
         {
             yield return copy;
+        }
+
+        if (import._hasOffsets)
+        {
+            // A restore replaces the target's own mark.
+            yield return Mark(IndexNames.Of(FormatVersion.Release25));
         }
 
         import.ReportMissing();
@@ -98,6 +109,8 @@ public sealed class SnapshotImport
 
         return fields.Length > 0;
     }
+
+    private static StateRecord Mark(string name) => StateRecord.Of(CommandType.Index, new Fields { ["Key"] = name, ["Value"] = 1UL });
 
     /// <returns>Null to leave the record out.</returns>
     private StateRecord? Convert(StateRecord record)
@@ -134,6 +147,12 @@ public sealed class SnapshotImport
         if (CheckTenancy(fields, _findings))
         {
             return null;
+        }
+
+        if (record.Type == CommandType.AclTokenSet && _target >= FormatVersion.Release25 && ExpirationOffset.Import(fields))
+        {
+            _hasOffsets = true;
+            record = StateRecord.Of(record.Type, fields);
         }
 
         switch (record.Type)

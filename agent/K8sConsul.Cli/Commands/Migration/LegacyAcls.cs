@@ -49,6 +49,7 @@ internal sealed class LegacyAcls(StateArchive archive, DatacenterSettings settin
 
         // The subject of a login only names the author in the history of keys, whose loss is reported by itself.
         grant.Remove("TemplatedPolicies", "Subject");
+        ExpirationOffset.Export(grant);
     }
 
     /// <summary>Consul 1.8.7 reads a leeway only as a number of nanoseconds, and refuses a text such as <c>5s</c>.</summary>

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using K8sConsul.Cli.Commands.Snapshots;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Contracts.Snapshot;
+using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.Server.Snapshots;
 using K8sConsul.State.Commands;
@@ -36,8 +37,9 @@ internal sealed record StateArchive(SnapshotHeader Header, IReadOnlyList<StateRe
     public IEnumerable<Fields> All(CommandType type) => Records.Where(record => record.Type == type).Select(record => record.Decode());
 
     /// <summary>Converts a snapshot of HashiCorp's Consul as a leader does. Leaders of release 2.0 do not do it themselves.</summary>
-    public StateArchive Import(Findings findings) =>
-        SnapshotImport.IsNeededFor(Records) ? this with { Records = [.. SnapshotImport.Convert(Records, findings)] } : this;
+    /// <param name="target">The format version that the target uses. It is needed only if its leader will not convert again.</param>
+    public StateArchive Import(Findings findings, FormatVersion target = FormatVersion.Initial) =>
+        SnapshotImport.IsNeededFor(Records) ? this with { Records = [.. SnapshotImport.Convert(Records, findings, target)] } : this;
 
     /// <summary>This state with the records of one type from another.</summary>
     public StateArchive Taking(CommandType type, StateArchive other) =>

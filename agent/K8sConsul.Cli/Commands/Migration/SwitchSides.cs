@@ -50,7 +50,8 @@ internal sealed class SwitchSides(ConsulClientOptions source, ConsulClientOption
             .Where(static member => member.Tags.GetValueOrDefault("role") == Gossip.ConsulTags.ClientRole)
             .Select(static member => member.Name)
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
-        StateArchive copy = Handover.Prepare(IsBack ? original : original.Import(findings), findings, clients);
+        StateArchive imported = IsBack ? original : original.Import(findings, (Mesh.FormatVersion)Replaced.Header.Version);
+        StateArchive copy = Handover.Prepare(imported, findings, clients);
         copy = ReadIndexes.Raise(copy, withPeerRows: IsBack && To.Has(ReadIndexes.FirstWithPeers)).Taking(CommandType.Autopilot, Replaced);
         return IsBack ? new LegacyExport(copy, From, findings).Convert() : copy;
     }

@@ -44,7 +44,8 @@ internal static class AclBody
                     token = token with { AuthMethod = JsonDecode.Text(value, "ACLToken.AuthMethod") };
                     break;
                 case "expirationtime":
-                    token = token with { ExpirationTime = Time(value, "ACLToken.ExpirationTime") };
+                    DateTimeOffset? end = Time(value, "ACLToken.ExpirationTime");
+                    token = token with { ExpirationTime = end?.ToUniversalTime(), ExpirationOffsetMinutes = end?.TotalOffsetMinutes ?? 0 };
                     break;
                 case "expirationttl":
                     lifetime = JsonDecode.Duration(value, "ACLToken.ExpirationTTL");
@@ -240,7 +241,7 @@ internal static class AclBody
         }
 
         // Go's zero time means that no time is set.
-        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out DateTimeOffset time)
+        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
             ? time.Year > 1 ? time : null
             : throw new GoJsonException($"parsing time \"{text}\" as \"2006-01-02T15:04:05Z07:00\": cannot parse");
     }

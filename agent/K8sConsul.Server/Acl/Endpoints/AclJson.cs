@@ -74,7 +74,7 @@ internal static class AclJson
         if (token.ExpirationTime is { } end)
         {
             json.Name("ExpirationTime"u8);
-            json.String(RecordJson.Time(end));
+            json.String(RecordJson.Time(end, token.ExpirationOffsetMinutes));
         }
 
         json.Name("CreateTime"u8);

@@ -60,6 +60,7 @@ internal static class AclNames
             RequireTemplate(policy, kind);
         }
 
+        // Duplicates are merged into the first. All lists keep their order, because Terraform compares them with what it wrote.
         return grant with
         {
             Policies = Links(grant.Policies, "policy", id => Of(state.AclPolicy(id).Policy), name => Of(state.AclPolicyByName(name).Policy)),
@@ -67,16 +68,13 @@ internal static class AclNames
             [
                 .. grant.ServiceIdentities
                     .GroupBy(static identity => identity.ServiceName, static identity => identity.Datacenters, StringComparer.Ordinal)
-                    .OrderBy(static same => same.Key, StringComparer.Ordinal)
                     .Select(static same => new ServiceIdentity(same.Key, Merge([.. same]))),
             ],
-            NodeIdentities = [.. grant.NodeIdentities.Distinct().OrderBy(static identity => identity.NodeName, StringComparer.Ordinal).ThenBy(static identity => identity.Datacenter, StringComparer.Ordinal)],
+            NodeIdentities = [.. grant.NodeIdentities.Distinct()],
             TemplatedPolicies =
             [
                 .. grant.TemplatedPolicies
                     .GroupBy(static policy => (policy.TemplateName, policy.Variable), static policy => policy.Datacenters)
-                    .OrderBy(static same => same.Key.TemplateName, StringComparer.Ordinal)
-                    .ThenBy(static same => same.Key.Variable, StringComparer.Ordinal)
                     .Select(static same => new TemplatedPolicy(same.Key.TemplateName, same.Key.Variable, Merge([.. same]))),
             ],
         };

@@ -17,6 +17,9 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
 {
     private const string CloneSuffix = "/clone";
 
+    private const string OffsetNotKept =
+        "The expiration time is shown in UTC. Its offset is kept from format version 12 on; see 'consul operator raft raise-format'.";
+
     private static readonly TimeSpan LifetimeMin = TimeSpan.FromMinutes(1);
 
     internal ValueTask<ApiResponse> ListAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -157,6 +160,10 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
                 Subject = present.Subject,
                 CreateTime = present.CreateTime,
                 ExpirationTime = present.ExpirationTime,
+
+                // A client may send the time back in UTC. One that states an offset can add it to a token from before the format had it.
+                ExpirationOffsetMinutes =
+                    token.ExpirationOffsetMinutes != 0 ? token.ExpirationOffsetMinutes : present.ExpirationOffsetMinutes,
             }).ConfigureAwait(false);
     }
 
@@ -234,11 +241,12 @@ public sealed class TokenEndpoints(StateReader reader, ICommandLog log, TokenAut
     private async ValueTask<ApiResponse> StoreAsync(ApiRequest request, TokenRecord token)
     {
         StateSnapshot state = reader.Current;
-        TokenRecord resolved = AclNames.ResolveRoles(state, AclNames.Resolve(state, token, "token"));
+        TokenRecord resolved = AclNames.ResolveRoles(state, AclNames.Resolve(state, token, "token")).WithOffsetFor(state.UsedVersion);
         await AclRequests.StoreAsync(log, AclContents.Hashed(resolved)).ConfigureAwait(false);
         TokenRecord stored = reader.Current.AclToken(token.AccessorId).Token ?? throw ApiRefusedException.Failed($"Cannot find token {GoText.Quote(token.AccessorId)}");
         return ApiResponse.Json(request, json => AclJson.WriteToken(json, stored, stored.SecretId))
-            .WithToken(TokenAuthorizers.IdentityOf(stored));
+            .WithToken(TokenAuthorizers.IdentityOf(stored))
+            .WithWarnings(resolved.ExpirationOffsetMinutes == token.ExpirationOffsetMinutes ? null : OffsetNotKept);
     }
 
     /// <summary>Returns the token with up-to-date links; null if it is missing or has expired.</summary>

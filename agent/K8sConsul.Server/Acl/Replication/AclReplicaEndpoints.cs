@@ -1,5 +1,6 @@
 using K8sConsul.Acl;
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.Server.Reading;
 using K8sConsul.State.Acl;
 
@@ -21,11 +22,16 @@ public sealed class AclReplicaEndpoints(StateReader reader)
         }
 
         string after = request.Query["after"];
+        FormatVersion format = FormatVersions.Negotiate(request.Query[FormatVersions.Parameter]);
         return reader.ReadAsync(
             request,
             (state, watches) => kind.All(state.Whole, watches),
-            (IEnumerable<AclRecord> records) => ApiResponse.Bytes(200, "application/octet-stream", ReplicaPage.Write(kind, records, after)),
+            (IEnumerable<AclRecord> records) =>
+                ApiResponse.Bytes(200, "application/octet-stream", ReplicaPage.Write(kind, records.Select(ForSecondary), after)),
             tellConsistency: false,
             cancellationToken);
+
+        // A secondary of an earlier release would stop replicating at an offset, and any other one would raise its format version.
+        AclRecord ForSecondary(AclRecord record) => record is TokenRecord token ? token.WithOffsetFor(format) : record;
     }
 }

@@ -175,6 +175,21 @@ public static class RecordJson
     public static string Time(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
 
+    /// <summary>The same in a zone east of UTC. A restored offset can be any number; an impossible one gives the time in UTC.</summary>
+    public static string Time(DateTimeOffset time, int offsetMinutes)
+    {
+        var offset = TimeSpan.FromMinutes(offsetMinutes);
+        long localTicks = time.UtcTicks + offset.Ticks;
+        if (offsetMinutes == 0 || offset.Days != 0 || localTicks < 0 || localTicks > DateTime.MaxValue.Ticks)
+        {
+            return Time(time);
+        }
+
+        var local = new DateTime(localTicks, DateTimeKind.Unspecified);
+        char sign = offsetMinutes < 0 ? '-' : '+';
+        return string.Create(CultureInfo.InvariantCulture, $"{local:yyyy-MM-dd'T'HH:mm:ss.FFFFFFF}{sign}{offset:hh\\:mm}");
+    }
+
     /// <param name="heldBytes">See <see cref="JsonItems.Items"/>.</param>
     public static void WriteList<T>(GoJsonWriter json, IEnumerable<T> rows, Action<GoJsonWriter, T> write, long? heldBytes = null)
     {

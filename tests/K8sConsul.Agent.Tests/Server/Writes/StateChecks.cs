@@ -54,7 +54,8 @@ internal static class StateChecks
 
         AssertRelease23Converts(snapshot.GetBuffer().AsMemory(0, (int)snapshot.Length));
         using var scratch = new MemoryStream();
-        Assert.Empty(new ArchiveImport(NullLogger<ArchiveImport>.Instance).Convert(snapshot, scratch, CancellationToken.None));
+        var import = new ArchiveImport(NullLogger<ArchiveImport>.Instance);
+        Assert.Empty(import.Convert(snapshot, scratch, Mesh.FormatVersions.Current, CancellationToken.None));
         var reader = new SnapshotReader { Bounds = ReadBounds.Release23 };
         for (int start = 0; start < snapshot.Length; start += RestoreCommand.PieceBytes)
         {

@@ -43,6 +43,32 @@ public sealed class SnapshotImportTests
         Assert.Equal(once, Convert(once));
     }
 
+    /// <summary>The time is Go's binary form of 2100-01-01T00:00:00Z, followed by the minutes east of UTC.</summary>
+    [Theory]
+    [InlineData(FormatVersion.Release25, "FF2E", -210)]
+    [InlineData(FormatVersion.Release25, "FFFF", 0)]
+    [InlineData(FormatVersion.Release24, "FF2E", 0)]
+    public void An_expiration_time_keeps_its_offset_if_the_target_uses_that_format(FormatVersion target, string zone, int expectedMinutes)
+    {
+        byte[] time = System.Convert.FromHexString("01" + "0000000F6C184E00" + "00000000" + zone);
+        var original = new Fields { ["AccessorID"] = "a", ["SecretID"] = "s", ["ExpirationTime"] = time };
+        StateRecord[] converted = [.. SnapshotImport.Convert([StateRecord.Of(CommandType.AclTokenSet, original)], _findings, target)];
+
+        var reader = new SnapshotReader();
+        reader.Feed(Concatenate(RecordStream.Join(_header, TrialRestore.InBatches(_header, converted, _findings))));
+        StateSnapshot state = reader.Finish();
+
+        Assert.Empty(_findings.Lines);
+        Assert.Equal(new DateTimeOffset(2100, 1, 1, 0, 0, 0, TimeSpan.Zero), state.AclToken("a").Token!.ExpirationTime);
+        Assert.Equal(expectedMinutes, state.AclToken("a").Token!.ExpirationOffsetMinutes);
+        Assert.Equal(expectedMinutes != 0, state.Knows(FormatVersion.Release25));
+
+        Fields exported = RecordStream.Split(SnapshotWriter.Write(state)).First(record => record.Type == CommandType.AclTokenSet).Decode();
+        ExpirationOffset.Export(exported);
+        Assert.Equal(expectedMinutes != 0 ? time : [.. time[..^2], 0xff, 0xff], exported["ExpirationTime"]);
+        Assert.DoesNotContain("ExpirationOffsetMinutes", exported.Names);
+    }
+
     /// <summary>L7 permissions need the protocol of their destination, so a spelling that an intention adds gets the entries too.</summary>
     [Theory]
     [InlineData(true)]
