@@ -43,8 +43,9 @@ internal sealed partial class StateTransaction
         {
             TouchConfigEntries(entry.Kind);
 
-            // Servers of release 2.0 skip namespaces and partitions, and all servers must restore the same state.
-            ConfigEntry imported = entry.WithoutTenancy();
+            // Servers of release 2.0 skip namespaces and partitions, and all servers must restore the same state. With the mark of
+            // format version 12, no earlier release restores this snapshot.
+            ConfigEntry imported = HasIndex(IndexNames.Of(FormatVersion.Release25)) ? entry : entry.WithoutTenancy();
             if (imported is ServiceDefaultsEntry { Protocol: "" } defaults && !inheritsTcp)
             {
                 imported = defaults with { Protocol = ServiceProtocols.Tcp };

@@ -22,7 +22,9 @@ public sealed class SnapshotImport
     private readonly HashSet<string> _virtualIpNames = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _namesWithAddresses = new(StringComparer.OrdinalIgnoreCase);
     private readonly FormatVersion _target;
-    private bool _hasOffsets;
+
+    /// <summary>Whether a record may have something that only format version 12 keeps.</summary>
+    private bool _needsRelease25;
 
     private SnapshotImport(Findings findings, FormatVersion target)
     {
@@ -68,7 +70,10 @@ public sealed class SnapshotImport
     }
 
     /// <summary>The findings are complete when the result has been read to its end.</summary>
-    /// <param name="target">The format version that the target uses. It decides whether expiration times keep their offsets.</param>
+    /// <param name="target">
+    /// The format version that the target uses. It decides whether expiration times keep their offsets, and whether config entries keep
+    /// the namespace <c>default</c> in their references to services.
+    /// </param>
     /// <exception cref="MessagePack.MsgPackFormatException">A record is damaged.</exception>
     public static IEnumerable<StateRecord> Convert(
         IEnumerable<StateRecord> records, Findings findings, FormatVersion target = FormatVersion.Initial)
@@ -87,7 +92,7 @@ public sealed class SnapshotImport
             yield return copy;
         }
 
-        if (import._hasOffsets)
+        if (import._needsRelease25)
         {
             // A restore replaces the target's own mark.
             yield return Mark(IndexNames.Of(FormatVersion.Release25));
@@ -151,7 +156,7 @@ public sealed class SnapshotImport
 
         if (record.Type == CommandType.AclTokenSet && _target >= FormatVersion.Release25 && ExpirationOffset.Import(fields))
         {
-            _hasOffsets = true;
+            _needsRelease25 = true;
             record = StateRecord.Of(record.Type, fields);
         }
 
@@ -172,6 +177,7 @@ public sealed class SnapshotImport
                 fields["NodeChecks"] = Fields.ListOf(checks);
                 return StateRecord.Of(record.Type, fields.Remove("Checks"));
             case CommandType.ConfigEntry:
+                _needsRelease25 |= _target >= FormatVersion.Release25;
                 _spellings.AddEntry(fields);
                 return record;
             case CommandType.LegacyIntention:
