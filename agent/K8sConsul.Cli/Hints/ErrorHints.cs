@@ -17,6 +17,9 @@ internal static class ErrorHints
     private const string UrlEnd = "\": ";
     private const string RunStatus = "Run \"consul status\"";
 
+    private const string ConnectionLimit = "An agent closes the connections that exceed its limits.http_max_conns_per_client. If its log "
+        + "says so, find the program on this machine that holds them (\"ss -tnp\"), or raise the limit.";
+
     private static readonly string[] _requestMarks = ["Get \"http", "Put \"http", "Post \"http", "Delete \"http"];
 
     /// <param name="message">What a command printed as an error.</param>
@@ -158,13 +161,17 @@ internal static class ErrorHints
 
         if (cause.StartsWith("dial ", StringComparison.Ordinal))
         {
-            return $"The agent cannot be reached. Check the address in {flags.Address}, and any firewall on the way.";
+            // A firewall refuses or drops a connection. Only a program that has accepted it can reset it.
+            return Has(cause, "connection reset")
+                ? $"The agent accepted the connection, and closed it at once. {ConnectionLimit}"
+                : $"The agent cannot be reached. Check the address in {flags.Address}, and any firewall on the way.";
         }
 
         return isTls
-            ? $"The agent ended the connection. It may require a valid client certificate. Give one with {flags.Certificate}."
+            ? $"The agent ended the connection. It may require a valid client certificate. Give one with {flags.Certificate}. "
+                + ConnectionLimit
             : $"The connection ended without a valid response. Check the agent's log, and that {flags.Address} names its HTTP port. "
-                + "An agent also closes the connections that exceed its limits.http_max_conns_per_client.";
+                + ConnectionLimit;
     }
 
     private static string ForCertificate(string cause, ConnectionFlags flags)

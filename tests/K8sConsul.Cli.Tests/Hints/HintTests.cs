@@ -61,6 +61,8 @@ public sealed class HintTests
     [InlineData("http", "dial tcp: lookup nowhere: no such host", "host name")]
     [InlineData("http", "dial tcp 10.0.0.1:8500: connect: no route to host", "firewall")]
     [InlineData("http", "dial unix /run/consul.sock: connect: permission denied", "unix_sockets")]
+    [InlineData("http", "dial tcp 127.0.0.1:8500: connect: connection reset by peer", "http_max_conns_per_client")]
+    [InlineData("https", "EOF", "http_max_conns_per_client")]
     [InlineData("http", "EOF", "HTTP port")]
     [InlineData("https", "EOF", "-client-cert")]
     [InlineData("https", "remote error: tls: certificate required", "-client-cert")]
