@@ -165,7 +165,11 @@ public sealed class RouteDispatcher(
 
     /// <summary>A write that arrives without a leader waits for an election, so its duration says nothing about the commit.</summary>
     private bool IsTimed(ApiRequest request, ApiRoute route) =>
-        !route.StreamsBody && !request.MayTakeLong && !raft.View.Leader.IsNone && (raft.View.IsLeader || !route.MayWaitForGossip);
+        !route.StreamsBody
+        && !request.MayTakeLong
+        && !raft.View.Leader.IsNone
+        && (raft.View.IsLeader || !route.MayWaitForGossip)
+        && Relay is not { MayDelayWrites: true };
 
     private bool IsOwn(string datacenter) => string.Equals(datacenter, options.Datacenter, StringComparison.Ordinal);
 

@@ -26,6 +26,8 @@ internal sealed class Relay(
 {
     private static readonly TimeSpan _secondRenewalTimeout = TimeSpan.FromSeconds(1);
 
+    public bool MayDelayWrites => location.UsesSource || location.Stage.HoldsWrites;
+
     public ApiOperation ForLocal(ApiRequest request, ApiRoute route, ApiOperation operation)
     {
         RelayKind kind = RelayRoutes.KindOf(route.Path);
