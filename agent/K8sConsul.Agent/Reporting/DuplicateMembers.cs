@@ -31,8 +31,7 @@ internal sealed class DuplicateMembers(
     public void Take(IEnumerable<Member> listed)
     {
         MemberList known = members();
-        IEnumerable<Member> unknown = listed.Where(member => known.Find(member.Name)?.Address.IsSameEndPoint(member.Address) != true);
-        foreach (Member claimant in unknown.Take(ClaimsMax))
+        foreach (Member claimant in listed.Where(member => !IsAdmitted(member, known)).Take(ClaimsMax))
         {
             if (HolderFor(claimant, known) is null)
             {
@@ -67,6 +66,10 @@ internal sealed class DuplicateMembers(
         ];
         return duplicates.Length > 0 ? string.Join("; ", duplicates.Order(StringComparer.Ordinal)) : null;
     }
+
+    /// <summary>A member that has left or failed may return as the copy of another.</summary>
+    private static bool IsAdmitted(Member member, MemberList known) =>
+        known.Find(member.Name) is { Status: MemberStatus.Alive } same && same.Address.IsSameEndPoint(member.Address);
 
     private static string Describe(Member claimant, Member holder) =>
         $"the agent {claimant.Name} at {claimant.Address} has the {(HaveSameId(claimant, holder) ? "node ID" : "name")} "

@@ -37,6 +37,18 @@ public sealed class DuplicateMembersTests
         await AssertForgottenAsync();
     }
 
+    [Theory]
+    [InlineData(MemberStatus.Left)]
+    [InlineData(MemberStatus.Failed)]
+    public async Task A_former_member_that_returns_as_a_copy_is_reported(MemberStatus former)
+    {
+        _members = [_holder, At(3, "copy", "id-copy") with { Status = former }];
+        _listedByClaimant = [];
+        _duplicates.Take([At(3, "copy", "id-web")]);
+
+        Assert.Equal("the agent copy at 10.0.0.3:8301 has the node ID of web at 10.0.0.2:8301", await CheckAsync(times: 2));
+    }
+
     [Fact]
     public async Task An_agent_that_moves_is_no_duplicate_of_its_previous_run()
     {
