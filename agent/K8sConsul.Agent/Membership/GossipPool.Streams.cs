@@ -34,6 +34,7 @@ public sealed partial class GossipPool
         while (await acceptor.AcceptAsync(cancellationToken) is { } socket)
         {
             _metrics.TcpAccepted.Increment();
+            Volatile.Write(ref _lastStreamAt, _time.GetTimestamp());
             if (_incoming.Count >= IncomingStreamCountMax)
             {
                 LogTooManyStreams();

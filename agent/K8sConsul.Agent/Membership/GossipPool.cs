@@ -59,6 +59,7 @@ public sealed partial class GossipPool : IAsyncDisposable
 
     private Task[] _loops = [];
     private int _phase;
+    private long _lastStreamAt;
 
     public GossipPool(GossipPoolOptions options, TimeProvider time, GossipLoggers loggers, GossipMetrics metrics)
     {
@@ -106,6 +107,9 @@ public sealed partial class GossipPool : IAsyncDisposable
 
     /// <summary>Whether UDP is blocked at this member.</summary>
     public UdpFault UdpFault => _view.UdpFault;
+
+    /// <summary>Since a TCP connection last arrived at the gossip port; very long if none has.</summary>
+    public TimeSpan SinceLastStream => _time.GetElapsedTime(Volatile.Read(ref _lastStreamAt));
 
     /// <summary>The names of the members that keep responding to our probes over TCP only.</summary>
     public IReadOnlySet<string> TcpOnlyMembers => _view.TcpOnlyMembers;

@@ -10,7 +10,7 @@ internal static class BlockedUdp
 {
     public static void ReportTo(JobBoard jobs, GossipPool lan, GossipPool? wan)
     {
-        jobs.Probe(JobKinds.GossipUdp, () => FindError(lan), "LAN");
+        jobs.Probe(JobKinds.GossipUdp, () => UnreachableAddress.IsSeenBy(lan) ? null : FindError(lan), "LAN");
         if (wan is not null)
         {
             jobs.Probe(JobKinds.GossipUdp, () => FindError(wan) ?? FindDatacenterError(wan.Members, wan.TcpOnlyMembers), "WAN");

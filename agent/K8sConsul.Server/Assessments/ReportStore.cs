@@ -44,14 +44,14 @@ internal sealed class ReportStore(TimeProvider time)
             Dictionary<string, long> known = _expectedSince;
             _expectedSince = live.Where(member => arrive && SendsReports(member))
                 .ToDictionary(static member => member.Name, member => known.GetValueOrDefault(member.Name, now), StringComparer.Ordinal);
-            foreach (string node in _reports.Keys.Where(node => members.Find(node) is not { } member || !IsLive(member)).ToArray())
+            foreach (string node in _reports.Keys.Where(node => members.Find(node) is not { } member || !Runs(member)).ToArray())
             {
                 _reports.Remove(node);
             }
         }
     }
 
-    /// <summary>Members that have failed, left or are stopping are not included, because gossip already tells of them.</summary>
+    /// <summary>Members that have stopped, left or are stopping are not included, because gossip already tells of them.</summary>
     public Evidence Evidence(MemberList members)
     {
         Member[] live = [.. members.All.Where(IsLive)];
@@ -59,7 +59,8 @@ internal sealed class ReportStore(TimeProvider time)
         IReadOnlyList<JobReport> ofControllers = Controllers.Read();
         lock (_gate)
         {
-            List<NodeEvidence> nodes = [.. live.Select(member => Current(member) ?? Missing(member, arrive)).OfType<NodeEvidence>()];
+            List<NodeEvidence> nodes =
+                [.. members.All.Where(Runs).Select(member => Current(member) ?? Missing(member, arrive)).OfType<NodeEvidence>()];
             if (ofControllers.Count > 0)
             {
                 nodes.Add(new NodeEvidence(Node: string.Empty, [new PartReport("controller") { Jobs = ofControllers }]));
@@ -85,6 +86,13 @@ internal sealed class ReportStore(TimeProvider time)
 
     /// <summary>A server of an earlier release does not pass on the reports of the agents that use it.</summary>
     private static bool ReportsArrive(Member[] live) => live.Where(IsServer).All(SendsReports);
+
+    /// <summary>Gossip takes a member for failed whenever the others cannot reach it. Its report can say that it runs.</summary>
+    private bool Runs(Member member) => IsLive(member)
+        || (member.Status == MemberStatus.Failed
+            && _reports.TryGetValue(member.Name, out Arrival arrival)
+            && IsCurrent(arrival)
+            && arrival.Report.Parts.Any(static part => part.Jobs.Any(static job => job.Name == JobKinds.AdvertisedAddress.Name)));
 
     private bool IsCurrent(Arrival arrival) => time.GetElapsedTime(arrival.Time) <= arrival.Lifetime;
 

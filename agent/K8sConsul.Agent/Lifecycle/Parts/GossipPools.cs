@@ -46,6 +46,7 @@ internal sealed partial class GossipPools : IAgentPart
         });
         Wan = GossipSettings.Wan(agent.Config, agent.NodeId) is { } wan ? Pool(wan) : null;
         BlockedUdp.ReportTo(agent.Jobs, Lan, Wan);
+        agent.Jobs.Probe(JobKinds.AdvertisedAddress, () => UnreachableAddress.FindError(Lan));
         if (agent.Config.Server.Migration.IsEnabled)
         {
             Lan.SetInitialTag(ConsulTags.MigrationTag, agent.Config.Server.Migration.SourceDigest());

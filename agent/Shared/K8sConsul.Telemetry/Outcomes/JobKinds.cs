@@ -283,7 +283,7 @@ public static class JobKinds
     public static readonly JobKind Token = new(
         "token",
         "tokens",
-        "A token of an agent is refused, or permits none of its work.",
+        "A token of an agent is missing or refused, or permits none of its work.",
         "If the token exists, give it a policy. Otherwise create one, put it in acl.tokens in the agent's configuration, "
         + "and send the agent SIGHUP. If the agent persists tokens, use \"consul acl set-agent-token\" instead.")
     { IsLasting = true, NeedsLeader = true, PatienceSeconds = 30 };
@@ -546,6 +546,13 @@ public static class JobKinds
         "Open the port that the error names for UDP, in both directions, in the firewall of that machine and of its network.")
     { IsLasting = true, IsMinor = true };
 
+    public static readonly JobKind AdvertisedAddress = new(
+        "advertised-address",
+        "agents",
+        "An agent runs, but the others cannot reach the address that it advertises, so they keep taking it for failed.",
+        "Open the port that the error names for TCP and UDP, in the firewall of that machine and of its network.")
+    { IsLasting = true };
+
     public static readonly JobKind WanJoin = new(
         "wan-join",
         "replication",
@@ -616,7 +623,7 @@ public static class JobKinds
     public static readonly IReadOnlyList<JobKind> All =
     [
         TlsFiles, CertificateExpiry, AgentCertificate, DataDirectory, Disk, Snapshot, RaftLog,
-        HeapFull, SavedRegistrations, MemoryPressure, Commit, Read, Accept, ApiPort, GrpcPort,
+        HeapFull, SavedRegistrations, MemoryPressure, Commit, Read, Accept, ApiPort, GrpcPort, AdvertisedAddress,
         Rejoin, DuplicateAgent, OwnCluster, Configuration, PendingSecuritySettings, PendingSettings, Reload, BootstrapEntry, Rpc, CaUpkeep,
         CaSigning, Leaf, LeaderDuty, RateLimit, Token, DeletedManagementToken, SecondaryManagementToken, InvalidAclRule, UnknownAclRule,
         Sync, Views, Report, Http, AgentTask, Watch, WatchProgram, WatchHandler, Check, ExternalChecks, Login, Audit, AuditLoss,

@@ -93,6 +93,16 @@ public sealed class ReportStoreTests
     }
 
     [Fact]
+    public void A_failed_member_counts_while_it_reports_that_nobody_reaches_it()
+    {
+        Pool(MemberNamed("n1") with { Status = MemberStatus.Failed });
+        Put("n1", Failing(JobKinds.AdvertisedAddress));
+
+        Assert.Equal("advertised-address n1", After(30));
+        Assert.Equal("", After(1));
+    }
+
+    [Fact]
     public void The_age_of_a_report_is_no_difference_of_clocks()
     {
         Pool(MemberNamed("n1"));
