@@ -1,11 +1,13 @@
 using Grpc.Core;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Gossip;
 using K8sConsul.Grpc;
 using K8sConsul.Loops;
 using K8sConsul.Metrics;
@@ -106,6 +108,9 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
     /// <summary>Counts whether requests get a response from a server in time, whatever it is.</summary>
     public required Job Job { get; init; }
 
+    /// <summary>Why the agent's last attempt to join has failed; empty if it has not.</summary>
+    public Func<string> JoinError { get; init; } = static () => string.Empty;
+
     /// <summary>The number of servers that requests can be sent to now.</summary>
     public int KnownServers => Servers().Count;
 
@@ -191,7 +196,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             TimeSpan nextAttempt = _time.GetElapsedTime(started) + wait;
             if ((servers.Count == 0 && !mustWait) || nextAttempt > HoldOf(request, holdTimeout, mayBeBusy))
             {
-                string? cause = KnownServers == 0 ? _lan.ForeignServers?.LastFound ?? _cluster.Current.WhyNoServers : null;
+                string? cause = KnownServers == 0 ? WhyNoServers(request) : null;
                 return Unreached(cause is null ? failure : $"{failure}: {cause}");
             }
 
@@ -289,6 +294,18 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             _ = Servers();
             await _order.RebalanceAsync(server => IsFitAsync(server, cancellationToken)).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Only a probe is told the agent's state, because programs compare the plain error with Consul's.</summary>
+    private string? WhyNoServers(ApiRequest request)
+    {
+        string? cause = _lan.ForeignServers?.LastFound ?? _cluster.Current.WhyNoServers;
+        if (cause is not null || !IsProbe(request))
+        {
+            return cause;
+        }
+
+        return JoinStates.Describe(JoinError(), hasMetServer: _lan.Members.All.Any(static member => ServerParts.TryParse(member, out _)));
     }
 
     /// <summary>A token is to blame only if a server has seen it.</summary>

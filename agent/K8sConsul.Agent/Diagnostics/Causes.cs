@@ -21,10 +21,13 @@ internal static class Causes
 
     /// <summary>These are notices, because they may harm nothing. If one explains a problem, it is the better thing to show.</summary>
     private static readonly string[] _mistakes =
-        ["service-maintenance", .. Names(JobKinds.DuplicateServiceId, JobKinds.NoApiPort, JobKinds.UnknownPrimary, JobKinds.RefusedAgent)];
+    [
+        "service-maintenance",
+        .. Names(JobKinds.DuplicateServiceId, JobKinds.NoApiPort, JobKinds.WanJoin, JobKinds.UnknownPrimary, JobKinds.RefusedAgent),
+    ];
 
     /// <summary>The others cannot reach such a node.</summary>
-    private static readonly string[] _lostNodes = ["agent-failed", "server-silent"];
+    private static readonly string[] _lostNodes = ["agent-failed", "server-silent", JobKinds.AdvertisedAddress.Name];
 
     /// <summary>Such a node runs, but has no working connection to the leader.</summary>
     private static readonly string[] _cutOffNodes =
@@ -47,6 +50,7 @@ internal static class Causes
         CutOffNode, LostNode, LostPeer, RefusedIdentity, RefusedMember, NoApi, MissingService, FailingService, SameError, SameReason,
         Companion, Outage, Isolation, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, DnsToken, ServiceToken,
         ReplacedService, SameDuplicate, StoppedProxy, Issuing, LostDatacenter, WrongClock,
+        UnjoinedDatacenter, RefusedJoin, UnreachableNode,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -76,18 +80,10 @@ internal static class Causes
         int RootOf(int position) => causeOf[position] == position ? position : RootOf(causeOf[position]);
     }
 
-    private static bool Explains(Problem cause, Problem effect)
-    {
-        // A server that cannot join another datacenter does not know whether the name of its primary one is wrong.
-        if (Is(cause, JobKinds.WanJoin.Name) && Is(effect, JobKinds.UnknownPrimary.Name))
-        {
-            return true;
-        }
-
-        return (cause.Severity >= Severity.Degraded || Is(cause, _mistakes))
-            && (!Is(effect, _mistakes) || cause.Kind == effect.Kind || effect.IsFromOldData)
-            && Array.Exists(_rules, rule => rule(cause, effect));
-    }
+    /// <summary>A mistake is the effect only of another mistake, or of old data.</summary>
+    private static bool Explains(Problem cause, Problem effect) =>
+        (Is(cause, _mistakes) || (cause.Severity >= Severity.Degraded && (!Is(effect, _mistakes) || effect.IsFromOldData)))
+        && Array.Exists(_rules, rule => rule(cause, effect));
 
     /// <summary>Whatever cuts a node off from the leader explains all work there that needs the servers.</summary>
     private static bool CutOffNode(Problem cause, Problem effect) =>
@@ -98,6 +94,16 @@ internal static class Causes
     /// <summary>The leader keeps the last report of such a node for a while, and its services count as critical.</summary>
     private static bool LostNode(Problem cause, Problem effect) =>
         Is(cause, _lostNodes) && Is(effect, FindingNames.Silent, "service-down", JobKinds.GossipUdp.Name) && IsAtSameNodes(cause, effect);
+
+    /// <summary>Gossip takes such a node for failed, until it hears of that and objects, again and again.</summary>
+    private static bool UnreachableNode(Problem cause, Problem effect) =>
+        Is(cause, JobKinds.AdvertisedAddress.Name)
+        && Is(effect, "agent-failed", "agent-suspect", "server-silent", "instance-flapping")
+        && IsAtSameNodes(cause, effect);
+
+    /// <summary>The error of a join quotes why the members refuse the agent.</summary>
+    private static bool RefusedJoin(Problem cause, Problem effect) =>
+        effect.Error == ErrorKind.NodeIdTaken && Is(cause, "node-id-taken", JobKinds.DuplicateAgent.Name) && IsAtSameNodes(cause, effect);
 
     /// <summary>A node that is unwell explains the failed calls to it. Agents choose another server, so theirs are notices.</summary>
     private static bool LostPeer(Problem cause, Problem effect)
@@ -322,6 +328,10 @@ internal static class Causes
             && Is(effect, JobKinds.Datacenter.Name, "replication-failing")
             && effect.Error != ErrorKind.Denied;
     }
+
+    /// <summary>A server that cannot join another datacenter does not know whether the name of its primary one is wrong.</summary>
+    private static bool UnjoinedDatacenter(Problem cause, Problem effect) =>
+        Is(cause, JobKinds.WanJoin.Name) && Is(effect, JobKinds.UnknownPrimary.Name);
 
     private static bool WrongClock(Problem cause, Problem effect) =>
         Is(cause, FindingNames.Clock) && Is(effect, "certificate-not-valid-yet");

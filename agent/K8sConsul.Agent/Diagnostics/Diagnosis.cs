@@ -127,20 +127,38 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
                where part.Status.Gap?.Kind is GapKind.Failed or GapKind.NoResponse
                select (part.Name, part.Status.Gap!),
         ];
-        return failed.GroupBy(part => Innermost(part.Gap), static part => part.Name).Select(static same => new Problem(
-            "check-failed",
-            Severity.Unknown,
-            $"These parts could not be checked: {string.Join(", ", same)}.",
-            Phrases.Sentence(same.Key.Reason),
-            same.Key.NextStep ?? (same.Key.Kind == GapKind.NoResponse ? ErrorAdvice.CheckWayToServers : RunAgain))
-        {
-            Part = same.First(),
-            Error = ErrorKinds.Of(same.Key.Reason),
-        });
+        return failed.GroupBy(part => Innermost(part.Gap), static part => part.Name).Select(same => FailedCheck(same.Key, [.. same]));
 
         // Errors put their own words before those of their cause.
         Gap Innermost(Gap gap) => failed.Select(static other => other.Gap)
             .Where(other => gap.Reason.EndsWith(other.Reason, StringComparison.Ordinal))
             .MinBy(static other => other.Reason.Length)!;
+    }
+
+    private Problem FailedCheck(Gap gap, string[] parts)
+    {
+        string symptom = $"These parts could not be checked: {string.Join(", ", parts)}.";
+        var problem = new Problem("check-failed", Severity.Unknown, symptom, Phrases.Sentence(gap.Reason), gap.NextStep ?? RunAgain)
+        {
+            Part = parts[0],
+            Error = ErrorKinds.Of(gap.Reason),
+        };
+        if (gap is not { Kind: GapKind.NoResponse, NextStep: null })
+        {
+            return problem;
+        }
+
+        // The leader's address is the smallest response of the servers, and the only one that needs no token.
+        if (Observations is { Leader.Value: { Length: > 0 } leader, Cluster.Gap.Kind: GapKind.NoResponse })
+        {
+            return problem with
+            {
+                Cause = $"The agent responds and knows the leader, but its requests to the servers get {gap.Reason}.",
+                NextStep = $"{ErrorAdvice.CheckLargePackets(leader)} If they pass, run \"consul status\" on another machine, and check "
+                    + "the load of the servers.",
+            };
+        }
+
+        return problem with { NextStep = ErrorAdvice.CheckWayToServers };
     }
 }

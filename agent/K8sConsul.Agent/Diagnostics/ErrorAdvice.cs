@@ -15,8 +15,11 @@ public static class ErrorAdvice
         "Check that HashiCorp's servers run and have a leader, and that migration.source names their HTTP API.";
 
     /// <summary>What fails although the agent responds.</summary>
-    public const string CheckWayToServers = "Run this again. If nothing changes, run it at a server, and check the network between this "
-        + "agent and the servers: port 8300, and whether large packets pass (MTU).";
+    public const string CheckWayToServers = "Run this again. If nothing changes, run it on another machine, and check the network "
+        + "between this one and the servers: port 8300, and whether large packets pass (MTU).";
+
+    public const string ResetCopy = "Stop this agent, or it takes the other's place as soon as that one stops responding. Empty its data "
+        + "directory, give it a node name and a node ID of its own, and start it again.";
 
     /// <summary>Such an agent cannot verify the token of <c>consul reload</c> or <c>consul acl set-agent-token</c>.</summary>
     private const string ConfigureAgentToken =
@@ -62,6 +65,10 @@ public static class ErrorAdvice
         : $"Give {server} a valid certificate from the cluster's CA with \"consul tls cert create -server\", and send it SIGHUP. "
             + "If it has one, check ca_file and the datacenter's name on all servers.";
 
+    /// <param name="address">With a port.</param>
+    public static string CheckLargePackets(string address) => "Check whether the network drops large packets (MTU): "
+        + $"\"ping -M do -s 1472 {address[..Math.Max(0, address.LastIndexOf(':'))].Trim('[', ']')}\" must get replies if the MTU is 1500.";
+
     /// <returns>Null unless the error of a read through an agent names its cause.</returns>
     public static string? ForRead(ErrorKind error) => error == ErrorKind.Relay ? CheckRelaySource : ForAgentTls(error);
 
@@ -98,6 +105,10 @@ public static class ErrorAdvice
                 "Compare the datacenter that is asked for with \"consul catalog datacenters\". Correct or join it.",
             ErrorKind.NoLeader when JobKinds.Find(job) is { NeedsLeader: true } =>
                 "The server that was asked knew no leader. If that lasts, run \"consul status\" on each server.",
+            ErrorKind.OtherAddress => "Set that agent's advertise_addr to an address at which the others reach it, such as the one from "
+                + "which it connects, and restart it. Behind NAT, forward its gossip port for TCP and UDP instead.",
+            ErrorKind.NoDnsToken => "Create a token with \"consul acl token create -templated-policy=builtin/dns\", put it in "
+                + "acl.tokens.dns in that agent's configuration, and send the agent SIGHUP.",
             ErrorKind.BlockedRequest => "Check block_endpoints and allow_write_http_from in that agent's http_config.",
             ErrorKind.UnknownObject => "The program at that address must register its check, or create its session, again.",
             ErrorKind.TooLarge => "Let the program at that address send less, or raise the limit, such as limits.kv_max_value_size.",

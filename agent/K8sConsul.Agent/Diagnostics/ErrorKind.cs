@@ -8,7 +8,7 @@ public enum ErrorKind
 
     NoLeader,
 
-    /// <summary>Nothing listens at the address, or a firewall rejects the connection.</summary>
+    /// <summary>Nothing listens at the address, no route leads to it, or a firewall rejects the connection.</summary>
     Refused,
 
     /// <summary>A connection or a call got no response.</summary>
@@ -57,6 +57,29 @@ public enum ErrorKind
     UnknownDatacenter,
 
     WrongDatacenter,
+    WrongGossipKey,
+
+    /// <summary>A running member has the node ID of an agent that tries to join.</summary>
+    NodeIdTaken,
+
+    /// <summary>No entry of <c>retry_join</c> has given an address.</summary>
+    NoJoinAddress,
+
+    /// <summary>No member responds at the addresses that an agent tries to join.</summary>
+    JoinFailed,
+
+    /// <summary>An agent has met no server, although no attempt to join has failed.</summary>
+    NeverJoined,
+
+    /// <summary>Gossip reports all servers that an agent has met as failed or left.</summary>
+    LostServers,
+
+    /// <summary>An agent connects from another address than the one that it advertises.</summary>
+    OtherAddress,
+
+    /// <summary>DNS uses the anonymous token, which may not read what is asked for.</summary>
+    NoDnsToken,
+
     Memory,
 
     /// <summary>A server has refused a write, because its own disk is full.</summary>

@@ -7,7 +7,11 @@ public static class ErrorKinds
     /// <summary>The first match counts, so a more specific text comes first.</summary>
     private static readonly (string Text, ErrorKind Kind)[] _marks =
     [
+        .. JoinStates.All,
         ("part of wrong datacenter", ErrorKind.WrongDatacenter),
+        ("has conflicting node ID", ErrorKind.NodeIdTaken),
+        ("connects to the others from", ErrorKind.OtherAddress),
+        ("no DNS token is set", ErrorKind.NoDnsToken),
         ("relaying to HashiCorp's Consul at", ErrorKind.Relay),
         ("No path to datacenter", ErrorKind.UnknownDatacenter),
         ("set auto_encrypt.allow_tls", ErrorKind.NoSigning),
@@ -34,6 +38,8 @@ public static class ErrorKinds
         ("No cluster leader", ErrorKind.NoLeader),
         ("connection refused", ErrorKind.Refused),
         ("connection_refused", ErrorKind.Refused),
+        ("no route to host", ErrorKind.Refused),
+        ("network is unreachable", ErrorKind.Refused),
         ("timeout", ErrorKind.Timeout),
         ("timed out", ErrorKind.Timeout),
         ("no response", ErrorKind.Timeout),
@@ -54,6 +60,28 @@ public static class ErrorKinds
 
     public static TokenFault TokenFaultOf(string error) =>
         Array.Find(_tokenMarks, mark => error.Contains(mark.Text, StringComparison.Ordinal)).Fault;
+
+    /// <param name="error">Of the last attempt to join. The errors of lookups come before those of peers, and may have any text.</param>
+    /// <remarks>The peer may be any program that speaks memberlist, whose protocol has error texts but no codes.</remarks>
+    public static ErrorKind OfJoin(string error)
+    {
+        if (error.StartsWith("No servers to join", StringComparison.Ordinal))
+        {
+            return ErrorKind.NoJoinAddress;
+        }
+
+        if (error.Split("Failed to join ", 2) is not [_, var ofPeers])
+        {
+            return error.Length == 0 ? ErrorKind.NeverJoined : ErrorKind.JoinFailed;
+        }
+
+        if (Of(ofPeers) is (ErrorKind.WrongDatacenter or ErrorKind.NodeIdTaken) and var refusal)
+        {
+            return refusal;
+        }
+
+        return ofPeers.Contains("crypt", StringComparison.Ordinal) ? ErrorKind.WrongGossipKey : ErrorKind.JoinFailed;
+    }
 
     public static ErrorKind Of(string error) =>
         Array.Find(_marks, mark => error.Contains(mark.Text, StringComparison.OrdinalIgnoreCase)).Kind;

@@ -46,6 +46,7 @@ internal sealed class ClientAgentParts : IRoleParts
             agent.Time)
         {
             Job = agent.Jobs.Job(JobKinds.Rpc),
+            JoinError = () => Joins!.LanError,
             Loops = agent.Loops,
         };
         var authorizers = new AgentAuthorizers(AclSettings.Of(agent), server: null, _client, agent.Source, agent.Tokens, agent.Time);

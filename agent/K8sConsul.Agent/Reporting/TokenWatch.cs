@@ -90,13 +90,15 @@ internal sealed class TokenWatch(AgentTokens tokens, ITokenResolver resolver, Fu
             return null;
         }
 
+        string because = secret.Length == 0 ? "because no DNS token is set, and the anonymous token" : "because their token";
+
         // An instance of a service is visible only together with its node.
         if (!rights.MayAny(AclAccess.Read, AclResource.Node))
         {
-            return "DNS queries get NXDOMAIN, because their token may read no node, and so no instance of any service";
+            return $"DNS queries get NXDOMAIN, {because} may read no node, and so no instance of any service";
         }
 
         bool hidesServices = missed.Services >= NamesNotFoundMin && !rights.MayAny(AclAccess.Read, AclResource.Service);
-        return hidesServices ? "DNS queries for services get NXDOMAIN, because their token may read no service" : null;
+        return hidesServices ? $"DNS queries for services get NXDOMAIN, {because} may read no service" : null;
     }
 }

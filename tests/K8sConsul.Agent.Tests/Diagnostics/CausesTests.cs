@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Net;
 using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Agent.Reporting;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Overview;
@@ -13,6 +15,7 @@ public sealed class CausesTests
 {
     private const string Refused = "dial tcp 10.0.0.1:8300: connection refused";
     private const string Denied = "Permission denied: token lacks node:write";
+    private const string ConflictingId = "Member 'b' has conflicting node ID '1' with this agent's ID";
 
     private static readonly Gap _unread = new(GapKind.Disabled, "not read");
 
@@ -64,6 +67,7 @@ public sealed class CausesTests
     [InlineData($"rpc@a={Refused}|?not-reporting@a/web", "rpc(not-reporting)")]
     [InlineData("token@a|?empty-lookups@a//db", "token(empty-lookups)")]
     [InlineData("?wan-join@s1|?unknown-primary@s1", "wan-join(unknown-primary)")]
+    [InlineData("?wan-join@s1|?no-api-port@s1", "wan-join no-api-port")]
     [InlineData("upstream+50@b/web/db=db: no such service|?duplicate-service-id+50@a", "upstream duplicate-service-id")]
     public void What_shares_a_reason_or_a_place_and_a_beginning_is_one_problem(string findings, string expected) =>
         Assert.Equal(expected, Shape(Seen(findings)));
@@ -189,14 +193,18 @@ public sealed class CausesTests
     [InlineData("?refused-requests@a=status 403: Permission denied: token x lacks permission 'key:read'", "add the permission")]
     [InlineData("?refused-requests@a=status 413: too large", "kv_max_value_size")]
     [InlineData("?refused-requests@a=status 400: the request is not valid", "The job's advice.")]
+    [InlineData("rpc@a=dial tcp 10.0.0.1:8300: connect: no route to host", "Start the server that the error names.")]
+    [InlineData("upstream@a/web/db=connect to 10.0.0.5:21000: network is unreachable", "the firewalls")]
+    [InlineData("token@a=DNS queries get NXDOMAIN, because no DNS token is set, and the anonymous token may", "builtin/dns")]
     [InlineData("rpc@a=something new", "The job's advice.")]
     public void The_advice_follows_the_error(string finding, string advice) =>
         Assert.Contains(advice, Assert.Single(Diagnosis.Of(Seen(finding), skipped: []).Problems()).NextStep, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("Failed to join 10.0.0.1: Member 's1' part of wrong datacenter 'dc1'", null, "Set \"datacenter\"", false)]
-    [InlineData("Failed to join 10.0.0.1: connection refused", AgentReport.Machine, "Start the servers", false)]
-    [InlineData("Failed to join 10.0.0.1: connection refused", AgentReport.Kubernetes, "Start the servers", true)]
+    [InlineData("Failed to join 10.0.0.1: connection refused", AgentReport.Machine, "Check that retry_join", false)]
+    [InlineData("Failed to join 10.0.0.1: connection refused", AgentReport.Kubernetes, "Check that retry_join", true)]
+    [InlineData($"Failed to join 10.0.0.1: {ConflictingId}", null, "Stop this agent", false)]
     public void A_failed_join_is_one_problem_with_advice_for_its_platform(string error, string? platform, string advice, bool hasKubectl)
     {
         Observations seen = Seen("sync@a|report@a|views@a") with
@@ -229,6 +237,8 @@ public sealed class CausesTests
     [InlineData("db-sidecar-proxy", "dial tcp 127.0.0.1:21000: connect: connection refused", "The sidecar does not listen")]
     [InlineData("db", "HTTP GET http://127.0.0.1/healthz: 404 Not Found Output: ", "The application does not serve")]
     [InlineData("db", "HTTP GET http://127.0.0.1/: 500 Internal Server Error Output: connection refused", "The application responds")]
+    [InlineData("db", "400 Bad Request Output: Client sent an HTTP request to an HTTPS server.", "The application serves")]
+    [InlineData("db", "dial tcp 10.0.0.9:80: connect: no route to host", "The agent cannot reach")]
     [InlineData("db", "TTL expired", "Nothing updates")]
     [InlineData("db", "disk at 95%", "Run \"consul health db\"")]
     public void The_advice_for_a_service_follows_the_output_of_its_check(string service, string output, string advice)
@@ -273,6 +283,127 @@ public sealed class CausesTests
 
         Assert.Equal("server-behind(report commit)", Shape(seen));
         Assert.StartsWith("Open port 8300 of s3", Diagnosis.Of(seen, skipped: []).Problems()[0].NextStep, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", false, "Put the addresses of the servers in retry_join")]
+    [InlineData("", true, "Start the servers")]
+    [InlineData("Failed to join 10.0.0.9: no route to host", false, "Check that retry_join")]
+    [InlineData("Failed to join 10.0.0.9: no route to host", true, "Start the servers")]
+    [InlineData("Failed to join 10.0.0.9: No installed keys could decrypt the message", true, "Stop the agent, set \"encrypt\"")]
+    [InlineData("Failed to join 10.0.0.9: Member 'b' part of wrong datacenter 'dc9'", false, "Set \"datacenter\"")]
+    [InlineData($"Failed to join 10.0.0.9: {ConflictingId}", false, "Stop this agent")]
+    [InlineData("No servers to join: 10.0.0.9 denies the lookup", false, "check the lookup in retry_join")]
+    public void An_agent_without_servers_tells_anybody_its_state_but_no_name(string joinError, bool hasMetServer, string advice)
+    {
+        string error = "No known Consul servers: " + JoinStates.Describe(joinError, hasMetServer);
+        Observations seen = Seen("") with { Leader = new(null, Gap.OfRefusal(500, error, "no permission")) };
+
+        Assert.Contains(advice, Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).NextStep, StringComparison.Ordinal);
+        Assert.DoesNotMatch("[0-9']", error);
+    }
+
+    [Theory]
+    [InlineData(ConflictingId, "node-id-taken(cannot-join duplicate-agent sync)")]
+    [InlineData("connection refused", "cannot-join(sync) node-id-taken(duplicate-agent)")]
+    public void A_failed_join_is_an_effect_of_the_refusal_that_it_quotes(string error, string expected)
+    {
+        Observations seen = Seen("duplicate-agent@a|sync@a") with
+        {
+            Leader = new(null, new Gap(GapKind.Failed, "No known Consul servers")),
+            Agent = new(new AgentReport("a", JoinError: "Failed to join 10.0.0.1: " + error, NodeIdError: "the node ID is in use")),
+        };
+
+        Assert.Equal(expected, Shape(seen));
+    }
+
+    [Theory]
+    [InlineData(MemberStatus.Failed, "10.0.0.5", "advertised-address(agent-failed instance-flapping)", "advertise_addr")]
+    [InlineData(MemberStatus.Alive, "10.0.0.5", "advertised-address(instance-flapping)", "advertise_addr")]
+    [InlineData(MemberStatus.Alive, "172.17.0.1", "advertised-address(instance-flapping)", "The job's advice.")]
+    public void An_unreachable_address_is_the_cause_whatever_gossip_says(MemberStatus status, string source, string expected, string advice)
+    {
+        string error = UnreachableAddress.Describe(new(IPAddress.Parse("172.17.0.1"), 8301), IPAddress.Parse(source));
+        Observations seen = Seen($"advertised-address@a={error}") with
+        {
+            AgentMembers = new([Member("a", status, "172.17.0.1")]),
+            Services = new(new CatalogOverview([], [new("web", "web-1", "a")])),
+        };
+
+        Assert.Equal(expected, Shape(seen));
+        Assert.Contains(advice, Diagnosis.Of(seen, skipped: []).Problems()[0].NextStep, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("_node_maintenance", "", 1, "instance-maintenance", "The reason for the node a is: patching.")]
+    [InlineData("_service_maintenance:web-1", "web", 1, "instance-maintenance", "The reason for web-1 on a is: patching.")]
+    [InlineData("_node_maintenance", "", 2, "service-maintenance", "These nodes are: a.")]
+    [InlineData("_service_maintenance:web-1", "web", 2, "service-maintenance", "All instances")]
+    public void Any_maintenance_is_one_notice(string check, string service, int critical, string kind, string cause)
+    {
+        Observations seen = Seen("") with
+        {
+            Services = new(new CatalogOverview([new ServiceTotals("web", 2, critical) { IsInMaintenance = critical == 2 }], [])),
+            CriticalChecks = new([new() { Node = "a", CheckID = check, ServiceName = service, Notes = "patching" }]),
+        };
+
+        Problem notice = Assert.Single(Diagnosis.Of(seen, skipped: []).Problems());
+
+        Assert.Equal((kind, Severity.Notice), (notice.Kind, notice.Severity));
+        Assert.Contains(cause, notice.Cause, StringComparison.Ordinal);
+        Assert.Contains("consul maint -disable", notice.NextStep, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("follower", "32s", false, "Check whether the network drops large packets (MTU): \"ping -M do -s 1472 10.0.0.3\"")]
+    [InlineData("follower", "", false, "After a restart")]
+    [InlineData("unknown", "", false, "Start it again")]
+    [InlineData("unknown", "", true, "\"kubectl describe consulcluster\"")]
+    public void The_advice_for_a_server_follows_what_reaches_it_and_its_platform(string role, string age, bool hasOperator, string advice)
+    {
+        var cluster = new ClusterOverview
+        {
+            Servers =
+            [
+                new() { Name = "s1", Role = "leader", IsVoter = true },
+                new() { Name = "s2", Role = "follower", IsVoter = true, IsHealthy = true },
+                new() { Name = "s3", Address = "10.0.0.3:8300", Role = role, IsVoter = true, Lag = 66, LastContact = age },
+            ],
+            Kubernetes = hasOperator ? new("Degraded", "Wait", string.Empty, DateTimeOffset.UnixEpoch, []) : null,
+        };
+
+        Problem problem = Assert.Single(Diagnosis.Of(Seen("") with { Cluster = new(cluster) }, skipped: []).Problems());
+
+        Assert.StartsWith(advice, problem.NextStep, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_agent_that_gets_only_the_address_of_the_leader_suspects_large_packets()
+    {
+        Observations seen = Seen("") with { Cluster = new(null, new Gap(GapKind.NoResponse, "no response within 5s")) };
+
+        Assert.Contains("-s 1472 s1", Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).NextStep, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("alive", "The server that responded reaches no leader")]
+    [InlineData("failed", "There is no leader")]
+    public void A_server_does_not_speak_for_others_that_run(string others, string symptom)
+    {
+        var cluster = new ClusterOverview
+        {
+            Servers =
+            [
+                new() { Name = "s1", Role = "candidate", IsVoter = true },
+                new() { Name = "s2", IsVoter = true },
+                new() { Name = "s3", IsVoter = true },
+            ],
+            Members = [new("s1", Status: "alive"), new("s2", Status: others), new("s3", Status: others)],
+        };
+
+        Problem problem = Assert.Single(Diagnosis.Of(Seen("") with { Cluster = new(cluster) }, skipped: []).Problems());
+
+        Assert.StartsWith(symptom, problem.Symptom, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using K8sConsul.Acl;
 using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Configuration;
+using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Reporting;
 using K8sConsul.Api.Tokens;
 using K8sConsul.Outcomes;
@@ -49,6 +50,18 @@ public sealed class TokenWatchTests
         await Watch(byDefault: "", dns).CheckAsync(CancellationToken.None);
 
         Assert.Equal(failing, string.Join(' ', _board.Read().Jobs.Select(job => job.Subject)));
+    }
+
+    [Theory]
+    [InlineData("", ErrorKind.NoDnsToken)]
+    [InlineData("keys", ErrorKind.Other)]
+    public async Task The_error_says_whether_DNS_has_a_token(string dns, ErrorKind expected)
+    {
+        _namesNotFound = 3;
+
+        await Watch(byDefault: "", dns).CheckAsync(CancellationToken.None);
+
+        Assert.Equal(expected, ErrorKinds.Of(Assert.Single(_board.Read().Jobs).Error));
     }
 
     [Fact]

@@ -315,7 +315,6 @@ public sealed partial class StatusCommandTests
     [Theory]
     [InlineData("", "read this agent's log.")]
     [InlineData("No servers to join: no pod runs", "check the lookup in retry_join")]
-    [InlineData("Failed to join 10.0.0.1: connection refused", "check retry_join, and that port 8301")]
     public async Task An_agent_without_servers_first_advises_to_start_them(string joinError, string secondStep)
     {
         _responses["status/leader"] = (500, "No known Consul servers");

@@ -39,7 +39,7 @@ internal static class AgentCheck
                 Severity.Degraded,
                 $"The agent {agent.Name} is refused as a member, and registers no services.",
                 agent.NodeIdError,
-                "Stop this agent. It takes the other agent's place as soon as that one stops responding.")
+                ErrorAdvice.ResetCopy)
             {
                 Nodes = [agent.Name],
             };
@@ -62,7 +62,10 @@ internal static class AgentCheck
                 Severity.Notice,
                 $"{Phrases.Count(suspects.Length, "agent is", "agents are")} suspected to have failed: {Phrases.List(suspects)}.",
                 "The agent has missed a gossip probe. It counts as failed unless it responds within seconds.",
-                "Run this again in a minute. If it keeps happening, check the machine's load, and port 8301 for TCP and UDP.");
+                "Run this again in a minute. If it keeps happening, check the machine's load, and port 8301 for TCP and UDP.")
+            {
+                Nodes = suspects,
+            };
         }
     }
 

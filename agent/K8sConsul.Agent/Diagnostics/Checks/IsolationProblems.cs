@@ -21,45 +21,15 @@ internal static class IsolationProblems
             return null;
         }
 
-        var problem = new Problem(
-            "cannot-join",
-            Severity.Down,
-            $"The agent {agent.Name} cannot join the datacenter.",
-            agent.JoinError,
-            $"{StartServers(seen)} If they run, check retry_join, and that port 8301 is open for TCP and UDP.")
+        ErrorKind kind = ErrorKinds.OfJoin(agent.JoinError);
+        string cause = kind switch
         {
-            Nodes = [agent.Name],
+            ErrorKind.WrongDatacenter => $"Its datacenter is {agent.Datacenter}, and that of the members is another: {agent.JoinError}",
+            ErrorKind.WrongGossipKey => $"Its gossip key is not the cluster's: {agent.JoinError}",
+            _ => agent.JoinError,
         };
-        if (agent.HasNoAddressToJoin)
-        {
-            // A lookup finds only the machines and pods that run.
-            return problem with
-            {
-                NextStep = $"{StartServers(seen)} If they run, check the lookup in retry_join: its tags or selector, its region and its "
-                    + "permissions, or its program.",
-            };
-        }
-
-        if (ErrorKinds.Of(agent.JoinError) == ErrorKind.WrongDatacenter)
-        {
-            return problem with
-            {
-                Cause = $"Its datacenter is {agent.Datacenter}, and that of the members is another: {agent.JoinError}",
-                NextStep = "Set \"datacenter\" to that of the members, and restart the agent. If its own is right, correct retry_join.",
-            };
-        }
-
-        if (agent.HasWrongGossipKey)
-        {
-            return problem with
-            {
-                Cause = $"Its gossip key is not the cluster's: {agent.JoinError}",
-                NextStep = "Stop the agent, set \"encrypt\" to the cluster's key, delete serf/*.keyring in its data directory, "
-                    + "and start it.",
-            };
-        }
-
-        return problem;
+        string symptom = $"The agent {agent.Name} cannot join the datacenter.";
+        return new Problem("cannot-join", Severity.Down, symptom, cause, StepToJoin(seen, kind)!) { Error = kind, Nodes = [agent.Name] };
     }
 
     /// <param name="gap">Why the leader's address could not be read.</param>
@@ -70,7 +40,7 @@ internal static class IsolationProblems
         ErrorKind kind = ErrorKinds.Of(error);
         string[] alive = LiveServers(seen);
         bool lacksTls = seen.Agent.Value is { Certificates.Count: 0 };
-        string nextStep = gap.NextStep ?? ErrorAdvice.ForAgentTls(kind) ?? StepWithoutCause(seen, gap, kind);
+        string nextStep = gap.NextStep ?? ErrorAdvice.ForAgentTls(kind) ?? StepToJoin(seen, kind) ?? StepWithoutCause(seen, gap, kind);
         if (kind == ErrorKind.Closed)
         {
             nextStep = lacksTls ? AddTls : CompareTls;
@@ -90,6 +60,27 @@ internal static class IsolationProblems
         };
     }
 
+    /// <returns>Null unless the error is one of <see cref="JoinStates"/>.</returns>
+    private static string? StepToJoin(Observations seen, ErrorKind error) => error switch
+    {
+        ErrorKind.WrongDatacenter =>
+            "Set \"datacenter\" to that of the members, and restart the agent. If its own is right, correct retry_join.",
+        ErrorKind.WrongGossipKey =>
+            "Stop the agent, set \"encrypt\" to the cluster's key, delete serf/*.keyring in its data directory, and start it.",
+        ErrorKind.NodeIdTaken => ErrorAdvice.ResetCopy,
+
+        // A lookup finds only the machines and pods that run.
+        ErrorKind.NoJoinAddress => $"{StartServers(seen)} If they run, check the lookup in retry_join: its tags or selector, its region "
+            + "and its permissions, or its program.",
+        ErrorKind.JoinFailed => "Check that retry_join has the addresses of the servers, and that their port 8301 is open for TCP and "
+            + $"UDP. {StartServers(seen)}",
+        ErrorKind.NeverJoined => "Put the addresses of the servers in retry_join, and restart the agent. If it has them, run this again "
+            + $"in a few seconds. {StartServers(seen)}",
+        ErrorKind.LostServers => $"{StartServers(seen)} If they run, check this machine's network, and that port 8301 is open for TCP "
+            + "and UDP. If they have new addresses, correct retry_join.",
+        _ => null,
+    };
+
     private static string StepWithoutCause(Observations seen, Gap gap, ErrorKind error)
     {
         if (gap.Kind != GapKind.NoResponse && error is ErrorKind.Refused or ErrorKind.Timeout)
@@ -97,7 +88,7 @@ internal static class IsolationProblems
             return $"{StartServers(seen)} If they run, open their port 8300 for TCP in the firewalls on the way.";
         }
 
-        // Without a server, the agent can verify no token but its recovery token, so it does not tell why it cannot join.
+        // Without a server, an agent can verify no token but its recovery token. Before 2.5, it does not tell why it cannot join.
         string look = seen.Agent.HasValue ? "read this agent's log." : "read this agent's log, or pass its agent_recovery token.";
         return $"{StartServers(seen)} If they run, {look} If the log says \"No installed keys\", the gossip key is wrong. "
             + "Otherwise run \"consul status\" on a server, and check retry_join, the datacenter's name, the certificates, "

@@ -9,6 +9,12 @@ internal static class QuorumCheck
 {
     private const string NoLeader = "There is no leader, so writes and all but stale reads fail.";
 
+    private const string CutOff =
+        "The server that responded reaches no leader, so writes and all but stale reads through it fail. The others may have one.";
+
+    private const string AwaitPod = "\"kubectl describe consulcluster\" says what the operator waits for, and \"kubectl describe pod\" why "
+        + "that server's pod does not run. After a drain, it needs a node on which it can use its volume, so uncordon or add one.";
+
     private const string RestartOrRecover =
         "Start the missing servers with their data, and they will elect a leader. Only if they are lost for good, "
         + "run \"consul operator raft recover -h\".";
@@ -98,7 +104,7 @@ internal static class QuorumCheck
                 // The others may well have a leader.
                 string next = "Gossip reports several servers as alive, so run \"consul status\" on each, with operator:read. "
                     + "If the others have a leader, open port 8300 of the server that has none for TCP. Otherwise start missing servers.";
-                leaderless = leaderless with { NextStep = next, Nodes = [agent.Name] };
+                leaderless = leaderless with { Symptom = CutOff, NextStep = next, Nodes = [agent.Name] };
             }
             else if (IsAlone(seen.Members().Value ?? []))
             {
@@ -175,7 +181,7 @@ internal static class QuorumCheck
         if (present is [var self] && ErrorKinds.Of(error) == ErrorKind.NoServerCertificate)
         {
             string replace = ErrorAdvice.ReplaceServerCertificate(self, cluster.Kubernetes is not null);
-            return new Problem("no-leader", Severity.Down, NoLeader, $"Another server refuses the certificate of {self}.{error}", replace);
+            return new Problem("no-leader", Severity.Down, CutOff, $"Another server refuses the certificate of {self}.{error}", replace);
         }
 
         string cause =
@@ -190,12 +196,15 @@ internal static class QuorumCheck
             return IsAlone(cluster.Members) ? lost with { NextStep = $"{AskElsewhere} {recovery}", MayBeCutOff = true } : lost;
         }
 
+        // Gossip needs some seconds to notice a stop, but the port shows it at once.
+        bool hasStopped = ErrorKinds.Of(error) is ErrorKind.Refused or ErrorKind.Closed;
+
         // A recovery would give up the data of servers that still run.
         string start = alive.Length < silent.Length ? " Start the other missing servers." : string.Empty;
         return new Problem(
             "no-leader",
             Severity.Down,
-            NoLeader,
+            alive.Length == silent.Length && !hasStopped ? CutOff : NoLeader,
             cause,
             $"Gossip reports {Phrases.List(alive)} as alive, so run \"consul status\" there. {CheckSilentServer}{start}")
         {
@@ -251,13 +260,25 @@ internal static class QuorumCheck
                 $"{OpenInbound(server.Name)} If it is open, check whether the network loses packets.");
         }
 
+        // Without heartbeats, it would be a candidate. They are small, and have a connection of their own.
+        if (server.Lag > 0 && server.Age > Observations.AgeMax)
+        {
+            return new Problem(
+                "server-behind",
+                Severity.Degraded,
+                $"Server {server.Name} is behind the leader.",
+                $"It responds and gets the leader's heartbeats, but takes its log entries late or not at all. {lag}{age}",
+                $"{ErrorAdvice.CheckLargePackets(server.Address)} Run that on the leader. If large packets pass and the lag does not "
+                + $"shrink, check the CPU and the disk of {server.Name}.");
+        }
+
         return new Problem(
             "server-behind",
             Severity.Degraded,
             $"Server {server.Name} is behind the leader.",
             lag + age,
-            "After a restart, wait for it to catch up. Otherwise check its CPU, its disk and its network. If it responds but receives no "
-            + "entries, the network may lose packets, or drop large ones (MTU).");
+            "After a restart, wait for it to catch up. Otherwise check its CPU, its disk, and whether the network loses packets, or drops "
+            + "large ones (MTU).");
     }
 
     private static string OpenInbound(string server) => $"Open port 8300 of {server} for TCP from the other servers.";
@@ -394,6 +415,11 @@ internal static class QuorumCheck
                 symptom,
                 $"Gossip reports it as alive, but a call to {server.Address} failed: {error}",
                 next);
+        }
+
+        if (cluster.Kubernetes is not null)
+        {
+            return new Problem("server-silent", Severity.Degraded, symptom, "Its pod does not run, or its node is unreachable.", AwaitPod);
         }
 
         if (ClientInPlaceOf(server, cluster) is { } client)

@@ -16,6 +16,8 @@ internal static class ServiceCheck
 
     private const string Maintenance = "service-maintenance";
 
+    private const string EndMaintenance = "To end it, run \"consul maint -disable\" on each node, with -service=ID for an instance.";
+
     /// <summary>Each service with a failing check of its own is a problem of its own, up to this number.</summary>
     private const int CausesMax = 5;
 
@@ -50,6 +52,11 @@ internal static class ServiceCheck
                 + (seen.MayBeOnKubernetes ? " For a pod, read the Events in \"kubectl describe pod\"." : string.Empty)));
         }
 
+        if (PartlyInMaintenance(down, seen.CriticalChecks.Value ?? []) is { } maintenance)
+        {
+            problems.Add(maintenance);
+        }
+
         if (seen.Services.Value.Flapping is { Count: > 0 } flapping)
         {
             problems.Add(NoticeOf(flapping));
@@ -80,7 +87,7 @@ internal static class ServiceCheck
                 Severity.Notice,
                 $"{Phrases.Count(paused.Length, "service is", "services are")} in maintenance: {NamesOf(paused)}.",
                 $"All instances are in maintenance, or their nodes are.{NodesInMaintenance(seen)}",
-                "To end it, run \"consul maint -disable\" on each node, with -service=ID for an instance.")
+                EndMaintenance)
             {
                 FailingServices = Array.ConvertAll(paused, static service => service.Name),
             };
@@ -102,6 +109,33 @@ internal static class ServiceCheck
         {
             yield return Starting([.. starting[CausesMax..].SelectMany(static same => same)], failure: string.Empty);
         }
+    }
+
+    /// <summary>Nothing else reminds anybody of a maintenance while other instances serve.</summary>
+    /// <param name="down">These services have a finding of their own, which names their maintenance.</param>
+    private static Problem? PartlyInMaintenance(ServiceTotals[] down, List<HealthCheck> critical)
+    {
+        bool areNodesNamed = Array.Exists(down, static service => service.IsInMaintenance);
+        HashSet<string> named = down.Select(static service => service.Name).ToHashSet(StringComparer.Ordinal);
+        List<HealthCheck> paused = critical.FindAll(check =>
+            check.CheckID == HealthCheck.NodeMaintenanceId ? !areNodesNamed : !IsFailure(check) && !named.Contains(check.ServiceName));
+        if (paused.Count == 0)
+        {
+            return null;
+        }
+
+        return new Problem(
+            "instance-maintenance",
+            Severity.Notice,
+            $"Maintenance mode keeps these out of DNS and the mesh: {Phrases.List(paused.ConvertAll(NameOf))}.",
+            paused.Find(static check => check.Notes.Length > 0) is { } first
+                ? Phrases.Sentence($"The reason for {NameOf(first)} is: {first.Notes}")
+                : string.Empty,
+            EndMaintenance);
+
+        static string NameOf(HealthCheck check) => check.CheckID == HealthCheck.NodeMaintenanceId
+            ? $"the node {check.Node}"
+            : $"{check.CheckID[HealthCheck.ServiceMaintenancePrefix.Length..]} on {check.Node}";
     }
 
     private static string NodesInMaintenance(Observations seen)
@@ -142,7 +176,10 @@ internal static class ServiceCheck
             "A flapping instance has left DNS at least five times in the last ten minutes.",
             flapping[0].Node.Length == 0
                 ? "Run this again with a token that has service:read and node:read."
-                : $"Run \"consul health -history {flapping[0].Service}\" to see why.");
+                : $"Run \"consul health -history {flapping[0].Service}\" to see why.")
+        {
+            Nodes = flapping.ConvertAll(static one => one.Node),
+        };
     }
 
     private static string NamesOf(ServiceTotals[] services) => Phrases.List(Array.ConvertAll(

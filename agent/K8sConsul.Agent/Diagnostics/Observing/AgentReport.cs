@@ -19,12 +19,4 @@ public sealed record AgentReport(
     public string? Platform { get; init; }
 
     public IReadOnlyList<CertificateValidity> Certificates { get; init => field = value ?? []; } = [];
-
-    /// <summary>No entry of <c>retry_join</c> has given an address.</summary>
-    public bool HasNoAddressToJoin => JoinError.StartsWith("No servers to join", StringComparison.Ordinal);
-
-    /// <summary>The errors of lookups come before those of peers, and may have any text.</summary>
-    /// <remarks>The peer may be any program that speaks memberlist, whose protocol has error texts but no codes.</remarks>
-    public bool HasWrongGossipKey =>
-        JoinError.Split("Failed to join ", 2) is [_, var ofPeers] && ofPeers.Contains("crypt", StringComparison.Ordinal);
 }

@@ -109,7 +109,8 @@ internal sealed class LocalObserver(
             .Select(static check => new HealthCheck { Node = check.Node, CheckID = check.CheckId, ServiceName = check.ServiceName }),
     ];
 
-    private static string? FailedNodeOf(CheckRecord check) => check.CheckId == CheckRecord.SerfHealthId ? check.Node : null;
+    private static string? FailedNodeOf(CheckRecord check) =>
+        check.CheckId is CheckRecord.SerfHealthId or HealthCheck.NodeMaintenanceId ? check.Node : null;
 
     private static bool IsMaintenance(string checkId) => checkId.StartsWith(HealthCheck.ServiceMaintenancePrefix, StringComparison.Ordinal);
 

@@ -1,4 +1,4 @@
-using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Agent.Diagnostics;
 using K8sConsul.Agent.Membership;
 using K8sConsul.Agent.Membership.AutoJoin;
 using K8sConsul.Agent.Tests.Support;
@@ -122,7 +122,7 @@ public sealed class JoinCommandTests
     [InlineData("exec=crypto found no address; Failed to join 127.0.0.1: connection refused", false)]
     [InlineData("exec=servers found no address; Failed to join 127.0.0.1: No installed keys could decrypt the message", true)]
     public void The_error_of_a_lookup_is_not_taken_for_a_wrong_gossip_key(string error, bool expected) =>
-        Assert.Equal(expected, new AgentReport(JoinError: error).HasWrongGossipKey);
+        Assert.Equal(expected, ErrorKinds.OfJoin(error) == ErrorKind.WrongGossipKey);
 
     [Fact]
     public async Task An_entry_that_fails_leaves_the_others_and_logs_no_secret()

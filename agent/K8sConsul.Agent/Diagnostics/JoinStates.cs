@@ -1,0 +1,31 @@
+namespace K8sConsul.Agent.Diagnostics;
+
+/// <summary>
+/// Why a client agent has no server. Such an agent can verify no token, so it tells this to anybody, and the texts have no name or address.
+/// </summary>
+internal static class JoinStates
+{
+    public static readonly (string Text, ErrorKind Kind)[] All =
+    [
+        ("the members refuse this agent, because its datacenter is not theirs", ErrorKind.WrongDatacenter),
+        ("the members refuse this agent, because its gossip key is not theirs", ErrorKind.WrongGossipKey),
+        ("the members refuse this agent, because another one has its node ID", ErrorKind.NodeIdTaken),
+        ("the lookup in this agent's retry_join gives no address", ErrorKind.NoJoinAddress),
+        ("this agent has not joined since its start, and reaches no address in its retry_join", ErrorKind.JoinFailed),
+        ("this agent has met no server since its start", ErrorKind.NeverJoined),
+        ("this agent had joined, but all its servers have failed or left", ErrorKind.LostServers),
+    ];
+
+    /// <param name="joinError">Of the last attempt to join; empty if that succeeded, or none was made.</param>
+    /// <param name="hasMetServer">Whether gossip lists a server, in any state.</param>
+    public static string Describe(string joinError, bool hasMetServer)
+    {
+        ErrorKind state = ErrorKinds.OfJoin(joinError);
+        if (hasMetServer && state is ErrorKind.NeverJoined or ErrorKind.JoinFailed or ErrorKind.NoJoinAddress)
+        {
+            state = ErrorKind.LostServers;
+        }
+
+        return Array.Find(All, known => known.Kind == state).Text;
+    }
+}
