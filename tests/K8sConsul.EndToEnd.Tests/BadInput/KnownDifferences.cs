@@ -46,8 +46,6 @@ internal static class KnownDifferences
         ["path v1/kv/a"] = (400, 400, Kestrel),
         ["path ?"] = (400, 400, Kestrel),
         ["path *"] = (400, 400, Kestrel),
-        ["path /v1/kv/\u00e9"] = (400, 404, Strict),
-        ["path /v1/kv/\u00ff\u00fe"] = (400, 404, Strict),
         ["path http://elsewhere"] = (200, 301, "an address without a path is the root to us, and a detour to the root in Go"),
         ["method G@T /v1/kv/a"] = (400, 400, Kestrel),
         ["method G(T /v1/kv/a"] = (400, 400, Kestrel),
