@@ -23,8 +23,8 @@ internal sealed partial class FormatModule(ServerContext server) : IServerModule
     /// <summary>PUT: responds with the format version that is in use afterwards. It is 11 while a server cannot read 12.</summary>
     private async ValueTask<ApiResponse> RaiseAsync(ApiRequest request, CancellationToken cancellationToken)
     {
-        bool allRead = await server.Formats.AllServersReadAsync(FormatVersion.Release25, cancellationToken).ConfigureAwait(false);
-        var command = new RaiseFormatCommand { IsRelease25 = allRead };
+        string? obstacle = await server.Formats.FindObstacleAsync(FormatVersion.Release25, cancellationToken).ConfigureAwait(false);
+        var command = new RaiseFormatCommand { IsRelease25 = obstacle is null };
         FormatVersion version = command.RequiredVersion();
         string? warning = null;
         if (!server.Store.Current.Knows(version))
@@ -35,7 +35,8 @@ internal sealed partial class FormatModule(ServerContext server) : IServerModule
         }
 
         int used = (int)server.Store.Current.UsedVersion;
-        return ApiResponse.Json(request, json => json.Number(used)).WithWarnings(warning);
+        string? shortfall = obstacle is null ? null : $"Format version 12 cannot be stored yet: {obstacle}";
+        return ApiResponse.Json(request, json => json.Number(used)).WithWarnings(warning, shortfall);
     }
 
     [LoggerMessage(1472, LogLevel.Warning, "the format version was raised; earlier releases cannot read it: format_version={Version}")]

@@ -43,7 +43,7 @@ public sealed class FormatGate(StateStore store, Func<FormatVersion, Cancellatio
     /// <summary>A version that is in use needs no new check, so an unreachable server blocks only its first use.</summary>
     private bool IsInUse(FormatVersion version) => version == FormatVersion.Initial || store.Current.Knows(version);
 
-    private ValueTask<string?> FindObstacleAsync(FormatVersion version, CancellationToken cancellationToken) =>
+    public ValueTask<string?> FindObstacleAsync(FormatVersion version, CancellationToken cancellationToken) =>
         IsInUse(version) ? default : findObstacle(version, cancellationToken);
 
     /// <summary>These texts were released, and must not change. Later versions share the last one.</summary>

@@ -52,7 +52,8 @@ internal static class ReleaseCheck
         "Fixes for the history of keys wait for format version 11. Until then, a transaction that deletes and rewrites a key adds a "
             + "version, and a rollback can bring back the key of a session.",
         $"The cluster stores format version {format.Version}, so that its servers can go back to release 2.3.",
-        format.VersionMax is > 0 and < (int)FormatVersion.Release24
+        (format.VersionMax is > 0 and < (int)FormatVersion.Release24
             ? "When you no longer need that, remove max_format_version from the servers, and run \"consul operator raft raise-format\"."
-            : "When all servers are upgraded and you no longer need that, run \"consul operator raft raise-format\".");
+            : "When all servers are upgraded and you no longer need that, run \"consul operator raft raise-format\".")
+        + " That also ends the way back to release 2.4.");
 }

@@ -8,12 +8,12 @@ internal sealed class RaftRaiseFormatCommand(Terminal terminal) : OperatorComman
     protected override string UsageText => """
         Usage: consul operator raft raise-format [options]
 
-          Raises the format version of the datacenter's data to that of this release.
-          That turns on the fixes that change how servers apply writes. "consul status"
-          shows the version, and whether a fix waits for it.
+          Raises the format version of the datacenter's data to the highest that all
+          servers read. That turns on the fixes that change how servers apply writes.
+          A warning says why if that is not the version of this release.
 
-          All servers must be upgraded first. Afterwards, they can no longer go back to
-          the previous release, so save a snapshot before.
+          Upgrade all servers first. Afterwards, they can no longer go back to an
+          earlier release, so save a snapshot before.
 
               $ consul operator raft raise-format
 
