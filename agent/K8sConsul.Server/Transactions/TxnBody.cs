@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
+using K8sConsul.Api.Memory;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Go;
 using K8sConsul.Server.Catalog;
@@ -27,6 +28,12 @@ internal static class TxnBody
     /// <summary>Whether a body is valid, and has no operation that writes.</summary>
     public static bool OnlyReads(ReadOnlySpan<byte> body)
     {
+        // This runs before the body is admitted to the memory budget. The largest list of reads is far smaller.
+        if (DecodedSize.Of(body) > DecodedSize.FreeBytes)
+        {
+            return false;
+        }
+
         try
         {
             return !Decode(body, datacenter: string.Empty, valueBytesMax: long.MaxValue).Exists(IsWrite);
