@@ -23,6 +23,24 @@ internal sealed partial class SyncCommand
     private int WriteUntilEqual(ConsulClient client, Reading reading, Func<Reading> read, string scope)
     {
         HashSet<string> written = new(StringComparer.Ordinal);
+        int code = ExitCode.Failure;
+        try
+        {
+            code = WriteInAttempts(client, reading, read, scope, written);
+            return code;
+        }
+        finally
+        {
+            if (code != ExitCode.Success && written.Count > 0)
+            {
+                Terminal.Error("The prefix may have a mixture of this source and other changes.");
+            }
+        }
+    }
+
+    /// <param name="written">Gets the keys of each attempt that has written anything.</param>
+    private int WriteInAttempts(ConsulClient client, Reading reading, Func<Reading> read, string scope, HashSet<string> written)
+    {
         bool usesCheck = true;
         for (int attempt = 1; attempt <= AttemptsMax; attempt++)
         {
@@ -91,8 +109,8 @@ internal sealed partial class SyncCommand
             reading = next;
         }
 
-        string state = written.Count > 0 ? "The prefix may have a mixture of this source and other changes" : "Nothing was written";
-        return Fail($"{FailedText}: keys {scope} have changed during each of {AttemptsMax} attempts. {state}");
+        string state = written.Count > 0 ? string.Empty : ". Nothing was written";
+        return Fail($"{FailedText}: keys {scope} have changed during each of {AttemptsMax} attempts{state}");
     }
 
     /// <summary>One read of the prefix, and what follows from it.</summary>
