@@ -48,7 +48,7 @@ internal sealed partial class ConfigEntryReplicator(
     {
         using var turn = new SemaphoreSlim(1);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task serving = CatchUps.ServeAsync(token => CopyInTurnAsync(turn, token), stop.Token);
+        Task serving = CatchUps.ServeAsync(token => CopyInTurnAsync(turn, token), time, stop.Token);
         try
         {
             await FollowAsync(turn, cancellationToken).ConfigureAwait(false);

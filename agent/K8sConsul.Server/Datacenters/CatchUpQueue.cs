@@ -8,6 +8,8 @@ namespace K8sConsul.Server.Datacenters;
 /// </summary>
 public sealed class CatchUpQueue
 {
+    private static readonly TimeSpan _pauseMax = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
 
     /// <summary>Gets an item whenever <see cref="_next"/> is set.</summary>
@@ -34,15 +36,20 @@ public sealed class CatchUpQueue
 
     /// <summary>Makes the requested copies, one at a time, until it is cancelled.</summary>
     /// <param name="copy">A failure only goes to those who wait. The replicator's own loop makes the same copy, and reports it.</param>
-    public async Task ServeAsync(Func<CancellationToken, Task> copy, CancellationToken cancellationToken)
+    public async Task ServeAsync(Func<CancellationToken, Task> copy, TimeProvider time, CancellationToken cancellationToken)
     {
         while (true)
         {
             await _wanted.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
             TaskCompletionSource<bool> result = TakeNext();
+            long started = time.GetTimestamp();
             Task copying = copy(cancellationToken);
             await copying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             result.SetResult(copying.IsCompletedSuccessfully);
+
+            // A copy reads all records of its kind, so a stream of writes must leave time for the other work.
+            TimeSpan duration = time.GetElapsedTime(started);
+            await Task.Delay(duration < _pauseMax ? duration : _pauseMax, time, cancellationToken).ConfigureAwait(false);
         }
     }
 

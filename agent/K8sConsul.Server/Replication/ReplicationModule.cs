@@ -35,7 +35,7 @@ internal sealed class ReplicationModule : IServerModule<ReplicationModule>
     public static IEnumerable<ApiRoute> Routes(RouteBinder<ReplicationModule> bind) =>
         [new(CatchUpPath, CatchUp(bind)) { IsInternal = true }];
 
-    /// <summary>It needs no token: after a logout the caller has none, and it only brings forward what the leader does anyway.</summary>
+    /// <summary>It needs no token: after a logout the caller has none. All callers share the copies, which pause in between.</summary>
     private static ApiOperation CatchUp(RouteBinder<ReplicationModule> bind) =>
         bind.Post(ApiScope.Leader, Permission.Open, static m => m.CatchUpAsync).WithoutExamples("it calls the primary datacenter");
 
@@ -63,7 +63,9 @@ internal sealed class ReplicationModule : IServerModule<ReplicationModule>
             return ApiResponse.Text(400, "this datacenter copies no such data");
         }
 
-        bool isCopied = await queue.RequestAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        Task<bool> copying = queue.RequestAsync().WaitAsync(ReplicaWait.Timeout, _server.Time, cancellationToken);
+        await ((Task)copying).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        bool isCopied = copying.IsCompletedSuccessfully && await copying.ConfigureAwait(false);
         return isCopied ? ApiResponse.Empty() : ApiResponse.Text(500, "the copy has failed");
     }
 }

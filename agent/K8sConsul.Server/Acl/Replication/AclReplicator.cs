@@ -67,7 +67,7 @@ public sealed partial class AclReplicator(
 
         Task ReplicateAsync(ReplicatedKind kind, CatchUpQueue catchUps) => Task.WhenAll(
             FollowAsync(kind, turn, cancellationToken),
-            catchUps.ServeAsync(stop => CopyInTurnAsync(kind, turn, stop), cancellationToken));
+            catchUps.ServeAsync(stop => CopyInTurnAsync(kind, turn, stop), time, cancellationToken));
     }
 
     private async Task FollowAsync(ReplicatedKind kind, SemaphoreSlim turn, CancellationToken cancellationToken)

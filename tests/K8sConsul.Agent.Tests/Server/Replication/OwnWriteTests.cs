@@ -10,6 +10,9 @@ namespace K8sConsul.Server.Tests.Replication;
 [Collection(nameof(SecuredAgents))]
 public sealed class OwnWriteTests(SecuredAgents agents)
 {
+    /// <summary>The writes without a warning.</summary>
+    private int _confirmed;
+
     [Theory]
     [InlineData("acl/policy", "ID")]
     [InlineData("acl/role", "ID")]
@@ -26,23 +29,16 @@ public sealed class OwnWriteTests(SecuredAgents agents)
 
         (_, warning) = await WriteAsync(agents.Replicating, $"DELETE {record}");
         await AssertReadAsync(warning, record, read => read.Status != 200);
+        Assert.NotEqual(0, _confirmed);
     }
 
     [Fact]
-    public Task Entries_and_intentions_are_read_after_simultaneous_writes() => Task.WhenAll(Enumerable.Range(0, 8).Select(async i =>
+    public async Task Entries_and_intentions_are_read_after_simultaneous_writes()
     {
-        string name = $"own-write-{i}";
-        string intention = $"connect/intentions/exact?source=a&destination={name}";
-        (_, string? warning) = await WriteAsync(agents.Replicating, "PUT config", new { Kind = "service-defaults", Name = name });
-        await AssertReadAsync(warning, $"config/service-defaults/{name}", read => read.Status == 200);
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(i => WriteEntryAndIntentionAsync($"own-write-{i}")));
 
-        (_, warning) = await WriteAsync(agents.Replicating, $"PUT {intention}", new { Action = "deny" });
-        await AssertReadAsync(warning, intention, read => read.Status == 200);
-
-        await WriteAsync(agents.Replicating, $"DELETE {intention}");
-        (_, warning) = await WriteAsync(agents.Replicating, $"DELETE config/service-defaults/{name}");
-        await AssertReadAsync(warning, $"config/service-defaults/{name}", read => read.Status == 404);
-    }));
+        Assert.NotEqual(0, _confirmed);
+    }
 
     /// <summary>This datacenter has no replication token, and does not replicate tokens.</summary>
     [Fact]
@@ -70,10 +66,25 @@ public sealed class OwnWriteTests(SecuredAgents agents)
         return (text, response.Headers.TryGetValues(ResponseWarnings.Header, out IEnumerable<string>? values) ? values.Single() : null);
     }
 
+    private async Task WriteEntryAndIntentionAsync(string name)
+    {
+        string intention = $"connect/intentions/exact?source=a&destination={name}";
+        (_, string? warning) = await WriteAsync(agents.Replicating, "PUT config", new { Kind = "service-defaults", Name = name });
+        await AssertReadAsync(warning, $"config/service-defaults/{name}", read => read.Status == 200);
+
+        (_, warning) = await WriteAsync(agents.Replicating, $"PUT {intention}", new { Action = "deny" });
+        await AssertReadAsync(warning, intention, read => read.Status == 200);
+
+        await WriteAsync(agents.Replicating, $"DELETE {intention}");
+        (_, warning) = await WriteAsync(agents.Replicating, $"DELETE config/service-defaults/{name}");
+        await AssertReadAsync(warning, $"config/service-defaults/{name}", read => read.Status == 404);
+    }
+
     /// <param name="warning">On a busy machine, the wait may have ended first.</param>
     private async Task AssertReadAsync(string? warning, string path, Predicate<(int Status, string Body)> isCurrent)
     {
         (int Status, string Body) read = await agents.Replicating.SendAsync(AclHttp.Root, $"GET {path}");
         Assert.True(warning is not null || isCurrent(read), $"{path}: {read}");
+        Interlocked.Add(ref _confirmed, warning is null ? 1 : 0);
     }
 }

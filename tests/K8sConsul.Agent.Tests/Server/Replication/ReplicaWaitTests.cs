@@ -17,7 +17,7 @@ public sealed class ReplicaWaitTests
         var begun = new TaskCompletionSource();
         TaskCompletionSource[] copies = [new(), new()];
         int count = 0;
-        Task serving = _queue.ServeAsync(Copy, stop.Token);
+        Task serving = _queue.ServeAsync(Copy, _time, stop.Token);
         Task<string?> first = WaitAsync();
         await begun.Task.InTimeAsync();
 
