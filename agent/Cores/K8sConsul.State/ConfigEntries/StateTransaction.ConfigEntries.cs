@@ -45,7 +45,7 @@ internal sealed partial class StateTransaction
 
             // Servers of release 2.0 skip namespaces and partitions, and all servers must restore the same state. With the mark of
             // format version 12, no earlier release restores this snapshot.
-            ConfigEntry imported = HasIndex(IndexNames.Of(FormatVersion.Release25)) ? entry : entry.WithoutTenancy();
+            ConfigEntry imported = HasIndex(IndexNames.Of(FormatVersion.Release25)) ? entry.WithoutOtherTenants() : entry.WithoutTenancy();
             if (imported is ServiceDefaultsEntry { Protocol: "" } defaults && !inheritsTcp)
             {
                 imported = defaults with { Protocol = ServiceProtocols.Tcp };
