@@ -28,7 +28,7 @@ internal static class GossipSecret
         ClusterState state = seen.State;
         V1Secret? secret = seen.Secrets.GetValueOrDefault(state.Layout.GossipSecretName);
         return state.Consul is not null && IsGenerated(state.Cluster) && Uses(state.Layout.Gossip, state.Layout)
-            && !seen.Unread.ContainsKey(state.Layout.GossipSecretName) && (secret is null || secret.Entry(ProvisionalEntry) is not null);
+            && !seen.Unread.ContainsKey(state.Layout.GossipSecretName) && (secret is null || IsCorrectable(secret, state));
     }
 
     /// <exception cref="ReconcileException">It is lost, and the running members cannot be asked for their key.</exception>
@@ -41,13 +41,6 @@ internal static class GossipSecret
 
         if (!AwaitsKeyInUse(plan.Seen))
         {
-            return secret;
-        }
-
-        // The keys cannot be listed while a member has no encryption, and a failure would stop the rollout that changes that.
-        if (KeyInUse(plan) is null && HasPlainMember(plan.State))
-        {
-            plan.IsPolling = true;
             return secret;
         }
 
@@ -96,8 +89,9 @@ internal static class GossipSecret
     private static bool Uses(PodGossip gossip, ClusterLayout layout) =>
         gossip.Stage != GossipStage.Off && gossip.SecretName == layout.GossipSecretName;
 
-    private static bool HasPlainMember(ClusterState state) => state.ServerPods.Concat(state.AgentPods)
-        .Any(pod => !state.IsAbsent(pod) && PodGossip.Of(pod.Spec).Stage == GossipStage.Off);
+    /// <summary>No keys can be listed while a member has no encryption, and asking would hold up the rollout that changes that.</summary>
+    private static bool IsCorrectable(V1Secret secret, ClusterState state) => secret.Entry(ProvisionalEntry) is not null
+        && !state.ServerPods.Concat(state.AgentPods).Any(pod => !state.IsAbsent(pod) && PodGossip.Of(pod.Spec).Stage == GossipStage.Off);
 
     private static string? KeyInUse(CredentialPlan plan) =>
         plan.Seen.Keyring?.PrimaryKeys is { Count: > 0 } used ? used.MaxBy(static count => count.Value).Key : null;

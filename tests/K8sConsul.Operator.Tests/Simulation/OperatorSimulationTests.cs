@@ -33,6 +33,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(730078)]
     [CiTierData(730081)]
     [CiTierData(730134)]
+    [CiTierData(740215)]
     [CiTierData(7310158)]
     [CiTierData(7310208)]
     [CiTierData(9530020)]
