@@ -10,7 +10,7 @@ internal static class JoinStates
         ("the members refuse this agent, because its datacenter is not theirs", ErrorKind.WrongDatacenter),
         ("the members refuse this agent, because its gossip key is not theirs", ErrorKind.WrongGossipKey),
         ("the members refuse this agent, because another one has its node ID", ErrorKind.NodeIdTaken),
-        ("the lookup in this agent's retry_join gives no address", ErrorKind.NoJoinAddress),
+        ("the lookup in retry_join gives this agent no address", ErrorKind.NoJoinAddress),
         ("this agent has not joined since its start, and reaches no address in its retry_join", ErrorKind.JoinFailed),
         ("this agent has met no server since its start", ErrorKind.NeverJoined),
         ("this agent had joined, but all its servers have failed or left", ErrorKind.LostServers),
