@@ -62,7 +62,7 @@ public sealed class TemplatedPolicyTests : IAsyncLifetime
             {"TemplateName":"builtin/node","TemplateVariables":{"Name":"n"},"Datacenters":["dc1"]}]}
             """);
         Assert.Equal(
-            """[{"TemplateName":"builtin/dns"},{"TemplateName":"builtin/node","TemplateVariables":{"Name":"n"},"Datacenters":["dc1","dc2"]}]""",
+            """[{"TemplateName":"builtin/node","TemplateVariables":{"Name":"n"},"Datacenters":["dc1","dc2"]},{"TemplateName":"builtin/dns"}]""",
             role["TemplatedPolicies"]!.ToJsonString());
         Assert.Equal(role.ToJsonString(), (await SendAsync("GET", "/v1/acl/role/name/r")).ToJsonString());
     }
