@@ -19,7 +19,6 @@ namespace K8sConsul.Server.Joining;
 internal sealed class EnrolmentEndpoints(ServerContext server, ClusterParts cluster)
 {
     private const string DnsPolicy = "builtin/dns";
-    private const int OtherTokensMax = 16;
 
     /// <summary>POST: responds with the secret of the machine's ACL token, or with 403 and the reason.</summary>
     public async ValueTask<ApiResponse> EnrolAsync(ApiRequest request, CancellationToken cancellationToken)
@@ -92,7 +91,10 @@ internal sealed class EnrolmentEndpoints(ServerContext server, ClusterParts clus
             IsMember: node is not null || member is { Status: not MemberStatus.Left },
             IsAlive: member is { Status: MemberStatus.Alive },
             IsServer: RemovalRule.FindPeer(name, view) is not null,
-            OtherTokens: [.. OtherTokensOf(name, state, enrolment)]);
+            OtherTokens: [.. NodeTokens.OutsideEnrolment(state, name, server.Options.Datacenter)])
+        {
+            UsableJoinToken = FindUsableJoinToken(state, enrolment),
+        };
         if (enrolment is not null)
         {
             await server.Log.ApplyAsync(new JoinDeleteCommand(TokenIds: [], [name], UnchangedSince: 0)).ConfigureAwait(false);
@@ -101,28 +103,20 @@ internal sealed class EnrolmentEndpoints(ServerContext server, ClusterParts clus
         return GeneratedJson.Respond(request, removal, JoinJson.Default.NodeRemoval);
     }
 
-    private IEnumerable<string> OtherTokensOf(string node, StateSnapshot state, EnrolmentRecord? enrolment) => state.AclTokens().Tokens
-        .Where(token => token.AccessorId != enrolment?.AccessorId && IsForNode(token, node))
-        .Select(static token => token.AccessorId)
-        .Take(OtherTokensMax);
+    private string? FindUsableJoinToken(StateSnapshot state, EnrolmentRecord? enrolment) =>
+        enrolment is not null
+        && state.JoinToken(enrolment.JoinTokenId) is { IsSpent: false } token
+        && !token.IsExpiredAt(server.Time.GetUtcNow())
+            ? token.Id
+            : null;
 
     private TokenRecord? FindOwnerToken(EnrolBody body) =>
         body.FormerAgentToken is { Length: > 0 } secret
         && cluster.Authorizers.FindToken(server.Store.Current, secret) is { } token
         && token.AccessorId != TokenRecord.AnonymousAccessor
-        && IsForNode(token, body.Node)
+        && NodeTokens.IsFor(token, body.Node, server.Options.Datacenter)
             ? token
             : null;
-
-    /// <summary>Whether the token was made for this node. A policy that covers many nodes does not count.</summary>
-    private bool IsForNode(TokenRecord token, string node)
-    {
-        string datacenter = server.Options.Datacenter;
-        return token.NodeIdentities.Contains(new NodeIdentity(node, datacenter))
-            || token.TemplatedPolicies.Any(policy => policy.TemplateName == PolicyTemplate.Node
-                && policy.Variable == node
-                && (policy.Datacenters.Count == 0 || policy.Datacenters.Contains(datacenter, StringComparer.Ordinal)));
-    }
 
     /// <summary>The template has the rules of a node identity, and also takes the dots and capitals of host names.</summary>
     private TokenRecord AgentTokenOf(JoinApplication application) => AclContents.Hashed(new TokenRecord

@@ -67,7 +67,11 @@ public sealed record JoinTokenInfo(
 /// <param name="IsMember">Whether gossip or the catalog still has the node, so that a force-leave must follow.</param>
 /// <param name="OtherTokens">The accessor IDs of the remaining ACL tokens that were made for this node.</param>
 public sealed record NodeRemoval(
-    string Node, bool WasEnrolled, bool IsMember, bool IsAlive, bool IsServer, IReadOnlyList<string> OtherTokens);
+    string Node, bool WasEnrolled, bool IsMember, bool IsAlive, bool IsServer, IReadOnlyList<string> OtherTokens)
+{
+    /// <summary>The ID of the token with which the machine joined, if it could join with it again.</summary>
+    public string? UsableJoinToken { get; init; }
+}
 
 /// <summary>The body of <see cref="JoinPaths.Enrol"/>. It has the secrets and not their hashes, which every snapshot shows.</summary>
 public sealed record EnrolBody(

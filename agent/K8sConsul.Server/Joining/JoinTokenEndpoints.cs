@@ -38,7 +38,7 @@ internal sealed partial class JoinTokenEndpoints(ServerContext server, ClusterPa
 
         LogCreated(record.Id, record.Role, record.ExpirationTime);
         return GeneratedJson.Respond(request, JoinTokenInfo.Of(record) with { Token = token.Encode() }, JoinJson.Default.JoinTokenInfo)
-            .WithWarnings(warning);
+            .WithWarnings([warning, .. SurvivorsOf(record)]);
     }
 
     /// <summary>GET: in the order of their creation.</summary>
@@ -102,6 +102,12 @@ internal sealed partial class JoinTokenEndpoints(ServerContext server, ClusterPa
 
         return JoinTokenRules.FindTtlError(role, ttl) is { } error ? throw Invalid(error) : ttl;
     }
+
+    /// <summary>A replacement deletes only the ACL token of the former machine's enrolment.</summary>
+    private IEnumerable<string> SurvivorsOf(JoinTokenRecord record) => record.Replace.Length == 0
+        ? []
+        : NodeTokens.OutsideEnrolment(server.Store.Current, record.Replace, server.Options.Datacenter).Select(static accessor =>
+            $"An ACL token of the former machine stays valid. Delete it with: consul acl token delete -accessor-id={accessor}");
 
     private JoinToken TokenOf(JoinTokenRequest wish, JoinTokenRecord record, byte[] secret)
     {

@@ -43,6 +43,11 @@ internal sealed class ClusterRemoveCommand(Terminal terminal) : ClientCommand(te
             Warn($"Another ACL token is for this node. Delete it with: consul acl token delete -accessor-id={accessor}");
         }
 
+        if (removal.UsableJoinToken is { } id)
+        {
+            Warn($"The machine's join token is still usable. If you do not trust the machine, run: consul cluster token delete {id}");
+        }
+
         if (removal.IsMember && !TrySend(client, AgentApi.ForceLeave(removal.Node, prune: false), "Error force leaving", out _))
         {
             return ExitCode.Failure;
