@@ -74,7 +74,7 @@ if [ "${1:-}" = consul ] && [ "$(id -u)" = 0 ] && [ -z "${CONSUL_DISABLE_PERM_MG
   as_agent="/usr/bin/setpriv --reuid=$uid --regid=$gid --clear-groups $ports --"
 fi
 
-# enrol COMMAND ARGUMENT... Both commands change nothing in a container that is enrolled already.
+# enrol COMMAND ARGUMENT...
 enrol() {
   command=$1
   shift
@@ -82,9 +82,35 @@ enrol() {
     ${CONSUL_BIND:-} ${bind:+"$bind"} "$@"
 }
 
+# Other users of the host can see arguments, so a token goes through standard input.
+join_cluster() {
+  case "$CONSUL_CLUSTER_JOIN" in
+    @*) enrol join ${CONSUL_CLUSTER_OPTIONS:-} "$CONSUL_CLUSTER_JOIN" ;;
+    *) printf '%s\n' "$CONSUL_CLUSTER_JOIN" | enrol join ${CONSUL_CLUSTER_OPTIONS:-} - ;;
+  esac
+}
+
+asks_again() {
+  for option in ${CONSUL_CLUSTER_OPTIONS:-}; do
+    case "$option" in
+      -again | --again | -again=* | --again=*) return 0 ;;
+    esac
+  done
+  return 1
+}
+
+# A member must start even if its token is spent, or the token's file is gone.
 case "$enrols" in
-  init) enrol init -secrets="$data/secrets.json" ${CONSUL_CLUSTER_OPTIONS:-} ;;
-  join) enrol join ${CONSUL_CLUSTER_OPTIONS:-} "$CONSUL_CLUSTER_JOIN" ;;
+  init)
+    if [ ! -f "$enrolled/enrolled.hcl" ] || [ ! -f "$data/raft/cluster-id" ]; then
+      enrol init -secrets="$data/secrets.json" ${CONSUL_CLUSTER_OPTIONS:-}
+    fi ;;
+  join)
+    if [ ! -f "$enrolled/enrolled.hcl" ]; then
+      join_cluster
+    elif asks_again; then
+      join_cluster || echo "==> Joining again has failed, so the agent starts with its present configuration" >&2
+    fi ;;
 esac
 
 # Script checks and watches inherit the agent's environment.
