@@ -80,7 +80,8 @@ public sealed class ClusterInitTests : IAsyncDisposable
 
     [Theory]
     [InlineData("-servers=0", "", "", "-servers must be 1 to 9")]
-    [InlineData("-node=Web.1", "", "", "cannot be the name of a node")]
+    [InlineData("-node=Web.1", "", "", "cannot be the name of a first server")]
+    [InlineData("-node=web/1", "", "", "cannot be the name of a node")]
     [InlineData("-bind=nowhere", "", "", "An agent would not start")]
     [InlineData("-datacenter=a.b", "", "", "datacenter cannot be")]
     [InlineData("-new-secrets", "", "", "requires -restore")]
@@ -132,6 +133,57 @@ public sealed class ClusterInitTests : IAsyncDisposable
 
         Assert.Equal(secrets, _server.Secrets);
         await _server.ReadAsync("kv put a 1", Token);
+    }
+
+    [Fact]
+    public async Task An_interrupted_restore_is_finished_only_by_a_restore()
+    {
+        await SaveAndLoseClusterAsync();
+        await using var successor = new TestMachine("s2");
+        string secrets = $"-secrets={_server.SecretsFile}";
+        Directory.CreateDirectory(successor.Machine.Paths.CaCertificates);
+        Assert.Equal(1, (await successor.InitAsync($"{secrets} -restore={SnapshotFile}")).ExitCode);
+        Directory.Delete(successor.Machine.Paths.CaCertificates);
+
+        Refused("A restore was interrupted", await successor.InitAsync(secrets));
+        Succeeded(await successor.InitAsync($"{secrets} -restore={SnapshotFile}"));
+        await successor.StartAsync();
+
+        Assert.Equal("1\n", await successor.ReadAsync("kv get a", Token));
+    }
+
+    [Fact]
+    public async Task A_backup_path_that_is_set_later_overrides_the_default()
+    {
+        Succeeded(await _server.InitAsync());
+        string path = Path.Combine(_server.Folder, "elsewhere");
+
+        await File.WriteAllTextAsync(Path.Combine(_server.ConfigFolder, "backup.hcl"), $"backup {{ path = \"{path}\" }}");
+
+        Assert.Equal(path, _server.Machine.Reload().Server.Backup.Folder);
+    }
+
+    [Fact]
+    public async Task A_second_run_is_refused_while_the_first_has_the_lock()
+    {
+        await using (_server.Machine.Lock())
+        {
+            Refused("Another init or join may run", await _server.InitAsync());
+        }
+
+        Succeeded(await _server.InitAsync());
+    }
+
+    [Fact]
+    public async Task No_keyring_is_written_through_a_link()
+    {
+        string elsewhere = Directory.CreateDirectory(Path.Combine(_server.Folder, "elsewhere")).FullName;
+        Directory.CreateDirectory(_server.DataDirectory);
+        Directory.CreateSymbolicLink(Path.Combine(_server.DataDirectory, "serf"), elsewhere);
+
+        Refused("is a symbolic link", await _server.InitAsync());
+
+        Assert.Empty(Directory.GetFileSystemEntries(elsewhere));
     }
 
     [Fact]
@@ -267,11 +319,5 @@ public sealed class ClusterInitTests : IAsyncDisposable
         await _client.StopAsync();
         await _server.StopAsync();
         Directory.Delete(_server.DataDirectory, recursive: true);
-    }
-
-    /// <summary>The system's timers, with a wall clock that is behind.</summary>
-    private sealed class EarlierTime(TimeSpan by) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() - by;
     }
 }

@@ -108,7 +108,8 @@ public sealed class ClusterJoinTests : IAsyncLifetime
         JoinToken foreign = parsed with { Authorities = [new Contracts.Client.PemText(otherCa).Sections[0].Decode()] };
 
         Assert.False(IsChanged(await _machine.JoinAsync($"-format=json {token}")));
-        Refused("a cluster with another CA", await _machine.JoinAsync(foreign.Encode()));
+        Assert.False(IsChanged(await _machine.JoinAsync($"-format=json {foreign.Encode()}")));
+        Refused("a cluster with another CA", await _machine.JoinAsync((foreign with { Id = Guid.NewGuid().ToString() }).Encode()));
         Refused("belongs to the datacenter dc1", await _machine.JoinAsync($"-again {(parsed with { Datacenter = "dc2" }).Encode()}"));
         Refused("is a client", await _machine.JoinAsync(forServer));
         Refused("cannot be renamed", await _machine.JoinAsync($"-node=m2 {token}"));
@@ -154,6 +155,7 @@ public sealed class ClusterJoinTests : IAsyncLifetime
 
         Assert.True(IsChanged(await _machine.JoinAsync($"-format=json {text}")));
         await File.WriteAllTextAsync(paths.AttemptSecret, attempt);
+        Assert.True(IsChanged(await _machine.JoinAsync($"-format=json {text}")));
         Assert.False(IsChanged(await _machine.JoinAsync($"-format=json {text}")));
 
         Assert.Equal((agentToken, false), (_machine.Machine.Earlier!.AgentToken, File.Exists(paths.AttemptSecret)));
@@ -188,6 +190,80 @@ public sealed class ClusterJoinTests : IAsyncLifetime
 
         Enrolment after = _machine.Machine.Earlier!;
         Assert.Equal((NewGossipKey, before.AgentToken, before.RecoveryToken), (after.GossipKeys[0], after.AgentToken, after.RecoveryToken));
+    }
+
+    [Fact]
+    public async Task Joining_again_can_be_repeated_with_its_spent_token_until_the_agent_has_restarted()
+    {
+        Succeeded(await _machine.JoinAsync(await CreateAsync()));
+        string again = $"-again -format=json {await CreateAsync()}";
+        string attempt = _machine.Machine.KeepAttemptSecret();
+        _machine.Machine.Write(_machine.Machine.Earlier!);
+        Assert.Equal(attempt, _machine.Machine.KeepAttemptSecret());
+        Succeeded(await _machine.JoinAsync(again));
+
+        // This is what a kill just before the restart leaves.
+        await File.WriteAllTextAsync(_machine.Machine.Paths.AttemptSecret, attempt);
+
+        Assert.True(IsChanged(await _machine.JoinAsync(again)));
+        Refused("has been used already", await _machine.JoinAsync(again));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(-1)]
+    public async Task A_server_joins_with_a_clock_that_is_an_hour_wrong(int hoursBehind)
+    {
+        string token = await CreateAsync(ServerFlags);
+
+        Assert.True(IsChanged(await _machine.JoinAsync($"-format=json {token}", clock: new EarlierTime(TimeSpan.FromHours(hoursBehind)))));
+    }
+
+    [Fact]
+    public async Task A_name_that_a_token_may_have_is_one_that_a_machine_may_have()
+    {
+        await using var machine = new TestMachine("Web.1");
+
+        Succeeded(await machine.JoinAsync(await CreateAsync("-prefix=Web.")));
+        await machine.StartAsync();
+
+        Assert.Contains("Web.1", await _server.ReadAsync("catalog nodes", Root), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Replacing_and_removing_name_the_tokens_that_stay_valid()
+    {
+        string token = await CreateAsync("-uses=2");
+        Succeeded(await _machine.JoinAsync(token));
+
+        RunResult first = Succeeded(await _server.RunAsync("cluster token create -replace=s1", Root));
+        RunResult joined = Succeeded(await _server.RunAsync("cluster token create -replace=m1", Root));
+        RunResult removed = Succeeded(await _server.RunAsync("cluster remove m1", Root));
+
+        Assert.Contains("consul acl token delete", first.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("consul acl token delete", joined.Error, StringComparison.Ordinal);
+        Assert.Contains($"consul cluster token delete {JoinToken.TryParse(token, out _)!.Id}", removed.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task After_a_rebuild_join_tokens_are_gone_and_the_former_first_server_joins_with_a_new_one()
+    {
+        await using var successor = new TestMachine("s2");
+        string snapshot = Path.Combine(_server.Folder, "backup.snap");
+        Succeeded(await _machine.JoinAsync(await CreateAsync("-uses=2")));
+        await _server.ReadAsync($"snapshot save {snapshot}", Root);
+        await _server.StopAsync();
+        Directory.Delete(_server.DataDirectory, recursive: true);
+        Succeeded(await successor.InitAsync($"-secrets={_server.SecretsFile} -restore={snapshot}"));
+        await successor.StartAsync();
+        Assert.Empty(JsonNode.Parse(await successor.ReadAsync("cluster token list -format=json", Root))!.AsArray());
+        await successor.ReadAsync("acl token read -self", _machine.Machine.Earlier!.AgentToken);
+
+        Succeeded(await _server.JoinAsync("-", input: await successor.ReadAsync($"cluster token create {ServerFlags}", Root)));
+        await _server.StartAsync();
+
+        await Eventually.TrueAsync(
+            "s1 is a peer", async () => (await successor.ReadAsync("operator raft list-peers", Root)).Contains("s1"));
     }
 
     private static bool IsChanged(RunResult result) => (bool)JsonNode.Parse(Succeeded(result).Output)!["Changed"]!;

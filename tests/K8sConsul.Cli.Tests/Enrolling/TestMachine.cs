@@ -55,7 +55,8 @@ internal sealed class TestMachine : IAsyncDisposable
         EnrolAsync(["init", $"-secrets={SecretsFile}"], flags, input: string.Empty, clock);
 
     /// <param name="arguments">The flags and the token, separated by spaces.</param>
-    public Task<RunResult> JoinAsync(string arguments, string input = "") => EnrolAsync(["join"], arguments, input, clock: null);
+    public Task<RunResult> JoinAsync(string arguments, string input = "", TimeProvider? clock = null) =>
+        EnrolAsync(["join"], arguments, input, clock);
 
     /// <summary>Runs the agent as the systemd unit does, and waits as the commands do.</summary>
     public async Task StartAsync()

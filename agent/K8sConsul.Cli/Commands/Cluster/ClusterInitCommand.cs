@@ -53,6 +53,9 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
 
     private bool Restores => _restore.Value.Length > 0;
 
+    /// <summary>Whether the secrets file is the user's. Otherwise this run writes it, or an interrupted one has.</summary>
+    private bool NeedsSecretsFile => Restores && !_newSecrets.Value;
+
     protected override async Task<EnrolmentOutcome> EnrolAsync(
         Machine machine, IReadOnlyList<string> arguments, CancellationToken cancellationToken)
     {
@@ -62,16 +65,17 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
             throw new CommandFailedException($"This machine is a client agent of the datacenter {client.Datacenter}.");
         }
 
-        var folder = new FoundingFolder(machine);
-        if (machine.Earlier is { } earlier && folder.HasCluster)
+        var folder = new FoundingFolder(machine, Restores);
+        if (machine.Earlier is { } earlier && machine.HasClusterData)
         {
             RequireSame(machine, earlier);
-            folder.Delete();
+            folder.DeleteBoth();
             return new EnrolmentOutcome(Changed: false);
         }
 
         bool resumes = folder.Exists;
         RequireNoCluster(machine, resumes);
+        RequireIdentityName(machine.Node);
         string datacenter = Or(_datacenter.Value.ToLowerInvariant(), machine.Config.Identity.Datacenter);
         string file = Path.GetFullPath(Or(_secrets.Value, $"{datacenter}-secrets.json"));
         ClusterSecrets? kept = ReadSecrets(file, resumes);
@@ -96,7 +100,11 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
             throw;
         }
 
-        PhysicalFileSystem.Instance.FlushDirectory(Path.GetDirectoryName(file)!);
+        if (!NeedsSecretsFile)
+        {
+            PhysicalFileSystem.Instance.FlushDirectory(Path.GetDirectoryName(file)!);
+        }
+
         machine.Write(enrolment);
         folder.Install();
         return new EnrolmentOutcome(Changed: true) { Files = [file], NextSteps = NextSteps(file) };
@@ -109,6 +117,17 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
         $"Keep {file} in a secret store, and not on this machine. It gives full access to the cluster, and a rebuild needs it.",
         $"Use its token with: export CONSUL_HTTP_TOKEN=$(awk -F'\"' '/ManagementToken/ {{ print $4 }}' {file})",
     ];
+
+    /// <summary>The first server's token has a node identity, which takes fewer names than the token of a machine that joins.</summary>
+    private static void RequireIdentityName(string node)
+    {
+        if (!node.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_') || node[^1] is '-' or '_')
+        {
+            throw new CommandFailedException(
+                $"\"{node}\" cannot be the name of a first server. Give -node a name of lower-case letters, digits, - and _ "
+                + "that begins and ends with a letter or a digit.");
+        }
+    }
 
     private void RequireValidFlags(IReadOnlyList<string> arguments)
     {
@@ -138,11 +157,17 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
                 + $"delete {machine.InData("raft")}, and run the command with -restore.");
         }
 
+        if (!Restores && new FoundingFolder(machine, restores: true) is { Exists: true } unfinished)
+        {
+            throw new CommandFailedException(
+                $"A restore was interrupted. Repeat the command with -restore. To give that restore up, delete {unfinished.Path}.");
+        }
+
         if (machine.Earlier is { } earlier && !resumes && !Restores)
         {
             throw new CommandFailedException(
-                $"This machine is a server of the datacenter {earlier.Datacenter}, and gets its data from the others "
-                + "when its agent starts. If all servers have lost their data, run the command with -restore.");
+                $"This machine is a server of the datacenter {earlier.Datacenter}, and has lost its data. It gets its data from the others "
+                + "after \"consul cluster join\" with a new server token. If they have none, run the command with -restore.");
         }
     }
 
@@ -183,9 +208,8 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
     /// <returns>Null if the cluster gets new secrets.</returns>
     private ClusterSecrets? ReadSecrets(string file, bool resumes)
     {
-        bool needsFile = Restores && !_newSecrets.Value;
         bool exists = Path.Exists(file);
-        if (needsFile && !exists)
+        if (NeedsSecretsFile && !exists)
         {
             throw new CommandFailedException(
                 $"{file} does not exist. Name the secrets file with -secrets, or give -new-secrets if it is lost.");
@@ -196,7 +220,7 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
             return null;
         }
 
-        if (!needsFile && !resumes)
+        if (!NeedsSecretsFile && !resumes)
         {
             throw new CommandFailedException(
                 $"{file} exists. To rebuild its cluster, give -restore without -new-secrets. Otherwise name a new file with -secrets.");

@@ -44,7 +44,7 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
         if (machine.Earlier is { } earlier)
         {
             RequireSameMember(machine, earlier, token);
-            if (!_again.Value)
+            if (!_again.Value && !NeedsAdmission(machine, earlier, token))
             {
                 return Repeat(machine, earlier);
             }
@@ -72,6 +72,10 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
         });
         return new EnrolmentOutcome(Changed: true);
     }
+
+    /// <summary>A server without data may not know where its cluster is now, and a rebuilt cluster has deleted its ACL token.</summary>
+    private static bool NeedsAdmission(Machine machine, Enrolment earlier, JoinToken token) =>
+        earlier.IsServer && !machine.HasClusterData && token.Id != earlier.JoinTokenId;
 
     /// <summary>A new token has the cluster's present CAs, which the agent may have taken over since the enrolment.</summary>
     private static bool SharesAuthority(Machine machine, Enrolment earlier, JoinToken token)
@@ -117,7 +121,9 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
             throw new CommandFailedException($"This machine is enrolled as {earlier.Node}, and cannot be renamed.");
         }
 
-        if (SharesAuthority(machine, earlier, token))
+        // A repetition asks no server, so it does not matter if the cluster has replaced the token's CA since.
+        bool isRepetition = !_again.Value && token.Id == earlier.JoinTokenId;
+        if (isRepetition || SharesAuthority(machine, earlier, token))
         {
             return;
         }
@@ -167,9 +173,8 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
             Warn($"-bind and -retry-join do not change an enrolled machine. Edit {machine.Paths.Config}, and restart the agent.");
         }
 
-        // A run that was killed just before its end has left it.
-        File.Delete(machine.Paths.AttemptSecret);
-        return new EnrolmentOutcome(Changed: false);
+        // An interrupted run may have written the files without restarting the agent.
+        return new EnrolmentOutcome(Changed: File.Exists(machine.Paths.AttemptSecret));
     }
 
     /// <summary>The enrolment with made-up secrets in place of those that only the servers have.</summary>
@@ -189,6 +194,7 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
             GossipKeys = [madeUp.GossipKey],
             AgentToken = Enrolment.NewSecret(),
             RecoveryToken = machine.Earlier?.RecoveryToken ?? Enrolment.NewSecret(),
+            JoinTokenId = token.Id,
         };
     }
 

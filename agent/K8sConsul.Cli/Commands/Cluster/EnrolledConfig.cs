@@ -6,7 +6,22 @@ namespace K8sConsul.Cli.Commands.Cluster;
 /// <summary>The text of <c>enrolled.hcl</c>. It has only settings that a user could write by hand.</summary>
 internal static class EnrolledConfig
 {
-    public static string Render(Enrolment enrolment, EnrolledPaths paths, string dataDirectory, string backupFolder)
+    /// <summary>The token's ID is no setting. As a comment it is replaced atomically with the settings.</summary>
+    private const string JoinTokenComment = "# Join token: ";
+
+    /// <returns>Empty if the lines name no token.</returns>
+    public static string FindJoinTokenId(IEnumerable<string> lines) =>
+        lines.FirstOrDefault(static line => line.StartsWith(JoinTokenComment, StringComparison.Ordinal))?[JoinTokenComment.Length..]
+        ?? string.Empty;
+
+    /// <summary>The text of <see cref="EnrolledPaths.Defaults"/>.</summary>
+    public static string RenderDefaults(string backupFolder) => $$"""
+        # Written by "consul cluster". Your own files in this folder override it.
+        backup { path = {{Quote(backupFolder)}} }
+
+        """;
+
+    public static string Render(Enrolment enrolment, EnrolledPaths paths, string dataDirectory)
     {
         List<string> lines =
         [
@@ -28,8 +43,13 @@ internal static class EnrolledConfig
             lines.Add($"retry_join = [{string.Join(", ", enrolment.RetryJoin.Select(Quote))}]");
         }
 
+        if (enrolment.JoinTokenId.Length > 0)
+        {
+            lines.Add(JoinTokenComment + enrolment.JoinTokenId);
+        }
+
         lines.Add(Acl(enrolment));
-        lines.Add(enrolment.IsServer ? Server(enrolment, paths, backupFolder) : Client(paths));
+        lines.Add(enrolment.IsServer ? Server(enrolment, paths) : Client(paths));
         return string.Join('\n', lines) + "\n";
     }
 
@@ -46,11 +66,10 @@ internal static class EnrolledConfig
         }
         """;
 
-    private static string Server(Enrolment enrolment, EnrolledPaths paths, string backupFolder) => $$"""
+    private static string Server(Enrolment enrolment, EnrolledPaths paths) => $$"""
 
         server = true
         autopilot { min_quorum = {{enrolment.MinQuorum.ToString(CultureInfo.InvariantCulture)}} }
-        backup { path = {{Quote(backupFolder)}} }
         auto_encrypt { allow_tls = true }
         tls {
           ca_key_file = {{Quote(paths.CaKey)}}

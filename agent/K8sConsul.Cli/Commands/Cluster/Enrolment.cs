@@ -36,6 +36,9 @@ internal sealed record Enrolment
     /// <summary>The number of voters that the datacenter should have. Zero sets none, and client agents ignore it.</summary>
     public int MinQuorum { get; init; }
 
+    /// <summary>The token with which the machine has joined. Empty for a first server.</summary>
+    public string JoinTokenId { get; init; } = string.Empty;
+
     /// <summary>A secret for an ACL token.</summary>
     public static string NewSecret() => new Guid(System.Security.Cryptography.RandomNumberGenerator.GetBytes(16)).ToString();
 

@@ -68,6 +68,8 @@ internal abstract class EnrolmentCommand : Command
             return Fail("-config-dir and -retry-join cannot be empty.");
         }
 
+        // The machine is read again under the lock, because another run may have enrolled it meanwhile.
+        await using FileStream locked = new Machine(options, ConfigHost.System(), Terminal).Lock();
         var machine = new Machine(options, ConfigHost.System(), Terminal);
         machine.RequireEnrollable();
         EnrolmentOutcome outcome = await EnrolAsync(machine, arguments, cancellationToken);
@@ -77,6 +79,12 @@ internal abstract class EnrolmentCommand : Command
         {
             await SystemdUnit.StartAsync(restarts: outcome.Changed, Terminal.Clock, cancellationToken);
             await Registration.WaitAsync(config, Terminal.Clock, cancellationToken);
+        }
+
+        if (File.Exists(machine.Paths.AttemptSecret))
+        {
+            // Until here, it lets a join be repeated with the token that the join has spent.
+            File.Delete(machine.Paths.AttemptSecret);
         }
 
         outcome = outcome with { Files = [.. machine.Files(), .. outcome.Files] };

@@ -3,17 +3,15 @@ using K8sConsul.Storage;
 namespace K8sConsul.Cli.Commands.Cluster;
 
 /// <summary>Where <c>cluster init</c> writes the first log. It exists only while the command is unfinished.</summary>
-internal sealed class FoundingFolder(Machine machine)
+/// <param name="restores">A restore has a folder of another name, so that no other run takes it for its own.</param>
+internal sealed class FoundingFolder(Machine machine, bool restores)
 {
     private const string Log = "raft";
     private const string NodeId = "node-id";
 
-    public string Path { get; } = machine.InData("founding");
+    public string Path { get; } = machine.InData(restores ? "restoring" : "founding");
 
     public bool Exists => Directory.Exists(Path);
-
-    /// <summary>Whether the data directory has the log of a cluster. A server that waits to be added has one without an ID.</summary>
-    public bool HasCluster => File.Exists(System.IO.Path.Combine(machine.InData(Log), "cluster-id"));
 
     /// <summary>Leaves the folder empty, and closed to the agent's user.</summary>
     public void Prepare()
@@ -26,6 +24,8 @@ internal sealed class FoundingFolder(Machine machine)
     /// <summary>Moves the node ID and then the log into the data directory.</summary>
     public void Install()
     {
+        AgentAccount.RequireNoLink(Path);
+
         // A node that had an ID before has kept it.
         if (File.Exists(Inside(NodeId)))
         {
@@ -35,6 +35,13 @@ internal sealed class FoundingFolder(Machine machine)
         machine.Account.HandOver(Inside(Log));
         Directory.Move(Inside(Log), machine.InData(Log));
         PhysicalFileSystem.Instance.FlushDirectory(machine.DataDirectory);
+        DeleteBoth();
+    }
+
+    /// <summary>Also deletes what an interrupted run of the other kind has left.</summary>
+    public void DeleteBoth()
+    {
+        new FoundingFolder(machine, !restores).Delete();
         Delete();
     }
 

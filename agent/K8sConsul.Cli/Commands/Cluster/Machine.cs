@@ -2,6 +2,8 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Hcl;
+using K8sConsul.Posix;
+using K8sConsul.State.Joining;
 
 namespace K8sConsul.Cli.Commands.Cluster;
 
@@ -11,9 +13,6 @@ namespace K8sConsul.Cli.Commands.Cluster;
 /// </remarks>
 internal sealed class Machine
 {
-    /// <summary>The limit of a node identity's name.</summary>
-    private const int NodeLengthMax = 256;
-
     private readonly MachineOptions _options;
     private readonly ConfigLoader _loader;
     private readonly Terminal _terminal;
@@ -58,19 +57,42 @@ internal sealed class Machine
     /// <summary>Whether the package's unit reads the folder.</summary>
     public bool IsPackaged => Paths.Folder == SystemdUnit.ConfigFolder;
 
+    /// <summary>Whether the data directory has the log of a cluster. A server that waits to be added has one without an ID.</summary>
+    public bool HasClusterData => File.Exists(Path.Combine(InData("raft"), "cluster-id"));
+
     /// <summary>The command that runs the agent where there is no unit.</summary>
     public string AgentCommand => string.Join(' ', ["consul agent", .. _options.ConfigFolders.Select(static one => $"-config-dir={one}")]);
+
+    /// <summary>Keeps other runs of <c>init</c> and <c>join</c> away until it is disposed, or the process ends.</summary>
+    public FileStream Lock()
+    {
+        Account.CreateConfigFolder(Paths.Folder);
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.OpenOrCreate,
+            Access = FileAccess.Write,
+            Share = FileShare.None,
+            Options = FileOptions.DeleteOnClose,
+        };
+        try
+        {
+            return FileModes.Open(Paths.Lock, options, FileModes.OwnerOnly);
+        }
+        catch (IOException failure)
+        {
+            throw new CommandFailedException($"Cannot lock the configuration. Another init or join may run: {failure.Message}", failure);
+        }
+    }
 
     /// <summary>Refuses a name that no token can have, and a machine that belongs to a cluster without being enrolled.</summary>
     public void RequireEnrollable()
     {
-        if (!IsIdentityName(Node))
+        if (JoinTokenRules.FindNameError(Node) is { } error)
         {
-            throw new CommandFailedException(
-                $"\"{Node}\" cannot be the name of a node with a token. Give -node a name of lower-case letters, digits, - and _ "
-                + "that begins and ends with a letter or a digit.");
+            throw new CommandFailedException($"\"{Node}\" cannot be the name of a node: {error}. Give another with -node.");
         }
 
+        AgentAccount.RequireNoLink(InData("serf"));
         if (Earlier is not null)
         {
             return;
@@ -88,7 +110,7 @@ internal sealed class Machine
         }
     }
 
-    /// <summary>Creates and stores the secret that identifies a repeated join. It is the same until an enrolment is written.</summary>
+    /// <summary>Creates and stores the secret that identifies a repeated join. It is the same until the join is finished.</summary>
     public string KeepAttemptSecret()
     {
         if (!File.Exists(Paths.AttemptSecret))
@@ -138,22 +160,15 @@ internal sealed class Machine
         WriteKeyrings(enrolment);
         File.Delete(InData(FollowedCas.FileName));
         WriteFiles(Paths, enrolment);
-        File.Delete(Paths.AttemptSecret);
     }
 
     /// <summary>The files that an enrolment consists of.</summary>
-    public IReadOnlyList<string> Files() => Array.FindAll([Paths.Config, Paths.CaCertificates, Paths.CaKey], File.Exists);
+    public IReadOnlyList<string> Files() => Array.FindAll([Paths.Config, Paths.Defaults, Paths.CaCertificates, Paths.CaKey], File.Exists);
 
     /// <summary>What the agent starts with now.</summary>
     public RuntimeConfig Reload() => Accept(_loader.Load(new ConfigInputs { Paths = SourcesWith(Paths) }));
 
     public string InData(string name) => Path.Combine(DataDirectory, name);
-
-    private static bool IsIdentityName(string name) =>
-        name.Length is > 0 and <= NodeLengthMax
-        && name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_')
-        && char.IsAsciiLetterOrDigit(name[0])
-        && char.IsAsciiLetterOrDigit(name[^1]);
 
     private static RuntimeConfig Accept(ConfigOutcome loaded) => loaded.Config ?? throw Invalid(loaded.Error);
 
@@ -197,17 +212,19 @@ internal sealed class Machine
         return Array.Find(settings, static one => !one.IsKept).Key;
     }
 
-    /// <summary>The agent's sources in its order, with <c>enrolled.hcl</c> taken from the given place.</summary>
+    /// <summary>The agent's sources in its order, with the enrolment's files taken from the given place.</summary>
     private List<string> SourcesWith(EnrolledPaths enrolled)
     {
         IEnumerable<string> own = Directory.Exists(Paths.Folder) ? Directory.GetFiles(Paths.Folder) : [];
+        string defaults = File.Exists(enrolled.Defaults) ? enrolled.Defaults : Paths.Defaults;
         return
         [
             .. _options.ConfigFolders.SkipLast(1),
             .. own.Where(ConfigLoader.IsReadInFolder)
-                .Union([Paths.Config], StringComparer.Ordinal)
+                .Union([Paths.Config, Paths.Defaults], StringComparer.Ordinal)
                 .Order(StringComparer.Ordinal)
                 .Select(file => file == Paths.Config ? enrolled.Config : file)
+                .Select(file => file == Paths.Defaults ? defaults : file)
                 .Where(File.Exists),
         ];
     }
@@ -231,6 +248,7 @@ internal sealed class Machine
             AgentToken = config.Acl.AgentToken,
             RecoveryToken = config.Acl.RecoveryToken,
             MinQuorum = (int)config.Autopilot.QuorumMin,
+            JoinTokenId = EnrolledConfig.FindJoinTokenId(File.ReadLines(Paths.Config)),
         };
     }
 
@@ -249,21 +267,21 @@ internal sealed class Machine
             Account.WriteConfig(paths.CaKey, key);
         }
 
-        Account.WriteConfig(paths.Config, EnrolledConfig.Render(enrolment, paths, DataDirectory, FindBackupFolder()));
+        if (enrolment.IsServer && !HasBackupFolder())
+        {
+            Account.WriteConfig(paths.Defaults, EnrolledConfig.RenderDefaults(IsPackaged ? SystemdUnit.BackupFolder : InData("backups")));
+        }
+
+        Account.WriteConfig(paths.Config, EnrolledConfig.Render(enrolment, paths, DataDirectory));
     }
 
-    /// <summary>A folder that the configuration names already stays. Only a server's configuration shows it.</summary>
-    private string FindBackupFolder()
+    /// <summary>The default would override a path from an earlier configuration folder. Only a server's configuration shows one.</summary>
+    private bool HasBackupFolder()
     {
         ConfigFlagValues flags = FlagsOf(_options);
         flags.Set("server", value: true);
         RuntimeConfig? asServer = _loader.Load(new ConfigInputs { Paths = SourcesWith(Paths), Flags = flags }).Config;
-        if (asServer?.Server.Backup.Folder is { Length: > 0 } configured)
-        {
-            return configured;
-        }
-
-        return IsPackaged ? SystemdUnit.BackupFolder : InData("backups");
+        return asServer?.Server.Backup.Folder is { Length: > 0 };
     }
 
     /// <summary><c>encrypt</c> takes only one key, and a stored keyring would take precedence over it.</summary>
@@ -272,6 +290,7 @@ internal sealed class Machine
         string folder = InData("serf");
         string keys = $"[{string.Join(", ", enrolment.GossipKeys.Select(Go.GoText.Quote))}]\n";
         Account.CreateDataFolder(DataDirectory);
+        AgentAccount.RequireNoLink(folder);
         Account.CreateDataFolder(folder);
         Account.WriteData(Path.Combine(folder, "local.keyring"), keys);
         if (enrolment.IsServer)
