@@ -3,6 +3,7 @@ using K8sConsul.State.Commands;
 using K8sConsul.State.Records;
 using K8sConsul.State.Snapshots;
 using K8sConsul.State.Tests.Formats;
+using K8sConsul.State.Tests.Joining;
 using K8sConsul.State.Tests.KvHistory;
 using K8sConsul.State.Tests.Support;
 
@@ -70,6 +71,8 @@ public sealed class StateHashTests
         store.Put("kept");
         store.Write("kept", "expires", ttl: int.MaxValue);
         store.Run(new PreparedQueryCommand(PreparedQueryOperation.Create, new PreparedQueryRecord { Id = "q" }));
+        store.Add(Joins.Token("join"));
+        Assert.Null(store.Join("join", "machine", "attempt"));
         foreach (StateCommand command in _samples)
         {
             store.Run(Effective(command, store.Now));
