@@ -185,7 +185,9 @@ public sealed class AuditedRequestTests(AuditedAgents agents) : IClassFixture<Au
         await File.WriteAllTextAsync(folder, "a file in the way");
         var trail = new AuditTrail(folder, "audit");
         await using OurAgent agent = await OurAgent.StartAsync([AuditTrail.Acls, trail.Settings], Root);
-        await agent.UntilAsync("the sink is reported", async () => (await FindingsAsync()).Contains("audit"));
+
+        // The sink is reported as soon as it cannot open the file, which may be before it has lost an event.
+        await agent.UntilAsync("the sink and a loss are reported", async () => (await FindingsAsync()).Length == 2);
 
         File.Delete(folder);
 
