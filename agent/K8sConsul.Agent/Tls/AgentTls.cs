@@ -119,7 +119,7 @@ public sealed class AgentTls : IRpcTls
 
     /// <summary>Verifies servers with these CAs from now on, also after a restart. See <see cref="FollowedCas"/>.</summary>
     /// <param name="cas">At least one, from a server whose name was verified.</param>
-    /// <returns>False if they are the present ones.</returns>
+    /// <returns>False if the agent keeps its present ones.</returns>
     /// <exception cref="IOException">They cannot be stored, and the present ones stay.</exception>
     /// <exception cref="UnauthorizedAccessException">The same.</exception>
     /// <exception cref="TlsRefusedException">They are stored, but the configured files can no longer be read.</exception>
@@ -128,7 +128,10 @@ public sealed class AgentTls : IRpcTls
         lock (_changeLock)
         {
             Loaded now = _now;
-            if (FollowedCas.ToPem(cas) == FollowedCas.ToPem(now.Rpc.Anchors))
+
+            // A configured CA that this server lacks may be the next one, which has reached this agent first.
+            bool isConfigEnough = !now.IsFollowing && cas.All(ca => FollowedCas.Contains(now.ConfiguredCas, ca));
+            if (isConfigEnough || FollowedCas.ToPem(cas) == FollowedCas.ToPem(now.Rpc.Anchors))
             {
                 return false;
             }
@@ -284,6 +287,7 @@ public sealed class AgentTls : IRpcTls
             if (FollowedCas.Find(config, ConfiguredCas) is { } followed)
             {
                 Rpc = new TlsMaterial(config.InternalRpc with { CaFile = followed }, getsCertificate);
+                IsFollowing = true;
             }
 
             Own = config.IssuesOwn ? new ServerCertificates(config, Rpc.Anchors) : null;
@@ -297,6 +301,9 @@ public sealed class AgentTls : IRpcTls
 
         /// <summary>Those of <see cref="Rpc"/>, unless <see cref="FollowedCas"/> have replaced them.</summary>
         public IReadOnlyList<X509Certificate2> ConfiguredCas { get; }
+
+        /// <summary>Whether <see cref="FollowedCas"/> have replaced the configured ones.</summary>
+        public bool IsFollowing { get; }
 
         /// <summary>Null without <c>tls.ca_key_file</c>.</summary>
         public ServerCertificates? Own { get; }

@@ -10,7 +10,10 @@ namespace K8sConsul.Agent.Tls;
 /// The CAs that a client agent has got from a verified server (<c>auto_encrypt.follow_ca</c>). For RPC, they take the place of the
 /// configured ones. They are kept in the data directory, because an agent may not write its configuration.
 /// </summary>
-/// <remarks>The file's first line identifies the configured CAs. If a user replaces those, the file no longer applies.</remarks>
+/// <remarks>
+/// The file is first written when a server has a CA that is not configured. Its first line identifies the configured CAs. If a user
+/// replaces those, the file no longer applies.
+/// </remarks>
 public static class FollowedCas
 {
     public const string FileName = "server-cas.pem";
@@ -27,6 +30,9 @@ public static class FollowedCas
     internal static void Store(TlsConfig config, IReadOnlyList<X509Certificate2> configured, IEnumerable<X509Certificate2> current) =>
         PrivateFile.Replace(
             Path.Combine(config.DataDirectory, FileName), Encoding.ASCII.GetBytes($"{Heading(configured)}\n{ToPem(current)}"));
+
+    internal static bool Contains(IEnumerable<X509Certificate2> certificates, X509Certificate2 wanted) =>
+        certificates.Any(one => one.RawDataMemory.Span.SequenceEqual(wanted.RawDataMemory.Span));
 
     /// <summary>The same set of certificates gives the same text, in any order.</summary>
     internal static string ToPem(IEnumerable<X509Certificate2> certificates) => string.Concat(certificates

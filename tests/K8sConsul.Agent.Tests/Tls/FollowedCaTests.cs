@@ -58,6 +58,26 @@ public sealed class FollowedCaTests : IDisposable
         Assert.Equal(_second.Certificate, TrustedBy(Prepare(Follows).Tls));
     }
 
+    [Fact]
+    public void A_CA_that_the_client_gets_before_its_servers_stays_until_they_have_an_unknown_one()
+    {
+        Write("client-ca.pem", _first.Certificate + _second.Certificate);
+        AgentTls tls = Prepare(Follows).Tls;
+        string both = TrustedBy(tls);
+
+        // The servers get the new CA one after the other.
+        Assert.False(Follow(_first));
+        Assert.False(Follow(_first, _second));
+        Assert.False(Follow(_first));
+        Assert.Equal((both, both), (TrustedBy(tls), TrustedBy(Prepare(Follows).Tls)));
+
+        Assert.True(Follow(_second, _third));
+        Assert.True(Follow(_second));
+        Assert.Equal(_second.Certificate, TrustedBy(tls));
+
+        bool Follow(params IssuedCertificate[] cas) => tls.Follow([.. cas.Select(ca => X509Certificate2.CreateFromPem(ca.Certificate))]);
+    }
+
     [Theory]
     [InlineData("the client does not follow")]
     [InlineData("the server's CAs do not verify that server")]
