@@ -21,6 +21,9 @@ public sealed record MeshOptions
     /// <summary><c>connect.vault_credential_dirs</c>: the only folders from which the CA reads credential and TLS files.</summary>
     public IReadOnlyList<string> VaultCredentialDirs { get; init; } = [];
 
+    /// <summary>The present <c>tls.ca_key_file</c>, or empty. The CA never reads it, even in one of those folders.</summary>
+    public Func<string> TlsCaKeyFile { get; init; } = static () => string.Empty;
+
     /// <summary><c>connect.vault_addresses</c>: the only addresses to which a request can make the CA send a credential file.</summary>
     public IReadOnlyList<string> VaultAddresses { get; init; } = [];
 

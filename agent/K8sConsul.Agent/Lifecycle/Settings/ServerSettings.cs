@@ -68,7 +68,7 @@ internal static class ServerSettings
                 ? GoDuration.FromTimeSpan(config.Queries.SessionTtlMin)
                 : new GoDuration(10_000_000_000),
             Routes = Routes(agent),
-            Mesh = Mesh(config),
+            Mesh = Mesh(config) with { TlsCaKeyFile = () => agent.Config.Tls.CaKeyFile },
             ExternalChecks = ExternalChecks(config.Server.ExternalChecks, agent.Time),
             Migration = Migration(agent),
             Backup = Backup(config.Server.Backup, agent.Time),

@@ -7,7 +7,8 @@ namespace K8sConsul.Server.Certificates.Vault;
 /// The CA's settings name both a file and the address that receives it. Without this limit, <c>operator:write</c> could send any file of a
 /// server anywhere (CVE-2026-2808).
 /// </remarks>
-internal sealed class AllowedFiles(IReadOnlyList<string> folders) : IVaultFiles
+/// <param name="tlsCaKeyFile">The path of a file that is never read, or empty. That key would let its receiver become a server.</param>
+internal sealed class AllowedFiles(IReadOnlyList<string> folders, Func<string> tlsCaKeyFile) : IVaultFiles
 {
     /// <summary>Linux's limit for one path. It ends a loop of links.</summary>
     private const int LinksMax = 40;
@@ -56,13 +57,22 @@ internal sealed class AllowedFiles(IReadOnlyList<string> folders) : IVaultFiles
     private static bool IsWithin(string path, string? folder) =>
         folder is not null && (path + "/").StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
 
+    /// <summary>The setting may be a relative path, and the file system may ignore case.</summary>
+    private bool IsTlsCaKey(string real) => tlsCaKeyFile() is { Length: > 0 } key
+        && real.Equals(Resolve(Path.IsPathRooted(key) ? key : Path.Join(Path.GetFullPath("."), key)), StringComparison.OrdinalIgnoreCase);
+
     /// <returns>The path without links. A refusal does not reveal whether the file exists.</returns>
     private string Approve(string path)
     {
         var refusal = new VaultException($"{path} is not in a folder that connect.vault_credential_dirs of this server allows");
         try
         {
-            return Resolve(path) is { } real && folders.Any(folder => IsWithin(real, Resolve(folder))) ? real : throw refusal;
+            if (Resolve(path) is not { } real || !folders.Any(folder => IsWithin(real, Resolve(folder))))
+            {
+                throw refusal;
+            }
+
+            return IsTlsCaKey(real) ? throw new VaultException($"{path} is the tls.ca_key_file of this server") : real;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -69,7 +69,7 @@ internal sealed class VaultClients(CaStateCache states, MeshOptions mesh, TimePr
             Tls = settings.Tls,
             Timeout = RequestTimeout,
             TokenCheckInterval = TokenCheckInterval,
-            Files = new AllowedFiles(mesh.VaultCredentialDirs),
+            Files = new AllowedFiles(mesh.VaultCredentialDirs, mesh.TlsCaKeyFile),
             Proxy = mesh.VaultUseProxy ? new EnvironmentProxy(Environment.GetEnvironmentVariable) : null,
             CheckActiveServer = target => _addresses.FindRedirectError(settings, target),
         };

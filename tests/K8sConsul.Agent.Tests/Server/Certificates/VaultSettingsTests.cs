@@ -120,7 +120,7 @@ public sealed class VaultSettingsTests : IDisposable
         File.CreateSymbolicLink(In("allowed/out"), In("allowed-not"));
         File.CreateSymbolicLink(In("allowed/loop"), "loop");
         File.CreateSymbolicLink(In("alias"), "allowed");
-        var files = new AllowedFiles([In("alias/")]);
+        var files = new AllowedFiles([In("alias/")], static () => string.Empty);
 
         if (isAllowed)
         {
@@ -130,6 +130,22 @@ public sealed class VaultSettingsTests : IDisposable
         {
             Assert.Contains("vault_credential_dirs", Assert.Throws<VaultException>(() => files.ReadText(In(path))).Message);
         }
+    }
+
+    [Theory]
+    [InlineData("key", "key", false)]
+    [InlineData("key", "link", false)]
+    [InlineData("link", "./key", false)]
+    [InlineData("link", "key", true)]
+    public void The_key_of_the_TLS_CA_is_not_read_in_an_allowed_folder(string configured, string asked, bool isRelative)
+    {
+        File.WriteAllText(In("key"), "secret");
+        File.WriteAllText(In("token"), "content");
+        File.CreateSymbolicLink(In("link"), "key");
+        var files = new AllowedFiles([In(".")], () => isRelative ? Path.GetRelativePath(".", In(configured)) : In(configured));
+
+        Assert.Contains("tls.ca_key_file", Assert.Throws<VaultException>(() => files.ReadText(In(asked))).Message);
+        Assert.Equal("content", files.ReadText(In("token")));
     }
 
     [Theory]
