@@ -26,6 +26,7 @@ internal sealed class AuditEntry(AuditedRequest request, IReadOnlyList<AuditSink
     public void NoteResponse(ApiResponse response)
     {
         _token = response.Token;
+        Targets = request.Method == "PUT" ? Targets.WithCreated(request.Endpoint, response) : Targets;
         _result = request.Method is "PUT" or "DELETE" ? AuditOutcome.ResultOf(response) : null;
     }
 

@@ -1,3 +1,4 @@
+using K8sConsul.Api;
 using K8sConsul.Contracts.GoJson;
 using K8sConsul.Server.Joining;
 
@@ -15,6 +16,10 @@ internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitte
     /// <summary>The operations of the largest transaction, with its check of settings.</summary>
     public const int ItemsMax = 129;
 
+    /// <summary>Far more than a join token with many CAs.</summary>
+    private const int ResponseBytesMax = 1 << 20;
+
+    private const string JoinTokenKind = "join-token";
     private const string Register = "register";
     private const string Deregister = "deregister";
     private const string Set = "set";
@@ -56,6 +61,27 @@ internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitte
         return new AuditTargets(items, omitted);
     }
 
+    /// <summary>A new join token gets its ID from the server, and the events of its uses have only that ID.</summary>
+    public AuditTargets WithCreated(string path, ApiResponse response)
+    {
+        if (path != JoinPaths.Token || response.Status != 200 || !response.TryGetBody(ResponseBytesMax, out ReadOnlyMemory<byte> body))
+        {
+            return this;
+        }
+
+        try
+        {
+            GoJsonValue token = GoJsonParser.ParseRequest(body.Span);
+            string node = Items is [var asked] ? asked.Node : string.Empty;
+            return new AuditTargets([new(Set, JoinTokenKind, Text(token, "Role"), Text(token, "ID"), node)], 0);
+        }
+        catch (GoJsonException)
+        {
+            // The event still has what the request names.
+            return this;
+        }
+    }
+
     private static Func<GoJsonValue, IEnumerable<AuditTarget>>? ReaderOf(string path) => path switch
     {
         "/v1/txn" => OfTransaction,
@@ -73,8 +99,8 @@ internal sealed record AuditTargets(IReadOnlyList<AuditTarget> Items, int Omitte
         "/v1/acl/login" or "/v1/acl/oidc/callback" => static body => [new("login", "auth-method", Text(body, "AuthMethod"))],
         "/v1/query" => static body => [new(Set, "query", Text(body, "Name"))],
         "/v1/peering/token" or "/v1/peering/establish" => static body => [new(Set, "peering", Text(body, "PeerName"))],
-        JoinPaths.Token => static body => [new(Set, "join-token", Text(body, "Role"), Node: Text(body, "Replace", "Prefix"))],
-        JoinPaths.Enrol => static body => [new("join", "join-token", Text(body, "Role"), Text(body, "JoinTokenID"), Text(body, "Node"))],
+        JoinPaths.Token => static body => [new(Set, JoinTokenKind, Text(body, "Role"), Node: Text(body, "Replace", "Prefix"))],
+        JoinPaths.Enrol => static body => [new("join", JoinTokenKind, Text(body, "Role"), Text(body, "JoinTokenID"), Text(body, "Node"))],
         _ => null,
     };
 

@@ -289,7 +289,8 @@ public sealed class JoinExchangeTests : IAsyncDisposable
 
         JoinReply reply = await new Joiner("web-1").JoinAsync(token);
 
-        Assert.Contains("web-", (await trail.CompletionAsync(JoinPaths.Token)).ToJsonString(), StringComparison.Ordinal);
+        string creation = (await trail.CompletionAsync(JoinPaths.Token)).ToJsonString();
+        Assert.All([token.Id, "web-"], part => Assert.Contains(part, creation, StringComparison.Ordinal));
         string use = (await trail.CompletionAsync(JoinPaths.Enrol)).ToJsonString();
         Assert.All([token.Id, "web-1", State.Enrolment("web-1")!.AccessorId], part => Assert.Contains(part, use, StringComparison.Ordinal));
         string shown = trail.Text + (await CallAsync("GET", JoinPaths.Tokens)).Text;
