@@ -5,7 +5,6 @@ using K8sConsul.Go;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Joining.Wire;
 using K8sConsul.Server.Rpc;
-using K8sConsul.Timing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.Logging;
@@ -20,15 +19,10 @@ namespace K8sConsul.Server.Joining;
 internal sealed partial class JoinListener(CertificateSigner signer, JoinExchange exchange, TimeProvider time, ILogger<JoinListener> logger)
     : IRpcTls
 {
-    /// <summary>Of all callers together. Each admitted one may cost a write.</summary>
-    internal const int RequestsPerSecond = 20;
-
-    internal const int Burst = 100;
-
     /// <summary>It includes two waits for a leader, of <c>rpc_hold_timeout</c> each.</summary>
     internal static readonly TimeSpan ExchangeTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly RateLimiter _limiter = new(time);
+    private readonly JoinLimiter _limiter = new(time);
 
     public bool VerifiesRpcClients => signer.VerifiesRpcClients;
 
@@ -62,9 +56,10 @@ internal sealed partial class JoinListener(CertificateSigner signer, JoinExchang
         using var limit = new CancellationTokenSource(ExchangeTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, connection.ConnectionClosed);
         var sender = (IPEndPoint)connection.RemoteEndPoint!;
+        bool isAdmitted = _limiter.TryAdmit(sender.Address);
         try
         {
-            JoinRefusal? refusal = _limiter.TryTake(RequestsPerSecond, Burst)
+            JoinRefusal? refusal = isAdmitted
                 ? await exchange.FindClosureAsync(either.Token).ConfigureAwait(false)
                 : new JoinRefusal { Reason = "too many machines are joining", IsTemporary = true };
             await SendAsync(new JoinGreeting { Refusal = refusal }).ConfigureAwait(false);
@@ -72,7 +67,13 @@ internal sealed partial class JoinListener(CertificateSigner signer, JoinExchang
             {
                 Stream input = connection.Transport.Input.AsStream(leaveOpen: true);
                 JoinRequest request = await SigningProtocol.ReadAsync(input, JoinRequest.Parser, either.Token).ConfigureAwait(false);
-                await SendAsync(await exchange.AnswerAsync(request, sender, either.Token).ConfigureAwait(false)).ConfigureAwait(false);
+                JoinReply reply = await exchange.AnswerAsync(request, sender, either.Token).ConfigureAwait(false);
+                if (reply.Refusal is null)
+                {
+                    _limiter.Refund(sender.Address);
+                }
+
+                await SendAsync(reply).ConfigureAwait(false);
             }
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
@@ -81,7 +82,10 @@ internal sealed partial class JoinListener(CertificateSigner signer, JoinExchang
             string reason = failure is EndOfStreamException or OperationCanceledException
                 ? "the machine has closed the connection"
                 : GoNetError.Reason(failure);
-            LogBroken(sender, limit.IsCancellationRequested ? "i/o timeout" : reason);
+            if (isAdmitted)
+            {
+                LogBroken(sender, limit.IsCancellationRequested ? "i/o timeout" : reason);
+            }
         }
 
         // A machine that has its reply may close the connection before the write completes, so only the timeout cancels it.

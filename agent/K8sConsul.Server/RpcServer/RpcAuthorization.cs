@@ -68,7 +68,11 @@ internal sealed partial class RpcAuthorization(RpcHostOptions options, ILogger<R
 
     /// <summary>Whether the caller has the address of a server of this datacenter, and could take part in Raft.</summary>
     public static bool IsFromServer(RpcHostOptions host, ConnectionInfo connection) =>
-        connection.RemoteIpAddress is { } address && host.IsServer(address) && WhyNotServer(host, connection.ClientCertificate) is null;
+        connection.RemoteIpAddress is { } address && host.IsServer(address) && MayUseRaft(host, connection);
+
+    /// <summary>Whether the caller's certificate admits it to the methods of servers, from any address.</summary>
+    public static bool MayUseRaft(RpcHostOptions host, ConnectionInfo connection) =>
+        WhyNotServer(host, connection.ClientCertificate) is null;
 
     private static string? WhyNotServer(RpcHostOptions host, X509Certificate2? certificate)
     {

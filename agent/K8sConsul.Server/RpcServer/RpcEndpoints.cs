@@ -9,6 +9,7 @@ using K8sConsul.Mesh;
 using K8sConsul.Raft;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Identity;
+using K8sConsul.Server.Joining;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Replicas;
 using K8sConsul.Server.Rpc;
@@ -59,6 +60,9 @@ public sealed partial class RpcEndpoints(
 
     /// <summary>Whether the caller is a server. Only a server is believed when it says that it has audited a call.</summary>
     public Predicate<ConnectionInfo> IsFromServer { get; init; } = static _ => false;
+
+    /// <summary>Only a server may pass an enrolment on, because it has applied the rate limits and checked a server token.</summary>
+    public Predicate<ConnectionInfo> MayEnrol { get; init; } = static _ => false;
 
     public override async Task RaftBatches(IAsyncStreamReader<RaftBatch> requestStream, IServerStreamWriter<RaftAccepted> responseStream, ServerCallContext context)
     {
@@ -217,6 +221,11 @@ public sealed partial class RpcEndpoints(
     private async ValueTask<ApiResponse> InvokeAsync(ApiCall call, Stream? body, RequestMemory memory, ServerCallContext context)
     {
         ApiRequest request = ApiWire.FromCall(call, body);
+        if (request.Path == JoinPaths.Enrol && !MayEnrol(context.GetHttpContext().Connection))
+        {
+            return ApiResponse.Text(403, "only servers may pass on a request to join");
+        }
+
         request.Memory = memory;
         try
         {

@@ -1,9 +1,14 @@
+using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Tests.Support;
+using K8sConsul.Agent.Tls;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Joining;
 using K8sConsul.Server.Joining.Wire;
+using K8sConsul.Server.Rpc;
+using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Server.Tests.Support;
 using K8sConsul.State.Joining;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Tests.Joining;
 
@@ -84,16 +89,35 @@ public sealed class JoinClusterTests(IdleClock clock) : IAsyncDisposable
         var machine = new Joiner("a");
         int judged = 0;
 
-        // Each step of the clock admits one more.
+        // The steps of the clock admit some more.
         JoinReply limited;
         while ((limited = await machine.AskAsync(guess)).Refusal.Reason == EnrolmentRule.UnknownToken)
         {
-            Assert.InRange(++judged, 1, 2 * JoinListener.Burst);
+            Assert.InRange(++judged, 1, 2 * JoinLimiter.Burst);
         }
 
-        Assert.InRange(judged, JoinListener.Burst, 2 * JoinListener.Burst);
+        Assert.InRange(judged, JoinLimiter.FailureBurst, 2 * JoinLimiter.Burst);
         Assert.Equal(new JoinRefusal { Reason = "too many machines are joining", IsTemporary = true }, limited.Refusal);
         await clock.UntilAsync("the machine is admitted", async () => (await machine.AskAsync(token)).Refusal is null);
+    }
+
+    [Fact]
+    public async Task A_client_agent_cannot_ask_for_an_enrolment_past_the_rate_limit()
+    {
+        ServerAgent server = await FormAsync(1);
+        _authority.Issue("client.dc1.consul").Dispose();
+        string settings = $"""
+            data_dir = "{_authority.Folder}" bind_addr = "127.0.0.1" verify_server_hostname = true
+            ca_file = "{_authority.PathOf("ca.pem")}"
+            cert_file = "{_authority.PathOf("client.dc1.consul.pem")}" key_file = "{_authority.PathOf("client.dc1.consul-key.pem")}"
+            """;
+        RuntimeConfig config = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { HclFragments = [settings] }).Config!;
+        using var pool = new RpcPool(StoppedClock.Instance, new AgentTls(config.Tls), "dc1");
+
+        ApiReply reply = await pool.Client($"127.0.0.1:{server.RpcPort}")
+            .CallAsync(new ApiCall { Method = "POST", Path = JoinPaths.Enrol }).ResponseAsync.InTimeAsync();
+
+        Assert.Contains("only servers", reply.Body.ToStringUtf8(), StringComparison.Ordinal);
     }
 
     [Fact]
