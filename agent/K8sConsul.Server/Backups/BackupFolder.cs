@@ -21,7 +21,7 @@ internal sealed class BackupFolder(BackupOptions options, string backup, Func<st
     /// <summary>Has the name of the newest file that was copied, so that a restart neither repeats nor forgets a copy.</summary>
     private string CopyMarker => Path.Combine(options.Folder, $".{backup}.copied");
 
-    private SnapshotFiles Files => new(_store);
+    private SnapshotFiles Files => new(_store) { Create = static (path, how) => FileModes.Open(path, how, FileModes.OwnerOnly) };
 
     public string PathOf(DateTimeOffset taken) => Path.Combine(options.Folder, NameOf(taken));
 

@@ -20,8 +20,9 @@ public sealed record DiskSize(long TotalBytes, long FreeBytes)
             var drive = new DriveInfo(Path.GetFullPath(folder));
             return new DiskSize(drive.TotalSize, drive.AvailableFreeSpace);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {
+            // On Windows, DriveInfo refuses a UNC path as an argument.
             return Unknown;
         }
     }

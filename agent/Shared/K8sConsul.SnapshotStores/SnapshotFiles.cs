@@ -13,6 +13,9 @@ public sealed record VerifiedSnapshot(string File, long SizeBytes, ulong Index, 
 /// <summary>The snapshots in a store. Each is flushed and verified before it gets its name. The methods block on the disk.</summary>
 public sealed class SnapshotFiles(ISnapshotStore store)
 {
+    /// <summary>Creates a staged file. On Windows, the default gives it the access list of its folder.</summary>
+    public Func<string, FileStreamOptions, FileStream> Create { get; init; } = static (path, options) => new FileStream(path, options);
+
     /// <exception cref="InvalidDataException">It is not a complete archive.</exception>
     public static VerifiedSnapshot Verify(Stream archive, string name)
     {
@@ -59,7 +62,7 @@ public sealed class SnapshotFiles(ISnapshotStore store)
     ];
 
     /// <summary>A snapshot holds every token and key. An existing file is deleted first, because it would keep its mode.</summary>
-    private static FileStream CreateOwnerOnly(string path)
+    private FileStream CreateOwnerOnly(string path)
     {
         File.Delete(path);
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.None };
@@ -68,6 +71,6 @@ public sealed class SnapshotFiles(ISnapshotStore store)
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         }
 
-        return new FileStream(path, options);
+        return Create(path, options);
     }
 }

@@ -16,12 +16,13 @@ internal static class PrivateAccess
     ];
 
     /// <summary>The file has the list when it appears: a handle that somebody had opened before would keep its rights.</summary>
-    /// <param name="options">For writing.</param>
+    /// <param name="options">For writing, or for writing and reading.</param>
     public static FileStream Open(string path, FileStreamOptions options)
     {
         // This API refuses a size of 0, and 1 also means no buffer.
         int bufferSize = Math.Max(options.BufferSize, 1);
-        const FileSystemRights Rights = FileSystemRights.Write | FileSystemRights.ReadAttributes | FileSystemRights.Synchronize;
+        FileSystemRights reading = options.Access == FileAccess.ReadWrite ? FileSystemRights.Read : FileSystemRights.ReadAttributes;
+        FileSystemRights rights = FileSystemRights.Write | reading | FileSystemRights.Synchronize;
         FileMode mode = options.Mode == FileMode.Append ? FileMode.OpenOrCreate : options.Mode;
         if (mode == FileMode.Create)
         {
@@ -31,7 +32,7 @@ internal static class PrivateAccess
         }
 
         FileSecurity list = Restricted(new FileSecurity(), InheritanceFlags.None);
-        FileStream file = new FileInfo(path).Create(mode, Rights, options.Share, bufferSize, options.Options, list);
+        FileStream file = new FileInfo(path).Create(mode, rights, options.Share, bufferSize, options.Options, list);
         if (options.Mode == FileMode.Append)
         {
             file.Seek(0, SeekOrigin.End);
