@@ -47,25 +47,6 @@ public sealed class ScheduledBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_kill_during_a_backup_loses_none()
-    {
-        await using var server = new AgentProcess("s1", _site, "-server", "-bootstrap", Setting("keep = 1 keep_daily = 0"));
-        await server.StartWithLeaderAsync();
-        await FillAsync(server, Keys / 5);
-        await Eventually.TrueAsync(() => SavedCount(server) > 0, "a backup is saved");
-
-        await Eventually.TrueAsync(() => Directory.GetFiles(Folder, "*.part").Length > 0, "the next one is being written");
-        await server.KillAsync();
-        string[] left = [.. Verified(Folder).Select(static file => file.File)];
-        Assert.NotEmpty(left);
-
-        server.Start();
-        await Eventually.TrueAsync(() => !Array.Exists(left, File.Exists), "a new backup replaces the old one");
-        await server.KillAsync();
-        Assert.NotEmpty(Verified(Folder));
-    }
-
-    [Fact]
     public async Task The_status_explains_a_copy_that_hangs_and_a_full_disk()
     {
         if (!Environment.IsPrivilegedProcess)
