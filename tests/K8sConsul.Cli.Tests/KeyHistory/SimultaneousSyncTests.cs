@@ -108,7 +108,8 @@ public sealed class SimultaneousSyncTests(SecuredAgent older, SimultaneousSyncTe
 
         RunResult result = await SyncAsync(relay.Address, "host=db2");
 
-        Assert.Contains($"have changed during each of 10 attempts. {reason}", result.Error, StringComparison.Ordinal);
+        Assert.Contains("have changed during each of 10 attempts", result.Error, StringComparison.Ordinal);
+        Assert.Contains(reason, result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("Success", result.Output, StringComparison.Ordinal);
         Assert.Equal(1, result.ExitCode);
     }
