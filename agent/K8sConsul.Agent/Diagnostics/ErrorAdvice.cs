@@ -18,8 +18,9 @@ public static class ErrorAdvice
     public const string CheckWayToServers = "Run this again. If nothing changes, run it on another machine, and check the network "
         + "between this one and the servers: port 8300, and whether large packets pass (MTU).";
 
-    public const string ResetCopy = "Stop this agent, or it takes the other's place as soon as that one stops responding. Empty its data "
-        + "directory, give it a node name and a node ID of its own, and start it again.";
+    public const string ResetCopy = "Stop this agent, or it takes the other's place as soon as that one stops responding. If this machine "
+        + "is the copy, empty its data directory, and give it a node name and a node ID of its own. If it was only renamed, start it "
+        + "again after a minute.";
 
     /// <summary>Such an agent cannot verify the token of <c>consul reload</c> or <c>consul acl set-agent-token</c>.</summary>
     private const string ConfigureAgentToken =
@@ -66,8 +67,14 @@ public static class ErrorAdvice
             + "If it has one, check ca_file and the datacenter's name on all servers.";
 
     /// <param name="address">With a port.</param>
-    public static string CheckLargePackets(string address) => "Check whether the network drops large packets (MTU): "
-        + $"\"ping -M do -s 1472 {address[..Math.Max(0, address.LastIndexOf(':'))].Trim('[', ']')}\" must get replies if the MTU is 1500.";
+    public static string CheckLargePackets(string address)
+    {
+        string host = address[..Math.Max(0, address.LastIndexOf(':'))].Trim('[', ']');
+
+        // The header of IPv6 is 20 bytes longer.
+        string size = address.StartsWith('[') ? "1452" : "1472";
+        return $"Check whether the network drops large packets (MTU): \"ping -M do -s {size} {host}\" must get replies if the MTU is 1500.";
+    }
 
     /// <returns>Null unless the error of a read through an agent names its cause.</returns>
     public static string? ForRead(ErrorKind error) => error == ErrorKind.Relay ? CheckRelaySource : ForAgentTls(error);

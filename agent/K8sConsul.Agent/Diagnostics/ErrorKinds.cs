@@ -9,7 +9,7 @@ public static class ErrorKinds
     [
         .. JoinStates.All,
         ("part of wrong datacenter", ErrorKind.WrongDatacenter),
-        ("has conflicting node ID", ErrorKind.NodeIdTaken),
+        ("with this agent's ID", ErrorKind.NodeIdTaken),
         ("connects to the others from", ErrorKind.OtherAddress),
         ("no DNS token is set", ErrorKind.NoDnsToken),
         ("relaying to HashiCorp's Consul at", ErrorKind.Relay),

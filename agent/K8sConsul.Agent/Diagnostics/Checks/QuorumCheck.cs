@@ -197,7 +197,7 @@ internal static class QuorumCheck
         }
 
         // Gossip needs some seconds to notice a stop, but the port shows it at once.
-        bool hasStopped = ErrorKinds.Of(error) is ErrorKind.Refused or ErrorKind.Closed;
+        bool hasStopped = ErrorKinds.Of(error) == ErrorKind.Closed || error.Contains("connection refused", StringComparison.Ordinal);
 
         // A recovery would give up the data of servers that still run.
         string start = alive.Length < silent.Length ? " Start the other missing servers." : string.Empty;
@@ -260,16 +260,16 @@ internal static class QuorumCheck
                 $"{OpenInbound(server.Name)} If it is open, check whether the network loses packets.");
         }
 
-        // Without heartbeats, it would be a candidate. They are small, and have a connection of their own.
+        // Heartbeats are small, and have a connection of their own, so they may pass although entries do not.
         if (server.Lag > 0 && server.Age > Observations.AgeMax)
         {
             return new Problem(
                 "server-behind",
                 Severity.Degraded,
                 $"Server {server.Name} is behind the leader.",
-                $"It responds and gets the leader's heartbeats, but takes its log entries late or not at all. {lag}{age}",
+                $"It responds, but takes the leader's log entries late or not at all. {lag}{age}",
                 $"{ErrorAdvice.CheckLargePackets(server.Address)} Run that on the leader. If large packets pass and the lag does not "
-                + $"shrink, check the CPU and the disk of {server.Name}.");
+                + $"shrink, check that the leader reaches port 8300 of {server.Name}, and the CPU and the disk there.");
         }
 
         return new Problem(
@@ -419,7 +419,8 @@ internal static class QuorumCheck
 
         if (cluster.Kubernetes is not null)
         {
-            return new Problem("server-silent", Severity.Degraded, symptom, "Its pod does not run, or its node is unreachable.", AwaitPod);
+            string step = $"{AwaitPod} If it runs on a machine outside Kubernetes, start it there.";
+            return new Problem("server-silent", Severity.Degraded, symptom, "Its pod does not run, or its node is unreachable.", step);
         }
 
         if (ClientInPlaceOf(server, cluster) is { } client)
