@@ -224,7 +224,7 @@ internal static class StatusWriter
     private static Summary SummaryOf(Server withoutVote, ClusterState state)
     {
         const string Reason = "ServersNotReady";
-        if (withoutVote.Pod!.ReadyFor >= ServerPlan.LostAfter)
+        if (withoutVote.Pod!.ReadyFor >= ServerPlan.LostAfter && withoutVote.Peer!.StableFor >= ServerPlan.LostAfter)
         {
             string message = $"{withoutVote.Name} gets no vote; check read_replica in servers.config, and consul operator autopilot state";
             return new Summary("Degraded", Reason, message, DegradedBy: "ServersMissing");
