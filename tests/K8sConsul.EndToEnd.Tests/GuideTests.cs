@@ -37,8 +37,8 @@ public sealed class GuideTests
     {
         string[] withOwnTests =
         [
-            "api-gateway", "dotnet", "kubernetes-gateways", "mesh-kubernetes", "nomad", "production", "recovery", "resources",
-            "single-sign-on", "stopped-entry", "troubleshooting", "vault-templates",
+            "api-gateway", "dotnet", "kubernetes-gateways", "manual-setup", "mesh-kubernetes", "nomad", "production", "recovery",
+            "resources", "single-sign-on", "stopped-entry", "troubleshooting", "vault-templates",
         ];
         string[] withExamplesOnly = ["cni", "external-services", "mesh-troubleshooting"];
 
