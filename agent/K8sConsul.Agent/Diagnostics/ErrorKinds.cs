@@ -83,6 +83,10 @@ public static class ErrorKinds
         return ofPeers.Contains("crypt", StringComparison.Ordinal) ? ErrorKind.WrongGossipKey : ErrorKind.JoinFailed;
     }
 
+    /// <summary>Whether the peer's machine responds, but its process does not. A missing route says nothing about the process.</summary>
+    public static bool ShowsStop(string error) =>
+        Of(error) == ErrorKind.Closed || error.Contains("connection refused", StringComparison.Ordinal);
+
     public static ErrorKind Of(string error) =>
         Array.Find(_marks, mark => error.Contains(mark.Text, StringComparison.OrdinalIgnoreCase)).Kind;
 }

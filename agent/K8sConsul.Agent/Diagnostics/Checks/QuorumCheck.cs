@@ -197,7 +197,7 @@ internal static class QuorumCheck
         }
 
         // Gossip needs some seconds to notice a stop, but the port shows it at once.
-        bool hasStopped = ErrorKinds.Of(error) == ErrorKind.Closed || error.Contains("connection refused", StringComparison.Ordinal);
+        bool hasStopped = ErrorKinds.ShowsStop(error);
 
         // A recovery would give up the data of servers that still run.
         string start = alive.Length < silent.Length ? " Start the other missing servers." : string.Empty;
