@@ -64,7 +64,10 @@ public sealed class TokenAuthorizers(AclOptions options, StateStore store, strin
 
             TimeSpan? validFor = token is null ? Remote?.ValidFor(secret) : token.ExpirationTime - time.GetUtcNow();
             TimeSpan timeout = validFor is { } left ? AclCache.RecheckDelay(left) : Timeout.InfiniteTimeSpan;
-            await watches.Signalled.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // The caller can only cancel this loop after it has yielded, also if each watch has fired already.
+            await watches.Signalled.WaitAsync(timeout, time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         }
     }
 
