@@ -79,7 +79,9 @@ internal static partial class AclAnswerDifferences
     private static RunResult View(Transcript run)
     {
         string output = Comparable(run.Output);
-        return new RunResult(output.Length > 0 && run.Arguments.Contains("list") ? Sorted(output) : output, Comparable(run.Error), run.ExitCode);
+        output = output.Length > 0 && run.Arguments.Contains("list") ? Sorted(output) : output;
+        output = ServiceIdentities().Replace(output, static list => SortedLines(list.Value));
+        return new RunResult(output, Comparable(run.Error), run.ExitCode);
     }
 
     /// <summary>Without Raft's indexes, the time of day, hashes, IDs without a name, and the permission that a refusal names.</summary>
@@ -93,6 +95,16 @@ internal static partial class AclAnswerDifferences
         text = UnnamedId().Replace(text, "{id}");
         return Missing().Replace(text, "Permission denied");
     }
+
+    private static string SortedLines(string text) =>
+        string.Join('\n', text.Split('\n').Select(static line => line.TrimEnd(',')).Order(StringComparer.Ordinal));
+
+    /// <summary>Consul sorts them, and we keep the order of the write, which Terraform compares.</summary>
+    [GeneratedRegex(
+        """(?<=Service Identities:\n)(   .*\n)+|(?<=\n(?<indent> +)"ServiceIdentities": \[\n)(\k<indent> .*\n)+""",
+        RegexOptions.ExplicitCapture,
+        60_000)]
+    private static partial Regex ServiceIdentities();
 
     /// <summary>Agents list records by IDs that they have made up.</summary>
     private static string Sorted(string list)
