@@ -98,7 +98,7 @@ public sealed class StateFootprintTests
         return [new KvRetentionCommand(rule, IsDeletion: false), new KvCommand(KvVerb.Set, entry) { Stamp = new(default, author) }];
     }
 
-    /// <summary>Its instance, that of its sidecar, and its token. docs/reference/memory.md quotes what they take.</summary>
+    /// <summary>Its instance, that of its sidecar, and its token. Api/Memory/README.md quotes what they take.</summary>
     private static StateCommand[] Pod(int i)
     {
         string node = $"ip-10-0-{i / 30 / 250}-{i / 30 % 250}.eu-west-1.compute.internal";
