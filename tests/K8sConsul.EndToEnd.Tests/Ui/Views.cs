@@ -10,8 +10,8 @@ internal static class Views
 {
     private const int NarrowWidth = 360;
 
-    /// <summary>The views of which the manual has a picture.</summary>
-    private static readonly string[] _inManual = ["services", "traffic", "no-quorum"];
+    /// <summary>The views of which the manual has a picture. Those in the README are taken by hand, of a mesh with traffic.</summary>
+    private static readonly string[] _inManual = ["traffic", "no-quorum"];
 
     private static readonly string[] _serious = ["serious", "critical"];
 
