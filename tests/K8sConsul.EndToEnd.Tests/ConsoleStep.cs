@@ -9,7 +9,7 @@ internal sealed record ConsoleStep(string Command, string Output)
 
     public static IReadOnlyList<ConsoleStep> Parse(string transcript) => [.. ("\n" + transcript).Split("\n$ ")[1..].Select(ParseStep)];
 
-    /// <summary>Runs the command once, as a reader does. Where a reader has to wait, the page's command must do the waiting.</summary>
+    /// <summary>Runs the command once, as a reader does. A page states its waits as <see cref="HiddenWaits"/>.</summary>
     /// <param name="logs">What to show beside a failure.</param>
     public async Task ExpectAsync(Shell shell, Func<string> logs)
     {

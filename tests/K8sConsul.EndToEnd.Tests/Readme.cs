@@ -33,11 +33,13 @@ internal static partial class Readme
     public static IReadOnlyList<string> NamedCommands { get; } =
         [.. _pages.SelectMany(page => Span().Matches(Fence().Replace(Text(page), string.Empty))).Select(span => span.Groups["command"].Value).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>The text of each fenced block of a language.</summary>
+    /// <summary>The text of each fenced block of a language, with its <see cref="HiddenWaits"/>.</summary>
     public static IEnumerable<string> BlocksOf(string page, string language) => BlocksIn(Text(page), language);
 
     public static IEnumerable<string> BlocksIn(string text, string language) =>
-        Fence().Matches(text).Where(block => block.Groups["language"].Value == language).Select(block => block.Groups["lines"].Value);
+        Fence().Matches(HiddenWaits.Expand(text))
+            .Where(block => block.Groups["language"].Value == language)
+            .Select(block => block.Groups["lines"].Value);
 
     private static IEnumerable<string> CommandsOf(string page) =>
         BlocksOf(page, "sh").SelectMany(lines => lines.Split('\n', StringSplitOptions.RemoveEmptyEntries));

@@ -170,11 +170,11 @@ public sealed class DebianPackageTests
     }
 
     /// <summary>
-    /// Types each block once. Its first line says where it runs. A block of type console is a command and its output.
+    /// Types each block once. Its first line says where it runs. A block of type console has commands and their output.
     /// </summary>
     private static async Task FollowAsync(Machines machines, string steps)
     {
-        string[] pieces = steps.Split("```");
+        string[] pieces = HiddenWaits.Expand(steps).Split("```");
         foreach (string[] block in pieces.Where((_, index) => index % 2 == 1).Select(piece => piece.Split('\n', 3)))
         {
             string[] names = block[1]["# On ".Length..] switch
@@ -187,8 +187,10 @@ public sealed class DebianPackageTests
             {
                 if (block[0] == "console")
                 {
-                    string[] session = block[2]["$ ".Length..].Split('\n', 2);
-                    Assert.Equal(session[1], await machines.RunAsync(name, session[0]));
+                    foreach (ConsoleStep step in ConsoleStep.Parse(block[2]))
+                    {
+                        Assert.Equal(step.Output, (await machines.RunAsync(name, step.Command)).Trim());
+                    }
                 }
                 else
                 {
