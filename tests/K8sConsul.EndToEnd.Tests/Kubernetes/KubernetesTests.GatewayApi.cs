@@ -69,7 +69,7 @@ public sealed partial class KubernetesTests
             await _cluster.RunAsync($"cat >{file.Split('\n')[0][2..]} <<'END'\n{file}END");
         }
 
-        string[] blocks = [Readme.BlocksOf(MeshGuide, "console").First(), .. Readme.BlocksOf(GatewayGuide, "console")];
+        string[] blocks = [.. Readme.BlocksOf(MeshGuide, "console").Take(2), .. Readme.BlocksOf(GatewayGuide, "console")];
         string variable = "";
         foreach (ConsoleStep step in ConsoleStep.Parse(string.Concat(blocks)))
         {
