@@ -37,6 +37,9 @@ internal static class MeshResponses
     {
         switch (tree)
         {
+            case string text:
+                json.String(text);
+                break;
             case IReadOnlyDictionary<string, object?> map:
                 json.BeginObject();
                 foreach ((string key, object? value) in map)
@@ -63,7 +66,7 @@ internal static class MeshResponses
                 json.Number(number);
                 break;
             default:
-                json.String((string?)tree);
+                json.Null();
                 break;
         }
     }

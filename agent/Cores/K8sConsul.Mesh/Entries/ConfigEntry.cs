@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using K8sConsul.Mesh.Rules;
+using K8sConsul.Mesh.Serialization;
 
 namespace K8sConsul.Mesh;
 
@@ -30,6 +31,7 @@ public abstract record ConfigEntry : IVersioned
     /// <summary>Compares all fields except the indexes. Record equality would compare lists by reference.</summary>
     public bool HasSameContent(ConfigEntry? other) =>
         other is not null
+        && !HasListOfOtherLength(other)
         && MeshJson.Serialize(this).AsSpan().SequenceEqual(
             MeshJson.Serialize(other with { CreateIndex = CreateIndex, ModifyIndex = ModifyIndex }));
 
@@ -48,4 +50,13 @@ public abstract record ConfigEntry : IVersioned
 
     private protected IEnumerable<string> OtherServices(IEnumerable<string?> names) =>
         names.OfType<string>().Where(name => name.Length > 0 && name != Name).Distinct(StringComparer.Ordinal);
+
+    /// <summary>Most changes of a long entry add or remove an item, which shows without encoding both entries.</summary>
+    private bool HasListOfOtherLength(ConfigEntry other) =>
+        this is IMeshRecord own && other is IMeshRecord others && own.Fields().Zip(others.Fields(), DifferInLength).Contains(value: true);
+
+    private static bool DifferInLength(OutputField left, OutputField right) =>
+        left.Name == right.Name
+        && (left.Value, right.Value) is (IReadOnlyList<object?> first, IReadOnlyList<object?> second)
+        && first.Count != second.Count;
 }

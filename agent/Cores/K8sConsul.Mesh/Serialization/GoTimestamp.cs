@@ -8,8 +8,9 @@ internal static class GoTimestamp
 {
     private const int Length = 15;
 
+    /// <summary>The fraction has no trailing zeros. A custom pattern would do that too, but is several times slower.</summary>
     public static string Format(DateTimeOffset time) =>
-        time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
+        string.Concat(time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture).AsSpan(..^1).TrimEnd('0').TrimEnd('.'), "Z");
 
     public static bool TryParse(string text, out DateTimeOffset time)
     {

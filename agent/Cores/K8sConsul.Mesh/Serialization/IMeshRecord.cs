@@ -1,3 +1,5 @@
+using System.Collections.ObjectModel;
+
 namespace K8sConsul.Mesh.Serialization;
 
 /// <summary>Implemented by generated code: see <see cref="MeshRecordAttribute"/>.</summary>
@@ -30,8 +32,9 @@ public readonly record struct OutputField(string Name, object? Value, bool Alway
     /// <summary>Whether the stored form of the record contains the field.</summary>
     public bool IsStored => Keeps(MeshTree.Encode(Value, stored: true));
 
-    public static IReadOnlyDictionary<string, object?>? Map<T>(IReadOnlyDictionary<string, T>? map) =>
-        map?.ToDictionary(static pair => pair.Key, static pair => (object?)pair.Value, StringComparer.Ordinal);
+    public static IReadOnlyDictionary<string, object?>? Map<T>(IReadOnlyDictionary<string, T>? map) => map is { Count: 0 }
+        ? ReadOnlyDictionary<string, object?>.Empty
+        : map?.ToDictionary(static pair => pair.Key, static pair => (object?)pair.Value, StringComparer.Ordinal);
 
     /// <param name="tree">The encoded <see cref="Value"/>.</param>
     internal bool Keeps(object? tree) => KeepEmpty ? tree is not null : !MeshTree.IsZero(tree);

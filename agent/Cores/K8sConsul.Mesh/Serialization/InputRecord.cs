@@ -5,17 +5,23 @@ public sealed class InputRecord
 {
     private const string EnterpriseOnly = ": it is a Consul Enterprise feature";
 
-    private readonly Dictionary<string, KeyValuePair<string, object?>> _unread = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, KeyValuePair<string, object?>> _unread;
     private readonly string _prefix;
     private readonly DecodeErrors _errors;
+
+    /// <summary>A bit for the length of each key. Most fields are absent, and this spares hashing their names.</summary>
+    private readonly ulong _keyLengths;
 
     internal InputRecord(IEnumerable<KeyValuePair<string, object?>> members, string path, DecodeErrors errors)
     {
         _prefix = path.Length == 0 ? path : path + ".";
         _errors = errors;
+        _unread = new(members.TryGetNonEnumeratedCount(out int count) ? count : 0, StringComparer.OrdinalIgnoreCase);
         foreach (KeyValuePair<string, object?> member in members)
         {
-            if (!_unread.TryAdd(member.Key.Replace("_", string.Empty, StringComparison.Ordinal), member))
+            string key = member.Key.Replace("_", string.Empty, StringComparison.Ordinal);
+            _keyLengths |= LengthBit(key);
+            if (!_unread.TryAdd(key, member))
             {
                 errors.BadKey(_prefix + member.Key, ": it is given more than once");
             }
@@ -26,9 +32,9 @@ public sealed class InputRecord
 
     public InputValue Field(string name, string? alias = null)
     {
-        if (!_unread.Remove(name, out KeyValuePair<string, object?> member) && alias is not null)
+        if (!TryTake(name, out KeyValuePair<string, object?> member) && alias is not null)
         {
-            _unread.Remove(alias, out member);
+            TryTake(alias, out member);
         }
 
         return new InputValue(member.Value, member.Value is null ? name : _prefix + name, _errors);
@@ -52,6 +58,14 @@ public sealed class InputRecord
     }
 
     internal Dictionary<string, object?> Unread() => new(_unread.Values, StringComparer.Ordinal);
+
+    private static ulong LengthBit(string key) => 1UL << (key.Length % 64);
+
+    private bool TryTake(string name, out KeyValuePair<string, object?> member)
+    {
+        member = default;
+        return _unread.Count > 0 && (_keyLengths & LengthBit(name)) != 0 && _unread.Remove(name, out member);
+    }
 
     private void RefuseUnread(string[] enterpriseKeys)
     {

@@ -81,6 +81,9 @@ public static class MeshJson
     {
         switch (tree)
         {
+            case string text:
+                writer.WriteStringValue(text);
+                break;
             case IReadOnlyDictionary<string, object?> map:
                 writer.WriteStartObject();
                 foreach ((string key, object? value) in map)
@@ -113,7 +116,7 @@ public static class MeshJson
                 writer.WriteNumberValue(number);
                 break;
             default:
-                writer.WriteStringValue((string?)tree);
+                writer.WriteNullValue();
                 break;
         }
     }

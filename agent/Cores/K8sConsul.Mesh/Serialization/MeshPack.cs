@@ -100,8 +100,11 @@ public static class MeshPack
 
     private static Dictionary<string, object?> ReadMap(ref MsgPackReader reader, int depth)
     {
-        var map = new Dictionary<string, object?>(StringComparer.Ordinal);
-        for (int left = reader.ReadMapHeader(); left > 0; left--)
+        // The count comes from the input, so it only decides about the room for an ordinary record.
+        const int CapacityMax = 16;
+        int count = reader.ReadMapHeader();
+        var map = new Dictionary<string, object?>(Math.Min(count, CapacityMax), StringComparer.Ordinal);
+        for (int left = count; left > 0; left--)
         {
             map[reader.ReadText()] = ReadTree(ref reader, depth + 1);
         }
@@ -124,6 +127,9 @@ public static class MeshPack
     {
         switch (tree)
         {
+            case string text:
+                writer.WriteText(text);
+                break;
             case IReadOnlyDictionary<string, object?> map:
                 writer.WriteMapHeader(map.Count);
                 foreach ((string key, object? value) in map)
@@ -140,9 +146,6 @@ public static class MeshPack
                     WriteTree(writer, item);
                 }
 
-                break;
-            case string text:
-                writer.WriteText(text);
                 break;
             case byte[] bytes:
                 writer.WriteRaw(bytes);

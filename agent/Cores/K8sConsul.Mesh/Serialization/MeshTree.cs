@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.ObjectModel;
 using K8sConsul.Go;
 using K8sConsul.Mesh.Serialization;
 
@@ -50,30 +51,57 @@ public static class MeshTree
     {
         null or string or bool or long or ulong or double => value,
         int number => (long)number,
-        byte[] when stored => value,
-        byte[] bytes => GoTimestamp.TryDecode(bytes, out DateTimeOffset time) ? GoTimestamp.Format(time) : Convert.ToBase64String(bytes),
         TimeSpan duration => GoDuration.FromTimeSpan(duration).Nanoseconds,
         DateTimeOffset time => stored ? GoTimestamp.Encode(time) : GoTimestamp.Format(time),
         IMeshRecord record => EncodeRecord(record, stored),
-        IReadOnlyDictionary<string, object?> map => new OrderedDictionary<string, object?>(
-            map.OrderBy(static pair => pair.Key, StringComparer.Ordinal)
-                .Select(pair => KeyValuePair.Create(pair.Key, Encode(pair.Value, stored))),
-            StringComparer.Ordinal),
-        IEnumerable items => items.Cast<object?>().Select(item => Encode(item, stored)).ToArray(),
+        IReadOnlyDictionary<string, object?> map => EncodeMap(map, stored),
+        byte[] when stored => value,
+        byte[] bytes => GoTimestamp.TryDecode(bytes, out DateTimeOffset time) ? GoTimestamp.Format(time) : Convert.ToBase64String(bytes),
+        IList items => EncodeList(items, stored),
+        IEnumerable items => EncodeList(items.Cast<object?>().ToArray(), stored),
         _ => throw new ArgumentException($"{value.GetType()} is neither a mesh record nor a tree", nameof(value)),
     };
 
     internal static bool IsZero(object? tree) => tree is null or "" or false or 0L or 0UL or 0d or ICollection { Count: 0 };
 
+    /// <summary>Most maps and lists of a record are empty, and those allocate nothing.</summary>
+    private static IReadOnlyDictionary<string, object?> EncodeMap(IReadOnlyDictionary<string, object?> map, bool stored)
+    {
+        if (map.Count == 0)
+        {
+            return ReadOnlyDictionary<string, object?>.Empty;
+        }
+
+        var members = new OrderedDictionary<string, object?>(map.Count, StringComparer.Ordinal);
+        foreach ((string key, object? value) in map.OrderBy(static pair => pair.Key, StringComparer.Ordinal))
+        {
+            members.Add(key, Encode(value, stored));
+        }
+
+        return members;
+    }
+
+    private static object?[] EncodeList(IList items, bool stored)
+    {
+        object?[] trees = items.Count == 0 ? [] : new object?[items.Count];
+        for (int i = 0; i < trees.Length; i++)
+        {
+            trees[i] = Encode(items[i], stored);
+        }
+
+        return trees;
+    }
+
     private static OrderedDictionary<string, object?> EncodeRecord(IMeshRecord record, bool stored)
     {
-        var members = new OrderedDictionary<string, object?>(StringComparer.Ordinal);
+        OutputField[] fields = record.Fields();
+        var members = new OrderedDictionary<string, object?>(fields.Length, StringComparer.Ordinal);
         if (record is ConfigEntry entry)
         {
             members["Kind"] = entry.Kind;
         }
 
-        foreach (OutputField field in record.Fields())
+        foreach (OutputField field in fields)
         {
             object? tree = Encode(field.Value, stored);
             if (field.Keeps(tree))
