@@ -28,9 +28,9 @@ internal sealed class AuthorizeEndpoint(Func<RuntimeConfig> config, ProxyInputSo
         (string target, string caller) = Decode(request);
         request.Authorizer.Demand(AclAccess.Write, AclResource.Service, target);
         var query = new ProxyQuery(target) { DefaultPolicy = config().Mesh.DefaultIntentionPolicy };
-        ProxyInput input = (await source.ReadAsync(request, query, known: null, cancellationToken).ConfigureAwait(false)).Intentions;
-        IEnumerable<Intention> intentions = input.Entries.Cast<ServiceIntentionsEntry>().SelectMany(static entry => entry.ToIntentions());
-        IntentionDecision decision = new IntentionSet(target, intentions, input.AllowsByDefault).For(caller).Connection;
+        ProxyInput input = await source.ReadIntentionsAsync(request, query, caller, cancellationToken).ConfigureAwait(false);
+        IEnumerable<ServiceIntentionsEntry> entries = input.Entries.Cast<ServiceIntentionsEntry>();
+        IntentionDecision decision = IntentionSet.Find(target, entries, input.AllowsByDefault, caller).Connection;
         return ApiResponse.Json(request, json =>
         {
             json.BeginObject();

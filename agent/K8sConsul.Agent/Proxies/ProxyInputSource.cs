@@ -50,6 +50,19 @@ internal sealed class ProxyInputSource(ViewStore? views, IClusterApi cluster, Ti
         }
     }
 
+    /// <summary>Reads the intentions for one caller. A view has those of all callers, but a server sends only this one's.</summary>
+    /// <exception cref="ApiRefusedException">There is no view, and no server provides the inputs.</exception>
+    public async Task<ProxyInput> ReadIntentionsAsync(
+        ApiRequest request, ProxyQuery query, string caller, CancellationToken cancellationToken)
+    {
+        View<ProxyInput>? view = views?.Open(MeshTopics.ProxyInputs, query.ToParameters().Encode(), request.Token);
+        await WaitForSnapshotAsync(view, cancellationToken).ConfigureAwait(false);
+        ProxyInputs? inputs = Read(view) is ({ } snapshot, _)
+            ? new ProxyInputs(query, snapshot.Index, snapshot.Records)
+            : await ForwardAsync(request, query with { Caller = caller }, known: null, cancellationToken).ConfigureAwait(false);
+        return inputs!.Intentions;
+    }
+
     /// <returns>Null after a wait, when the views must be read again.</returns>
     private async Task<ProxyInputs?> TryReadAsync(
         ApiRequest request, ProxyQuery query, ProxyInputs? known, DirectoryNeed need, CancellationToken cancellationToken)

@@ -111,12 +111,13 @@ internal sealed class IntentionReadEndpoints(StateReader reader, bool allowsByDe
         }
 
         request.Authorizer.Demand(AclAccess.Read, AclResource.Service, key.Destination);
-        var intentions = new IntentionSet(key.Destination, reader.Current.IntentionsTo(key.Destination).Intentions, allowsByDefault);
+        IReadOnlyList<ServiceIntentionsEntry> entries = reader.Current.IntentionEntriesTo(key.Destination);
+        SourceRules rules = IntentionSet.Find(key.Destination, entries, allowsByDefault, key.Source, key.Peer);
         return new(ApiResponse.Json(request, json =>
         {
             json.BeginObject();
             json.Name("Allowed"u8);
-            json.Bool(intentions.For(key.Source, key.Peer).Connection.Allowed);
+            json.Bool(rules.Connection.Allowed);
             if (request.Query.Has("explain"))
             {
                 json.Name("DefaultAllow"u8);

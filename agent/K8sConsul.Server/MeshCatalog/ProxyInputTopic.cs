@@ -42,6 +42,14 @@ internal sealed class ProxyInputTopic(MeshOptions options, TimeProvider time, IL
         IConfigEntries entries = state.ConfigEntryView(watches);
         string service = query.Service;
         bool allowsByDefault = query.DefaultPolicy.Length == 0 ? options.AllowsByDefault : query.DefaultPolicy == "allow";
+        IReadOnlyList<ServiceIntentionsEntry> intentionEntries = state.IntentionEntriesTo(service, watches);
+        var intentions = new ProxyInput(ProxyInput.Intentions, service, intentionEntries) { AllowsByDefault = allowsByDefault };
+        if (query.Caller.Length > 0)
+        {
+            ConfigEntry[] narrowed = [.. intentionEntries.Select(entry => entry.OnlyFor(query.Caller))];
+            return (state.MeshIndex(), [ForReader(intentions with { Entries = narrowed })]);
+        }
+
         ConfigEntry?[] settings =
         [
             entries.ProxyDefaults(),
@@ -69,11 +77,6 @@ internal sealed class ProxyInputTopic(MeshOptions options, TimeProvider time, IL
         IEnumerable<ProxyInput> peered = excluded is null ? [] : UpstreamInputs.LeadingToPeers(excluded, state, watches);
         (ulong peersIndex, IReadOnlyList<ProxyInput> peers) = _peers.Of(query, upstreams.Concat(peered), links, state, watches);
 
-        ProxyInput intentions = new(ProxyInput.Intentions, service, state.IntentionEntriesTo(service, watches))
-        {
-            AllowsByDefault = allowsByDefault,
-        };
-
         // The kinds are in the order of their keys.
         IEnumerable<ProxyInput> inputs =
         [
@@ -88,8 +91,9 @@ internal sealed class ProxyInputTopic(MeshOptions options, TimeProvider time, IL
             .. upstreams,
         ];
         ulong index = Math.Max(state.MeshIndex(), Math.Max(peersIndex, linksIndex));
-        inputs = inputs.Select(input => JwtInputs.Guarded(input, query, allowsByDefault, entries).For(query.Format, _downgrader));
-        return (index, [.. inputs]);
+        return (index, [.. inputs.Select(ForReader)]);
+
+        ProxyInput ForReader(ProxyInput input) => JwtInputs.Guarded(input, query, allowsByDefault, entries).For(query.Format, _downgrader);
     }
 
     protected override (ulong Index, IReadOnlyList<ProxyInput> Records) Read(StateSnapshot state, string subject, WatchSet watches) =>

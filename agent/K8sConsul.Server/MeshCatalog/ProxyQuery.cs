@@ -15,6 +15,8 @@ public sealed record ProxyQuery(string Service)
 
     private const string DirectoryParameter = "directory";
 
+    private const string CallerParameter = "caller";
+
     /// <summary>One of <see cref="ServiceKinds"/>. Each kind of gateway has inputs of its own.</summary>
     public string Kind { get; init; } = ServiceKinds.Sidecar;
 
@@ -35,6 +37,9 @@ public sealed record ProxyQuery(string Service)
     /// <summary>The result may refer to <see cref="MeshTopics.Directory"/> in place of a list. Servers before 2.3 ignore this.</summary>
     public bool UsesDirectory { get; init; }
 
+    /// <summary>If set, the result is only the intentions that can apply to this caller. Servers before 2.5 ignore this.</summary>
+    public string Caller { get; init; } = string.Empty;
+
     public static ProxyQuery Of(string service, ServiceRecord proxy) => new(service)
     {
         Kind = proxy.Kind,
@@ -52,6 +57,7 @@ public sealed record ProxyQuery(string Service)
         new("default", DefaultPolicy),
         new(FormatVersions.Parameter, Format.ToNumber()),
         .. UsesDirectory ? [KeyValuePair.Create(DirectoryParameter, "1")] : Array.Empty<KeyValuePair<string, string>>(),
+        .. Caller.Length > 0 ? [KeyValuePair.Create(CallerParameter, Caller)] : Array.Empty<KeyValuePair<string, string>>(),
         .. Upstreams.Select(static name => KeyValuePair.Create("u", name)),
         .. Peers.Select(static name => KeyValuePair.Create("p", name)),
     ]);
@@ -63,6 +69,7 @@ public sealed record ProxyQuery(string Service)
         DefaultPolicy = parameters["default"],
         Format = FormatVersions.Negotiate(parameters[FormatVersions.Parameter]),
         UsesDirectory = parameters[DirectoryParameter] == "1",
+        Caller = parameters[CallerParameter],
         Upstreams = [.. parameters.All("u")],
         Peers = [.. parameters.All("p")],
     };

@@ -191,14 +191,6 @@ internal sealed class UpstreamInputs
             .OrderBy(static input => input.Key, StringComparer.Ordinal),
     ];
 
-    /// <summary>Compiles only the sources that can apply to this caller, because a destination can have thousands.</summary>
-    private static bool Allows(string source, string destination, IReadOnlyList<ServiceIntentionsEntry> entries, bool allowsByDefault)
-    {
-        IEnumerable<Intention> intentions = entries
-            .Select(entry => entry with { Sources = [.. entry.Sources.Where(own => own.Name == source || own.Name == MeshNames.Wildcard)] })
-            .SelectMany(static entry => entry.ToIntentions())
-            .Order(Intention.ByPrecedence);
-        return new IntentionSet(destination, intentions, allowsByDefault).For(source)
-            is { HasPermissions: true } or { Connection.Allowed: true };
-    }
+    private static bool Allows(string source, string destination, IReadOnlyList<ServiceIntentionsEntry> entries, bool allowsByDefault) =>
+        IntentionSet.Find(destination, entries, allowsByDefault, source) is { HasPermissions: true } or { Connection.Allowed: true };
 }

@@ -48,12 +48,12 @@ internal sealed class TopologyEndpoints(StateReader reader, string datacenter, M
             view =>
             {
                 HashSet<string> linked = [.. view.Whole.GatewayServices(gateway).Services.Select(static link => link.Service)];
+                if (linked.Count > 0)
+                {
+                    linked.Add(MeshNames.Wildcard);
+                }
 
-                // A destination that is none of the services can only match as a wildcard, so any one of them decides.
-                IEnumerable<Intention> intentions = view.Whole.Intentions().Intentions.Where(intention =>
-                    linked.Count > 0
-                    && intention.MatchesDestination(linked.TryGetValue(intention.DestinationName, out string? own) ? own : linked.First()));
-                return MeshResponses.ListOf(request, intentions, request.Authorizer.MayRead, filter: null);
+                return MeshResponses.ListOf(request, view.Whole.IntentionsOf(linked), request.Authorizer.MayRead, filter: null);
             },
             cancellationToken);
     }

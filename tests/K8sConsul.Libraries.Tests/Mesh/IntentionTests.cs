@@ -22,6 +22,62 @@ public sealed class IntentionTests
         }
     }
 
+    /// <summary>Imported entries may have duplicates, other namespaces, and peers in any spelling.</summary>
+    [Fact]
+    public void Selecting_the_sources_of_a_caller_decides_as_compiling_all_of_them_does()
+    {
+        var random = new Random(1);
+        for (int round = 0; round < 2000; round++)
+        {
+            ServiceIntentionsEntry[] entries = [RandomEntry("db"), RandomEntry("*")];
+            (string caller, string peer) = (random.Pick("web", "Web", "*", "unnamed"), random.Pick("", "", "p", "P", "q"));
+            bool defaultAllow = random.Pick(true, false);
+            IEnumerable<Intention> all = entries.SelectMany(entry => entry.ToIntentions()).Order(Intention.ByPrecedence);
+
+            IntentionDecision expected = new IntentionSet("db", all, defaultAllow).For(caller, peer).Connection;
+            IntentionDecision actual = IntentionSet.Find("db", entries, defaultAllow, caller, peer).Connection;
+
+            Assert.Equal((expected.Allowed, expected.Intention), (actual.Allowed, actual.Intention));
+        }
+
+        ServiceIntentionsEntry RandomEntry(string name) => new()
+        {
+            Name = name,
+            Sources =
+            [
+                .. Enumerable.Range(0, random.Next(6)).Select(_ => new IntentionSource
+                {
+                    Name = random.Pick("web", "Web", "api", "*"),
+                    Peer = random.Pick("", "", "p", "P"),
+                    Namespace = random.Pick("", "", "*", "team"),
+                    Action = random.Pick(Intention.Allow, Intention.Deny),
+                }),
+            ],
+        };
+    }
+
+    [Fact]
+    public void A_source_is_hashed_once_and_a_changed_copy_has_another_hash()
+    {
+        var entry = (ServiceIntentionsEntry)Entry("service-intentions db 'Sources':[{'Name':'web','Action':'allow','LegacyID':'1'}]");
+        string hash = entry.ToIntentions().Single().Hash;
+
+        Assert.Same(hash, ((ServiceIntentionsEntry)entry.Normalize()).OnlyFor("web").ToIntentions().Single().Hash);
+        Assert.NotEqual(hash, Intention.Of(entry, entry.Sources[0] with { Action = Intention.Deny }).Hash);
+    }
+
+    [Theory]
+    [InlineData("2020-10-10T10:10:00Z")]
+    [InlineData("2020-10-10T10:10:10.1Z")]
+    [InlineData("2020-10-10T00:00:00.0000001Z")]
+    [InlineData("0001-01-01T00:00:00Z")]
+    public void A_time_has_no_trailing_zeros(string time)
+    {
+        string member = $"'CreatedAt':'{time}'";
+
+        Assert.Contains(member, Text(MeshJson.Parse<Intention>(Json("{" + member + "}"))), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("'PathPrefix':'/api'", "GET /apix", true)]
     [InlineData("'PathPrefix':'/api'", "GET /API", false)]

@@ -18,6 +18,12 @@ public sealed partial record ServiceIntentionsEntry : ConfigEntry
 
     public IEnumerable<Intention> ToIntentions() => Sources.Select(source => Intention.Of(this, source));
 
+    /// <summary>The entry with only some of its sources. A destination can have thousands, so a read selects before it converts.</summary>
+    public ServiceIntentionsEntry Only(Func<IntentionSource, bool> isWanted) => this with { Sources = [.. Sources.Where(isWanted)] };
+
+    /// <summary>The entry with the sources that can apply to a caller with this name, in any cluster.</summary>
+    public ServiceIntentionsEntry OnlyFor(string caller) => Only(source => source.Name == caller || source.Name == MeshNames.Wildcard);
+
     /// <summary>The entry as a direct write stores it: its sources can no longer be addressed by ID.</summary>
     public ServiceIntentionsEntry WithoutLegacyIds() => this with
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using K8sConsul.Mesh.Rules;
 
@@ -5,6 +6,9 @@ namespace K8sConsul.Mesh;
 
 public sealed partial record Intention
 {
+    /// <summary>Sources are immutable, so a hash lasts as long as its source. A field would be copied by <c>with</c>.</summary>
+    private static readonly ConditionalWeakTable<IntentionSource, string> _hashes = [];
+
     /// <summary>The order of evaluation and of lists: highest precedence first, then by names.</summary>
     public static IComparer<Intention> ByPrecedence { get; } = Comparer<Intention>.Create(static (left, right) =>
         left.Precedence != right.Precedence ? right.Precedence.CompareTo(left.Precedence)
@@ -22,7 +26,11 @@ public sealed partial record Intention
     public static int PrecedenceOf(string source, string destination) =>
         (destination == MeshNames.Wildcard ? 6 : 9) - (source == MeshNames.Wildcard ? 1 : 0);
 
-    public static Intention Of(ServiceIntentionsEntry entry, IntentionSource source) => new()
+    public static Intention Of(ServiceIntentionsEntry entry, IntentionSource source) =>
+        Of(entry, source, source.LegacyId.Length > 0 ? _hashes.GetValue(source, HashOf) : string.Empty);
+
+    /// <summary>For a caller that does not need the true <see cref="Hash"/>, which costs far more than all other fields.</summary>
+    public static Intention Of(ServiceIntentionsEntry entry, IntentionSource source, string hash) => new()
     {
         Id = source.LegacyId,
         Description = source.Description,
@@ -41,7 +49,7 @@ public sealed partial record Intention
         Precedence = PrecedenceOf(source.Name, entry.Name),
         CreatedAt = source.LegacyCreateTime,
         UpdatedAt = source.LegacyUpdateTime,
-        Hash = source.LegacyId.Length > 0 ? Convert.ToBase64String(SHA256.HashData(MeshJson.Serialize(source))) : string.Empty,
+        Hash = hash,
         CreateIndex = entry.CreateIndex,
         ModifyIndex = entry.ModifyIndex,
     };
@@ -102,4 +110,6 @@ public sealed partial record Intention
         };
         return $"{(SourcePeer.Length > 0 ? $"peer:{SourcePeer}/" : "")}{SourceName} => {DestinationName} ({effect})";
     }
+
+    private static string HashOf(IntentionSource source) => Convert.ToBase64String(SHA256.HashData(MeshJson.Serialize(source)));
 }

@@ -46,6 +46,14 @@ public sealed class IntentionSet
     /// <summary>The intentions that are not hidden by others.</summary>
     public IEnumerable<Intention> Effective => _bySource.Values.Select(static rules => rules.Connection.Intention).OfType<Intention>();
 
+    /// <summary>The result of <see cref="For"/> for a single caller. It compiles only the sources that can apply to that caller.</summary>
+    public static SourceRules Find(
+        string destination, IEnumerable<ServiceIntentionsEntry> entries, bool defaultAllow, string source, string peer = "")
+    {
+        IEnumerable<Intention> intentions = entries.SelectMany(entry => entry.OnlyFor(source).ToIntentions()).Order(Intention.ByPrecedence);
+        return new IntentionSet(destination, intentions, defaultAllow).For(source, peer);
+    }
+
     /// <param name="peer">The peering that the caller comes from; empty for any datacenter of this cluster.</param>
     public SourceRules For(string source, string peer = "")
     {

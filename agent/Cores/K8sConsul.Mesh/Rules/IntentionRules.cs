@@ -47,14 +47,19 @@ internal static class IntentionRules
         return errors.Length == 0 ? null : GoMultiError.Text(errors);
     }
 
-    public static IntentionSource Normalize(IntentionSource source, string destination) => source with
+    /// <summary>A plain source that is already normal is returned as it is, so that it keeps its <see cref="Intention.Hash"/>.</summary>
+    public static IntentionSource Normalize(IntentionSource source, string destination)
     {
-        Type = source.Type.Or(IntentionSourceTypes.Consul),
-        Namespace = source.Namespace == MeshNames.Default ? string.Empty : source.Namespace,
-        Partition = source.Partition == MeshNames.Default ? string.Empty : source.Partition,
-        Precedence = Intention.PrecedenceOf(source.Name, destination),
-        Permissions = [.. source.Permissions.Select(NormalizePermission)],
-    };
+        IntentionSource normal = source with
+        {
+            Type = source.Type.Or(IntentionSourceTypes.Consul),
+            Namespace = source.Namespace == MeshNames.Default ? string.Empty : source.Namespace,
+            Partition = source.Partition == MeshNames.Default ? string.Empty : source.Partition,
+            Precedence = Intention.PrecedenceOf(source.Name, destination),
+            Permissions = source.Permissions.Count == 0 ? source.Permissions : [.. source.Permissions.Select(NormalizePermission)],
+        };
+        return normal == source ? source : normal;
+    }
 
     private static IntentionPermission NormalizePermission(IntentionPermission permission) =>
         permission with { Http = HttpRules.Normalize(permission.Http), Jwt = permission.Jwt?.Normalize() };

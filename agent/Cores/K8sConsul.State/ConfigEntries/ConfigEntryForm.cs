@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Security.Cryptography;
 using K8sConsul.Mesh;
 using K8sConsul.MessagePack;
 using K8sConsul.State.Commands;
@@ -11,6 +12,9 @@ namespace K8sConsul.State.Snapshots;
 /// </summary>
 internal sealed class ConfigEntryForm(CommandType type) : SnapshotForm(type)
 {
+    /// <summary>Of a hash, only the length matters to <see cref="TryWrite"/>.</summary>
+    private static readonly string _blankHash = Convert.ToBase64String(new byte[SHA256.HashSizeInBytes]);
+
     public override string Name => Schema.ConfigEntries.Name;
 
     public override IEnumerable<int> Write(ArrayBufferWriter<byte> buffer, Tables tables)
@@ -18,7 +22,7 @@ internal sealed class ConfigEntryForm(CommandType type) : SnapshotForm(type)
         bool knowsMesh = tables.Get(Schema.Indexes, new(IndexNames.MeshRecords)) is not null;
         foreach (ConfigEntry entry in tables.All(Schema.ConfigEntries).Where(entry => TypeOf(entry, knowsMesh) == Type))
         {
-            WriteEntry(buffer, entry);
+            WriteEntry(buffer, entry, Intention.Of);
             yield return buffer.WrittenCount;
         }
     }
@@ -30,7 +34,7 @@ internal sealed class ConfigEntryForm(CommandType type) : SnapshotForm(type)
             return false;
         }
 
-        WriteEntry(buffer, entry);
+        WriteEntry(buffer, entry, static (intentions, source) => Intention.Of(intentions, source, _blankHash));
         return true;
     }
 
@@ -53,7 +57,8 @@ internal sealed class ConfigEntryForm(CommandType type) : SnapshotForm(type)
     private ConfigEntry ReadEntry(ref MsgPackReader reader) =>
         Type == CommandType.ExportedServices ? ExportedServicesCommand.ReadExports(ref reader) : MeshPack.ReadEntry(ref reader);
 
-    private void WriteEntry(ArrayBufferWriter<byte> buffer, ConfigEntry entry)
+    private void WriteEntry(
+        ArrayBufferWriter<byte> buffer, ConfigEntry entry, Func<ServiceIntentionsEntry, IntentionSource, Intention> convert)
     {
         switch (Type)
         {
@@ -62,9 +67,10 @@ internal sealed class ConfigEntryForm(CommandType type) : SnapshotForm(type)
                 break;
             case CommandType.LegacyIntention:
                 // Reading normalizes the entry. A server that has read it must write the same bytes, or its hash would differ.
-                foreach (Intention intention in ((ServiceIntentionsEntry)entry.Normalize()).ToIntentions())
+                var normal = (ServiceIntentionsEntry)entry.Normalize();
+                foreach (IntentionSource source in normal.Sources)
                 {
-                    MeshPack.Write(Begin(buffer), intention);
+                    MeshPack.Write(Begin(buffer), convert(normal, source));
                 }
 
                 break;

@@ -10,7 +10,7 @@ public sealed partial class StateSnapshot
     public ulong ConfigEntriesIndex => Math.Max(IndexOf(Schema.ConfigEntries), IndexOf(IndexNames.ExportedServices));
 
     public (ulong Index, ConfigEntry? Entry) ConfigEntry(string kind, string name, WatchSet? watches = null) =>
-        (ConfigEntriesIndex, _tables.Get(Schema.ConfigEntries, new(kind) { Text = name }, watches));
+        (ConfigEntriesIndex, FindConfigEntry(kind, name, watches));
 
     /// <summary>Sorted by kind and name. An empty kind means all kinds.</summary>
     public (ulong Index, RadixRange<ConfigEntry> Entries) ConfigEntries(string kind, WatchSet? watches = null) =>
@@ -23,9 +23,13 @@ public sealed partial class StateSnapshot
         IndexOf(IndexNames.ExportedServices, watches),
         (ExportedServicesEntry?)ConfigEntry(ConfigEntryKinds.ExportedServices, ExportedServicesEntry.EntryName).Entry);
 
+    /// <summary>Without the index, which would take two more lookups.</summary>
+    private ConfigEntry? FindConfigEntry(string kind, string name, WatchSet? watches) =>
+        _tables.Get(Schema.ConfigEntries, new(kind) { Text = name }, watches);
+
     private sealed class WatchedEntries(StateSnapshot state, WatchSet? watches) : IConfigEntries
     {
-        public ConfigEntry? Find(string kind, string name) => state.ConfigEntry(kind, name, watches).Entry;
+        public ConfigEntry? Find(string kind, string name) => state.FindConfigEntry(kind, name, watches);
 
         public IEnumerable<ConfigEntry> OfKind(string kind) => state.ConfigEntries(kind, watches).Entries;
 

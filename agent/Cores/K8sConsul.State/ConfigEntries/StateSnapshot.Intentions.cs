@@ -6,11 +6,15 @@ namespace K8sConsul.State;
 public sealed partial class StateSnapshot
 {
     public ServiceIntentionsEntry? ServiceIntentions(string destination, WatchSet? watches = null) =>
-        (ServiceIntentionsEntry?)ConfigEntry(ConfigEntryKinds.ServiceIntentions, destination, watches).Entry;
+        (ServiceIntentionsEntry?)FindConfigEntry(ConfigEntryKinds.ServiceIntentions, destination, watches);
 
     /// <summary>All stored intentions, by precedence.</summary>
     public (ulong Index, IReadOnlyList<Intention> Intentions) Intentions(WatchSet? watches = null) =>
         (ConfigEntriesIndex, Sorted(ConfigEntries(ConfigEntryKinds.ServiceIntentions, watches).Entries));
+
+    /// <summary>The stored intentions of some destinations, by precedence.</summary>
+    public IReadOnlyList<Intention> IntentionsOf(IReadOnlySet<string> destinations) =>
+        Sorted(destinations.Select(destination => ServiceIntentions(destination)));
 
     /// <summary>The intentions that decide who may call a service, by precedence. See also <see cref="UnenforcedSettings"/>.</summary>
     public (ulong Index, IReadOnlyList<Intention> Intentions) IntentionsTo(string service, WatchSet? watches = null) => (
@@ -27,7 +31,8 @@ public sealed partial class StateSnapshot
     {
         IEnumerable<ConfigEntry> entries = _tables.Prefix(Schema.IntentionsBySource, TableKey.Under(service), watches)
             .UnionBy(_tables.Prefix(Schema.IntentionsBySource, TableKey.Under("*"), watches), static e => e.Name, StringComparer.Ordinal);
-        return (ConfigEntriesIndex, [.. Sorted(entries).Where(intention => intention.MatchesSource(service, string.Empty))]);
+        Intention[] named = Sorted(entries.Cast<ServiceIntentionsEntry>().Select(entry => entry.OnlyFor(service)));
+        return (ConfigEntriesIndex, [.. named.Where(intention => intention.MatchesSource(service, string.Empty))]);
     }
 
     /// <summary>The destinations whose entries have a source with this name, which compares without case.</summary>
@@ -38,10 +43,13 @@ public sealed partial class StateSnapshot
     public IEnumerable<string> DestinationsOpenToAll(WatchSet? watches = null) =>
         _tables.All(Schema.Derived.IntentionsOpenToAll, watches).Select(static entry => entry.Name);
 
-    public (ulong Index, Intention? Intention) IntentionById(string id, WatchSet? watches = null) => (
-        ConfigEntriesIndex,
-        Sorted(_tables.Prefix(Schema.IntentionsById, TableKey.Under(id), watches))
-            .FirstOrDefault(intention => string.Equals(intention.Id, id, StringComparison.OrdinalIgnoreCase)));
+    public (ulong Index, Intention? Intention) IntentionById(string id, WatchSet? watches = null)
+    {
+        IEnumerable<ServiceIntentionsEntry> entries = _tables.Prefix(Schema.IntentionsById, TableKey.Under(id), watches)
+            .Cast<ServiceIntentionsEntry>()
+            .Select(entry => entry.Only(source => string.Equals(source.LegacyId, id, StringComparison.OrdinalIgnoreCase)));
+        return (ConfigEntriesIndex, Sorted(entries).FirstOrDefault());
+    }
 
     private static Intention[] Sorted(IEnumerable<ConfigEntry?> entries) =>
         [.. entries.OfType<ServiceIntentionsEntry>().SelectMany(static entry => entry.ToIntentions()).Order(Intention.ByPrecedence)];

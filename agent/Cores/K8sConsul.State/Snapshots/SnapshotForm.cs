@@ -19,6 +19,7 @@ internal abstract class SnapshotForm(CommandType type)
     public abstract IEnumerable<int> Write(ArrayBufferWriter<byte> buffer, Tables tables);
 
     /// <summary>Writes one stored record as <see cref="Write"/> would, unless it belongs to another form.</summary>
+    /// <remarks>The bytes are only measured and decoded, so a hash in them may be blank.</remarks>
     public abstract bool TryWrite(ArrayBufferWriter<byte> buffer, TableEdits tables, object record);
 
     /// <summary>Reads one record of a snapshot without storing it.</summary>
