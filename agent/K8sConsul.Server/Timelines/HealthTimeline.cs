@@ -131,14 +131,12 @@ internal sealed class HealthTimeline(Func<TimeSpan> entryAgeMax, Action<HealthEv
     /// </summary>
     private HealthEvent WithPast(HealthEvent entering)
     {
-        IReadOnlyList<TimelineEntry> entries = _events.Of(entering.Service);
         bool isNew = false;
-        for (int i = entries.Count - 1; i >= 0 && entries[i].Event.Index > _replacedIndex; i--)
+        foreach ((HealthEvent earlier, long timestamp) in _events.OfInstance(entering))
         {
-            (HealthEvent earlier, long timestamp) = entries[i];
-            if (!IsOfSameInstance(earlier, entering))
+            if (earlier.Index <= _replacedIndex)
             {
-                continue;
+                break;
             }
 
             if (earlier.Kind == HealthEventKinds.Left)
@@ -153,10 +151,6 @@ internal sealed class HealthTimeline(Func<TimeSpan> entryAgeMax, Action<HealthEv
 
         return isNew ? entering with { Kind = HealthEventKinds.Joined } : entering;
     }
-
-    private static bool IsOfSameInstance(HealthEvent left, HealthEvent right) =>
-        string.Equals(left.ServiceId, right.ServiceId, StringComparison.OrdinalIgnoreCase)
-        && string.Equals(left.Node, right.Node, StringComparison.OrdinalIgnoreCase);
 
     private void AddMark(HealthEvent mark)
     {

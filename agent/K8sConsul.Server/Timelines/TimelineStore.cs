@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace K8sConsul.Server.Timelines;
 
 /// <summary>The events of all services, within fixed bounds. It knows nothing of the catalog, so removed services keep theirs.</summary>
@@ -29,7 +31,7 @@ internal sealed class TimelineStore(int bytesMax)
     /// <summary>The services above their share. A service is taken out while its size changes.</summary>
     private readonly SortedSet<ServiceEvents> _large = new(Comparer<ServiceEvents>.Create(CompareSizes));
 
-    /// <summary>Only for <see cref="LeastNeeded"/>, which would otherwise allocate for each event.</summary>
+    /// <summary>Only for <see cref="FindExcess"/>, which would otherwise allocate for each event.</summary>
     private readonly Dictionary<(string Node, string Id), (int First, int Count)> _instances = [];
 
     /// <summary>An estimate of the memory, as if no string were shared with the catalog.</summary>
@@ -43,6 +45,25 @@ internal sealed class TimelineStore(int bytesMax)
 
     /// <returns>The oldest first. The list changes with the store.</returns>
     public IReadOnlyList<TimelineEntry> Of(string service) => _services.GetValueOrDefault(service)?.Entries ?? [];
+
+    /// <summary>The events of the instance that this event is about, the newest first.</summary>
+    public List<TimelineEntry> OfInstance(HealthEvent one)
+    {
+        List<TimelineEntry> found = [];
+        byte hash = TimelineEntry.HashOf(one);
+        foreach (ref readonly TimelineEntry entry in CollectionsMarshal.AsSpan(_services.GetValueOrDefault(one.Service)?.Entries))
+        {
+            if (entry.InstanceHash == hash
+                && string.Equals(entry.Event.ServiceId, one.ServiceId, StringComparison.OrdinalIgnoreCase)
+                && string.Equals(entry.Event.Node, one.Node, StringComparison.OrdinalIgnoreCase))
+            {
+                found.Add(entry);
+            }
+        }
+
+        found.Reverse();
+        return found;
+    }
 
     /// <summary>The time of the newest event that the service may have lost.</summary>
     public DateTimeOffset DroppedUntil(string service) => _services.GetValueOrDefault(service)?.DroppedUntil ?? ForgottenUntil;
@@ -117,6 +138,33 @@ internal sealed class TimelineStore(int bytesMax)
     private int LeastNeeded(List<TimelineEntry> entries)
     {
         int departure = entries.FindLastIndex(static entry => entry.Event.Kind == HealthEventKinds.Left);
+        if (MayExceedShare(entries) && FindExcess(entries, departure) is { } place)
+        {
+            return place;
+        }
+
+        return departure == 0 && entries.Count > 1 ? 1 : 0;
+    }
+
+    /// <summary>False if no instance has more than its share. It hashes no names, because it runs for most events.</summary>
+    private static bool MayExceedShare(List<TimelineEntry> entries)
+    {
+        Span<byte> counts = stackalloc byte[byte.MaxValue + 1];
+        counts.Clear();
+        foreach (ref readonly TimelineEntry entry in CollectionsMarshal.AsSpan(entries))
+        {
+            if (++counts[entry.InstanceHash] > ShareEvents)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <returns>The place of the oldest event of an instance above its share, or null.</returns>
+    private int? FindExcess(List<TimelineEntry> entries, int departure)
+    {
         _instances.Clear();
         for (int place = 0; place < entries.Count; place++)
         {
@@ -135,7 +183,7 @@ internal sealed class TimelineStore(int bytesMax)
             _instances[instance] = (first, count + 1);
         }
 
-        return departure == 0 && entries.Count > 1 ? 1 : 0;
+        return null;
     }
 
     private void Resize(ServiceEvents service, long change)
@@ -187,4 +235,11 @@ internal sealed class TimelineStore(int bytesMax)
 internal readonly record struct TimelineEntry(HealthEvent Event, long Timestamp)
 {
     public DateTimeOffset AppliedAt => (Event.Time ?? Event.Before).GetValueOrDefault();
+
+    /// <summary>Lets a pass over the events of a service tell most instances apart without reading their names.</summary>
+    public byte InstanceHash { get; } = HashOf(Event);
+
+    /// <summary>The same for all events of an instance, whatever the case of its names.</summary>
+    public static byte HashOf(HealthEvent one) => (byte)HashCode.Combine(
+        one.Node.GetHashCode(StringComparison.OrdinalIgnoreCase), one.ServiceId.GetHashCode(StringComparison.OrdinalIgnoreCase));
 }

@@ -9,6 +9,9 @@ namespace K8sConsul.State;
 /// <remarks>A pair of an instance and a check is counted while both exist, so they may come and go in any order.</remarks>
 internal static class ServiceCheckTally
 {
+    /// <summary>The value and the leaf that release 2.3 keeps for each change of a count.</summary>
+    private const int CountBytesInRelease23 = 128;
+
     public static void OnServiceChanged(TableEdits edits, ServiceRecord? before, ServiceRecord? after)
     {
         if (before is not null && after is not null && before.Service == after.Service && DestinationOf(before) == DestinationOf(after))
@@ -67,14 +70,41 @@ internal static class ServiceCheckTally
 
         if (check.ServiceId.Length == 0)
         {
-            foreach (ServiceRecord instance in edits.Prefix(Schema.Services, TableKey.Under(check.Node)))
-            {
-                Count(edits, instance, check, change);
-            }
+            CountForNode(edits, check, change);
         }
         else if (edits.Get(Schema.Services, new(check.Node, check.ServiceId)) is { } instance)
         {
             Count(edits, instance, check, change);
+        }
+    }
+
+    /// <summary>The count of a service changes once for all its instances that follow each other.</summary>
+    private static void CountForNode(TableEdits edits, CheckRecord check, int change)
+    {
+        ServiceRecord? first = null;
+        int instances = 0;
+        foreach (ServiceRecord instance in edits.Prefix(Schema.Services, TableKey.Under(check.Node)))
+        {
+            if (instance.Service == first?.Service && instance.Node.Length == first.Node.Length)
+            {
+                instances++;
+                edits.Meter.HoldInRelease23(CountBytesInRelease23);
+                edits.Meter.Visit();
+                continue;
+            }
+
+            if (first is not null)
+            {
+                Count(edits, first, check, change * instances);
+            }
+
+            first = instance;
+            instances = 1;
+        }
+
+        if (first is not null)
+        {
+            Count(edits, first, check, change * instances);
         }
     }
 

@@ -5,6 +5,9 @@ namespace K8sConsul.State.Transactions;
 
 internal sealed partial class StateTransaction
 {
+    /// <summary>The row and the leaf that release 2.3 keeps when it touches an index once more, without the name.</summary>
+    private const int RepeatedTouchBytesInRelease23 = 160;
+
     public NodeRecord? Node(string name) => Get(Schema.Nodes, new(name));
 
     public NodeRecord? NodeById(string id) => id.Length == 0 ? null : Get(Schema.NodesById, new(id));
@@ -254,7 +257,8 @@ internal sealed partial class StateTransaction
         }
 
         stored = stored with { CreateIndex = existing?.CreateIndex ?? _index, ModifyIndex = _index };
-        if (existing is not null)
+        bool keepsServices = existing?.ServiceId == stored.ServiceId;
+        if (existing is not null && !keepsServices)
         {
             TouchServicesOfCheck(existing);
         }
@@ -263,7 +267,13 @@ internal sealed partial class StateTransaction
         NoteJoined(stored);
         Set(Schema.Checks, stored);
         Touch(Schema.Checks);
+        long bytesBefore = Meter.Release23Bytes;
         TouchServicesOfCheck(stored);
+        if (keepsServices)
+        {
+            // Release 2.3 touches them for the former check too.
+            Meter.HoldInRelease23(Meter.Release23Bytes - bytesBefore);
+        }
     }
 
     private IEnumerable<SessionRecord> SessionsEndedBy(CheckRecord check) =>
@@ -286,9 +296,20 @@ internal sealed partial class StateTransaction
 
     private void TouchServicesOf(string node)
     {
-        foreach (ServiceRecord service in Scan(Schema.Services, TableKey.Under(node)))
+        // The instances of one service mostly have similar IDs, so they follow each other.
+        string? touched = null;
+        foreach (ServiceRecord service in Prefix(Schema.Services, TableKey.Under(node)))
         {
-            Touch(IndexNames.ServiceFamily + service.Service);
+            if (service.Service == touched)
+            {
+                Meter.HoldInRelease23(RepeatedTouchBytesInRelease23 + (2L * touched.Length));
+                Meter.Step();
+            }
+            else
+            {
+                touched = service.Service;
+                Touch(IndexNames.ServiceFamily + touched);
+            }
         }
     }
 

@@ -32,11 +32,12 @@ internal sealed partial class StateTransaction
             return;
         }
 
-        var original = new TableEdits(Original);
+        var original = new HealthReader(new TableEdits(Original));
+        var changed = new HealthReader(this);
         foreach ((string node, string id) in _instances.Keys)
         {
-            HealthRecord? before = HealthOf(original, node, id);
-            HealthRecord? after = HealthOf(this, node, id);
+            HealthRecord? before = original.Read(node, id);
+            HealthRecord? after = changed.Read(node, id);
             if (before is not null || after is not null)
             {
                 observer.OnChanged(_index, new InstanceChange(before, after, IsNodeRemoved: after is null && Node(node) is null));
@@ -128,16 +129,35 @@ internal sealed partial class StateTransaction
         }
     }
 
-    private static HealthRecord? HealthOf(TableEdits tables, string node, string id)
+    /// <summary>Reads a node and its checks once for all its instances that follow each other.</summary>
+    private sealed class HealthReader(TableEdits tables)
     {
-        if (tables.Get(Schema.Services, new(node, id)) is not { } service || tables.Get(Schema.Nodes, new(node)) is not { } host)
-        {
-            return null;
-        }
+        private string? _node;
+        private NodeRecord? _host;
+        private CheckRecord[] _nodeChecks = [];
 
-        List<CheckRecord> checks = [.. tables.Prefix(Schema.ChecksByService, TableKey.Under(node, string.Empty))];
-        checks.AddRange(tables.Prefix(Schema.ChecksByService, TableKey.Under(node, id)));
-        checks.RemoveAll(check => !ServiceCheckTally.Belongs(check, service));
-        return new HealthRecord(host, service, checks);
+        public HealthRecord? Read(string node, string id)
+        {
+            if (node != _node)
+            {
+                _node = node;
+                _host = tables.Get(Schema.Nodes, new(node));
+                _nodeChecks = [.. tables.Prefix(Schema.ChecksByService, TableKey.Under(node, string.Empty))];
+            }
+
+            if (_host is null || tables.Get(Schema.Services, new(node, id)) is not { } service)
+            {
+                return null;
+            }
+
+            List<CheckRecord> checks = [.. _nodeChecks];
+            foreach (CheckRecord check in tables.Prefix(Schema.ChecksByService, TableKey.Under(node, id)))
+            {
+                checks.Add(check);
+            }
+
+            checks.RemoveAll(check => !ServiceCheckTally.Belongs(check, service));
+            return new HealthRecord(_host, service, checks);
+        }
     }
 }
