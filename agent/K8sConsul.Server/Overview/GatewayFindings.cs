@@ -30,7 +30,7 @@ internal static class GatewayFindings
     private static IEnumerable<Finding> NeedsOfMeshGateway(StateSnapshot state, bool hasOtherDatacenters)
     {
         PeeringRecord[] trusted = [.. state.Peerings().Peerings.Where(static peering => peering.PeerTrustDomain.Length > 0)];
-        HashSet<string> importers = ImportersOfMeshServices(state);
+        HashSet<string> importers = trusted.Length == 0 ? [] : ImportersOfMeshServices(state);
         foreach (PeeringRecord peering in trusted.Where(peering => peering.MayCallServices && importers.Contains(peering.Name)))
         {
             yield return new Finding(Finding.ExportWithoutGateway, peering.Name);

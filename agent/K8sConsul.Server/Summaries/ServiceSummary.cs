@@ -137,14 +137,32 @@ internal sealed class ServiceSummary(string name)
         string[] kinds = [ConfigEntryKinds.ApiGateway, ConfigEntryKinds.IngressGateway, ConfigEntryKinds.TerminatingGateway];
         foreach (ConfigEntry gateway in kinds.SelectMany(entries.OfKind))
         {
-            var linked = state.GatewayServices(gateway.Name).Services.Select(static link => link.Service).ToHashSet(StringComparer.Ordinal);
-            services.GetValueOrDefault(gateway.Name)?.LinkedServiceCount = linked.Count;
-            foreach (string service in gateway is TerminatingGatewayEntry ? linked : [])
+            if (services.TryGetValue(gateway.Name, out ServiceSummary? own))
             {
-                services.GetValueOrDefault(service)?.HasGateway = true;
+                own.LinkedServiceCount = ServicesOf(gateway, state).Distinct(StringComparer.Ordinal).Count();
+            }
+
+            if (gateway is TerminatingGatewayEntry terminating)
+            {
+                MarkLinked(services, terminating, state);
             }
         }
     }
+
+    /// <summary>Goes through the summaries or through the gateway's links, whichever are fewer.</summary>
+    private static void MarkLinked(Dictionary<string, ServiceSummary> services, TerminatingGatewayEntry gateway, StateSnapshot state)
+    {
+        IEnumerable<string> linked = services.Count < gateway.Services.Count && !GatewayIndex.HasLink(gateway, MeshNames.Wildcard)
+            ? services.Keys.Where(name => GatewayIndex.FindLink(gateway, name)?.Name == name)
+            : ServicesOf(gateway, state);
+        foreach (string service in linked)
+        {
+            services.GetValueOrDefault(service)?.HasGateway = true;
+        }
+    }
+
+    private static IEnumerable<string> ServicesOf(ConfigEntry gateway, StateSnapshot state) =>
+        state.GatewayServices(gateway.Name).Services.Select(static link => link.Service);
 
     private void AddSidecar(ProxyRecord proxy, IConfigEntries entries)
     {

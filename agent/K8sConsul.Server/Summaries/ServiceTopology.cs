@@ -13,47 +13,18 @@ internal sealed record TopologyEdge(string Caller, string Destination, string So
 /// Which services call which in one datacenter, according to registrations, gateways and intentions. An instance describes one version of
 /// the state.
 /// </summary>
-internal sealed class ServiceTopology
+internal sealed class ServiceTopology(StateSnapshot state, string datacenter, bool allowsByDefault)
 {
     public const string SpecificIntention = "specific-intention";
 
-    private readonly StateSnapshot _state;
-    private readonly string _datacenter;
-    private readonly bool _allowsByDefault;
-    private readonly HashSet<string> _inMesh = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _transparent = new(StringComparer.Ordinal);
-    private readonly HashSet<(string Caller, string Upstream)> _explicit = [];
+    private readonly IConfigEntries _entries = state.ConfigEntryView();
 
-    public ServiceTopology(StateSnapshot state, string datacenter, bool allowsByDefault)
-    {
-        (_state, _datacenter, _allowsByDefault) = (state, datacenter, allowsByDefault);
-        foreach ((string service, string? mode) in state.MeshMembers)
-        {
-            _inMesh.Add(service);
-            if (mode is not null && IsTransparent(service, mode, state.ConfigEntryView()))
-            {
-                _transparent.Add(service);
-            }
-        }
+    /// <summary>The services of all terminating gateways. They matter only to transparent proxies.</summary>
+    private HashSet<string> Linked => field ??= _entries.OfKind(ConfigEntryKinds.TerminatingGateway)
+        .SelectMany(gateway => ServicesOf(gateway.Name))
+        .ToHashSet(StringComparer.Ordinal);
 
-        HashSet<(string Caller, string Upstream)> declared =
-            [.. state.DeclaredUpstreams.Where(IsLocal).Select(static link => (link.Caller, link.Upstream))];
-        IConfigEntries entries = state.ConfigEntryView();
-        foreach (ConfigEntry gateway in entries.OfKind(ConfigEntryKinds.IngressGateway).Concat(entries.OfKind(ConfigEntryKinds.ApiGateway)))
-        {
-            declared.UnionWith(state.GatewayServices(gateway.Name).Services.Select(linked => (gateway.Name, linked.Service)));
-        }
-
-        foreach (ConfigEntry gateway in entries.OfKind(ConfigEntryKinds.TerminatingGateway))
-        {
-            _inMesh.UnionWith(state.GatewayServices(gateway.Name).Services.Select(static linked => linked.Service));
-        }
-
-        foreach (var callers in declared.GroupBy(static pair => pair.Upstream, static pair => pair.Caller, StringComparer.Ordinal))
-        {
-            _explicit.UnionWith(TargetsOf(callers.Key).SelectMany(target => callers.Select(caller => (caller, target))));
-        }
-    }
+    private IEnumerable<string> Members => state.MeshMembers.Select(static member => member.Service);
 
     /// <summary>The mode in the registration overrides that in service-defaults, which overrides that in proxy-defaults.</summary>
     public static bool IsTransparent(string service, string registeredMode, IConfigEntries entries) =>
@@ -63,29 +34,39 @@ internal sealed class ServiceTopology
 
     public IEnumerable<TopologyEdge> UpstreamsOf(string service)
     {
-        IReadOnlyList<Intention> intentions = _state.IntentionsFrom(service).Intentions;
+        HashSet<string> declared = new(DeclaredUpstreamsOf(service).SelectMany(TargetsOf), StringComparer.Ordinal);
+        IReadOnlyList<Intention> intentions = state.IntentionsFrom(service).Intentions;
         Func<string, Intention?> decisiveTo = DecisiveByName(intentions, static intention => intention.DestinationName);
-        return Candidates(
-                _explicit.Where(pair => pair.Caller == service).Select(static pair => pair.Upstream),
-                intentions.Select(static intention => intention.DestinationName),
-                _transparent.Contains(service) ? _inMesh : [])
-            .Select(upstream => Edge(service, upstream, DenialOf(upstream) ?? decisiveTo(upstream)))
+        bool callsUnnamed = IsTransparent(service) && MayCall(RulesOf(service, MeshNames.Wildcard, decisiveTo(MeshNames.Wildcard)));
+        IEnumerable<string> unnamed = callsUnnamed ? Members.Concat(Linked) : [];
+        return Candidates(declared, intentions.Select(static intention => intention.DestinationName), unnamed)
+            .Select(upstream => Edge(service, upstream, DenialOf(upstream) ?? decisiveTo(upstream), declared.Contains(upstream)))
             .OfType<TopologyEdge>();
 
-        Intention? DenialOf(string upstream) => _state.DeniesAllCallers(upstream) ? _state.IntentionsTo(upstream).Intentions[0] : null;
+        Intention? DenialOf(string upstream) => state.DeniesAllCallers(upstream) ? state.IntentionsTo(upstream).Intentions[0] : null;
     }
 
     public IEnumerable<TopologyEdge> CallersOf(string service)
     {
-        IReadOnlyList<Intention> intentions = _state.IntentionsTo(service).Intentions;
+        HashSet<string> declared = DeclaredCallersOf(service);
+
+        // An intention for all destinations makes no connection by itself.
+        Intention[] intentions =
+        [
+            .. state.IntentionEntriesTo(service)
+                .Select(entry => entry.Name == service ? entry : entry.Only(source => MayConnect(source.Name)))
+                .SelectMany(static entry => entry.ToIntentions())
+                .Order(Intention.ByPrecedence),
+        ];
         IEnumerable<Intention> local = intentions.Where(static intention => intention.MatchesSource(intention.SourceName));
         Func<string, Intention?> decisiveFrom = DecisiveByName(local, static intention => intention.SourceName);
-        return Candidates(
-                _explicit.Where(pair => pair.Upstream == service).Select(static pair => pair.Caller),
-                intentions.Select(static intention => intention.SourceName),
-                _transparent)
-            .Select(caller => Edge(caller, service, decisiveFrom(caller)))
+        bool allowsUnnamed = MayCall(RulesOf(MeshNames.Wildcard, service, decisiveFrom(MeshNames.Wildcard)));
+        IEnumerable<string> unnamed = allowsUnnamed ? Members.Where(IsTransparent) : [];
+        return Candidates(declared, intentions.Select(static intention => intention.SourceName), unnamed)
+            .Select(caller => Edge(caller, service, decisiveFrom(caller), declared.Contains(caller)))
             .OfType<TopologyEdge>();
+
+        bool MayConnect(string caller) => caller == MeshNames.Wildcard || declared.Contains(caller) || IsTransparent(caller);
     }
 
     /// <summary>Returns a lookup of the first intention that has a name or the wildcard.</summary>
@@ -106,29 +87,76 @@ internal sealed class ServiceTopology
     private static SortedSet<string> Candidates(params IEnumerable<string>[] names) =>
         new(names.SelectMany(static part => part).Where(static name => name != MeshNames.Wildcard), StringComparer.Ordinal);
 
-    private TopologyEdge? Edge(string caller, string destination, Intention? decisive)
+    private static bool MayCall(SourceRules rules) => rules.Connection.Allowed || rules.HasPermissions;
+
+    private SourceRules RulesOf(string caller, string destination, Intention? decisive) =>
+        new IntentionSet(destination, decisive is null ? [] : [decisive], allowsByDefault).For(caller);
+
+    private TopologyEdge? Edge(string caller, string destination, Intention? decisive, bool isDeclared)
     {
-        SourceRules rules = new IntentionSet(destination, decisive is null ? [] : [decisive], _allowsByDefault).For(caller);
-        bool isImplicit = caller != destination && _transparent.Contains(caller) && _inMesh.Contains(destination)
-            && (rules.Connection.Allowed || rules.HasPermissions);
+        SourceRules rules = RulesOf(caller, destination, decisive);
         string? source = decisive switch
         {
-            _ when _explicit.Contains((caller, destination)) => "proxy-registration",
+            _ when isDeclared => "proxy-registration",
             { SourceName: not MeshNames.Wildcard, DestinationName: not MeshNames.Wildcard } => SpecificIntention,
-            _ when isImplicit => decisive is null ? "default-allow" : "wildcard-intention",
+            _ when caller != destination && MayCall(rules) && IsTransparent(caller) && IsInMesh(destination) =>
+                decisive is null ? "default-allow" : "wildcard-intention",
             _ => null,
         };
         return source is null ? null : new TopologyEdge(caller, destination, source, decisive, rules);
     }
 
-    private bool IsLocal(DeclaredUpstream upstream) => upstream.Datacenter.Length == 0 || upstream.Datacenter == _datacenter;
+    private bool IsTransparent(string service)
+    {
+        foreach ((MeshMember member, _) in state.MeshMembersNamed(service))
+        {
+            if (member.Service == service && member.ProxyMode is { } mode && IsTransparent(service, mode, _entries))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool IsInMesh(string service) =>
+        state.MeshMembersNamed(service).Any(member => member.Value.Service == service) || Linked.Contains(service);
+
+    /// <summary>The upstreams of the service's sidecars, and the services that it exposes as a gateway.</summary>
+    private IEnumerable<string> DeclaredUpstreamsOf(string service)
+    {
+        bool isGateway = _entries.Find(ConfigEntryKinds.IngressGateway, service) is not null
+            || _entries.Find(ConfigEntryKinds.ApiGateway, service) is not null;
+        IEnumerable<string> registered = state.UpstreamsDeclaredBy(service).Where(IsLocal).Select(static link => link.Upstream);
+        return registered.Union(isGateway ? ServicesOf(service) : [], StringComparer.Ordinal);
+    }
+
+    /// <summary>The sidecars' services and the gateways that have an upstream whose chain ends at the service.</summary>
+    private HashSet<string> DeclaredCallersOf(string service)
+    {
+        HashSet<string> upstreams = ConfigEntryGraph.ServicesLeadingTo(service, _entries)
+            .Where(upstream => TargetsOf(upstream).Contains(service, StringComparer.Ordinal))
+            .ToHashSet(StringComparer.Ordinal);
+        IEnumerable<string> gateways = _entries.OfKind(ConfigEntryKinds.IngressGateway)
+            .OfType<IngressGatewayEntry>()
+            .Where(ingress => upstreams.Any(upstream => GatewayIndex.MayExpose(ingress, upstream)))
+            .Concat(_entries.OfKind(ConfigEntryKinds.ApiGateway))
+            .Select(static gateway => gateway.Name)
+            .Where(gateway => upstreams.Overlaps(ServicesOf(gateway)));
+        IEnumerable<string> sidecars = upstreams.SelectMany(state.UpstreamsNamed).Where(IsLocal).Select(static link => link.Caller);
+        return new(sidecars.Concat(gateways), StringComparer.Ordinal);
+    }
+
+    private IEnumerable<string> ServicesOf(string gateway) => state.GatewayServices(gateway).Services.Select(static link => link.Service);
+
+    private bool IsLocal(DeclaredUpstream upstream) => upstream.Datacenter.Length == 0 || upstream.Datacenter == datacenter;
 
     /// <summary>
     /// Returns the services at the end of the upstream's discovery chain, because intentions apply to those. If the chain does not compile,
     /// returns the upstream itself.
     /// </summary>
     private IEnumerable<string> TargetsOf(string upstream) =>
-        ChainCompiler.TryCompile(_state.ConfigEntryView(), new(upstream, _datacenter, "consul"), out DiscoveryChain? chain, out _)
-            ? chain.Targets.Values.Where(t => t.Peer.Length == 0 && t.Datacenter == _datacenter).Select(static target => target.Service)
+        ChainCompiler.TryCompile(_entries, new(upstream, datacenter, "consul"), out DiscoveryChain? chain, out _)
+            ? chain.Targets.Values.Where(t => t.Peer.Length == 0 && t.Datacenter == datacenter).Select(static target => target.Service)
             : [upstream];
 }

@@ -33,6 +33,20 @@ public static class ConfigEntryGraph
         _ => Dependents(entries, kind, name, replacement: null),
     };
 
+    /// <summary>The service itself, then all whose chains may include it. The service's own entries have no effect on that.</summary>
+    public static IReadOnlyList<string> ServicesLeadingTo(string service, IConfigEntries entries)
+    {
+        List<string> found = [service];
+        var seen = new HashSet<string>(found, StringComparer.Ordinal);
+        for (int i = 0; i < found.Count; i++)
+        {
+            IEnumerable<ConfigEntry> referrers = entries.RelatedTo(found[i]).OrderBy(static link => Array.IndexOf(ChainKinds, link.Kind));
+            found.AddRange(referrers.Select(static link => link.Name).Where(seen.Add));
+        }
+
+        return found;
+    }
+
     /// <summary>What the stored entry already requires is not checked, so that a source can be removed from an imported one.</summary>
     private static string? NewJwtRequirements(IConfigEntries entries, ServiceIntentionsEntry intentions)
     {
@@ -81,20 +95,6 @@ public static class ConfigEntryGraph
             return Each(intentions.OfType<ServiceIntentionsEntry>(), entry => ProtocolChanges(entry.Name) ? Intentions(after, entry) : null)
                 ?? Each(after.OfKind(IngressGateway), entry => Ingress(after, (IngressGatewayEntry)entry, ProtocolChanges));
         }
-    }
-
-    /// <summary>The service itself, then all whose chains may include it. The service's own entries have no effect on that.</summary>
-    private static List<string> ServicesLeadingTo(string service, IConfigEntries entries)
-    {
-        List<string> found = [service];
-        var seen = new HashSet<string>(found, StringComparer.Ordinal);
-        for (int i = 0; i < found.Count; i++)
-        {
-            IEnumerable<ConfigEntry> referrers = entries.RelatedTo(found[i]).OrderBy(static link => Array.IndexOf(ChainKinds, link.Kind));
-            found.AddRange(referrers.Select(static link => link.Name).Where(seen.Add));
-        }
-
-        return found;
     }
 
     /// <summary>Entries are replicated, so the check uses the same placeholder datacenter everywhere, as Consul does.</summary>

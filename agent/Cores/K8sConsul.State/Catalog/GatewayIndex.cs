@@ -14,8 +14,11 @@ public static class GatewayIndex
     public static bool HasLink(TerminatingGatewayEntry gateway, string name) =>
         _links.GetValue(gateway, IndexLinks)[name].Any(link => link.Name == name);
 
+    /// <summary>Whether a listener names the service, or has the wildcard.</summary>
+    public static bool MayExpose(IngressGatewayEntry gateway, string name) => FindExposures(gateway, name).Any();
+
     /// <summary>The first link with this name. The wildcard is found only by its own name.</summary>
-    internal static LinkedService? FindLink(TerminatingGatewayEntry gateway, string name) =>
+    public static LinkedService? FindLink(TerminatingGatewayEntry gateway, string name) =>
         _links.GetValue(gateway, IndexLinks)[name].FirstOrDefault();
 
     /// <summary>One result for each listener that names the service, or else has the wildcard. They are ordered by port.</summary>

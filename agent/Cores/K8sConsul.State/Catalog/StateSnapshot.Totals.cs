@@ -18,7 +18,13 @@ public sealed partial class StateSnapshot
 
     public IEnumerable<MeshMember> MeshMembers => _tables.All(Schema.Derived.MeshMembers).Select(static row => row.Value);
 
-    public IEnumerable<DeclaredUpstream> DeclaredUpstreams => _tables.All(Schema.Derived.DeclaredUpstreams).Select(static row => row.Value);
+    /// <summary>The part of <see cref="MeshMembers"/> that has this name, in any case.</summary>
+    public RadixRange<Counted<MeshMember>> MeshMembersNamed(string service) =>
+        _tables.Prefix(Schema.Derived.MeshMembers, TableKey.Under(service));
+
+    public IEnumerable<DeclaredUpstream> UpstreamsDeclaredBy(string caller) => UpstreamsUnder(Schema.Derived.UpstreamsByCaller, caller);
+
+    public IEnumerable<DeclaredUpstream> UpstreamsNamed(string upstream) => UpstreamsUnder(Schema.Derived.UpstreamsByName, upstream);
 
     /// <summary>Each service name, with the distinct tags of all its instances.</summary>
     public IEnumerable<(string Name, IReadOnlyList<string> Tags)> ServicesWithTags()
@@ -45,4 +51,7 @@ public sealed partial class StateSnapshot
     public IEnumerable<string> ServicesWithChecks(string status) => _tables.Prefix(Schema.Derived.ServiceChecks, TableKey.Under(status))
         .Select(static row => row.Value.Service)
         .Where(service => _tables.Get(Schema.Derived.ServiceNames, TableKey.Exact(service)) is not null);
+
+    private IEnumerable<DeclaredUpstream> UpstreamsUnder(Tally<DeclaredUpstream> tally, string name) =>
+        _tables.Prefix(tally, TableKey.Exact(TableKey.Pair(name, string.Empty))).Select(static row => row.Value);
 }

@@ -108,20 +108,20 @@ internal sealed class DerivedTables
             { ConnectNative: true } => [new(service.Service, ProxyMode: null)],
             _ => [],
         },
-        static member => new(member.ProxyMode is null ? "native" : "proxy")
+        static member => new(member.Service, member.ProxyMode is null ? "native" : "proxy")
         {
             Text = TableKey.Pair(member.Service, member.ProxyMode ?? string.Empty),
         });
 
-    public Tally<DeclaredUpstream> DeclaredUpstreams { get; } = Schema.DeclareTally<ServiceRecord, DeclaredUpstream>(
+    public Tally<DeclaredUpstream> UpstreamsByCaller { get; } = Schema.DeclareTally<ServiceRecord, DeclaredUpstream>(
         Schema.Services,
-        static service => service is not { Kind: "connect-proxy", Proxy: { } proxy } ? [] :
-        [
-            .. from upstream in proxy.Upstreams
-               where upstream is { DestinationType: not "prepared_query", DestinationPeer: "" }
-               select new DeclaredUpstream(proxy.DestinationServiceName, upstream.DestinationName, upstream.Datacenter),
-        ],
+        UpstreamsOf,
         static link => TableKey.Exact(TableKey.Pair(link.Caller, TableKey.Pair(link.Upstream, link.Datacenter))));
+
+    public Tally<DeclaredUpstream> UpstreamsByName { get; } = Schema.DeclareTally<ServiceRecord, DeclaredUpstream>(
+        Schema.Services,
+        UpstreamsOf,
+        static link => TableKey.Exact(TableKey.Pair(link.Upstream, TableKey.Pair(link.Caller, link.Datacenter))));
 
     /// <summary>Names that are equal without case share the key of <see cref="EntriesNamed"/>.</summary>
     public Lookup<ConfigEntry> EntriesByName { get; } =
@@ -150,6 +150,21 @@ internal sealed class DerivedTables
         address.Contains(':', StringComparison.Ordinal) && IPAddress.TryParse(address, out IPAddress? parsed)
             ? (parsed.IsIPv4MappedToIPv6 ? parsed.MapToIPv4() : parsed).ToString()
             : address;
+
+    private static DeclaredUpstream[] UpstreamsOf(ServiceRecord service)
+    {
+        if (service is not { Kind: "connect-proxy", Proxy: { } proxy })
+        {
+            return [];
+        }
+
+        return
+        [
+            .. from upstream in proxy.Upstreams
+               where upstream is { DestinationType: not "prepared_query", DestinationPeer: "" }
+               select new DeclaredUpstream(proxy.DestinationServiceName, upstream.DestinationName, upstream.Datacenter),
+        ];
+    }
 
     private static bool IsServer(ServiceRecord service) => service.Service == "consul";
 

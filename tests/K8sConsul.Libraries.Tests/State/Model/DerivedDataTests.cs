@@ -104,10 +104,10 @@ public sealed class DerivedDataTests
         AssertTally(derived.MeshAddresses, services.Where(s => s.MeshName is not null).Select(s => (s.MeshName!, s.ClusterAddress)));
         AssertTally(
             derived.MeshMembers, services.Where(s => s.MeshName is not null).Select(s => new MeshMember(s.MeshName!, s.Proxy?.Mode)));
-        AssertTally(
-            derived.DeclaredUpstreams,
-            sidecars.SelectMany(s => s.Proxy!.Upstreams, (s, upstream) =>
-                new DeclaredUpstream(s.MeshName!, upstream.DestinationName, string.Empty)));
+        IEnumerable<DeclaredUpstream> upstreams = sidecars.SelectMany(
+            s => s.Proxy!.Upstreams, (s, upstream) => new DeclaredUpstream(s.MeshName!, upstream.DestinationName, string.Empty));
+        AssertTally(derived.UpstreamsByCaller, upstreams);
+        AssertTally(derived.UpstreamsByName, upstreams);
         AssertTally(derived.ServiceChecks,
         [
             .. health.SelectMany(h => h.Checks, (h, check) => (h.Service.Service, check.Status)),
