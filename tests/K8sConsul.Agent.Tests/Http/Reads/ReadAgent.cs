@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Reflection;
 using System.Text;
+using K8sConsul.Agent.Acl;
 using K8sConsul.Agent.Http;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
@@ -8,6 +9,7 @@ using K8sConsul.Agent.Tests.Requests;
 using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Api;
 using K8sConsul.Api.Memory;
+using K8sConsul.Server.Tests.Writes;
 
 namespace K8sConsul.Agent.Tests.Http.Reads;
 
@@ -24,6 +26,10 @@ internal sealed class ReadAgent : IAsyncDisposable
 
     private readonly OurAgent _agent;
     private readonly HttpClient _http;
+    private readonly ApiRouter _router;
+    private readonly IClusterApi _cluster;
+    private readonly AgentAuthorizers _authorizers;
+    private readonly ApiSource _source;
 
     private ReadAgent(OurAgent agent, int lanPort)
     {
@@ -41,7 +47,11 @@ internal sealed class ReadAgent : IAsyncDisposable
         LanPort = lanPort;
         HttpApiServer server = Field<HttpApiServer>(Field<HttpPort>(Field<AgentParts>(Field<ConsulAgent>(agent))));
         Budget = Field<MemoryBudget>(server);
-        Routes = [.. Field<ApiRouter>(server).Routes.Where(route => route.Find("GET") is not null).OrderBy(route => route.Path)];
+        _router = Field<ApiRouter>(server);
+        _cluster = Field<IClusterApi>(server);
+        _authorizers = Field<AgentAuthorizers>(server);
+        _source = Field<Func<ApiSource>>(server)();
+        Routes = [.. _router.Routes.Where(route => route.Find("GET") is not null).OrderBy(route => route.Path)];
     }
 
     /// <summary>All routes that can be read, whether the agent or a server handles them.</summary>
@@ -89,6 +99,22 @@ internal sealed class ReadAgent : IAsyncDisposable
         string text = await response.Content.ReadAsStringAsync(Stop);
         Assert.True(response.IsSuccessStatusCode, $"{method} {path} gets {new Reply((int)response.StatusCode, text)}");
         return text;
+    }
+
+    /// <summary>Runs a request as the HTTP port would, but within the caller's asynchronous flow.</summary>
+    /// <returns>The length of the response's body.</returns>
+    public async Task<long> InvokeAsync(GeneratedRequest generated)
+    {
+        ApiRequest request = LoneServer.ToRequest(generated with { Token = Token }, _source);
+        ApiRoute route = _router.Find(request.Path, out string argument)!;
+        request.Argument = argument;
+        ApiOperation operation = route.Find(request.Method)!;
+        using ApiResponse response = operation.Scope == ApiScope.Agent
+            ? await _authorizers.RunAsync(route, operation, request, Stop)
+            : await _cluster.InvokeAsync(request, Stop);
+        Reply reply = await LoneServer.ToReplyAsync(response);
+        Assert.True(reply.Status == 200 || ReadTargets.WithoutData.Contains(route.Path), $"{generated} gets {reply}");
+        return reply.Text.Length;
     }
 
     /// <summary>Sends a request on a connection of its own, and reads nothing.</summary>

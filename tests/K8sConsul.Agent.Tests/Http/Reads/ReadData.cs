@@ -34,6 +34,12 @@ internal sealed class ReadData(ReadAgent server)
         await WriteLongListsAsync(size);
     }
 
+    public async Task WriteIntentionAsync()
+    {
+        const string Intention = """{"SourceName": "web", "DestinationName": "db", "Action": "deny"}""";
+        Ids["[intention]"] = IdOf(await server.WriteAsync("/v1/connect/intentions", Intention, "POST"));
+    }
+
     private static string List(int count, Func<int, string> item) => $"[{string.Join(',', Enumerable.Range(0, count).Select(item))}]";
 
     /// <summary>Many nodes have one instance of <c>web</c> each, and the node <c>big</c> has many services.</summary>
@@ -60,8 +66,7 @@ internal sealed class ReadData(ReadAgent server)
         Ids["[token]"] = IdOf(await server.WriteAsync("/v1/acl/token", "{}"), "AccessorID");
         Ids["[session]"] = IdOf(await server.WriteAsync("/v1/session/create", """{"Node": "big", "NodeChecks": []}"""));
         Ids["[query]"] = IdOf(await server.WriteAsync("/v1/query", """{"Name": "web", "Service": {"Service": "web"} }""", "POST"));
-        const string Intention = """{"SourceName": "web", "DestinationName": "db", "Action": "deny"}""";
-        Ids["[intention]"] = IdOf(await server.WriteAsync("/v1/connect/intentions", Intention, "POST"));
+        await WriteIntentionAsync();
         string key = JsonTree.Write(Credentials.ByPlaceholder["jwtkey"]);
         string method = $$"""{"Name": "web", "Type": "jwt", "Config": {"JWTValidationPubKeys": [{{key}}], "BoundAudiences": ["a"]} }""";
         await server.WriteAsync("/v1/acl/auth-method", method);
