@@ -175,18 +175,6 @@ public sealed class ClusterInitTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task No_keyring_is_written_through_a_link()
-    {
-        string elsewhere = Directory.CreateDirectory(Path.Combine(_server.Folder, "elsewhere")).FullName;
-        Directory.CreateDirectory(_server.DataDirectory);
-        Directory.CreateSymbolicLink(Path.Combine(_server.DataDirectory, "serf"), elsewhere);
-
-        Refused("is a symbolic link", await _server.InitAsync());
-
-        Assert.Empty(Directory.GetFileSystemEntries(elsewhere));
-    }
-
-    [Fact]
     public async Task A_server_that_has_lost_its_data_founds_no_second_cluster()
     {
         Succeeded(await _server.InitAsync());

@@ -146,7 +146,8 @@ public sealed class ClusterJoinTests : IAsyncLifetime
         string agentToken = (await JoinProtocol.AskAsync(token.Addresses[0], token, request, DateTimeOffset.UtcNow, default)).AgentToken;
 
         // A folder stands where the next file belongs.
-        foreach (string file in new[] { _machine.Machine.InData("serf/local.keyring"), paths.CaCertificates, paths.CaKey, paths.Config })
+        string keyring = _machine.Machine.Data.PathOf("serf/local.keyring");
+        foreach (string file in new[] { keyring, paths.CaCertificates, paths.CaKey, paths.Config })
         {
             Directory.CreateDirectory(file);
             Assert.Equal(1, (await _machine.JoinAsync(text)).ExitCode);

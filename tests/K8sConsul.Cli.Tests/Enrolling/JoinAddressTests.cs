@@ -64,7 +64,7 @@ public sealed class JoinAddressTests : IAsyncDisposable
         await _server.ReadAsync("reload", _server.Secrets.ManagementToken);
 
         await _machine.StartAsync();
-        string followed = _machine.Machine.InData(FollowedCas.FileName);
+        string followed = _machine.Machine.Data.PathOf(FollowedCas.FileName);
         await Eventually.TrueAsync(() => File.Exists(followed), "the agent has stored the servers' CAs");
         await _machine.StopAsync();
 

@@ -63,7 +63,7 @@ internal sealed class TestMachine : IAsyncDisposable
     {
         _agent = new InProcessAgent([$"-config-dir={ConfigFolder}"]);
         using var stop = new CancellationTokenSource();
-        Task registered = Registration.WaitAsync(Machine.Reload(), TimeProvider.System, stop.Token);
+        Task registered = Registration.WaitAsync(Machine.Reload(), Machine.Data, TimeProvider.System, stop.Token);
         try
         {
             await _agent.WaitUntilAsync($"{Node} is registered", () => Task.FromResult(registered.IsCompleted));

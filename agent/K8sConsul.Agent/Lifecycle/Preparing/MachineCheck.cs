@@ -30,17 +30,21 @@ public sealed class MachineCheck
         _config = config;
     }
 
+    /// <param name="assumeAgent">Gives the process the rights of the agent's user, while it reads the data directory.</param>
     /// <returns>Why the start would fail, or null.</returns>
-    public static string? FindError(PreparedSettings settings, TimeProvider time)
+    public static string? FindError(PreparedSettings settings, TimeProvider time, Func<IDisposable?>? assumeAgent = null)
     {
         var check = new MachineCheck(settings.Config);
         try
         {
             check.CheckLogFile();
-            check.CheckDataDirectory(time);
-            foreach (GossipPoolOptions pool in GossipSettings.Preview(settings.Config, settings.Restart))
+            using (assumeAgent?.Invoke())
             {
-                CheckGossipFiles(pool);
+                check.CheckDataDirectory(time);
+                foreach (GossipPoolOptions pool in GossipSettings.Preview(settings.Config, settings.Restart))
+                {
+                    CheckGossipFiles(pool);
+                }
             }
 
             check.CheckPidFile();

@@ -1,13 +1,16 @@
 using System.Text;
+using K8sConsul.Agent.Hosting;
 using K8sConsul.Posix;
-using K8sConsul.Storage;
 
 namespace K8sConsul.Cli.Commands.Cluster;
 
-/// <summary>Writes files with secrets, so that the agent's user can read them and other users cannot.</summary>
+/// <summary>The user that the agent runs as. Files with secrets are written so that it can read them, and other users cannot.</summary>
+/// <remarks>
+/// The agent may be hostile, and can replace any folder of its own with a link at any moment. So root uses the configuration folders only
+/// if they are root's alone, and the <see cref="DataFolder"/> only with the agent's rights.
+/// </remarks>
 internal sealed class AgentAccount
 {
-    private const int Root = 0;
     private const UnixFileMode PrivateFolder = FileModes.OwnerOnly | UnixFileMode.UserExecute;
     private const UnixFileMode GroupMayEnter = UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
 
@@ -15,18 +18,22 @@ internal sealed class AgentAccount
     private readonly (int User, int Group)? _agent;
 
     /// <summary>Only the package's group is known to have no member but the agent.</summary>
-    private readonly bool _hasOwnGroup;
+    private readonly bool _isPackaged;
 
-    private AgentAccount((int User, int Group)? agent, bool hasOwnGroup = false)
+    private AgentAccount((int User, int Group)? agent, bool isPackaged = false)
     {
         _agent = agent;
-        _hasOwnGroup = hasOwnGroup;
+        _isPackaged = isPackaged;
     }
 
-    /// <summary>Root writes for the user of the package's unit, or else for the owner of the data directory.</summary>
-    public static AgentAccount Find(string dataDirectory, bool isPackaged)
+    public bool IsOtherUser => _agent is not null;
+
+    private static bool IsRoot => Environment.IsPrivilegedProcess && HostSystem.UsesLinuxCalls;
+
+    /// <summary>Root works for the user of the package's unit, or else for the user who can change the data directory.</summary>
+    public static AgentAccount Find(EnrolledPaths paths, string dataDirectory, bool isPackaged)
     {
-        if (!Environment.IsPrivilegedProcess || !HostSystem.UsesLinuxCalls)
+        if (!IsRoot)
         {
             return new AgentAccount(agent: null);
         }
@@ -35,11 +42,28 @@ internal sealed class AgentAccount
             && FileOwner.TryFind(SystemdUnit.User, "/etc/passwd", out int user)
             && FileOwner.TryFind(SystemdUnit.User, "/etc/group", out int group))
         {
-            return new AgentAccount((user, group), hasOwnGroup: true);
+            return new AgentAccount((user, group), isPackaged: true);
         }
 
-        return new AgentAccount(FileStatus.OwnerOf(dataDirectory) is { User: not Root } owner ? owner : null);
+        // The owner of an earlier enrolment could have edited its data_dir.
+        return (ForeignEntry.FindOn(paths.Config) ?? ForeignEntry.FindOn(dataDirectory)) is { } entry
+            ? new AgentAccount((entry.User, FileOwner.FindPrimaryGroup(entry.User) ?? entry.Group))
+            : new AgentAccount(agent: null);
     }
+
+    /// <exception cref="CommandFailedException">This process is root, and another user can change where the path leads.</exception>
+    public static void RequireTrusted(string configFolder)
+    {
+        if (IsRoot && ForeignEntry.FindOn(Path.GetFullPath(configFolder)) is { } entry)
+        {
+            throw new CommandFailedException(
+                $"{entry.Path} belongs to the user with the ID {entry.User}, who could redirect what root writes. "
+                + "Give it to root, or run the command as that user.");
+        }
+    }
+
+    /// <summary>The whole process has only the agent's rights, until the result is disposed. Calls cannot be nested.</summary>
+    public EffectiveUser? Assume() => _agent is { } agent ? EffectiveUser.Become(agent.User, agent.Group) : null;
 
     /// <summary>Creates a folder for configuration. One that exists keeps its owner and its mode.</summary>
     public void CreateConfigFolder(string path)
@@ -52,54 +76,25 @@ internal sealed class AgentAccount
         CreatePrivateFolder(path);
         if (_agent is { } agent)
         {
-            Ownership.Change(path, FileOwner.Unchanged, agent.Group);
+            FileOwner.Change(path, FileOwner.Unchanged, agent.Group);
             FileModes.Set(path, PrivateFolder | GroupMayEnter);
         }
     }
 
     /// <summary>Replaces a file of the configuration atomically. It is read-only for the agent.</summary>
-    public void WriteConfig(string path, string content) => Replace(path, content, LetAgentRead);
+    public void WriteConfig(string path, string content) => PrivateFile.Replace(path, Encoding.UTF8.GetBytes(content), LetAgentRead);
 
-    /// <summary>Creates a folder that belongs to the agent. One that exists keeps its owner and its mode.</summary>
-    public void CreateDataFolder(string path)
+    /// <summary>Does what systemd does at the unit's first start. Root gives away no other folder, because the agent could name any.</summary>
+    public void CreateStateDirectory(string dataDirectory)
     {
-        if (!Directory.Exists(path))
+        if (_isPackaged && _agent is { } agent && dataDirectory == SystemdUnit.DataDirectory && ForeignEntry.FindOn(dataDirectory) is null)
         {
-            CreatePrivateFolder(path);
-            HandOver(path);
+            CreatePrivateFolder(dataDirectory);
+            FileOwner.Change(dataDirectory, agent.User, agent.Group);
         }
     }
 
-    /// <summary>Replaces a file of the data directory atomically.</summary>
-    public void WriteData(string path, string content) => Replace(path, content, GiveToAgent);
-
-    /// <summary>Gives the agent a file, or a folder with its content. The folder comes last, so the agent cannot add links to it.</summary>
-    public void HandOver(string path)
-    {
-        if (_agent is not { } agent)
-        {
-            return;
-        }
-
-        foreach (string entry in Directory.Exists(path) && !IsLink(path) ? Directory.GetFileSystemEntries(path) : [])
-        {
-            HandOver(entry);
-        }
-
-        Ownership.Change(path, agent.User, agent.Group);
-    }
-
-    /// <summary>Refuses a link in the data directory, by which the agent's user could make root write elsewhere.</summary>
-    /// <exception cref="CommandFailedException">The path is a link.</exception>
-    public static void RequireNoLink(string path)
-    {
-        if (IsLink(path))
-        {
-            throw new CommandFailedException($"{path} is a symbolic link. Remove it, or put a folder in its place.");
-        }
-    }
-
-    /// <summary>Creates a folder that only the user of this process can open.</summary>
+    /// <summary>Creates a folder that only the present user of this process can open. One that exists keeps its mode.</summary>
     public static void CreatePrivateFolder(string path)
     {
         if (OperatingSystem.IsWindows())
@@ -112,39 +107,12 @@ internal sealed class AgentAccount
         Directory.CreateDirectory(path, PrivateFolder);
     }
 
-    private static bool IsLink(string path) => new FileInfo(path).LinkTarget is not null;
-
-    private static void Replace(string path, string content, Action<FileStream> grant)
-    {
-        string temporary = path + ".tmp";
-        File.Delete(temporary);
-        using (FileStream file = FileModes.CreatePrivate(temporary))
-        {
-            file.Write(Encoding.UTF8.GetBytes(content));
-            grant(file);
-            file.Flush(flushToDisk: true);
-        }
-
-        NativeFiles.Replace(temporary, path);
-        PhysicalFileSystem.Instance.FlushDirectory(Path.GetDirectoryName(path)!);
-    }
-
-    private void GiveToAgent(FileStream file)
+    private void LetAgentRead(string file)
     {
         if (_agent is { } agent)
         {
-            Ownership.Change(file, agent.User, agent.Group);
+            FileOwner.Change(file, _isPackaged ? FileOwner.Unchanged : agent.User, agent.Group);
+            FileModes.Set(file, _isPackaged ? FileModes.OwnerOnly | UnixFileMode.GroupRead : UnixFileMode.UserRead);
         }
-    }
-
-    private void LetAgentRead(FileStream file)
-    {
-        if (_agent is not { } agent || OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
-        Ownership.Change(file, _hasOwnGroup ? FileOwner.Unchanged : agent.User, agent.Group);
-        File.SetUnixFileMode(file.SafeFileHandle, _hasOwnGroup ? FileModes.OwnerOnly | UnixFileMode.GroupRead : UnixFileMode.UserRead);
     }
 }

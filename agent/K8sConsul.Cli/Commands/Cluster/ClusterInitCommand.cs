@@ -65,7 +65,7 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
             throw new CommandFailedException($"This machine is a client agent of the datacenter {client.Datacenter}.");
         }
 
-        var folder = new FoundingFolder(machine, Restores);
+        var folder = new FoundingFolder(machine.Data, Restores);
         if (machine.Earlier is { } earlier && machine.HasClusterData)
         {
             RequireSame(machine, earlier);
@@ -88,7 +88,11 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
         folder.Prepare();
         try
         {
-            await FoundAsync(settings, folder, enrolment, secrets, snapshot, cancellationToken);
+            using (machine.Account.Assume())
+            {
+                await FoundAsync(settings, folder, enrolment, secrets, snapshot, cancellationToken);
+            }
+
             if (kept is null && !OwnerOnlyFile.TryReplace(file, secrets.ToJson(), out string error))
             {
                 throw new CommandFailedException($"Cannot write the secrets file: {error}");
@@ -150,14 +154,14 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
     /// <summary>A server that has lost its data must rejoin its cluster. A new one with the same secrets would compete with it.</summary>
     private void RequireNoCluster(Machine machine, bool resumes)
     {
-        if (Directory.Exists(machine.InData("raft")))
+        if (machine.Data.Has("raft"))
         {
             throw new CommandFailedException(
                 "This server waits to be added to its cluster. If all servers have lost their data, stop the agent, "
-                + $"delete {machine.InData("raft")}, and run the command with -restore.");
+                + $"delete {machine.Data.PathOf("raft")}, and run the command with -restore.");
         }
 
-        if (!Restores && new FoundingFolder(machine, restores: true) is { Exists: true } unfinished)
+        if (!Restores && new FoundingFolder(machine.Data, restores: true) is { Exists: true } unfinished)
         {
             throw new CommandFailedException(
                 $"A restore was interrupted. Repeat the command with -restore. To give that restore up, delete {unfinished.Path}.");

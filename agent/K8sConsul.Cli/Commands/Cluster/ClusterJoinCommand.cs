@@ -80,8 +80,7 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
     /// <summary>A new token has the cluster's present CAs, which the agent may have taken over since the enrolment.</summary>
     private static bool SharesAuthority(Machine machine, Enrolment earlier, JoinToken token)
     {
-        string followed = machine.InData(FollowedCas.FileName);
-        string known = File.Exists(followed) ? $"{earlier.CaCertificates}\n{File.ReadAllText(followed)}" : earlier.CaCertificates;
+        string known = $"{earlier.CaCertificates}\n{machine.Data.Read(FollowedCas.FileName)}";
         return new PemText(known).Sections.Any(
             section => section.IsCertificate && token.Authorities.Any(authority => authority.AsSpan().SequenceEqual(section.Decode())));
     }
@@ -134,10 +133,10 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
                 "This machine belongs to a cluster with another CA. If that cluster was rebuilt with new secrets, give -again.");
         }
 
-        if (Directory.Exists(machine.InData("raft")))
+        if (machine.Data.Has("raft"))
         {
             throw new CommandFailedException(
-                $"{machine.InData("raft")} has the data of a cluster with another CA. Stop the agent, and move that folder away first.");
+                $"{machine.Data.PathOf("raft")} has the data of a cluster with another CA. Stop the agent, and move that folder away.");
         }
     }
 

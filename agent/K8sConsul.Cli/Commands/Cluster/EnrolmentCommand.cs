@@ -78,7 +78,7 @@ internal abstract class EnrolmentCommand : Command
         if (starts)
         {
             await SystemdUnit.StartAsync(restarts: outcome.Changed, Terminal.Clock, cancellationToken);
-            await Registration.WaitAsync(config, Terminal.Clock, cancellationToken);
+            await Registration.WaitAsync(config, machine.Data, Terminal.Clock, cancellationToken);
         }
 
         if (File.Exists(machine.Paths.AttemptSecret))

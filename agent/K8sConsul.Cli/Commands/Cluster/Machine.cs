@@ -21,12 +21,20 @@ internal sealed class Machine
     public Machine(MachineOptions options, ConfigHost host, Terminal terminal)
     {
         _options = options;
-        _loader = new ConfigLoader(host);
         _terminal = terminal;
+
+        // With a short host name, the default of node_name does not depend on files in the data directory.
+        _loader = new ConfigLoader(host with { HostName = host.HostName.Split('.')[0].ToLowerInvariant() });
         Paths = new EnrolledPaths(Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.ConfigFolders[^1])));
+        foreach (string folder in options.ConfigFolders.Append(Paths.TlsFolder))
+        {
+            AgentAccount.RequireTrusted(folder);
+        }
+
         Config = Accept(_loader.Load(new ConfigInputs { Paths = SourcesWith(Paths), Flags = FlagsOf(options) }));
-        DataDirectory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(Config.Identity.DataDirectory));
-        Account = AgentAccount.Find(DataDirectory, IsPackaged);
+        string data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(Config.Identity.DataDirectory));
+        Account = AgentAccount.Find(Paths, data, IsPackaged);
+        Data = new DataFolder(data, Account);
         Earlier = File.Exists(Paths.Config) ? ReadEarlier() : null;
     }
 
@@ -35,8 +43,7 @@ internal sealed class Machine
     /// <summary>As it was before the command, with the user's options. It has the addresses that the agent will advertise.</summary>
     public RuntimeConfig Config { get; }
 
-    /// <summary>A full path.</summary>
-    public string DataDirectory { get; }
+    public DataFolder Data { get; }
 
     public AgentAccount Account { get; }
 
@@ -44,9 +51,7 @@ internal sealed class Machine
     public Enrolment? Earlier { get; }
 
     /// <summary>That of <c>-node</c>, or else of the configuration, or else the host name up to its first dot, in lower case.</summary>
-    public string Node => _options.Node.Length == 0 && Config.Identity.NodeName == ConfigHost.System().HostName && Earlier is null
-        ? Config.Identity.NodeName.Split('.')[0].ToLowerInvariant()
-        : Config.Identity.NodeName;
+    public string Node => Config.Identity.NodeName;
 
     /// <summary>That of <c>-bind</c>, or else of the earlier enrolment.</summary>
     public string Bind => _options.Bind.Length > 0 ? _options.Bind : Earlier?.Bind ?? string.Empty;
@@ -58,7 +63,7 @@ internal sealed class Machine
     public bool IsPackaged => Paths.Folder == SystemdUnit.ConfigFolder;
 
     /// <summary>Whether the data directory has the log of a cluster. A server that waits to be added has one without an ID.</summary>
-    public bool HasClusterData => File.Exists(Path.Combine(InData("raft"), "cluster-id"));
+    public bool HasClusterData => Data.Has(Path.Combine("raft", "cluster-id"));
 
     /// <summary>The command that runs the agent where there is no unit.</summary>
     public string AgentCommand => string.Join(' ', ["consul agent", .. _options.ConfigFolders.Select(static one => $"-config-dir={one}")]);
@@ -92,16 +97,17 @@ internal sealed class Machine
             throw new CommandFailedException($"\"{Node}\" cannot be the name of a node: {error}. Give another with -node.");
         }
 
-        AgentAccount.RequireNoLink(InData("serf"));
+        Data.RequireAccess();
         if (Earlier is not null)
         {
             return;
         }
 
-        if (Array.Find([InData("raft"), InData("cluster-id")], Path.Exists) is { } data)
+        if (Array.Find(["raft", "cluster-id"], Data.Has) is { } name)
         {
             throw new CommandFailedException(
-                $"{data} belongs to another cluster. If this machine has left that cluster, stop the agent and empty {DataDirectory}.");
+                $"{Data.PathOf(name)} belongs to another cluster. "
+                + $"If this machine has left that cluster, stop the agent and empty {Data.Path}.");
         }
 
         if (!Config.Gossip.EncryptKey.IsEmpty || Config.Tls.InternalRpc is { CaFile: not "" } or { CaPath: not "" })
@@ -131,14 +137,17 @@ internal sealed class Machine
         try
         {
             WriteFiles(draft, enrolment);
-            ConfigOutcome loaded = _loader.Load(new ConfigInputs { Paths = SourcesWith(draft) });
+
+            // The CAs that the agent has followed so far are deleted with the earlier enrolment, so they must not be read.
+            string[] ownCas = ["auto_encrypt { follow_ca = false }"];
+            ConfigOutcome loaded = _loader.Load(new ConfigInputs { Paths = SourcesWith(draft), HclFragments = ownCas });
             if (FindOverridden(Accept(loaded), enrolment, draft) is { } key)
             {
                 throw new CommandFailedException($"Another configuration file overrides {key} of {Paths.Config}. Remove that setting.");
             }
 
             PreparedSettings settings = Preparation.ForStart(loaded, _terminal.Environment);
-            return MachineCheck.FindError(settings, _terminal.Clock) is { } error ? throw Invalid(error) : settings;
+            return MachineCheck.FindError(settings, _terminal.Clock, Account.Assume) is { } error ? throw Invalid(error) : settings;
         }
         catch (AgentFailedException refused)
         {
@@ -158,7 +167,7 @@ internal sealed class Machine
     {
         Validate(enrolment);
         WriteKeyrings(enrolment);
-        File.Delete(InData(FollowedCas.FileName));
+        Data.Delete(FollowedCas.FileName);
         WriteFiles(Paths, enrolment);
     }
 
@@ -167,8 +176,6 @@ internal sealed class Machine
 
     /// <summary>What the agent starts with now.</summary>
     public RuntimeConfig Reload() => Accept(_loader.Load(new ConfigInputs { Paths = SourcesWith(Paths) }));
-
-    public string InData(string name) => Path.Combine(DataDirectory, name);
 
     private static RuntimeConfig Accept(ConfigOutcome loaded) => loaded.Config ?? throw Invalid(loaded.Error);
 
@@ -201,7 +208,7 @@ internal sealed class Machine
             ("datacenter", config.Identity.Datacenter.Equals(enrolment.Datacenter, StringComparison.OrdinalIgnoreCase)),
             ("domain", tls.Domain == enrolment.Domain),
             ("node_name", config.Identity.NodeName == enrolment.Node),
-            ("data_dir", Path.TrimEndingDirectorySeparator(Path.GetFullPath(config.Identity.DataDirectory)) == DataDirectory),
+            ("data_dir", Path.TrimEndingDirectorySeparator(Path.GetFullPath(config.Identity.DataDirectory)) == Data.Path),
             ("encrypt", Convert.ToBase64String(config.Gossip.EncryptKey.Span) == enrolment.GossipKeys[0]),
             ("server", config.Server.Enabled == enrolment.IsServer),
             ("the absence of bootstrap and bootstrap_expect", config.Server is { Bootstrap: false, BootstrapExpect: 0 }),
@@ -269,10 +276,11 @@ internal sealed class Machine
 
         if (enrolment.IsServer && !HasBackupFolder())
         {
-            Account.WriteConfig(paths.Defaults, EnrolledConfig.RenderDefaults(IsPackaged ? SystemdUnit.BackupFolder : InData("backups")));
+            string backups = IsPackaged ? SystemdUnit.BackupFolder : Data.PathOf("backups");
+            Account.WriteConfig(paths.Defaults, EnrolledConfig.RenderDefaults(backups));
         }
 
-        Account.WriteConfig(paths.Config, EnrolledConfig.Render(enrolment, paths, DataDirectory));
+        Account.WriteConfig(paths.Config, EnrolledConfig.Render(enrolment, paths, Data.Path));
     }
 
     /// <summary>The default would override a path from an earlier configuration folder. Only a server's configuration shows one.</summary>
@@ -287,15 +295,11 @@ internal sealed class Machine
     /// <summary><c>encrypt</c> takes only one key, and a stored keyring would take precedence over it.</summary>
     private void WriteKeyrings(Enrolment enrolment)
     {
-        string folder = InData("serf");
         string keys = $"[{string.Join(", ", enrolment.GossipKeys.Select(Go.GoText.Quote))}]\n";
-        Account.CreateDataFolder(DataDirectory);
-        AgentAccount.RequireNoLink(folder);
-        Account.CreateDataFolder(folder);
-        Account.WriteData(Path.Combine(folder, "local.keyring"), keys);
+        Data.Write(Path.Combine("serf", "local.keyring"), keys);
         if (enrolment.IsServer)
         {
-            Account.WriteData(Path.Combine(folder, "remote.keyring"), keys);
+            Data.Write(Path.Combine("serf", "remote.keyring"), keys);
         }
     }
 }

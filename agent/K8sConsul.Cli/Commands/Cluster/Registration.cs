@@ -13,7 +13,7 @@ internal static class Registration
     private static readonly TimeSpan _pause = TimeSpan.FromMilliseconds(250);
 
     /// <exception cref="CommandFailedException">The node was not registered in time.</exception>
-    public static async Task WaitAsync(RuntimeConfig config, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task WaitAsync(RuntimeConfig config, DataFolder data, TimeProvider time, CancellationToken cancellationToken)
     {
         if (config.Addresses is { Http: [], Https: [] })
         {
@@ -26,7 +26,7 @@ internal static class Registration
         string obstacle = "the agent has not responded";
         try
         {
-            while (await FindObstacleAsync(client, config.Identity, deadline.Token) is { } found)
+            while (await FindObstacleAsync(client, config.Identity, data, deadline.Token) is { } found)
             {
                 obstacle = found;
                 await Task.Delay(_pause, time, deadline.Token);
@@ -40,7 +40,8 @@ internal static class Registration
         }
     }
 
-    private static async Task<string?> FindObstacleAsync(ConsulClient client, IdentityConfig identity, CancellationToken cancellationToken)
+    private static async Task<string?> FindObstacleAsync(
+        ConsulClient client, IdentityConfig identity, DataFolder data, CancellationToken cancellationToken)
     {
         try
         {
@@ -51,9 +52,7 @@ internal static class Registration
             }
 
             // A machine that replaces another one finds that machine's node at first.
-            string own = identity.NodeId.Length > 0
-                ? identity.NodeId
-                : await File.ReadAllTextAsync(Path.Combine(identity.DataDirectory, "node-id"), cancellationToken);
+            string own = identity.NodeId.Length > 0 ? identity.NodeId : data.Read("node-id");
             return registered.Equals(own.Trim(), StringComparison.OrdinalIgnoreCase) ? null : "another node has its name";
         }
         catch (ConsulException failure)

@@ -12,7 +12,10 @@ internal static class SystemdUnit
     /// <summary>The unit reads no other folder.</summary>
     public const string ConfigFolder = "/etc/k8s-consul";
 
-    /// <summary>One of the unit's state directories.</summary>
+    /// <summary>The unit's first state directory.</summary>
+    public const string DataDirectory = "/var/lib/k8s-consul";
+
+    /// <summary>The unit's second state directory.</summary>
     public const string BackupFolder = "/var/lib/k8s-consul-backups";
 
     private const int OutputBytesMax = 64 * 1024;

@@ -24,6 +24,24 @@ public static class FileOwner
             && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out id);
     }
 
+    /// <returns>Null if <c>/etc/passwd</c> does not have the user.</returns>
+    public static int? FindPrimaryGroup(int user)
+    {
+        const string Users = "/etc/passwd";
+        foreach (string line in File.Exists(Users) ? File.ReadLines(Users) : [])
+        {
+            // NAME:PASSWORD:ID:GROUP:...
+            if (line.Split(':') is [_, _, var id, var primary, ..]
+                && id == user.ToString(CultureInfo.InvariantCulture)
+                && int.TryParse(primary, NumberStyles.None, CultureInfo.InvariantCulture, out int group))
+            {
+                return group;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Gives a file to a user and a group.</summary>
     /// <exception cref="IOException">Most often only root may do so.</exception>
     public static void Change(string path, int user, int group)

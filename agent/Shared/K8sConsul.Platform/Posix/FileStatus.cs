@@ -16,11 +16,13 @@ public static partial class FileStatus
     private const int KindMask = 0xf000;
     private const int RegularFile = 0x8000;
 
-    /// <summary>Of the file a link leads to. Null when there is none, and on other systems than Linux.</summary>
-    public static unsafe (int User, int Group)? OwnerOf(string path)
+    /// <summary>Null when there is no such file, and on other systems than Linux.</summary>
+    /// <param name="path">The file.</param>
+    /// <param name="followLinks">Otherwise it is the owner of a link itself.</param>
+    public static unsafe (int User, int Group)? OwnerOf(string path, bool followLinks = true)
     {
         byte* buffer = stackalloc byte[StatxSize];
-        return HostSystem.UsesLinuxCalls && Statx(AtCurrentFolder, path, 0, BasicStats, buffer) == 0
+        return HostSystem.UsesLinuxCalls && Statx(AtCurrentFolder, path, followLinks ? 0 : WithoutFollowing, BasicStats, buffer) == 0
             ? (*(int*)(buffer + UserOffset), *(int*)(buffer + GroupOffset))
             : null;
     }
