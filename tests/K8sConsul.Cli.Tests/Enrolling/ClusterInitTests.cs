@@ -202,7 +202,8 @@ public sealed class ClusterInitTests : IAsyncDisposable
         await SaveAndLoseClusterAsync();
         await using var successor = new TestMachine("s2");
 
-        Succeeded(await successor.InitAsync($"-secrets={_server.SecretsFile} -restore={SnapshotFile}"));
+        RunResult init = Succeeded(await successor.InitAsync($"-secrets={_server.SecretsFile} -restore={SnapshotFile}"));
+        Assert.Matches(@"backup\.snap is restored.*\n.*retry_join", init.Output);
         await successor.StartAsync();
         await File.WriteAllTextAsync(Path.Combine(_client.ConfigFolder, "join.hcl"), $"retry_join = [\"{successor.GossipAddress}\"]");
         await _client.StartAsync();

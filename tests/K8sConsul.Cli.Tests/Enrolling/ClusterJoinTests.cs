@@ -44,6 +44,7 @@ public sealed class ClusterJoinTests : IAsyncLifetime
         Assert.All([enrolment.AgentToken, enrolment.GossipKeys[0]], secret => Assert.DoesNotContain(secret, joined.Output + joined.Error));
         Assert.All(_machine.Machine.Files(), file => Assert.Equal(FileModes.OwnerOnly, FileModes.Of(file)));
         Assert.Null(enrolment.CaKey);
+        Assert.Contains("lan=127.0.0.1", await _server.ReadAsync("catalog nodes -detailed -filter=Node==m1", Root));
         await _machine.ReadAsync("kv put a 1", Root);
         Assert.Matches(@"client +spent +1 of 1 .* first", await _machine.ReadAsync("cluster token list", Root));
 
@@ -72,7 +73,7 @@ public sealed class ClusterJoinTests : IAsyncLifetime
         string file = Path.Combine(_machine.Folder, "token");
         await File.WriteAllTextAsync(file, await CreateAsync(ServerFlags));
 
-        Succeeded(await _machine.JoinAsync($"@{file}"));
+        Assert.Contains("gets its vote", Succeeded(await _machine.JoinAsync($"@{file}")).Output, StringComparison.Ordinal);
         await _machine.StartAsync();
 
         Assert.Equal((_server.Secrets.CaKey, 3), (_machine.Machine.Earlier!.CaKey, _machine.Machine.Earlier.MinQuorum));

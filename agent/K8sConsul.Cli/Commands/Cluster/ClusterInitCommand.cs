@@ -111,7 +111,7 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
 
         machine.Write(enrolment);
         folder.Install();
-        return new EnrolmentOutcome(Changed: true) { Files = [file], NextSteps = NextSteps(file) };
+        return new EnrolmentOutcome(Changed: true) { Files = [file], NextSteps = [.. NextSteps(file), .. AfterRestore()] };
     }
 
     private static string Or(string given, string otherwise) => given.Length > 0 ? given : otherwise;
@@ -131,6 +131,19 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
                 $"\"{node}\" cannot be the name of a first server. Give -node a name of lower-case letters, digits, - and _ "
                 + "that begins and ends with a letter or a digit.");
         }
+    }
+
+    private IEnumerable<string> AfterRestore()
+    {
+        if (!Restores)
+        {
+            yield break;
+        }
+
+        yield return $"The data of {_restore.Value} is restored. Add each other server with: consul cluster token create -server";
+        yield return _newSecrets.Value
+            ? "The CA and the gossip key are new, so each client agent needs a join token and \"consul cluster join -again\"."
+            : "If the servers' addresses are new, add them to retry_join of the client agents, and restart those.";
     }
 
     private void RequireValidFlags(IReadOnlyList<string> arguments)

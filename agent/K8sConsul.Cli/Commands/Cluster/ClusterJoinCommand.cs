@@ -11,6 +11,9 @@ namespace K8sConsul.Cli.Commands.Cluster;
 /// <remarks>All that can be checked is checked before the exchange, which spends the token.</remarks>
 internal sealed class ClusterJoinCommand : EnrolmentCommand
 {
+    private const string AwaitsVote =
+        "A new server gets its vote when it has been healthy for ten seconds. \"consul operator raft list-peers\" shows that.";
+
     private readonly Flag<bool> _again;
     private string _lastReason = string.Empty;
 
@@ -70,7 +73,7 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
             AgentToken = reply.AgentToken,
             MinQuorum = (int)reply.MinQuorum,
         });
-        return new EnrolmentOutcome(Changed: true);
+        return new EnrolmentOutcome(Changed: true) { NextSteps = token.IsServer ? [AwaitsVote] : [] };
     }
 
     /// <summary>A server without data may not know where its cluster is now, and a rebuilt cluster has deleted its ACL token.</summary>

@@ -2,6 +2,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Watches;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Contracts.Model;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Cli.Commands.Cluster;
@@ -45,15 +46,21 @@ internal static class Registration
     {
         try
         {
-            string? registered = (await client.SendAsync(CatalogApi.Node(identity.NodeName), cancellationToken)).Value?.Node?.ID;
-            if (registered is null)
+            CatalogNode? node = (await client.SendAsync(CatalogApi.Node(identity.NodeName), cancellationToken)).Value?.Node;
+            if (node?.ID is not { } registered)
             {
                 return "the catalog does not have it";
             }
 
             // A machine that replaces another one finds that machine's node at first.
             string own = identity.NodeId.Length > 0 ? identity.NodeId : data.Read("node-id");
-            return registered.Equals(own.Trim(), StringComparison.OrdinalIgnoreCase) ? null : "another node has its name";
+            if (!registered.Equals(own.Trim(), StringComparison.OrdinalIgnoreCase))
+            {
+                return "another node has its name";
+            }
+
+            // The leader registers every member of gossip. Only the agent adds these, with its own token.
+            return node.TaggedAddresses is { Count: > 0 } ? null : "the agent has not written its node to the catalog";
         }
         catch (ConsulException failure)
         {
