@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using K8sConsul.Timing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -13,13 +14,12 @@ internal sealed partial class KestrelRefusals(ILoggerFactory loggers, TimeProvid
 {
     private const string Category = "Microsoft.AspNetCore.Server.Kestrel.BadRequests";
 
-    /// <summary>At most one line is logged in this period, so that a client cannot flood the log.</summary>
-    private static readonly TimeSpan _logInterval = TimeSpan.FromSeconds(10);
+    /// <summary>At most one line is logged in ten seconds, so that a client cannot flood the log.</summary>
+    private const double LinesPerSecond = 0.1;
 
     /// <summary>By the ID of the connection. <see cref="Forget"/> removes what no response has taken.</summary>
     private readonly ConcurrentDictionary<string, HeadRefusal> _pending = new(StringComparer.Ordinal);
-    private readonly Lock _lock = new();
-    private long? _loggedAt;
+    private readonly RateLimiter _logLimit = new(time);
 
     /// <returns>The refusal that Kestrel is about to send, or null if there is none.</returns>
     public HeadRefusal? Take(ConnectionContext connection)
@@ -29,7 +29,7 @@ internal sealed partial class KestrelRefusals(ILoggerFactory loggers, TimeProvid
             return null;
         }
 
-        if (IsTimeToLog())
+        if (_logLimit.TryTake(LinesPerSecond, burst: 1))
         {
             LogRefused(logger, connection.RemoteEndPoint?.ToString() ?? string.Empty, refusal.Text);
         }
@@ -47,20 +47,6 @@ internal sealed partial class KestrelRefusals(ILoggerFactory loggers, TimeProvid
     void IDisposable.Dispose()
     {
         // The agent owns the loggers.
-    }
-
-    private bool IsTimeToLog()
-    {
-        lock (_lock)
-        {
-            if (_loggedAt is { } last && time.GetElapsedTime(last) < _logInterval)
-            {
-                return false;
-            }
-
-            _loggedAt = time.GetTimestamp();
-            return true;
-        }
     }
 
     [LoggerMessage(2006, LogLevel.Warning, "Refused a request that cannot be read: from={From} error={Error}")]

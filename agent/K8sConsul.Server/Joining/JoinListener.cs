@@ -5,6 +5,7 @@ using K8sConsul.Go;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Joining.Wire;
 using K8sConsul.Server.Rpc;
+using K8sConsul.Timing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.Logging;
@@ -53,21 +54,20 @@ internal sealed partial class JoinListener(CertificateSigner signer, JoinExchang
 
     private async Task ServeAsync(ConnectionContext connection)
     {
-        using var limit = new CancellationTokenSource(ExchangeTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, connection.ConnectionClosed);
+        using var deadline = new Deadline(ExchangeTimeout, time, connection.ConnectionClosed);
         var sender = (IPEndPoint)connection.RemoteEndPoint!;
         bool isAdmitted = _limiter.TryAdmit(sender.Address);
         try
         {
             JoinRefusal? refusal = isAdmitted
-                ? await exchange.FindClosureAsync(either.Token).ConfigureAwait(false)
+                ? await exchange.FindClosureAsync(deadline.Token).ConfigureAwait(false)
                 : new JoinRefusal { Reason = "too many machines are joining", IsTemporary = true };
             await SendAsync(new JoinGreeting { Refusal = refusal }).ConfigureAwait(false);
             if (refusal is null)
             {
                 Stream input = connection.Transport.Input.AsStream(leaveOpen: true);
-                JoinRequest request = await SigningProtocol.ReadAsync(input, JoinRequest.Parser, either.Token).ConfigureAwait(false);
-                JoinReply reply = await exchange.AnswerAsync(request, sender, either.Token).ConfigureAwait(false);
+                JoinRequest request = await SigningProtocol.ReadAsync(input, JoinRequest.Parser, deadline.Token).ConfigureAwait(false);
+                JoinReply reply = await exchange.AnswerAsync(request, sender, deadline.Token).ConfigureAwait(false);
                 if (reply.Refusal is null)
                 {
                     _limiter.Refund(sender.Address);
@@ -84,13 +84,15 @@ internal sealed partial class JoinListener(CertificateSigner signer, JoinExchang
                 : GoNetError.Reason(failure);
             if (isAdmitted)
             {
-                LogBroken(sender, limit.IsCancellationRequested ? "i/o timeout" : reason);
+                bool isLate = deadline.Token.IsCancellationRequested && !connection.ConnectionClosed.IsCancellationRequested;
+                LogBroken(sender, isLate ? "i/o timeout" : reason);
             }
         }
 
-        // A machine that has its reply may close the connection before the write completes, so only the timeout cancels it.
+        // A machine that has its reply may close the connection before the write completes, which is no failure. Both messages fit into
+        // the connection's buffer, so a write never waits for the machine.
         Task SendAsync(IMessage message) =>
-            SigningProtocol.WriteAsync(connection.Transport.Output.AsStream(leaveOpen: true), message, limit.Token);
+            SigningProtocol.WriteAsync(connection.Transport.Output.AsStream(leaveOpen: true), message, CancellationToken.None);
     }
 
     [LoggerMessage(1641, LogLevel.Warning, "a request to join did not end: from={From} error={Error}")]

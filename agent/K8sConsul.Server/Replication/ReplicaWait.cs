@@ -2,6 +2,7 @@ using K8sConsul.Api;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Consensus;
 using K8sConsul.Server.Dispatch;
+using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Replication;
 
@@ -23,11 +24,10 @@ internal sealed class ReplicaWait(AclOptions acl, Func<ReplicatedData, Cancellat
             return null;
         }
 
-        using var timeout = new CancellationTokenSource(Timeout, time);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        using var deadline = new Deadline(Timeout, time, cancellationToken);
         try
         {
-            return await catchUp(data, stop.Token).ConfigureAwait(false) ? null : Warning;
+            return await catchUp(data, deadline.Token).ConfigureAwait(false) ? null : Warning;
         }
         catch (Exception failure) when (failure is OperationCanceledException or ApiRefusedException or ConsensusException)
         {
