@@ -46,9 +46,9 @@ internal sealed partial class ConfigEntryReplicator(
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var turn = new SemaphoreSlim(1);
+        using var turn = new CopyTurn();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task serving = CatchUps.ServeAsync(token => CopyInTurnAsync(turn, token), time, stop.Token);
+        Task serving = CatchUps.ServeAsync(token => turn.RunAsync(CopyAsync, token), time, stop.Token);
         try
         {
             await FollowAsync(turn, cancellationToken).ConfigureAwait(false);
@@ -60,7 +60,7 @@ internal sealed partial class ConfigEntryReplicator(
         }
     }
 
-    private async Task FollowAsync(SemaphoreSlim turn, CancellationToken cancellationToken)
+    private async Task FollowAsync(CopyTurn turn, CancellationToken cancellationToken)
     {
         int failures = 0;
         try
@@ -70,7 +70,7 @@ internal sealed partial class ConfigEntryReplicator(
                 try
                 {
                     await ReadPageAsync([], LastKey, FormatVersions.Current, waitAbove: Index, cancellationToken).ConfigureAwait(false);
-                    Index = await CopyInTurnAsync(turn, cancellationToken).ConfigureAwait(false);
+                    Index = await turn.RunAsync(CopyAsync, cancellationToken).ConfigureAwait(false);
                     (failures, Error) = (0, null);
                 }
                 catch (Exception failure) when (failure is ApiRefusedException or MsgPackFormatException)
@@ -90,20 +90,6 @@ internal sealed partial class ConfigEntryReplicator(
         {
             Index = 0;
             Error = null;
-        }
-    }
-
-    /// <param name="turn">Held from reading to storing, so that an older read never overwrites a newer one.</param>
-    private async Task<ulong> CopyInTurnAsync(SemaphoreSlim turn, CancellationToken cancellationToken)
-    {
-        await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            return await CopyAsync(cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            turn.Release();
         }
     }
 

@@ -50,7 +50,7 @@ public sealed partial class AclReplicator(
             return;
         }
 
-        using var turn = new SemaphoreSlim(1);
+        using var turn = new CopyTurn();
         status.Begin();
         try
         {
@@ -65,12 +65,15 @@ public sealed partial class AclReplicator(
             status.End();
         }
 
-        Task ReplicateAsync(ReplicatedKind kind, CatchUpQueue catchUps) => Task.WhenAll(
-            FollowAsync(kind, turn, cancellationToken),
-            catchUps.ServeAsync(stop => CopyInTurnAsync(kind, turn, stop), time, cancellationToken));
+        Task ReplicateAsync(ReplicatedKind kind, CatchUpQueue catchUps)
+        {
+            Task<ulong> CopyInTurnAsync(CancellationToken stop) => turn.RunAsync(token => CopyAndReportAsync(kind, token), stop);
+            return Task.WhenAll(
+                FollowAsync(kind, CopyInTurnAsync, cancellationToken), catchUps.ServeAsync(CopyInTurnAsync, time, cancellationToken));
+        }
     }
 
-    private async Task FollowAsync(ReplicatedKind kind, SemaphoreSlim turn, CancellationToken cancellationToken)
+    private async Task FollowAsync(ReplicatedKind kind, Func<CancellationToken, Task<ulong>> copy, CancellationToken cancellationToken)
     {
         ulong index = 0;
         int failures = 0;
@@ -79,7 +82,7 @@ public sealed partial class AclReplicator(
             try
             {
                 await ReadPageAsync(kind, LastKey, waitAbove: index, cancellationToken).ConfigureAwait(false);
-                index = await CopyInTurnAsync(kind, turn, cancellationToken).ConfigureAwait(false);
+                index = await copy(cancellationToken).ConfigureAwait(false);
                 failures = 0;
                 await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
             }
@@ -109,20 +112,11 @@ public sealed partial class AclReplicator(
 
     private static bool IsExpected(Exception failure) => failure is ApiRefusedException or ConsensusException or MsgPackFormatException;
 
-    /// <param name="turn">Held from reading to storing, so that an older read never overwrites a newer one.</param>
-    private async Task<ulong> CopyInTurnAsync(ReplicatedKind kind, SemaphoreSlim turn, CancellationToken cancellationToken)
+    private async Task<ulong> CopyAndReportAsync(ReplicatedKind kind, CancellationToken cancellationToken)
     {
-        await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            ulong index = await CopyAsync(kind, cancellationToken).ConfigureAwait(false);
-            status.Copied(kind, index);
-            return index;
-        }
-        finally
-        {
-            turn.Release();
-        }
+        ulong index = await CopyAsync(kind, cancellationToken).ConfigureAwait(false);
+        status.Copied(kind, index);
+        return index;
     }
 
     /// <returns>The primary's index that the copy has reached.</returns>
