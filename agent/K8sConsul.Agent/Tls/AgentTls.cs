@@ -49,9 +49,6 @@ public sealed class AgentTls : IRpcTls
     /// <summary>Why the last request for that certificate reached no server; empty if it did, or none was made.</summary>
     public string SignerError { get; set; } = string.Empty;
 
-    /// <summary>The content of <c>tls.ca_key_file</c>, in PEM; null without that setting. It must reach no log and no API.</summary>
-    public string? CaKey => _now.Own?.Key;
-
     /// <summary>Lets a server with <c>tls.ca_key_file</c> issue and renew its certificate. Call it before the first handshake.</summary>
     public void IssueBy(TimeProvider clock, ILogger logger) => _issuing = (clock, logger);
 

@@ -2,23 +2,17 @@ using K8sConsul.Raft;
 using K8sConsul.Server.Modules;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Snapshots;
+using K8sConsul.State.Joining;
 
 namespace K8sConsul.Server.Backups;
 
 /// <summary>This server's replica as the source of backups. It needs no token, and costs the leader one read index.</summary>
 internal sealed class RaftBackupSource(ConsulServerOptions options, ClusterParts cluster, SnapshotEndpoints snapshots) : IBackupSource
 {
-    /// <summary>File systems allow 255 bytes, which must hold the cluster ID and the time too.</summary>
-    private const int NodeNameLengthMax = 128;
-
     /// <summary>With the cluster ID, a rebuilt cluster never prunes its predecessor's files. Servers may share a folder.</summary>
-    public static string NameOf(string nodeName, string nodeId, ClusterId id)
-    {
-        bool isPlain = nodeName.Length is > 0 and <= NodeNameLengthMax
-            && char.IsAsciiLetterOrDigit(nodeName[0])
-            && nodeName.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '.' or '_');
-        return $"{(isPlain ? nodeName : nodeId)}-{id}";
-    }
+    /// <remarks>A name that a joining machine may have needs no quotes, and leaves room for the rest in 255 bytes.</remarks>
+    public static string NameOf(string nodeName, string nodeId, ClusterId id) =>
+        $"{(JoinTokenRules.FindNameError(nodeName) is null ? nodeName : nodeId)}-{id}";
 
     public async Task<string> NameAsync(CancellationToken cancellationToken) =>
         NameOf(options.NodeName, options.NodeId, await cluster.Raft.History.Identified.WaitAsync(cancellationToken).ConfigureAwait(false));

@@ -123,7 +123,7 @@ internal sealed class EnrolmentEndpoints(ServerContext server, ClusterParts clus
     {
         AccessorId = Uuid.Create(),
         SecretId = Uuid.Create(),
-        Description = $"Agent token of the enrolled node {application.Node}",
+        Description = NodeTokens.DescriptionOf(application.Node),
         Local = true,
         TemplatedPolicies = [new(DnsPolicy, Variable: string.Empty, []), new(PolicyTemplate.Node, application.Node, [])],
         CreateTime = application.Time,

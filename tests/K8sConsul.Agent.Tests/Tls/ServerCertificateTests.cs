@@ -116,7 +116,7 @@ public sealed class ServerCertificateTests : IDisposable
         await AgentTlsTests.ShakeHandsAsync(server.RpcServer(), behind.RpcClient("dc1"));
         Save(next);
         await AgentTlsTests.ShakeHandsAsync(server.RpcServer(), Start(time).RpcClient("dc1"));
-        Assert.Equal(next.Key, server.CaKey);
+        Assert.Equal(next.Key, server.ForJoining().CaKey);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Preparing;
+using K8sConsul.Api;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Storage;
@@ -188,25 +189,16 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
         }
     }
 
-    /// <summary>A repetition must mean the same cluster and the same node.</summary>
+    /// <summary>A repetition must mean the same cluster.</summary>
     private void RequireSame(Machine machine, Enrolment earlier)
     {
         RequireNames(earlier.Datacenter, earlier.Domain, "This machine belongs to");
-        if (machine.Node != earlier.Node)
-        {
-            throw new CommandFailedException($"This machine is enrolled as {earlier.Node}, and cannot be renamed.");
-        }
-
         if (File.Exists(_secrets.Value) && ClusterSecrets.Read(_secrets.Value).CaKey.Trim() != earlier.CaKey?.Trim())
         {
             throw new CommandFailedException($"This machine has the data of another cluster than that of {_secrets.Value}.");
         }
 
-        if (machine.Bind != earlier.Bind || machine.RetryJoin.Except(earlier.RetryJoin, StringComparer.Ordinal).Any())
-        {
-            Warn($"-bind and -retry-join do not change an enrolled machine. Edit {machine.Paths.Config}, and restart the agent.");
-        }
-
+        WarnOfIgnoredAddresses(machine, earlier);
         if (Restores)
         {
             Warn("This server has data, so the snapshot is not restored. To replace the data, run \"consul snapshot restore\".");
@@ -263,7 +255,7 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
         CaCertificates = secrets.CaCertificate,
         CaKey = secrets.CaKey,
         GossipKeys = [secrets.GossipKey],
-        AgentToken = Enrolment.NewSecret(),
+        AgentToken = Uuid.Create(),
         MinQuorum = (int)_servers.Value,
     };
 

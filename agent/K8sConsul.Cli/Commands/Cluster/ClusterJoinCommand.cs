@@ -1,5 +1,6 @@
 using System.Text;
 using K8sConsul.Agent.Tls;
+using K8sConsul.Api;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Joining;
@@ -118,11 +119,6 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
             throw new CommandFailedException($"This machine is a {role}, and the token is not for one.");
         }
 
-        if (machine.Node != earlier.Node)
-        {
-            throw new CommandFailedException($"This machine is enrolled as {earlier.Node}, and cannot be renamed.");
-        }
-
         // A repetition asks no server, so it does not matter if the cluster has replaced the token's CA since.
         bool isRepetition = !_again.Value && token.Id == earlier.JoinTokenId;
         if (isRepetition || SharesAuthority(machine, earlier, token))
@@ -170,10 +166,7 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
 
     private EnrolmentOutcome Repeat(Machine machine, Enrolment earlier)
     {
-        if (machine.Bind != earlier.Bind || machine.RetryJoin.Except(earlier.RetryJoin, StringComparer.Ordinal).Any())
-        {
-            Warn($"-bind and -retry-join do not change an enrolled machine. Edit {machine.Paths.Config}, and restart the agent.");
-        }
+        WarnOfIgnoredAddresses(machine, earlier);
 
         // An interrupted run may have written the files without restarting the agent.
         return new EnrolmentOutcome(Changed: File.Exists(machine.Paths.AttemptSecret));
@@ -194,8 +187,8 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
             CaCertificates = madeUp.CaCertificate,
             CaKey = token.IsServer ? madeUp.CaKey : null,
             GossipKeys = [madeUp.GossipKey],
-            AgentToken = Enrolment.NewSecret(),
-            RecoveryToken = machine.Earlier?.RecoveryToken ?? Enrolment.NewSecret(),
+            AgentToken = Uuid.Create(),
+            RecoveryToken = machine.Earlier?.RecoveryToken ?? Uuid.Create(),
             JoinTokenId = token.Id,
         };
     }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using K8sConsul.Api;
 using K8sConsul.Cli.Output;
 using K8sConsul.Contracts.Certificates;
 using K8sConsul.Contracts.Client;
@@ -19,7 +20,7 @@ internal sealed record ClusterSecrets(
     {
         IssuedCertificate authority = CertificateAuthority.Create(CaLifetimeDays, permitted: [], now.AddDays(-1));
         string gossipKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(GossipKeyBytes));
-        return new ClusterSecrets(datacenter, domain, Enrolment.NewSecret(), gossipKey, authority.Certificate, authority.Key);
+        return new ClusterSecrets(datacenter, domain, Uuid.Create(), gossipKey, authority.Certificate, authority.Key);
     }
 
     /// <exception cref="CommandFailedException">The file is missing or incomplete. The message quotes nothing from it.</exception>

@@ -1,3 +1,5 @@
+using K8sConsul.Api;
+
 namespace K8sConsul.Cli.Commands.Cluster;
 
 /// <summary>All that makes a machine a member of one cluster. <see cref="Machine"/> stores it as ordinary configuration.</summary>
@@ -31,16 +33,13 @@ internal sealed record Enrolment
     public required string AgentToken { get; init; }
 
     /// <summary>Only this machine knows it.</summary>
-    public string RecoveryToken { get; init; } = NewSecret();
+    public string RecoveryToken { get; init; } = Uuid.Create();
 
     /// <summary>The number of voters that the datacenter should have. Zero sets none, and client agents ignore it.</summary>
     public int MinQuorum { get; init; }
 
     /// <summary>The token with which the machine has joined. Empty for a first server.</summary>
     public string JoinTokenId { get; init; } = string.Empty;
-
-    /// <summary>A secret for an ACL token.</summary>
-    public static string NewSecret() => new Guid(System.Security.Cryptography.RandomNumberGenerator.GetBytes(16)).ToString();
 
     /// <summary>Leaves out the secrets, which a record would print.</summary>
     public override string ToString() => $"{Node} in {Datacenter}";

@@ -37,6 +37,15 @@ internal abstract class EnrolmentCommand : Command
     protected abstract Task<EnrolmentOutcome> EnrolAsync(
         Machine machine, IReadOnlyList<string> arguments, CancellationToken cancellationToken);
 
+    /// <summary>For a repetition, which writes no file.</summary>
+    protected void WarnOfIgnoredAddresses(Machine machine, Enrolment earlier)
+    {
+        if (machine.Bind != earlier.Bind || machine.RetryJoin.Except(earlier.RetryJoin, StringComparer.Ordinal).Any())
+        {
+            Warn($"-bind and -retry-join do not change an enrolled machine. Edit {machine.Paths.Config}, and restart the agent.");
+        }
+    }
+
     protected sealed override int Execute(IReadOnlyList<string> arguments)
     {
         try

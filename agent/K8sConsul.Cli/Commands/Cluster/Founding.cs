@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Server.Joining;
 
 namespace K8sConsul.Cli.Commands.Cluster;
 
@@ -51,7 +52,7 @@ internal sealed class Founding(FoundingServer server, Enrolment founder, Cancell
         var token = new AclToken
         {
             SecretID = founder.AgentToken,
-            Description = DescriptionOf(founder.Node),
+            Description = NodeTokens.DescriptionOf(founder.Node),
             Local = true,
             NodeIdentities = [new AclNodeIdentity { NodeName = founder.Node, Datacenter = founder.Datacenter }],
             TemplatedPolicies = [new AclTemplatedPolicy { TemplateName = "builtin/dns" }],
@@ -59,13 +60,12 @@ internal sealed class Founding(FoundingServer server, Enrolment founder, Cancell
         return PutAsync("/v1/acl/token", token, Json.AclToken);
     }
 
-    private static string DescriptionOf(string node) => $"Agent token of the enrolled node {node}";
-
+    /// <summary>Other tokens for these nodes stay. A user has made them, and may also use them elsewhere.</summary>
     private async Task FreeNamesAsync(List<string> nodes)
     {
         foreach (AclToken token in await GetAsync("/v1/acl/tokens", Json.ListAclToken))
         {
-            if (nodes.Exists(node => token.Description == DescriptionOf(node)))
+            if (nodes.Exists(node => token.Description == NodeTokens.DescriptionOf(node)))
             {
                 await server.SendAsync("DELETE", $"/v1/acl/token/{token.AccessorID}", body: default, cancellationToken);
             }

@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Tls;
+using K8sConsul.Api;
 using K8sConsul.Hcl;
 using K8sConsul.Posix;
 using K8sConsul.State.Joining;
@@ -89,12 +90,17 @@ internal sealed class Machine
         }
     }
 
-    /// <summary>Refuses a name that no token can have, and a machine that belongs to a cluster without being enrolled.</summary>
+    /// <summary>Refuses an invalid or changed name, and a machine that belongs to a cluster without being enrolled.</summary>
     public void RequireEnrollable()
     {
         if (JoinTokenRules.FindNameError(Node) is { } error)
         {
             throw new CommandFailedException($"\"{Node}\" cannot be the name of a node: {error}. Give another with -node.");
+        }
+
+        if (Earlier is not null && Earlier.Node != Node)
+        {
+            throw new CommandFailedException($"This machine is enrolled as {Earlier.Node}, and cannot be renamed.");
         }
 
         Data.RequireAccess();
@@ -122,7 +128,7 @@ internal sealed class Machine
         if (!File.Exists(Paths.AttemptSecret))
         {
             CreateFolders(Paths);
-            Account.WriteConfig(Paths.AttemptSecret, Enrolment.NewSecret());
+            Account.WriteConfig(Paths.AttemptSecret, Uuid.Create());
         }
 
         return File.ReadAllText(Paths.AttemptSecret).Trim();
