@@ -9,7 +9,9 @@ using K8sConsul.Logging;
 using K8sConsul.Raft;
 using K8sConsul.Server;
 using K8sConsul.Server.Membership;
+using K8sConsul.State;
 using K8sConsul.State.Acl;
+using K8sConsul.State.Watching;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle;
@@ -21,7 +23,6 @@ namespace K8sConsul.Agent.Lifecycle;
 public sealed class FoundingServer : IAsyncDisposable
 {
     private static readonly TimeSpan _readyTimeout = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly AgentContext _agent;
     private readonly ConsulServer _server;
@@ -73,7 +74,7 @@ public sealed class FoundingServer : IAsyncDisposable
         // A leader otherwise waits for gossip to say that all servers can store an ID.
         var id = new ClusterId(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
         await _server.Raft.CallAsync(node => node.ProposeClusterId(id)).ConfigureAwait(false);
-        await WaitUntilAsync(() => _server.Raft.History.Id is not null, cancellationToken).ConfigureAwait(false);
+        await WaitAsync(_server.Raft.History.Identified, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Replaces the state with that of a snapshot. The management token keeps working, also if the snapshot lacks it.</summary>
@@ -126,20 +127,31 @@ public sealed class FoundingServer : IAsyncDisposable
     }
 
     /// <summary>The leader stores autopilot's settings and the first tokens by itself, also after a restore without them.</summary>
-    private Task WaitForBuiltinsAsync(CancellationToken cancellationToken) =>
-        WaitUntilAsync(() => HasToken(TokenRecord.AnonymousSecret) && _server.Store.Current.Autopilot is not null, cancellationToken);
-
-    private async Task WaitUntilAsync(Func<bool> isDone, CancellationToken cancellationToken)
+    private async Task WaitForBuiltinsAsync(CancellationToken cancellationToken)
     {
-        long started = _agent.Time.GetTimestamp();
-        while (!isDone())
+        while (true)
         {
-            if (_agent.Time.GetElapsedTime(started) > _readyTimeout)
+            using var watches = new WatchSet();
+            StateSnapshot state = _server.Store.Current;
+            state.WatchAutopilot(watches);
+            if (state.AclTokenBySecret(TokenRecord.AnonymousSecret, watches) is not null && state.Autopilot is not null)
             {
-                throw new AgentFailedException("the server has not become the leader of its new cluster in time");
+                return;
             }
 
-            await Task.Delay(_pollInterval, _agent.Time, cancellationToken).ConfigureAwait(false);
+            await WaitAsync(watches.Signalled, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task WaitAsync(Task progress, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await progress.WaitAsync(_readyTimeout, _agent.Time, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException late)
+        {
+            throw new AgentFailedException("the server has not become the leader of its new cluster in time", late);
         }
     }
 }
