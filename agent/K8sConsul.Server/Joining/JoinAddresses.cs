@@ -7,22 +7,19 @@ namespace K8sConsul.Server.Joining;
 /// Where machines find the servers. Tokens and machines keep these addresses for a long time, so servers whose own addresses change
 /// give out <c>join_address</c> instead.
 /// </summary>
-public static class JoinAddresses
+internal static class JoinAddresses
 {
-    /// <summary>Whether a text is valid as <c>join_address</c>.</summary>
-    public static bool IsHost(string text) => JoinToken.TrySplitAddress(Combine(text, port: "1"), out _, out _);
-
     /// <summary>The RPC addresses that the live servers advertise. Members use only these.</summary>
     /// <remarks>Any member can call itself a server in gossip, so the addresses come from Raft.</remarks>
-    internal static IEnumerable<string> OfServers(ClusterParts cluster) => cluster.Raft.View.Configuration.Servers
+    public static IEnumerable<string> OfServers(ClusterParts cluster) => cluster.Raft.View.Configuration.Servers
         .Where(peer => cluster.Directory.FindById(peer.Id.ToString()) is { IsAlive: true })
         .Select(static peer => peer.Address)
         .Take(JoinToken.AddressesMax);
 
-    internal static IEnumerable<string> ForToken(ServerContext server, ClusterParts cluster) =>
+    public static IEnumerable<string> ForToken(ServerContext server, ClusterParts cluster) =>
         WithHost(server.Options.JoinAddress, OfServers(cluster));
 
-    internal static IEnumerable<string> ForRetryJoin(ServerContext server, ClusterParts cluster)
+    public static IEnumerable<string> ForRetryJoin(ServerContext server, ClusterParts cluster)
     {
         MemberList members = cluster.Gossip.Lan();
         IEnumerable<string> own = cluster.Directory.Servers

@@ -1,11 +1,11 @@
 using System.Buffers.Text;
 using System.Globalization;
-using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
 using K8sConsul.Server.Joining.Wire;
 
 namespace K8sConsul.Server.Joining;
@@ -26,7 +26,6 @@ public sealed record JoinToken
     /// <summary>Above the longest token that the other bounds allow.</summary>
     public const int LengthMax = 24 * 1024;
 
-    private const int HostLengthMax = 253;
     private const int SignatureBytesMax = 2048;
 
     public required string Id { get; init; }
@@ -81,11 +80,10 @@ public sealed record JoinToken
         if (host is ['[', .. var inner, ']'])
         {
             host = inner;
-            return inner.All(static character => char.IsAsciiHexDigit(character) || character is ':' or '.')
-                && IPAddress.TryParse(inner, out _);
+            return HostText.IsAddress(inner);
         }
 
-        return IsHostName(host);
+        return HostText.IsName(host);
     }
 
     /// <summary>The form in which Raft has a secret. The secrets are random, so they need no salt.</summary>
@@ -97,7 +95,7 @@ public sealed record JoinToken
     /// <returns>Why no machine could use the token, or null.</returns>
     public string? FindError()
     {
-        if (Uuid.Parse(Id) is not null || !IsHostName(Datacenter) || !IsHostName(Domain) || Signature.Length > SignatureBytesMax)
+        if (Uuid.Parse(Id) is not null || !HostText.IsName(Datacenter) || !HostText.IsName(Domain) || Signature.Length > SignatureBytesMax)
         {
             return "its ID, datacenter, domain or signature is malformed";
         }
@@ -162,9 +160,6 @@ public sealed record JoinToken
             Secret = body.Secret.ToByteArray(),
         };
     }
-
-    private static bool IsHostName(string name) => name.Length is > 0 and <= HostLengthMax
-        && name.All(static character => char.IsAsciiLetterOrDigit(character) || character is '-' or '_' or '.');
 
     private static bool IsCertificate(byte[] authority)
     {

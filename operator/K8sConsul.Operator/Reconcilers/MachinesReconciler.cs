@@ -1,6 +1,7 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Go;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
@@ -23,7 +24,7 @@ internal sealed class MachinesReconciler(KubeApi api, ObjectApplier objects) : I
         { Migration: not null } => "machines cannot be combined with migration: turn it on after the migration has ended",
         { Federation.PrimaryDatacenter: { Length: > 0 } primary } when primary != spec.Datacenter =>
             "machines cannot be combined with federation.primaryDatacenter: a secondary datacenter issues no join tokens",
-        { Machines.Address: { } address } when !IsHost(address) =>
+        { Machines.Address: { } address } when !HostText.IsValid(address) =>
             $"machines.address: \"{address}\" is not a DNS name or an IP address without a port",
         _ => null,
     };
@@ -68,7 +69,4 @@ internal sealed class MachinesReconciler(KubeApi api, ObjectApplier objects) : I
         context.Layout = layout with { JoinAddress = isSecured ? address : null };
         context.Reports.Machines = new MachinesStatus { Address = context.Layout.JoinAddress };
     }
-
-    private static bool IsHost(string text) =>
-        text.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or ':') && Uri.CheckHostName(text) != UriHostNameType.Unknown;
 }

@@ -1,6 +1,5 @@
 using K8sConsul.Go;
 using K8sConsul.Mesh;
-using K8sConsul.Server.Joining;
 
 namespace K8sConsul.Agent.Configuration;
 
@@ -56,7 +55,7 @@ internal sealed partial class RuntimeConfigBuilder
     private string JoinAddress()
     {
         string host = Text("join_address");
-        if (host.Length > 0 && !JoinAddresses.IsHost(host))
+        if (host.Length > 0 && !HostText.IsValid(host))
         {
             Mistakes.Add($"join_address: {GoText.Quote(host)} is not a DNS name or an IP address without a port");
         }
