@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -11,16 +10,13 @@ using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Lifecycle.Preparing;
-using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Grpc.Net;
-using K8sConsul.Logging;
 using K8sConsul.Server.Certificates;
 using K8sConsul.Server.Rpc;
 using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Timing;
-using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Tests.Tls;
 
@@ -30,16 +26,13 @@ public sealed class AutoEncryptTests : IDisposable
     private const string Secret = "8a0c3b7e-54f1-4a1d-9b7c-0f6a4f8d2e11";
 
     private readonly TestAuthority _authority = new();
-    private readonly int[] _ports = Ports.Take(4);
-    private readonly LogHub _log = new(LogLevel.Error, json: false, TimeProvider.System, LogNames.Naming);
+    private readonly SigningFixture _fixture = new();
 
     public AutoEncryptTests() => _authority.Issue("server.dc1.consul").Dispose();
 
-    private string Address => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_ports[2]}");
-
     public void Dispose()
     {
-        _log.Dispose();
+        _fixture.Dispose();
         _authority.Dispose();
     }
 
@@ -52,21 +45,20 @@ public sealed class AutoEncryptTests : IDisposable
         AgentContext client = Client("dns_san = [\"web.example\"] ip_san = [\"10.1.2.3\"]", time);
         Assert.True(client.Tls.AwaitsCertificate);
         using var pool = new RpcPool(StoppedClock.Instance, client.Tls, "dc1");
-        await Assert.ThrowsAsync<RpcException>(() => CallAsync(pool));
+        await Assert.ThrowsAsync<RpcException>(() => _fixture.CallAsync(pool));
 
         var isFirst = new TaskCompletionSource();
-        LoopPart part = client.Loop("certificate", new CertificateRenewal(client, () => [Address], isFirst.SetResult).RunAsync);
-        await part.StartAsync(CancellationToken.None);
+        LoopPart part = await _fixture.StartRenewalAsync(client, isFirst.SetResult);
         await isFirst.Task.WaitAsync(Eventually.Timeout);
         Assert.False(client.Tls.AwaitsCertificate);
-        await CallAsync(pool);
+        await _fixture.CallAsync(pool);
         X509Certificate2 first = CertificateOf(client);
         Assert.True(first.MatchesHostname("web.example") && first.MatchesHostname("10.1.2.3") && first.MatchesHostname("localhost"));
         Assert.Equal(first, client.Tls.HttpsServer().ServerCertificateContext!.TargetCertificate);
 
 
         // It is good for a client's calls, and not for a place among the servers.
-        using AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> raft = pool.Client(Address).RaftBatches(new Metadata { { InternalService.PeerIdKey, "n2" } });
+        using AsyncDuplexStreamingCall<RaftBatch, RaftAccepted> raft = pool.Client(_fixture.Address).RaftBatches(new Metadata { { InternalService.PeerIdKey, "n2" } });
         RpcException refused = await Assert.ThrowsAsync<RpcException>(() => raft.ResponseStream.MoveNext(CancellationToken.None));
         Assert.Equal(StatusCode.PermissionDenied, refused.StatusCode);
         Assert.Contains("issued to a client agent", refused.Status.Detail, StringComparison.Ordinal);
@@ -84,9 +76,9 @@ public sealed class AutoEncryptTests : IDisposable
         time.Suspend(TimeSpan.FromHours(12.2));
         time.Advance(time.NextDue!.Value);
         await server.UntilAsync("the client has its next certificate", () => Task.FromResult(CertificateOf(client).Thumbprint != first.Thumbprint));
-        await CallAsync(pool);
+        await _fixture.CallAsync(pool);
         using var after = new RpcPool(StoppedClock.Instance, client.Tls, "dc1");
-        await CallAsync(after);
+        await _fixture.CallAsync(after);
         await part.StopAsync();
     }
 
@@ -103,7 +95,7 @@ public sealed class AutoEncryptTests : IDisposable
         var found = new ChangeSignal();
         var renewal = new CertificateRenewal(client, static () => [], static () => { })
         {
-            Candidates = () => [Address],
+            Candidates = () => [_fixture.Address],
             NextChanges = () => [found.Next],
         };
         LoopPart part = client.Loop("certificate", renewal.RunAsync);
@@ -115,7 +107,7 @@ public sealed class AutoEncryptTests : IDisposable
         await Eventually.TrueAsync(() => CertificateOf(client).Thumbprint != first, "the next candidate has signed");
 
         using var pool = new RpcPool(StoppedClock.Instance, client.Tls, "dc1");
-        await CallAsync(pool);
+        await _fixture.CallAsync(pool);
         await part.StopAsync();
     }
 
@@ -125,10 +117,10 @@ public sealed class AutoEncryptTests : IDisposable
         await using OurAgent server = await StartServerAsync("auto_encrypt { allow_tls = true }");
         var tls = new AgentTls(Config("auto_encrypt { tls = true }").Tls);
         using var pool = new RpcPool(StoppedClock.Instance, tls, "dc1");
-        await Assert.ThrowsAsync<RpcException>(() => CallAsync(pool));
+        await Assert.ThrowsAsync<RpcException>(() => _fixture.CallAsync(pool));
 
         // A message that says it is larger than any may be ends the connection.
-        using var socket = new TcpClient("127.0.0.1", _ports[2]);
+        using var socket = new TcpClient("127.0.0.1", _fixture.RpcPort);
         SslClientAuthenticationOptions options = tls.RpcClient("dc1");
         options.ApplicationProtocols = [SigningProtocol.Protocol];
         await using SslStream stream = await TlsDialer.AuthenticateAsync(socket.GetStream(), options, CancellationToken.None);
@@ -163,10 +155,8 @@ public sealed class AutoEncryptTests : IDisposable
         await using OurAgent server = await StartServerAsync("auto_encrypt { allow_tls = true }");
         using var other = new TestAuthority("Another CA");
         string settings = $"auto_encrypt {{ tls = true }} verify_outgoing = true ca_file = \"{other.PathOf("ca.pem")}\"";
-        var setup = new AgentSetup(Prepare(settings), _log, TimeProvider.System, _ => Task.FromResult<string?>(null));
-        var client = new AgentContext(setup, static () => { });
-        LoopPart part = client.Loop("certificate", new CertificateRenewal(client, () => [Address], static () => { }).RunAsync);
-        await part.StartAsync(CancellationToken.None);
+        AgentContext client = _fixture.Client(Prepare(settings), TimeProvider.System);
+        LoopPart part = await _fixture.StartRenewalAsync(client);
         await Eventually.TrueAsync(() => client.Tls.SignerError.Length > 0, "the request has failed");
         await part.StopAsync();
         Assert.Equal("x509: certificate signed by unknown authority", client.Tls.SignerError);
@@ -184,13 +174,9 @@ public sealed class AutoEncryptTests : IDisposable
 
     private static X509Certificate2 CertificateOf(AgentContext client) => client.Tls.RpcClient("dc1").ClientCertificateContext!.TargetCertificate;
 
-    private Task CallAsync(RpcPool pool) =>
-        pool.Client(Address).CallAsync(new ApiCall { Method = "GET", Path = "/v1/status/leader" }).ResponseAsync.InTimeAsync();
-
-    private Task<OurAgent> StartServerAsync(string settings, string token = "") => OurAgent.StartAsync(
+    private Task<OurAgent> StartServerAsync(string settings, string token = "") => _fixture.StartServerAsync(
         $"{settings} verify_incoming_rpc = true {Authority} cert_file = \"{_authority.PathOf("server.dc1.consul.pem")}\" key_file = \"{_authority.PathOf("server.dc1.consul-key.pem")}\"",
-        token,
-        _ports);
+        token);
 
     private string Authority => $"ca_file = \"{_authority.PathOf("ca.pem")}\" verify_server_hostname = true";
 
@@ -208,12 +194,11 @@ public sealed class AutoEncryptTests : IDisposable
             Token = token,
         };
         var tls = new AgentTls(Config("auto_encrypt { tls = true }").Tls);
-        return await SigningProtocol.AskAsync(Address, tls.RpcClient("dc1"), request, CancellationToken.None).WaitAsync(Eventually.Timeout);
+        return await SigningProtocol.AskAsync(_fixture.Address, tls.RpcClient("dc1"), request, CancellationToken.None).WaitAsync(Eventually.Timeout);
     }
 
-    private AgentContext Client(string autoEncrypt, TimeProvider time) => new(
-        new AgentSetup(Prepare($"auto_encrypt {{ tls = true {autoEncrypt} }}"), _log, time, _ => Task.FromResult<string?>(null)),
-        static () => { });
+    private AgentContext Client(string autoEncrypt, TimeProvider time) =>
+        _fixture.Client(Prepare($"auto_encrypt {{ tls = true {autoEncrypt} }}"), time);
 
     private RuntimeConfig Config(string settings) => Load(settings).Config!;
 

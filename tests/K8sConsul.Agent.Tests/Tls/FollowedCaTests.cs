@@ -1,19 +1,13 @@
-using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Lifecycle;
-using K8sConsul.Agent.Lifecycle.Parts;
 using K8sConsul.Agent.Lifecycle.Preparing;
-using K8sConsul.Agent.Logging;
 using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Contracts.Certificates;
-using K8sConsul.Logging;
 using K8sConsul.Server.Rpc;
-using K8sConsul.Server.Rpc.Wire;
 using K8sConsul.Timing;
-using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Tests.Tls;
 
@@ -28,18 +22,15 @@ public sealed class FollowedCaTests : IDisposable
     private readonly IssuedCertificate _second = CertificateAuthority.Create(100, [], _start);
     private readonly IssuedCertificate _third = CertificateAuthority.Create(100, [], _start);
     private readonly string _folder = Directory.CreateTempSubdirectory("k8sconsul-").FullName;
-    private readonly int[] _ports = Ports.Take(4);
-    private readonly LogHub _log = new(LogLevel.Error, json: false, TimeProvider.System, LogNames.Naming);
+    private readonly SigningFixture _fixture = new();
 
     public FollowedCaTests() => Write("client-ca.pem", _first.Certificate);
-
-    private string Address => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_ports[2]}");
 
     private string Stored => Path.Combine(_folder, FollowedCas.FileName);
 
     public void Dispose()
     {
-        _log.Dispose();
+        _fixture.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -142,14 +133,14 @@ public sealed class FollowedCaTests : IDisposable
     private async Task CallAsync(AgentTls tls)
     {
         using var pool = new RpcPool(StoppedClock.Instance, tls, "dc1");
-        await pool.Client(Address).CallAsync(new ApiCall { Method = "GET", Path = "/v1/status/leader" }).ResponseAsync.InTimeAsync();
+        await _fixture.CallAsync(pool);
     }
 
     private Task<OurAgent> StartServerAsync(string cas)
     {
         IssuedCertificate own = ServerCertificateOf(_third);
         string chain = own.Certificate + Link(_second, _third) + Link(_first, _second);
-        return OurAgent.StartAsync(
+        return _fixture.StartServerAsync(
             $$"""
             auto_encrypt { allow_tls = true }
             verify_incoming_rpc = true
@@ -157,18 +148,14 @@ public sealed class FollowedCaTests : IDisposable
             ca_file = "{{Write("server-ca.pem", cas)}}"
             cert_file = "{{Write("server.pem", chain)}}"
             key_file = "{{Write("server.key", own.Key)}}"
-            """,
-            string.Empty,
-            _ports);
+            """);
     }
 
     /// <summary>Starts a client, and returns it when it has its first certificate.</summary>
     private async Task<AgentContext> RenewAsync(OurAgent server, string settings)
     {
-        var setup = new AgentSetup(Prepare(settings), _log, TimeProvider.System, static _ => Task.FromResult<string?>(null));
-        var client = new AgentContext(setup, static () => { });
-        LoopPart part = client.Loop("certificate", new CertificateRenewal(client, () => [Address], static () => { }).RunAsync);
-        await part.StartAsync(CancellationToken.None);
+        AgentContext client = _fixture.Client(Prepare(settings), TimeProvider.System);
+        LoopPart part = await _fixture.StartRenewalAsync(client);
         await server.UntilAsync("the client has a certificate", () => Task.FromResult(!client.Tls.AwaitsCertificate));
         await part.StopAsync();
         return client;

@@ -7,15 +7,18 @@ using K8sConsul.Cli.Tests.Transcripts;
 
 namespace K8sConsul.Cli.Tests.Enrolling;
 
-/// <summary>A configuration folder, a data directory and ports of the loopback address, with an agent that runs in this process.</summary>
+/// <summary>A configuration folder, a data directory and ports of the loopback address, with an agent in this process or its own.</summary>
 internal sealed class TestMachine : IAsyncDisposable
 {
     private readonly int[] _ports = Ports.Take(3);
     private InProcessAgent? _agent;
+    private BackgroundProcess? _process;
 
-    public TestMachine(string node)
+    /// <param name="parent">Null for the temporary folder.</param>
+    public TestMachine(string node, string? parent = null)
     {
         Node = node;
+        Folder = Path.Combine(parent ?? Path.GetTempPath(), $"k8sconsul-{Guid.NewGuid():N}");
         Directory.CreateDirectory(ConfigFolder);
         File.WriteAllText(Path.Combine(ConfigFolder, "consul.hcl"), FormattableString.Invariant($$"""
             data_dir = "{{DataDirectory}}" bind_addr = "127.0.0.1" node_name = "{{node}}" retry_interval = "200ms"
@@ -27,7 +30,7 @@ internal sealed class TestMachine : IAsyncDisposable
 
     public string Node { get; }
 
-    public string Folder { get; } = Directory.CreateTempSubdirectory("k8sconsul-").FullName;
+    public string Folder { get; }
 
     public string ConfigFolder => Path.Combine(Folder, "config");
 
@@ -75,8 +78,52 @@ internal sealed class TestMachine : IAsyncDisposable
         }
     }
 
+    /// <summary>Runs <c>cluster init</c> or <c>cluster join</c> as a process, which must succeed.</summary>
+    public async Task RunProcessAsync(string command, params string[] arguments)
+    {
+        (int code, string output) = await TryRunProcessAsync(command, arguments);
+        Assert.True(code == 0, output);
+    }
+
+    public async Task<(int ExitCode, string Output)> TryRunProcessAsync(string command, params string[] arguments)
+    {
+        await using var process =
+            new BackgroundProcess(AgentProcess.Program, ["cluster", command, $"-config-dir={ConfigFolder}", .. arguments]);
+
+        // The command has its own limit of five minutes.
+        await Eventually.TrueAsync($"{command} ends", () => Task.FromResult(process.HasExited), () => process.Log, 6 * Eventually.Timeout);
+        return (await process.WaitForExitAsync(), process.Log);
+    }
+
+    /// <summary>Like <see cref="StartAsync"/>, in a process of its own.</summary>
+    /// <param name="user">Also the group. Null for that of the test.</param>
+    public async Task StartProcessAsync(int? user = null)
+    {
+        string[] launcher = user is null ? [] : ["setpriv", $"--reuid={user}", $"--regid={user}", "--clear-groups"];
+        string[] command = [.. launcher, AgentProcess.Program, "agent", $"-config-dir={ConfigFolder}"];
+        _process = new BackgroundProcess(command[0], command[1..]);
+
+        // This process must keep its user, so it reads the data directory with its own rights.
+        var data = new DataFolder(DataDirectory, AgentAccount.Own);
+        RuntimeConfig config = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { Paths = [ConfigFolder] }).Config!;
+        try
+        {
+            await Registration.WaitAsync(config, data, TimeProvider.System, TestContext.Current.CancellationToken);
+        }
+        catch (CommandFailedException late)
+        {
+            Assert.Fail($"{late.Message}\n{_process.Log}");
+        }
+    }
+
     public async Task StopAsync()
     {
+        if (_process is not null)
+        {
+            await _process.DisposeAsync();
+            _process = null;
+        }
+
         if (_agent is not null)
         {
             await _agent.DisposeAsync();

@@ -46,6 +46,47 @@ public sealed class ScheduledBackupTests : IDisposable
             + $"99th percentile {times[times.Length * 99 / 100].TotalMilliseconds:0} ms, longest {times[^1].TotalMilliseconds:0} ms");
     }
 
+    /// <summary>strace sends SIGKILL at the beginning of a chosen system call, so no kill can miss its step.</summary>
+    [Fact]
+    public async Task A_kill_at_each_step_of_a_backup_loses_no_good_one()
+    {
+        const int Killed = 128 + 9;
+        string strace = Testbed.Program("strace");
+        await using var server = new AgentProcess("s1", _site, "-server", "-bootstrap", Setting("keep = 1 keep_daily = 0"));
+        await server.StartWithLeaderAsync();
+        await FillAsync(server, Keys / 20);
+        int earlier = SavedCount(server);
+        await Eventually.TrueAsync(() => SavedCount(server) >= earlier + 2, "a backup has all keys");
+        await server.KillAsync();
+        string name = Path.GetFileName(Verified(Folder)[0].File);
+        string staged = Path.Combine(Folder, $".{name[..name.LastIndexOf('-')]}.part");
+
+        foreach (string step in new[] { "pwrite64:when=3", "fsync", "/^rename", "/^unlink" })
+        {
+            List<VerifiedSnapshot> good = Verified(Folder);
+            bool prunes = step == "/^unlink";
+            IEnumerable<string> files = prunes ? good.Select(static file => file.File) : [staged];
+            server.Launcher =
+            [
+                strace, "--daemonize", "--follow-forks", "--output=/dev/null", $"--trace={step.Split(':')[0]}",
+                $"--inject={step}:signal=KILL", .. files.Select(static file => $"--trace-path={file}"),
+            ];
+            server.Start();
+
+            Assert.Equal(Killed, await server.EndAsync());
+            List<VerifiedSnapshot> left = Verified(Folder);
+            Assert.Superset(good.ToHashSet(), left.ToHashSet());
+            Assert.Equal((good.Count + (prunes ? 1 : 0), !prunes), (left.Count, File.Exists(staged)));
+        }
+
+        string[] old = Directory.GetFiles(Folder);
+        server.Launcher = [];
+        server.Start();
+        await Eventually.TrueAsync(() => !Array.Exists(old, File.Exists), "a new backup replaces the old ones");
+        await server.KillAsync();
+        Assert.InRange(Verified(Folder).Min(static file => file.SizeBytes), Keys / 20 * 100, long.MaxValue);
+    }
+
     [Fact]
     public async Task The_status_explains_a_copy_that_hangs_and_a_full_disk()
     {

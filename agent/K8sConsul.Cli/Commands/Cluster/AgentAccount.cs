@@ -26,6 +26,9 @@ internal sealed class AgentAccount
         _isPackaged = isPackaged;
     }
 
+    /// <summary>Of an agent that runs as the user of this process.</summary>
+    public static AgentAccount Own { get; } = new(agent: null);
+
     public bool IsOtherUser => _agent is not null;
 
     private static bool IsRoot => Environment.IsPrivilegedProcess && HostSystem.UsesLinuxCalls;
@@ -35,7 +38,7 @@ internal sealed class AgentAccount
     {
         if (!IsRoot)
         {
-            return new AgentAccount(agent: null);
+            return Own;
         }
 
         if (isPackaged
@@ -48,7 +51,7 @@ internal sealed class AgentAccount
         // The owner of an earlier enrolment could have edited its data_dir.
         return (ForeignEntry.FindOn(paths.Config) ?? ForeignEntry.FindOn(dataDirectory)) is { } entry
             ? new AgentAccount((entry.User, FileOwner.FindPrimaryGroup(entry.User) ?? entry.Group))
-            : new AgentAccount(agent: null);
+            : Own;
     }
 
     /// <exception cref="CommandFailedException">This process is root, and another user can change where the path leads.</exception>
@@ -84,7 +87,7 @@ internal sealed class AgentAccount
     /// <summary>Replaces a file of the configuration atomically. It is read-only for the agent.</summary>
     public void WriteConfig(string path, string content) => PrivateFile.Replace(path, Encoding.UTF8.GetBytes(content), LetAgentRead);
 
-    /// <summary>Does what systemd does at the unit's first start. Root gives away no other folder, because the agent could name any.</summary>
+    /// <summary>Does what systemd does at the unit's start. Root gives away no other folder, because the agent could name any.</summary>
     public void CreateStateDirectory(string dataDirectory)
     {
         if (_isPackaged && _agent is { } agent && dataDirectory == SystemdUnit.DataDirectory && ForeignEntry.FindOn(dataDirectory) is null)

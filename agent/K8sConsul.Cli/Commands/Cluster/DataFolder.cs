@@ -7,7 +7,7 @@ using K8sConsul.Storage;
 
 namespace K8sConsul.Cli.Commands.Cluster;
 
-/// <summary>The agent's data directory. Each method has only the agent's rights, so a link leads nowhere that the agent cannot go.</summary>
+/// <summary>The agent's data directory. Each method has only the agent's rights, so a link gains the agent nothing.</summary>
 /// <param name="path">A full path. The names of the methods are relative to it.</param>
 internal sealed class DataFolder(string path, AgentAccount account)
 {
@@ -61,7 +61,7 @@ internal sealed class DataFolder(string path, AgentAccount account)
         PrivateFile.Replace(file, Encoding.UTF8.GetBytes(content));
     });
 
-    /// <summary>Creates a folder, or empties it. One that exists does so at every moment.</summary>
+    /// <summary>Creates a folder, or empties it without deleting it.</summary>
     public void Clear(string name) => Change(name, static folder =>
     {
         AgentAccount.CreatePrivateFolder(folder);
