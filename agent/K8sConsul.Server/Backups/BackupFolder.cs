@@ -50,7 +50,7 @@ internal sealed class BackupFolder(BackupOptions options, string backup, Func<st
             },
             cancellationToken);
 
-    /// <param name="saved">The time of the backup that has just been saved.</param>
+    /// <param name="saved">The time of the newest backup.</param>
     /// <param name="inUse">The time of one that is being copied, and therefore stays.</param>
     /// <returns>How many files were deleted.</returns>
     public Task<int> PruneAsync(DateTimeOffset saved, DateTimeOffset? inUse, CancellationToken cancellationToken) => OnOwnThreadAsync(

@@ -7,7 +7,7 @@ internal static class BackupRetention
 {
     /// <summary>Keeps the newest <paramref name="keep"/>, and the last of each of <paramref name="keepDaily"/> days in UTC.</summary>
     /// <param name="saved">
-    /// The time of the backup that has just been saved. Later files are kept and not counted, because either clock may be the wrong one.
+    /// The time of the newest backup. Later files are kept and not counted, because either clock may be the wrong one.
     /// </param>
     public static IEnumerable<ListedSnapshot> Expired(IEnumerable<ListedSnapshot> files, DateTime saved, int keep, int keepDaily)
     {

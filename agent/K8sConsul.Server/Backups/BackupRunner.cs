@@ -114,15 +114,19 @@ internal sealed partial class BackupRunner(BackupOptions options, IBackupSource 
             return _obstaclePause;
         }
 
-        Saving.Waits($"the disk of {options.Folder} has not finished a write");
+        Saving.Waits($"the server is still writing a backup to {options.Folder}");
         DateTimeOffset taken = DateTimeOffset.FromUnixTimeSeconds(time.GetUtcNow().ToUnixTimeSeconds());
         VerifiedSnapshot saved = await folder.SaveAsync(taken, source, cancellationToken).ConfigureAwait(false);
         DateTimeOffset? inUse = Publish(taken);
         LogSaved(folder.PathOf(taken), saved.Index, saved.SizeBytes);
-
-        Saving.Waits($"the disk of {options.Folder} has not finished a deletion");
-        await folder.PruneAsync(taken, inUse, cancellationToken).ConfigureAwait(false);
+        await PruneAsync(folder, taken, inUse, cancellationToken).ConfigureAwait(false);
         return TimeSpan.Zero;
+    }
+
+    private Task<int> PruneAsync(BackupFolder folder, DateTimeOffset newest, DateTimeOffset? inUse, CancellationToken cancellationToken)
+    {
+        Saving.Waits($"the disk of {options.Folder} has not finished a deletion");
+        return folder.PruneAsync(newest, inUse, cancellationToken);
     }
 
     private async Task<BackupFolder> OpenAsync(CancellationToken cancellationToken)
@@ -134,7 +138,14 @@ internal sealed partial class BackupRunner(BackupOptions options, IBackupSource 
         (DateTimeOffset? saved, DateTimeOffset? copied) = await folder.ReadAsync(time.GetUtcNow(), cancellationToken).ConfigureAwait(false);
         _folder = folder;
         Copying.Reached(copied);
-        Publish(saved);
+        DateTimeOffset? inUse = Publish(saved);
+
+        // Otherwise a lower limit could not free a disk that is too full for the next backup.
+        if (saved is { } newest)
+        {
+            await PruneAsync(folder, newest, inUse, cancellationToken).ConfigureAwait(false);
+        }
+
         return folder;
     }
 

@@ -13,7 +13,8 @@ internal static class BackupCheck
         "backup",
         "backup",
         static server => server.Backups,
-        "Correct what the cause names, such as the free space or the owner of backup.path. The server tries again by itself.");
+        "Correct what the cause names, such as the owner of backup.path. The server tries again by itself. "
+        + "If its own backups fill the disk, lower backup.keep or backup.keep_daily, and restart it.");
 
     private static readonly Step _copying = new(
         "backup-copy",

@@ -77,6 +77,19 @@ public sealed class BackupRunnerTests : IAsyncDisposable, IBackupSource
     }
 
     [Fact]
+    public async Task A_lower_limit_frees_a_disk_that_is_too_full_for_another_backup()
+    {
+        await StartAsync(keep: 3);
+        await PassAsync(60, 60);
+        await _stop.EndAsync(_running);
+        _disk = _roomy with { FreeBytes = _roomy.LowBytes };
+
+        await StartAsync(keep: 1);
+
+        Assert.Equal([2], Saved());
+    }
+
+    [Fact]
     public async Task A_backup_gives_up_when_the_disk_fills_meanwhile()
     {
         await StartAsync();
@@ -137,7 +150,8 @@ public sealed class BackupRunnerTests : IAsyncDisposable, IBackupSource
         await writing.Task.InTimeAsync();
         _time.Advance(2 * _minute);
 
-        Assert.Equal(new BackupReport(At(0), IsOverdue: true, $"the disk of {Folder} has not finished a write"), _runner.Saving.Report());
+        string delay = $"the server is still writing a backup to {Folder}";
+        Assert.Equal(new BackupReport(At(0), IsOverdue: true, delay), _runner.Saving.Report());
         await _stop.EndAsync(_running);
         Assert.Equal([0], Saved());
     }
