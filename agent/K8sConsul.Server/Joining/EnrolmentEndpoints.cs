@@ -85,12 +85,19 @@ internal sealed class EnrolmentEndpoints(ServerContext server, ClusterParts clus
             return ApiResponse.Text(409, $"{name} cannot be removed: {obstacle}");
         }
 
+        // A mistyped name must not take the token of a machine that works.
+        bool isAlive = member is { Status: MemberStatus.Alive };
+        if (isAlive && !request.Query.Has(JoinPaths.Force))
+        {
+            return ApiResponse.Text(JoinPaths.StillAliveStatus, $"{name} is alive");
+        }
+
         var removal = new NodeRemoval(
             name,
             WasEnrolled: enrolment is not null,
             IsMember: node is not null || member is { Status: not MemberStatus.Left },
-            IsAlive: member is { Status: MemberStatus.Alive },
-            IsServer: RemovalRule.FindPeer(name, view) is not null,
+            isAlive,
+            IsServer: RemovalRule.FindPeer(name, view) is not null || (member is not null && ServerParts.TryParse(member, out _)),
             OtherTokens: [.. NodeTokens.OutsideEnrolment(state, name, server.Options.Datacenter)])
         {
             UsableJoinToken = FindUsableJoinToken(state, enrolment),

@@ -45,7 +45,8 @@ internal sealed class JoinModule : IServerModule<JoinModule>
                 bind.Delete(ApiScope.Leader, write, static m => m._tokens.DeleteAsync).WithoutExamples("it needs a join token")),
             Route(
                 JoinPaths.Node,
-                bind.Delete(ApiScope.Leader, write, static m => m._enrolments.RemoveAsync).WithoutExamples("it needs an enrolment")),
+                bind.Delete(ApiScope.Leader, write, static m => m._enrolments.RemoveAsync).WithoutExamples("it needs an enrolment"),
+                JoinPaths.Force),
             new(
                 JoinPaths.Enrol,
                 bind.Post(ApiScope.Leader, Permission.Open, static m => m._enrolments.EnrolAsync).WithoutExamples("it needs a join token"))
@@ -60,8 +61,8 @@ internal sealed class JoinModule : IServerModule<JoinModule>
 
     public IEnumerable<LeaderDuty> LeaderDuties() => [new("join token sweeper", _sweeper.RunAsync)];
 
-    private static ApiRoute Route(string path, ApiOperation operation) =>
-        new(path, operation with { Parameters = [] })
+    private static ApiRoute Route(string path, ApiOperation operation, params string[] parameters) =>
+        new(path, operation with { Parameters = [.. parameters] })
         {
             NeedsAcls = true,
             AddedInRelease = Release,

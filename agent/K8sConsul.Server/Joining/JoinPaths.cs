@@ -11,6 +11,12 @@ public static class JoinPaths
     /// <summary>The node's name follows.</summary>
     public const string Node = "/v1/cluster/node/";
 
+    /// <summary>With this parameter, <see cref="Node"/> also removes a live member.</summary>
+    public const string Force = "force";
+
+    /// <summary>The status with which <see cref="Node"/> refuses a live member.</summary>
+    public const int StillAliveStatus = 423;
+
     /// <summary>From the server that a machine has contacted to the leader.</summary>
     public const string Enrol = "/v1/internal/cluster/enrol";
 }

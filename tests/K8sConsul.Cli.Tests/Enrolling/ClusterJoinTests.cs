@@ -57,14 +57,19 @@ public sealed class ClusterJoinTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Removing_a_machine_that_runs_takes_its_rights_and_says_that_it_stays()
+    public async Task A_machine_that_runs_is_removed_only_by_force_and_is_told_how_to_return()
     {
         Succeeded(await _machine.JoinAsync(await CreateAsync()));
         await _machine.StartAsync();
 
-        Assert.Contains("While m1 runs, it stays a member", await _server.ReadAsync("cluster remove m1", Root), StringComparison.Ordinal);
+        string agentToken = _machine.Machine.Earlier!.AgentToken;
+        Refused("m1 is still alive", await _server.RunAsync("cluster remove -wait=1s m1", Root));
+        await _server.ReadAsync("acl token read -self", agentToken);
 
-        Assert.NotEqual(0, (await _server.RunAsync("acl token read -self", _machine.Machine.Earlier!.AgentToken)).ExitCode);
+        Assert.Contains("While m1 runs, it stays a member", await _server.ReadAsync("cluster remove -force m1", Root));
+
+        Assert.NotEqual(0, (await _server.RunAsync("acl token read -self", agentToken)).ExitCode);
+        Assert.Contains("give -again", Succeeded(await _machine.JoinAsync(await CreateAsync())).Error, StringComparison.Ordinal);
     }
 
     [Fact]

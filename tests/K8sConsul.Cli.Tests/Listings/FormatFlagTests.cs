@@ -11,7 +11,7 @@ public sealed class FormatFlagTests
         "generate-token", "import", "join", "keygen", "leave", "lock", "login", "logout", "monitor", "proxy", "envoy", "put", "recover",
         "redirect-traffic", "register", "reload", "remove-peer", "restore", "run", "save", "set-agent-token", "set-config", "template",
         "transfer-leader", "translate-rules", "validate", "write", "purge", "rollback", "set", "replace-entry", "sync", "raise-format",
-        "switch", "remove",
+        "switch",
     ];
 
     /// <summary>Commands that always print JSON, or print one answer and no list.</summary>

@@ -24,15 +24,16 @@ public static class RemovalRule
                 .Where(static member => member.Status == MemberStatus.Alive && ServerParts.TryParse(member, out _))
                 .Select(static member => member.Tag(ConsulTags.Identity)),
         ];
-        int remaining = view.Peers.VoterCount - 1;
         int alive = view.Peers.Servers.Count(peer => peer.IsVoter && peer.Id != leaving.Id && liveIds.Contains(peer.Id.ToString()));
-        if (remaining == 0)
+        if (view.Peers.VoterCount == 1)
         {
             return "it is the only voter";
         }
 
-        return 2 * alive > remaining
+        // The server has its vote until it has stopped, and the others must then agree on its removal.
+        return 2 * alive > view.Peers.VoterCount
             ? null
-            : $"only {alive} of the other {remaining} voters are alive, which is no quorum. Repair or remove the failed servers first";
+            : $"without it, only {alive} of {view.Peers.VoterCount} voters are alive, which is no quorum. "
+                + "Repair or remove the failed servers first, or run \"consul leave\" on this one";
     }
 }

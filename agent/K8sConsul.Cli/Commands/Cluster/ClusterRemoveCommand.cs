@@ -1,3 +1,4 @@
+using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Server.Joining;
@@ -5,8 +6,21 @@ using K8sConsul.Server.Joining;
 namespace K8sConsul.Cli.Commands.Cluster;
 
 /// <summary><c>consul cluster remove</c>. The token goes first, so that it is gone even if the force-leave fails.</summary>
-internal sealed class ClusterRemoveCommand(Terminal terminal) : ClientCommand(terminal, ClientFlagSets.Client)
+internal sealed class ClusterRemoveCommand : ClientCommand
 {
+    private static readonly TimeSpan _pause = TimeSpan.FromSeconds(1);
+
+    private readonly Flag<bool> _force;
+    private readonly Flag<TimeSpan> _wait;
+
+    public ClusterRemoveCommand(Terminal terminal)
+        : base(terminal, ClientFlagSets.Client)
+    {
+        _force = Flags.Bool("force", "Deletes the ACL token at once, also of a machine that still runs.");
+        _wait = Flags.Duration("wait", "How long to wait for gossip to notice that it has stopped. Default: 1m.", TimeSpan.FromMinutes(1));
+        AddFormatFlag();
+    }
+
     protected override string UsageText => """
         Usage: consul cluster remove [options] NAME
 
@@ -16,8 +30,8 @@ internal sealed class ClusterRemoveCommand(Terminal terminal) : ClientCommand(te
 
               $ consul cluster remove app-3
 
-          A machine that still runs keeps the gossip key, and stays a member. If you
-          do not trust it, isolate it first, and rotate the gossip key afterwards.
+          A machine that still runs needs -force. It keeps the gossip key, and stays
+          a member. If you do not trust it, isolate it, and rotate the gossip key.
         """;
 
     protected override int Execute(IReadOnlyList<string> arguments)
@@ -28,16 +42,59 @@ internal sealed class ClusterRemoveCommand(Terminal terminal) : ClientCommand(te
         }
 
         using ConsulClient? client = TryConnect();
-        if (client is null || !TrySend(client, JoinApi.RemoveNode(name), "Error removing the node", out NodeRemoval removal))
+        if (client is null || TryRemove(client, name) is not { } removal)
         {
             return ExitCode.Failure;
         }
 
-        if (removal.WasEnrolled)
+        WarnOfRemainingTokens(removal);
+        if (removal.WasEnrolled && !WantsJson)
         {
             Terminal.PrintLine($"Deleted the ACL token of {removal.Node}.");
         }
 
+        if (removal.IsMember && !TrySend(client, AgentApi.ForceLeave(removal.Node, prune: false), "Error force leaving", out _))
+        {
+            return ExitCode.Failure;
+        }
+
+        return WantsJson ? PrintJson(removal, JoinJson.Default.NodeRemoval) : Print(removal);
+    }
+
+    /// <summary>Gossip needs some seconds to notice that a machine has stopped.</summary>
+    /// <returns>Null after an error has been printed.</returns>
+    private NodeRemoval? TryRemove(ConsulClient client, string name)
+    {
+        long started = Terminal.Clock.GetTimestamp();
+        for (int attempt = 0; ; attempt++)
+        {
+            if (!TrySend(client, JoinApi.RemoveNode(name, _force.Value), "Error removing the node", out NodeRemoval? removal))
+            {
+                return null;
+            }
+
+            if (removal is not null)
+            {
+                return removal;
+            }
+
+            if (Terminal.Clock.GetElapsedTime(started) >= _wait.Value)
+            {
+                Terminal.Error($"{name} is still alive, so nothing was removed. Stop its agent first, or give -force.");
+                return null;
+            }
+
+            if (attempt == 0)
+            {
+                Terminal.Error($"Waiting for gossip to notice that {name} has stopped.");
+            }
+
+            Task.Delay(_pause, Terminal.Clock).GetAwaiter().GetResult();
+        }
+    }
+
+    private void WarnOfRemainingTokens(NodeRemoval removal)
+    {
         foreach (string accessor in removal.OtherTokens)
         {
             Warn($"Another ACL token is for this node. Delete it with: consul acl token delete -accessor-id={accessor}");
@@ -47,18 +104,16 @@ internal sealed class ClusterRemoveCommand(Terminal terminal) : ClientCommand(te
         {
             Warn($"The machine's join token is still usable. If you do not trust the machine, run: consul cluster token delete {id}");
         }
+    }
 
-        if (removal.IsMember && !TrySend(client, AgentApi.ForceLeave(removal.Node, prune: false), "Error force leaving", out _))
-        {
-            return ExitCode.Failure;
-        }
-
+    private int Print(NodeRemoval removal)
+    {
         Terminal.PrintLine(removal.IsAlive
-            ? $"While {removal.Node} runs, it stays a member, and receives new gossip keys. Stop or isolate it first."
+            ? $"While {removal.Node} runs, it stays a member, and receives new gossip keys. Stop or isolate it."
             : $"{removal.Node} has left the cluster.");
         Terminal.PrintLine(removal.IsServer
-            ? "It knows the key of the CA and all ACL tokens. Erase its disk, or replace the CAs and the tokens."
-            : "It knows the gossip key. Erase its disk, or rotate that key.");
+            ? "It knows the key of the CA and all ACL tokens, and returns if it starts. Erase its disk, or replace the CAs and the tokens."
+            : "It knows the gossip key, and returns if it starts. Erase its disk, or rotate that key.");
         return ExitCode.Success;
     }
 }

@@ -18,6 +18,10 @@ internal static class JoinApi
     public static ConsulRequest<bool> DeleteToken(string id) =>
         new("DELETE", $"{JoinPaths.Token}/{id}", static response => response.RequireOk().BodyText.Trim() == "true");
 
-    public static ConsulRequest<NodeRemoval> RemoveNode(string name) =>
-        new("DELETE", JoinPaths.Node + name, static response => response.RequireOk().ReadJson(Json.NodeRemoval));
+    /// <returns>A request whose result is null if the member is alive, and <paramref name="force"/> is false.</returns>
+    public static ConsulRequest<NodeRemoval?> RemoveNode(string name, bool force) =>
+        new ConsulRequest<NodeRemoval?>("DELETE", JoinPaths.Node + name, ReadRemoval).With(JoinPaths.Force, force ? "1" : null);
+
+    private static NodeRemoval? ReadRemoval(ConsulAnswer response) =>
+        response.StatusCode == JoinPaths.StillAliveStatus ? null : response.RequireOk().ReadJson(Json.NodeRemoval);
 }
