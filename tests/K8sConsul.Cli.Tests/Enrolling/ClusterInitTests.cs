@@ -73,6 +73,7 @@ public sealed class ClusterInitTests : IAsyncDisposable
         Refused("belongs to the datacenter dc1", await _server.InitAsync("-datacenter=dc2"));
         Refused("cannot be renamed", await _server.InitAsync("-node=s2"));
         Refused("data of another cluster", await _server.InitAsync($"-secrets={_client.SecretsFile}"));
+        Assert.Contains("-servers does not change", Succeeded(await _server.InitAsync("-servers=5")).Error, StringComparison.Ordinal);
         Assert.Contains("is not restored", Succeeded(await _server.InitAsync("-restore=any.snap")).Error, StringComparison.Ordinal);
 
         Assert.Equal(before, _server.Contents());
@@ -228,6 +229,22 @@ public sealed class ClusterInitTests : IAsyncDisposable
         Assert.NotEqual(_server.Secrets.CaKey, successor.Secrets.CaKey);
         Assert.Equal("1\n", await successor.ReadAsync("kv get a", token));
         Assert.Contains("MinQuorum = 1", await successor.ReadAsync("operator autopilot get-config", token), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rebuild_with_the_secrets_of_another_cluster_warns_and_can_be_repeated_with_the_right_ones()
+    {
+        await SaveAndLoseClusterAsync();
+        await using var other = new TestMachine("x1");
+        await using var successor = new TestMachine("s2");
+        Succeeded(await other.InitAsync());
+
+        RunResult wrong = Succeeded(await successor.InitAsync($"-secrets={other.SecretsFile} -restore={SnapshotFile}"));
+        Directory.Delete(successor.DataDirectory, recursive: true);
+        RunResult right = Succeeded(await successor.InitAsync($"-secrets={_server.SecretsFile} -restore={SnapshotFile}"));
+
+        Assert.Contains("may be of another cluster", wrong.Error, StringComparison.Ordinal);
+        Assert.Equal((string.Empty, _server.Secrets.CaKey), (right.Error, successor.Machine.Earlier!.CaKey));
     }
 
     [Fact]

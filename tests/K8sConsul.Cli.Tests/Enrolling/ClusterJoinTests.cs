@@ -133,9 +133,12 @@ public sealed class ClusterJoinTests : IAsyncLifetime
         Refused("overrides acl", await _machine.JoinAsync(token));
         Refused("truncated", await _machine.JoinAsync(token[..^5]));
         File.Delete(overriding);
-        Refused("-replace s1", await _machine.JoinAsync($"-node=s1 {token}"));
+        Refused("with -replace s1", await _machine.JoinAsync($"-node=s1 {token}"));
+        Refused("with -server -replace s1", await _machine.JoinAsync($"-node=s1 {await CreateAsync(ServerFlags)}"));
+        Refused("the token is empty", await _machine.JoinAsync("-", input: "\n"));
 
-        Succeeded(await _machine.JoinAsync(token));
+        string folded = "\uFEFF" + string.Join("\r\n  ", token.Chunk(76).Select(static line => new string(line)));
+        Succeeded(await _machine.JoinAsync("-", input: folded));
     }
 
     /// <summary>Each run is made to fail at a later step, and leaves the files that a kill at that step would leave.</summary>

@@ -66,7 +66,7 @@ internal sealed class TestMachine : IAsyncDisposable
     {
         _agent = new InProcessAgent([$"-config-dir={ConfigFolder}"]);
         using var stop = new CancellationTokenSource();
-        Task registered = Registration.WaitAsync(Machine.Reload(), Machine.Data, TimeProvider.System, stop.Token);
+        Task registered = Registration.WaitAsync(Machine.Reload(), Machine.Data, static _ => { }, TimeProvider.System, stop.Token);
         try
         {
             await _agent.WaitUntilAsync($"{Node} is registered", () => Task.FromResult(registered.IsCompleted));
@@ -108,7 +108,7 @@ internal sealed class TestMachine : IAsyncDisposable
         RuntimeConfig config = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { Paths = [ConfigFolder] }).Config!;
         try
         {
-            await Registration.WaitAsync(config, data, TimeProvider.System, TestContext.Current.CancellationToken);
+            await Registration.WaitAsync(config, data, static _ => { }, TimeProvider.System, TestContext.Current.CancellationToken);
         }
         catch (CommandFailedException late)
         {

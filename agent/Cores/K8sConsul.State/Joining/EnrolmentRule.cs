@@ -66,11 +66,12 @@ public static class EnrolmentRule
             return new JoinVerdict(JoinOutcome.Renewed);
         }
 
+        string role = token.Role == JoinRoles.Server ? "-server " : string.Empty;
         return MayTake(application, token, holder)
             ? new JoinVerdict(JoinOutcome.Enrolled)
             : Refuse(
                 $"the name {application.Node} is taken. Choose another with -node, or if this machine succeeds that node, "
-                + $"create a token with -replace {application.Node}");
+                + $"create a token with {role}-replace {application.Node}");
     }
 
     /// <summary>The spelling must be the same, because the rules of the ACL token are case-sensitive.</summary>

@@ -63,7 +63,8 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
         RequireValidFlags(arguments);
         if (machine.Earlier is { IsServer: false } client)
         {
-            throw new CommandFailedException($"This machine is a client agent of the datacenter {client.Datacenter}.");
+            throw new CommandFailedException(
+                $"Cannot create a cluster, because this machine is a client agent of the datacenter {client.Datacenter}.");
         }
 
         var folder = new FoundingFolder(machine.Data, Restores);
@@ -199,6 +200,11 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
         }
 
         WarnOfIgnoredAddresses(machine, earlier);
+        if (_servers.IsSet && _servers.Value != earlier.MinQuorum)
+        {
+            Warn("-servers does not change a cluster that exists. Run \"consul operator autopilot set-config -min-quorum=NUMBER\".");
+        }
+
         if (Restores)
         {
             Warn("This server has data, so the snapshot is not restored. To replace the data, run \"consul snapshot restore\".");
@@ -275,7 +281,13 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
             var founding = new Founding(server, founder, cancellationToken);
             if (snapshot is not null)
             {
-                await founding.RestoreAsync(snapshot, secrets.ManagementToken, setsMinQuorum: _servers.IsSet);
+                bool hadToken = await founding.RestoreAsync(snapshot, secrets.ManagementToken, setsMinQuorum: _servers.IsSet);
+                if (!hadToken && NeedsSecretsFile)
+                {
+                    Warn(
+                        "The snapshot lacked the management token of the secrets file, so that file may be of another cluster. If it is, "
+                        + "stop the agent, empty its data directory, and repeat the command with the right file.");
+                }
             }
 
             await founding.CreateAgentTokenAsync();

@@ -21,7 +21,7 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
     public ClusterJoinCommand(Terminal terminal)
         : base(terminal)
     {
-        _again = Flags.Bool("again", "Joins a member anew, after it has missed a rotation of the gossip key, or a restore.");
+        _again = Flags.Bool("again", "Joins a member anew, after its removal, a missed rotation of the gossip key, or a restore.");
     }
 
     protected override string UsageText => """
@@ -50,7 +50,7 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
             RequireSameMember(machine, earlier, token);
             if (!_again.Value && !NeedsAdmission(machine, earlier, token))
             {
-                return Repeat(machine, earlier);
+                return Repeat(machine, earlier, token);
             }
         }
 
@@ -60,8 +60,9 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
         JoinReply reply = await new JoinClient(Terminal.Clock, ReportWaiting).JoinAsync(token, request, cancellationToken);
         if (reply.Refusal is { } refusal)
         {
-            throw new CommandFailedException(
-                refusal.IsTemporary ? $"No server has admitted this machine in time: {refusal.Reason}" : $"Cannot join: {refusal.Reason}");
+            throw new CommandFailedException(refusal.IsTemporary
+                ? $"No server has admitted this machine in time: {refusal.Reason}"
+                : $"Cannot join: {refusal.Reason}\nFor a new token, run \"consul cluster token create\" on a member of the cluster.");
         }
 
         await RequireDirectRouteAsync(token, reply, cancellationToken);
@@ -98,10 +99,15 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
 
         byte[] content = DataArgument.TryLoad(argument, Terminal, out string error) ?? throw new CommandFailedException(error);
 
-        // A file may hold the whole line that "token create" prints.
-        string text = Encoding.UTF8.GetString(content).Trim();
-        return JoinToken.TryParse(text[(text.LastIndexOf(' ') + 1)..], out error)
-            ?? throw new CommandFailedException($"Cannot join: {error}");
+        // A file may hold the whole line that "token create" prints, and mail or YAML may have folded it.
+        string text = string.Concat(Encoding.UTF8.GetString(content).Where(static character => !char.IsWhiteSpace(character)));
+        if (text.Length == 0)
+        {
+            throw new CommandFailedException("Cannot join: the token is empty. The command that creates it may have failed.");
+        }
+
+        int start = Math.Max(text.IndexOf(JoinToken.Prefix, StringComparison.Ordinal), 0);
+        return JoinToken.TryParse(text[start..], out error) ?? throw new CommandFailedException($"Cannot join: {error}");
     }
 
     /// <summary>Only <c>-again</c> accepts another CA, which a cluster has after a rebuild without its secrets file.</summary>
@@ -164,8 +170,13 @@ internal sealed class ClusterJoinCommand : EnrolmentCommand
         }
     }
 
-    private EnrolmentOutcome Repeat(Machine machine, Enrolment earlier)
+    private EnrolmentOutcome Repeat(Machine machine, Enrolment earlier, JoinToken token)
     {
+        if (token.Id != earlier.JoinTokenId)
+        {
+            Warn("This machine has joined before, so the token is not used. To join anew, as after a removal, give -again.");
+        }
+
         WarnOfIgnoredAddresses(machine, earlier);
 
         // An interrupted run may have written the files without restarting the agent.

@@ -87,7 +87,7 @@ internal abstract class EnrolmentCommand : Command
         if (starts)
         {
             await SystemdUnit.StartAsync(restarts: outcome.Changed, Terminal.Clock, cancellationToken);
-            await Registration.WaitAsync(config, machine.Data, Terminal.Clock, cancellationToken);
+            await Registration.WaitAsync(config, machine.Data, ReportObstacle, Terminal.Clock, cancellationToken);
         }
 
         if (File.Exists(machine.Paths.AttemptSecret))
@@ -125,6 +125,8 @@ internal abstract class EnrolmentCommand : Command
         json.EndArray();
         json.EndObject();
     }
+
+    private void ReportObstacle(string obstacle) => Terminal.Error($"Waiting for the node's registration: {obstacle}");
 
     private int Print(Machine machine, RuntimeConfig config, EnrolmentOutcome outcome, bool isStarted)
     {

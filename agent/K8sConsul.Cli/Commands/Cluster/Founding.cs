@@ -15,9 +15,10 @@ internal sealed class Founding(FoundingServer server, Enrolment founder, Cancell
 
     /// <summary>Restores a snapshot, and frees the names of its servers for their successors.</summary>
     /// <param name="setsMinQuorum">Otherwise a <c>min_quorum</c> of the snapshot stays.</param>
+    /// <returns>Whether the snapshot had the management token. Otherwise it is added.</returns>
     /// <exception cref="AgentFailedException">The server refuses the snapshot.</exception>
     /// <exception cref="CommandFailedException">The snapshot is of another datacenter.</exception>
-    public async Task RestoreAsync(Stream snapshot, string managementToken, bool setsMinQuorum)
+    public async Task<bool> RestoreAsync(Stream snapshot, string managementToken, bool setsMinQuorum)
     {
         await server.RestoreAsync(snapshot, cancellationToken);
         List<CatalogService> formerServers = await GetAsync("/v1/catalog/service/consul", Json.ListCatalogService);
@@ -26,7 +27,8 @@ internal sealed class Founding(FoundingServer server, Enrolment founder, Cancell
             throw new CommandFailedException($"The snapshot is of the datacenter {foreign.Datacenter}, and not of {founder.Datacenter}.");
         }
 
-        if (!server.HasToken(managementToken))
+        bool hadToken = server.HasToken(managementToken);
+        if (!hadToken)
         {
             var token = new AclToken
             {
@@ -44,6 +46,8 @@ internal sealed class Founding(FoundingServer server, Enrolment founder, Cancell
             autopilot.MinQuorum = (ulong)founder.MinQuorum;
             await PutAsync("/v1/operator/autopilot/configuration", autopilot, Json.AutopilotConfiguration);
         }
+
+        return hadToken;
     }
 
     /// <summary>Stores the founder's token, which grants the same as that of a machine that joins.</summary>

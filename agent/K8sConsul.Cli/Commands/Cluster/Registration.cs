@@ -11,10 +11,13 @@ namespace K8sConsul.Cli.Commands.Cluster;
 internal static class Registration
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _usualTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _pause = TimeSpan.FromMilliseconds(250);
 
+    /// <param name="onWaiting">Told each new obstacle, once the wait has become longer than usual.</param>
     /// <exception cref="CommandFailedException">The node was not registered in time.</exception>
-    public static async Task WaitAsync(RuntimeConfig config, DataFolder data, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task WaitAsync(
+        RuntimeConfig config, DataFolder data, Action<string> onWaiting, TimeProvider time, CancellationToken cancellationToken)
     {
         if (config.Addresses is { Http: [], Https: [] })
         {
@@ -25,11 +28,19 @@ internal static class Registration
             ?? throw new CommandFailedException(error);
         using var deadline = new Deadline(_timeout, time, cancellationToken);
         string obstacle = "the agent has not responded";
+        string? told = null;
+        long started = time.GetTimestamp();
         try
         {
             while (await FindObstacleAsync(client, config.Identity, data, deadline.Token) is { } found)
             {
                 obstacle = found;
+                if (found != told && time.GetElapsedTime(started) >= _usualTime)
+                {
+                    onWaiting(found);
+                    told = found;
+                }
+
                 await Task.Delay(_pause, time, deadline.Token);
             }
         }
@@ -61,6 +72,10 @@ internal static class Registration
 
             // The leader registers every member of gossip. Only the agent adds these, with its own token.
             return node.TaggedAddresses is { Count: > 0 } ? null : "the agent has not written its node to the catalog";
+        }
+        catch (ConsulException failure) when (failure.Code == RefusalCode.TokenNotFound)
+        {
+            return "the cluster does not have the agent's ACL token. After a removal or a restore, join with a new token and -again";
         }
         catch (ConsulException failure)
         {
