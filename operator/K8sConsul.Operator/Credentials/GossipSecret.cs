@@ -79,8 +79,8 @@ internal static class GossipSecret
             plan.Warnings.Add(Problem.Of("Gossip", FailureOf(plan)));
         }
 
-        LostSecrets.RequireUnused(
-            plan, name, pod => Uses(PodGossip.Of(pod.Spec), state.Layout), "The operator restores it as soon as all members respond");
+        string restore = CanListKeys(state) ? "The operator restores it as soon as all members respond" : LostSecrets.FromCopy;
+        LostSecrets.RequireUnused(plan, name, pod => Uses(PodGossip.Of(pod.Spec), state.Layout), restore);
         bool mayBeStored = Uses(state.Layout.Gossip, state.Layout) && state.Observed.Volumes.Any(static volume => !volume.IsUnbound);
         (string, string)[] entries = mayBeStored ? [(KeyEntry, NewKey()), (ProvisionalEntry, "true")] : [(KeyEntry, NewKey())];
         return plan.CreateRetained(name, "gossip", entries);
@@ -89,9 +89,13 @@ internal static class GossipSecret
     private static bool Uses(PodGossip gossip, ClusterLayout layout) =>
         gossip.Stage != GossipStage.Off && gossip.SecretName == layout.GossipSecretName;
 
-    /// <summary>No keys can be listed while a member has no encryption, and asking would hold up the rollout that changes that.</summary>
-    private static bool IsCorrectable(V1Secret secret, ClusterState state) => secret.Entry(ProvisionalEntry) is not null
-        && !state.ServerPods.Concat(state.AgentPods).Any(pod => !state.IsAbsent(pod) && PodGossip.Of(pod.Spec).Stage == GossipStage.Off);
+    /// <summary>To ask the members in vain would hold up the rollout that gives them encryption.</summary>
+    private static bool IsCorrectable(V1Secret secret, ClusterState state) =>
+        secret.Entry(ProvisionalEntry) is not null && CanListKeys(state);
+
+    /// <summary>No keys can be listed while a member has no encryption.</summary>
+    private static bool CanListKeys(ClusterState state) =>
+        !state.ServerPods.Concat(state.AgentPods).Any(pod => !state.IsAbsent(pod) && PodGossip.Of(pod.Spec).Stage == GossipStage.Off);
 
     private static string? KeyInUse(CredentialPlan plan) =>
         plan.Seen.Keyring?.PrimaryKeys is { Count: > 0 } used ? used.MaxBy(static count => count.Value).Key : null;

@@ -1,4 +1,5 @@
 using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Planning;
 using static K8sConsul.Operator.Tests.Simulation.Script;
 
 namespace K8sConsul.Operator.Tests.Simulation;
@@ -10,6 +11,7 @@ namespace K8sConsul.Operator.Tests.Simulation;
 public sealed class LostSecretTests
 {
     private const string AllCertificates = "consul-ca-key consul-ca-cert consul-server-cert consul-client-cert";
+    private const string Unencrypted = Secured + ", gossip: {encryption: false}";
 
     private static readonly string[] _losses =
         ["consul-acl", "consul-gossip", "consul-ca-key", "consul-server-cert", "consul-client-cert", AllCertificates];
@@ -24,6 +26,8 @@ public sealed class LostSecretTests
         ["ACLs at agents"] = ("tls: {mode: auto}", static world => world.Change("acl: {enabled: true}"), "from Agents to On"),
         ["TLS begins"] = ("acl: {enabled: true}", static world => world.Change("tls: {mode: auto}"), "to VerifyOutgoing"),
         ["TLS ends"] = (Secured, static world => world.Change("tls: {mode: 'off'}"), "to Certificates"),
+        ["encryption begins"] = (Unencrypted, static world => world.Change("gossip: {encryption: true}"), "from Off to Accept"),
+        ["encryption is sent"] = (Unencrypted, static world => world.Change("gossip: {encryption: true}"), "from Accept to Send"),
         ["encryption ends"] = (Secured, static world => world.Change("gossip: {encryption: false}"), "from Send to Accept"),
         ["key is used"] = (Secured, static world => world.Annotate("rotate-gossip-key", "now"), "key changes: Use"),
         ["key is stored"] = (Secured, static world => world.Annotate("rotate-gossip-key", "now"), "key changes: Store"),
@@ -44,6 +48,20 @@ public sealed class LostSecretTests
     [FullTier(Part.Faults)]
     [MemberData(nameof(Combinations))]
     public Task The_advice_repairs_every_combination(string secrets, string stage, string canary) => RunStoryAsync(secrets, stage, canary);
+
+    [Fact]
+    public async Task No_restore_of_the_gossip_key_is_promised_while_a_member_cannot_list_its_keys()
+    {
+        await using World world = await StartAsync(Unencrypted);
+        world.HadMistake = true;
+        world.Change("gossip: {encryption: true}");
+        await world.RunUntilAsync(() => world.Consul.Processes.Any(static process => process.Gossip == GossipStage.Accept));
+
+        world.Api.Remove(KubeResources.Secrets, "consul-gossip");
+        await RunAsync(world, minutes: 1);
+
+        AssertDegraded(world, "SecretLost", "Restore it from a copy");
+    }
 
     private static async Task RunStoryAsync(string secrets, string stage, string canary)
     {
