@@ -55,8 +55,7 @@ public static class Canary
         bool interruptsQuorum = servers.Voters < 3 && pod.HasCrashed && pod.ReadyFor < wanted.CanaryPeriod && next.LosesDataOnStop;
         return Array.Exists(updated, server => Proves(server, wanted.CanaryPeriod, servers.HasLeader && !interruptsQuorum))
             ? null
-            : new Wait(
-                Operations.Restart, $"{canaries[0].Name} must work with the change for {wanted.CanaryPeriod.TotalSeconds:0} s first");
+            : WaitForProof(wanted, canaries[0]);
     }
 
     /// <summary>The servers that have the present template, and have got it since the rollout began.</summary>
@@ -72,9 +71,20 @@ public static class Canary
     public static bool HasProof(Wanted wanted, ServerSet servers) => servers.All.Any(server =>
         server.Pod is { IsOutdated: false, IsDeleting: false } && Proves(server, wanted.CanaryPeriod, hasLeader: true));
 
-    /// <summary>For a step that gives the template to further pods at once, such as new servers.</summary>
+    /// <summary>For a step that gives the template to all pods at once.</summary>
     public static Wait? ObjectionToAny(Wanted wanted, ServerSet servers) =>
         servers.All.Select(server => Objection(wanted, servers, server)).FirstOrDefault(static found => found is not null);
+
+    /// <summary>A new server waits for the same proof as an outdated one, also if an only server has the change already.</summary>
+    public static Wait? ObjectionToNew(Wanted wanted, ServerSet servers)
+    {
+        if (servers.Observed.Rollout is { Reach: Reach.All, IsProven: false } && Of(servers) is [var only])
+        {
+            return only.Pod!.HasCrashed ? new RolloutStopped(only.Name) : WaitForProof(wanted, only);
+        }
+
+        return ObjectionToAny(wanted, servers);
+    }
 
     /// <summary>Whether a server has an earlier change that did not reach all servers. It is the canary of the next change too.</summary>
     public static bool HasUnfinishedChange(ServerSet servers, Server server) =>
@@ -86,6 +96,9 @@ public static class Canary
         bool isTemplateSuspect = Array.Exists(canaries, static server => server.Pod is { HasCrashed: true } or { CannotStart: true });
         return pod.NotReadyFor >= ServerPlan.LostAfter ? pod.IsPending || pod.CannotStart : pod.CannotStart && !isTemplateSuspect;
     }
+
+    private static Wait WaitForProof(Wanted wanted, Server canary) =>
+        new(Operations.Restart, $"{canary.Name} must work with the change for {wanted.CanaryPeriod.TotalSeconds:0} s first");
 
     /// <summary>A server that is between two pods will be the canary.</summary>
     private static Wait? WaitForFirst(ServerSet servers) =>

@@ -9,7 +9,7 @@ public enum Reach
     /// <summary>The workload has the changed template for one pod: the server whose turn it is, or the agents' canary.</summary>
     One,
 
-    /// <summary>The change is proven, and no server has to keep the former template.</summary>
+    /// <summary>No pod has to keep the former template: the change is proven, or an only server has it.</summary>
     All,
 }
 

@@ -22,8 +22,7 @@ public static class ScalePlan
             return new Wait(Operations.ScaleUp, obstacle);
         }
 
-        // A new server gets the template too, so it waits for the same proof as an outdated one.
-        if (Canary.ObjectionToAny(wanted, servers) is { } unproven)
+        if (Canary.ObjectionToNew(wanted, servers) is { } unproven)
         {
             return unproven with { Operation = Operations.ScaleUp };
         }

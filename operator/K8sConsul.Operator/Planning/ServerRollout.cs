@@ -14,17 +14,25 @@ public static class ServerRollout
     public static readonly TimeSpan MissingLimit = TimeSpan.FromSeconds(60);
 
     /// <param name="step">Null: no step is carried out.</param>
-    /// <returns>Null: there is no change, or it has reached all servers.</returns>
+    /// <returns>Null: there is no change, or it is proven and has reached all servers.</returns>
     public static Rollout? Next(Wanted wanted, ServerSet servers, Step? step)
     {
         // A server that returned without the recovery would bring back the data that the user has given up.
-        if (servers.Observed is not { Rollout: { } rollout, IsRecovering: false } || step is RecoverQuorum || IsComplete(servers))
+        if (servers.Observed is not { Rollout: { } rollout, IsRecovering: false } || step is RecoverQuorum)
         {
             return null;
         }
 
+        bool hasProof = Canary.Crashed(servers).Length == 0 && (rollout.IsProven || Canary.HasProof(wanted, servers));
+        if (IsComplete(servers) || rollout is { Reach: Reach.All, IsProven: false })
+        {
+            // An only server has a change before it is proven. The record then keeps further servers from being added.
+            bool awaitsProof = servers.Observed.Replicas == 1 && !hasProof;
+            return awaitsProof ? rollout with { Reach = Reach.All, IsProven = false, Failure = null, Turn = null } : null;
+        }
+
         string? failure = wanted.RetriesRollout ? null : rollout.Failure ?? LackOfPod(servers, rollout.Turn);
-        bool isProven = failure is null && Canary.Crashed(servers).Length == 0 && (rollout.IsProven || Canary.HasProof(wanted, servers));
+        bool isProven = failure is null && hasProof;
         bool keepsSome = servers.All.Any(server => server.Number < wanted.UpdatePartition && server.Pod is not { IsOutdated: false });
         Turn? turn = failure is null ? TurnOf(step, servers, rollout) ?? OpenTurn(servers, rollout) : null;
         if (failure is null && turn is null && (isProven || Canary.Of(servers).Length == 0))
@@ -56,6 +64,12 @@ public static class ServerRollout
         if (next is not null)
         {
             return next.Reach == Reach.All;
+        }
+
+        // Kubernetes creates no pod with it, so no server could return to it.
+        if (servers.Observed.Pods.Count == 0 && servers.Observed.MissingFor >= MissingLimit)
+        {
+            return false;
         }
 
         return Canary.HasProof(wanted, servers) || !servers.All.Any(static server => server.Pod is { IsOutdated: true, IsLost: false });

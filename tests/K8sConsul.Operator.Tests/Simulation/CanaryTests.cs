@@ -40,6 +40,25 @@ public sealed class CanaryTests
         Assert.Single(world.Consul.Servers, static server => server.LogLevel.Equals("debug", StringComparison.OrdinalIgnoreCase));
     }
 
+    [Theory]
+    [InlineData("never", 3)]
+    [InlineData("once", 1)]
+    [InlineData("always", 1)]
+    public async Task Servers_are_added_only_when_an_only_server_has_proven_its_change(string fails, int servers)
+    {
+        await using World world = await StartAsync("servers: {replicas: 1}");
+        world.HadMistake = fails == "never";
+        world.Change($"servers: {{config: {{{BadTemplates.LateSetting}: {fails}}}}}");
+        await world.RunUntilAsync(() => world.ServerPods.Any(static pod => pod is { LateFailure: not null, Works: true }));
+
+        world.Change("servers: {replicas: 3}");
+        await RunAsync(world, minutes: 6);
+
+        Assert.Equal(servers, world.ServerPods.Count());
+        world.Change("servers: {config: null}");
+        await SettleAsync(world);
+    }
+
     [Fact]
     public async Task A_server_below_the_partition_keeps_its_version_through_an_eviction_and_two_changes()
     {
