@@ -36,7 +36,10 @@ internal sealed class Invariants(World world)
         ConsulProcess[] members =
         [
             .. world.Consul.Processes.Where(static process => process is { HasJoined: true, Pod.IsStopping: false })
-                .Where(static process => process.Pod.IsServer || !process.HasLostKubelet),
+                .Where(static process => process.Pod.IsServer || !process.HasLostKubelet)
+
+                // To wait for a deleted server that no kubelet stops would keep all others from starting with a new CA.
+                .Where(process => !(world.HasLostAuthority && process is { HasLostKubelet: true, Pod.DeletedAt: not null })),
         ];
         foreach (ConsulProcess server in members.Where(static member => member.Pod.IsServer))
         {

@@ -36,6 +36,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(730134)]
     [CiTierData(740215)]
     [CiTierData(750149)]
+    [CiTierData(810114)]
     [CiTierData(7310158)]
     [CiTierData(7310208)]
     [CiTierData(9530020)]

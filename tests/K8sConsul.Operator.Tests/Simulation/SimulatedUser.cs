@@ -45,6 +45,7 @@ internal sealed class SimulatedUser(World world)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         world.Log($"USER: deletes the {kind.Kind} {name}");
+        world.HasLostAuthority |= name == "consul-ca-key";
         world.Api.Remove(kind, name);
     }
 

@@ -93,6 +93,9 @@ internal sealed class World : IAsyncDisposable
     /// <summary>The user has destroyed something on which the canaries rely, such as a workload or a Secret.</summary>
     public bool HadMistake { get; set; }
 
+    /// <summary>The user has deleted the CA's key.</summary>
+    public bool HasLostAuthority { get; set; }
+
     public string History => string.Join('\n', _history);
 
     /// <summary>Lets a few seconds pass, in which every part acts once.</summary>
