@@ -42,7 +42,7 @@ public static class Canary
 
         if (crashed is not null)
         {
-            return new RolloutStopped(crashed.Name);
+            return StoppedBy(crashed);
         }
 
         if (canaries.Length == 0)
@@ -80,11 +80,15 @@ public static class Canary
     {
         if (servers.Observed.Rollout is { Reach: Reach.All, IsProven: false } && Of(servers) is [var only])
         {
-            return only.Pod!.HasCrashed ? new RolloutStopped(only.Name) : WaitForProof(wanted, only);
+            return FailureOfOnly(servers) ?? WaitForProof(wanted, only);
         }
 
         return ObjectionToAny(wanted, servers);
     }
+
+    /// <summary>An only server is a canary too, although no other one waits for it.</summary>
+    public static RolloutStopped? FailureOfOnly(ServerSet servers) =>
+        servers.Observed is { Replicas: 1, Rollout: not null } && Crashed(servers) is [var only] ? StoppedBy(only) : null;
 
     /// <summary>Whether a server has an earlier change that did not reach all servers. It is the canary of the next change too.</summary>
     public static bool HasUnfinishedChange(ServerSet servers, Server server) =>
@@ -96,6 +100,8 @@ public static class Canary
         bool isTemplateSuspect = Array.Exists(canaries, static server => server.Pod is { HasCrashed: true } or { CannotStart: true });
         return pod.NotReadyFor >= ServerPlan.LostAfter ? pod.IsPending || pod.CannotStart : pod.CannotStart && !isTemplateSuspect;
     }
+
+    private static RolloutStopped StoppedBy(Server crashed) => new(crashed.Name, crashed.LosesDataOnStop);
 
     private static Wait WaitForProof(Wanted wanted, Server canary) =>
         new(Operations.Restart, $"{canary.Name} must work with the change for {wanted.CanaryPeriod.TotalSeconds:0} s first");

@@ -51,7 +51,7 @@ public static class RestartPlan
     }
 
     /// <summary>The rolling restart. Servers at risk go first, then the followers from the highest number down, then the leader.</summary>
-    /// <returns>Null: no server is due.</returns>
+    /// <returns>Null: no server is due, and none has stopped the rollout.</returns>
     public static Step? Next(Wanted wanted, ServerSet servers)
     {
         Server[] due = Due(wanted, servers);
@@ -59,7 +59,7 @@ public static class RestartPlan
             server => (Canary.HasUnfinishedChange(servers, server), server.LosesDataOnStop, !server.IsLeader, server.Number));
         if (next is null)
         {
-            return null;
+            return Canary.FailureOfOnly(servers);
         }
 
         Wait? unproven = Canary.Objection(wanted, servers, next);

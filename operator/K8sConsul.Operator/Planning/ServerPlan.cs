@@ -34,7 +34,12 @@ public static class ServerPlan
             return urgent;
         }
 
-        return observed.Consensus is { } consensus ? WithLeader(wanted, servers, consensus, replicas) : QuorumPlan.Next(wanted, servers);
+        if (observed.Consensus is { } consensus)
+        {
+            return WithLeader(wanted, servers, consensus, replicas);
+        }
+
+        return Canary.FailureOfOnly(servers) ?? QuorumPlan.Next(wanted, servers);
     }
 
     /// <summary>How many of so many voters have to agree.</summary>

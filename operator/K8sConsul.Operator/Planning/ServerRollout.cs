@@ -13,6 +13,9 @@ public static class ServerRollout
     /// <summary>Kubernetes replaces a pod within seconds, also where a quota first has to count the end of the old one.</summary>
     public static readonly TimeSpan MissingLimit = TimeSpan.FromSeconds(60);
 
+    /// <summary>An only server that has crashed with a change proves it nevertheless by working for this long.</summary>
+    private static readonly TimeSpan _recoveredAfter = TimeSpan.FromHours(1);
+
     /// <param name="step">Null: no step is carried out.</param>
     /// <returns>Null: there is no change, or it is proven and has reached all servers.</returns>
     public static Rollout? Next(Wanted wanted, ServerSet servers, Step? step)
@@ -27,7 +30,8 @@ public static class ServerRollout
         if (IsComplete(servers) || rollout is { Reach: Reach.All, IsProven: false })
         {
             // An only server has a change before it is proven. The record then keeps further servers from being added.
-            bool awaitsProof = servers.Observed.Replicas == 1 && !hasProof;
+            bool hasRecovered = servers.All.Any(static server => server.Pod?.ReadyFor >= _recoveredAfter);
+            bool awaitsProof = servers.Observed.Replicas == 1 && !hasProof && !hasRecovered;
             return awaitsProof ? rollout with { Reach = Reach.All, IsProven = false, Failure = null, Turn = null } : null;
         }
 
@@ -63,7 +67,7 @@ public static class ServerRollout
     {
         if (next is not null)
         {
-            return next.Reach == Reach.All;
+            return next.Reach == Reach.All && Canary.Crashed(servers).Length == 0;
         }
 
         // Kubernetes creates no pod with it, so no server could return to it.

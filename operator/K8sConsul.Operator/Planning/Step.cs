@@ -27,8 +27,10 @@ public abstract record RolloutFailure(string Reason) : Wait(Operations.Restart, 
 public sealed record RolloutAbandoned(string Cause) : RolloutFailure(Rollout.Abandonment("servers", Cause));
 
 /// <summary>A server has crashed with the new template.</summary>
-public sealed record RolloutStopped(string Name) : RolloutFailure(
-    $"the other servers are not updated, because {Name} has crashed with the change. Set the change back, or delete that pod to try again");
+/// <param name="KeepsVolume">Only its pod keeps its claim from being deleted.</param>
+public sealed record RolloutStopped(string Name, bool KeepsVolume = false) : RolloutFailure(
+    $"the rollout has stopped, because {Name} has crashed with the change. Set the change back"
+    + (KeepsVolume ? "" : ", or delete that pod to try again"));
 
 /// <summary>Waits for what will not come by itself.</summary>
 public sealed record Stuck(string Operation, string Reason) : Step(Operation, Reason);

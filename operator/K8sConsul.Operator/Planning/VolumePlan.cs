@@ -26,7 +26,7 @@ public static class VolumePlan
         || observed.VolumeTemplateClass != wanted.StorageClass || observed.HasOutdatedVolumeLabels;
 
     /// <summary>The state of a rollout is stored only in the StatefulSet.</summary>
-    public static bool KeepsStatefulSet(Observed observed) => observed.Rollout is { Reach: not Reach.All };
+    public static bool KeepsStatefulSet(Observed observed) => observed.Rollout is not (null or { Reach: Reach.All, IsProven: true });
 
     /// <summary>Unbound claims are immutable. They are deleted while no StatefulSet can create them from the old template.</summary>
     public static Step? BeforeCreation(Wanted wanted, Observed observed) => observed.Volumes
