@@ -45,8 +45,7 @@ internal static class AgentObservation
             CanaryPeriod = wanted.CanaryPeriod,
             IsRetried = wanted.RetriesRollout,
             AwaitsImage = AwaitsImage(state),
-            ServersSettledFor = state.Observed.Pods.Where(pod => !pod.IsLost && state.Consul is not null)
-                .Select(static pod => pod.IsOutdated ? TimeSpan.Zero : pod.ReadyFor).DefaultIfEmpty().Min(),
+            ServersSettledFor = ServersSettledFor(state, wanted),
         };
     }
 
@@ -61,6 +60,22 @@ internal static class AgentObservation
         string text = agents.Spec.UpdateStrategy?.RollingUpdate?.MaxUnavailable?.Value ?? "1";
         int number = int.Parse(text.TrimEnd('%'), CultureInfo.InvariantCulture);
         return text.EndsWith('%') ? ((number * (agents.Status?.DesiredNumberScheduled ?? 0)) + 99) / 100 : number;
+    }
+
+    private static TimeSpan ServersSettledFor(ClusterState state, Wanted wanted)
+    {
+        ServerPod[] servers = [.. state.Observed.Pods.Where(static pod => !pod.IsLost)];
+        if (state.Consul is null || servers.Length == 0)
+        {
+            return TimeSpan.Zero;
+        }
+
+        // While a rollout is stopped, no server may restart. Any ready one then shows how long there has been a leader.
+        bool isStopped = state.StoredAgentRollout?.Progress.Failure is not null
+            || (state.Observed.Rollout is { } rollout && (rollout.Failure is not null || Canary.Crashed(new(state.Observed)).Length > 0));
+        return isStopped
+            ? servers.Max(static pod => pod.ReadyFor)
+            : servers.Min(pod => pod.IsOutdated && pod.Number >= wanted.UpdatePartition ? TimeSpan.Zero : pod.ReadyFor);
     }
 
     private static bool AwaitsImage(ClusterState state)

@@ -35,7 +35,7 @@ public sealed record ObservedAgents
     /// <summary>The change has an image that a server is to prove first.</summary>
     public bool AwaitsImage { get; init; }
 
-    /// <summary>How long all servers have been ready with their present template.</summary>
+    /// <summary>How long the servers have been ready, with the template that they will keep.</summary>
     public TimeSpan ServersSettledFor { get; init; }
 
     /// <summary>A pod stays missing. While pods are being created, some node lacks one at any moment of a large rollout.</summary>
