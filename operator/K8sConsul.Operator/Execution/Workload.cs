@@ -60,18 +60,19 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
 
         if (Live is null)
         {
-            return Saved is { } saved && saved.Hash != hash
-                ? new StoredRollout(first, saved.Hash, WithoutRestart(saved.Template), TemplateOf(wanted))
-                : null;
+            return Saved is { } saved && saved.Hash != hash ? Begin(first, saved.Hash, saved.Template, wanted) : null;
         }
 
         if (isEstablished)
         {
-            return new StoredRollout(first, Hash!, WithoutRestart(Template!), TemplateOf(wanted));
+            return Begin(first, Hash!, Template!, wanted);
         }
 
-        return progress is null ? null : Rollout! with { Progress = first, Next = TemplateOf(wanted) };
+        return progress is null ? null : Begin(first, Rollout!.ProvenHash, Rollout.Proven, wanted);
     }
+
+    /// <summary>Whether Kubernetes stops pods by itself if this is written, because the user has set a change back.</summary>
+    public virtual bool RollsBackTo(T wanted) => false;
 
     /// <summary>The workload to apply.</summary>
     /// <param name="basis">It was rendered from the spec, or it is the live one.</param>
@@ -100,6 +101,14 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
 
     /// <summary>A new object with only the fields of the spec that the operator manages.</summary>
     protected abstract T With(T basis, V1PodTemplateSpec template, Rollout? progress);
+
+    /// <summary>Members change their gossip key before the template does, so a pod with the former key could not join.</summary>
+    private StoredRollout Begin(Rollout first, string provenHash, V1PodTemplateSpec proven, T wanted)
+    {
+        V1PodTemplateSpec next = TemplateOf(wanted);
+        V1PodTemplateSpec fallback = WithoutRestart(proven) with { Spec = PodGossip.WithKeyOf(proven.Spec, next.Spec) };
+        return new StoredRollout(first, provenHash, fallback, next);
+    }
 
     /// <summary>The annotation of <c>kubectl rollout restart</c> stays the user's. To apply it would undo their next restart.</summary>
     private static V1PodTemplateSpec WithoutRestart(V1PodTemplateSpec template)
@@ -138,6 +147,9 @@ internal sealed record AgentWorkload(ClusterState State)
     public override V1PodTemplateSpec TemplateOf(V1DaemonSet workload) => workload.Spec.Template;
 
     public override string HashOf(V1DaemonSet workload) => FittedResources.TemplateHashOf(workload.Metadata);
+
+    public override bool RollsBackTo(V1DaemonSet wanted) =>
+        Rollout is { Progress.Reach: not Reach.None } && Rollout.ProvenHash == HashOf(wanted);
 
     protected override V1DaemonSet With(V1DaemonSet basis, V1PodTemplateSpec template, Rollout? progress) =>
         new() { Spec = AgentObjects.Spec(State.Layout, template, basis, progress) };

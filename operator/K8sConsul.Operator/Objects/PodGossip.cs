@@ -54,6 +54,20 @@ public sealed record PodGossip(GossipStage Stage, string SecretName, string Secr
         return new PodGossip(stage, key?.Name ?? "", key?.Key ?? "");
     }
 
+    /// <summary>Gives a pod the key of another one, if both have encryption turned on.</summary>
+    public static V1PodSpec WithKeyOf(V1PodSpec pod, V1PodSpec other)
+    {
+        PodGossip wanted = Of(other);
+        if (wanted.Stage != GossipStage.On || Of(pod).Stage != GossipStage.On)
+        {
+            return pod;
+        }
+
+        V1Container WithKey(V1Container container) =>
+            container with { Env = container.Env?.Select(given => given.Name == KeyVariable ? wanted.Variable : given).ToList() };
+        return pod with { Containers = [.. pod.Containers.Select(WithKey)], InitContainers = pod.InitContainers?.Select(WithKey).ToList() };
+    }
+
     /// <summary>
     /// For an agent whose data outlives its pods. Its node may have been off while the key changed or encryption was turned off, so the
     /// stored keyring is deleted if the last pod there started with another key. A keyring that was changed only by hand stays.

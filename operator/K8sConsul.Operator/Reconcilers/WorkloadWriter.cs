@@ -48,9 +48,9 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         ClusterLayout layout = context.Layout;
-        if (rollout is not null && ChoosesPod(workload, rollout.Progress))
+        if (workload.RollsBackTo(wanted) || (rollout is not null && ChoosesPod(workload, rollout.Progress)))
         {
-            var successor = Successor.Of(workload, rollout.Next, layout.Namespace);
+            var successor = Successor.Of(workload, workload.TemplateOf(wanted), layout.Namespace);
             await successors.RequireAsync(context, successor, mayBeCached: true, cancellationToken);
         }
 

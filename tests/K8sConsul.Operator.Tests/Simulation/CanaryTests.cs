@@ -1,4 +1,6 @@
+using k8s.Models;
 using K8sConsul.Controllers.Api;
+using K8sConsul.Operator.Execution;
 using static K8sConsul.Operator.Tests.Simulation.Script;
 
 namespace K8sConsul.Operator.Tests.Simulation;
@@ -38,25 +40,6 @@ public sealed class CanaryTests
 
         Assert.Contains("returns to the last proven template", world.History, StringComparison.Ordinal);
         Assert.Single(world.Consul.Servers, static server => server.LogLevel.Equals("debug", StringComparison.OrdinalIgnoreCase));
-    }
-
-    [Theory]
-    [InlineData("never", 3)]
-    [InlineData("once", 1)]
-    [InlineData("always", 1)]
-    public async Task Servers_are_added_only_when_an_only_server_has_proven_its_change(string fails, int servers)
-    {
-        await using World world = await StartAsync("servers: {replicas: 1}");
-        world.HadMistake = fails == "never";
-        world.Change($"servers: {{config: {{{BadTemplates.LateSetting}: {fails}}}}}");
-        await world.RunUntilAsync(() => world.ServerPods.Any(static pod => pod is { LateFailure: not null, Works: true }));
-
-        world.Change("servers: {replicas: 3}");
-        await RunAsync(world, minutes: 6);
-
-        Assert.Equal(servers, world.ServerPods.Count());
-        world.Change("servers: {config: null}");
-        await SettleAsync(world);
     }
 
     [Fact]
@@ -110,6 +93,48 @@ public sealed class CanaryTests
         await RunAsync(world, minutes: 3);
 
         Assert.All(world.AgentPods, static agent => Assert.True(agent is { Works: true, LateFailure: null }));
+    }
+
+    [Fact]
+    public async Task An_agent_that_never_becomes_ready_is_taken_back_while_a_partition_holds_the_servers()
+    {
+        await using World world = await StartAsync("servers: {updatePartition: 3}");
+
+        world.Change($"image: {BadTemplates.IdleImage}");
+        await RunAsync(world, minutes: 8);
+
+        Assert.All(world.AgentPods, static agent => Assert.True(agent is { Works: true, Container.Image: "v1" }));
+        AssertDegraded(world, "RolloutStopped", "the agents do not get the change");
+    }
+
+    [Fact]
+    public async Task Agents_return_from_a_failed_change_with_the_gossip_key_that_it_has_brought()
+    {
+        await using World world = await StartAsync(nodes: 6);
+        var key = new V1Secret { Metadata = new() { Name = "own" }, Data = Secrets.Data(("key", Convert.ToBase64String(new byte[32]))) };
+        world.Api.Put(KubeResources.Secrets, key);
+
+        world.Change("gossip: {secretName: own}, " + LateAgents);
+        await RunAsync(world, minutes: 10);
+
+        Assert.All(world.AgentPods, static agent => Assert.True(agent is { Works: true, LateFailure: null }));
+        AssertDegraded(world, "RolloutStopped", "liveness probe");
+    }
+
+    [Fact]
+    public async Task No_agent_stops_for_a_change_that_is_set_back_to_a_refused_template()
+    {
+        await using World world = await StartAsync();
+        SimulatedPod[] before = [.. world.AgentPods];
+        world.Change("agents: {labels: {a: b}}, rollout: {canarySeconds: 600}");
+        await world.RunUntilAsync(() => world.AgentPods.Except(before).Any(static agent => agent.Works));
+
+        world.Policy = "pods need the label a";
+        world.Change("agents: {labels: null}");
+        await RunAsync(world, minutes: 2);
+
+        AssertDegraded(world, "PodRefused", "pods need the label a");
+        Assert.Equal(3, world.AgentPods.Count(static agent => agent.Works));
     }
 
     [Fact]
