@@ -36,13 +36,12 @@ internal sealed class ReportStore(TimeProvider time)
     /// <summary>Notes since when each member should report, and forgets those that are gone. Call it every few seconds.</summary>
     public void Follow(MemberList members)
     {
-        Member[] live = [.. members.All.Where(IsLive)];
-        bool arrive = ReportsArrive(live);
+        bool arrive = ReportsArrive(members);
         long now = time.GetTimestamp();
         lock (_gate)
         {
             Dictionary<string, long> known = _expectedSince;
-            _expectedSince = live.Where(member => arrive && SendsReports(member))
+            _expectedSince = members.All.Where(member => arrive && IsLive(member) && SendsReports(member))
                 .ToDictionary(static member => member.Name, member => known.GetValueOrDefault(member.Name, now), StringComparer.Ordinal);
             foreach (string node in _reports.Keys.Where(node => members.Find(node) is not { } member || !Runs(member)).ToArray())
             {
@@ -54,8 +53,7 @@ internal sealed class ReportStore(TimeProvider time)
     /// <summary>Members that have stopped, left or are stopping are not included, because gossip already tells of them.</summary>
     public Evidence Evidence(MemberList members)
     {
-        Member[] live = [.. members.All.Where(IsLive)];
-        bool arrive = ReportsArrive(live);
+        bool arrive = ReportsArrive(members);
         IReadOnlyList<JobReport> ofControllers = Controllers.Read();
         lock (_gate)
         {
@@ -85,7 +83,7 @@ internal sealed class ReportStore(TimeProvider time)
     private static bool SendsReports(Member member) => ReportSchedule.IsKnownTo(member.Tag(ConsulTags.ReleaseTag));
 
     /// <summary>A server of an earlier release does not pass on the reports of the agents that use it.</summary>
-    private static bool ReportsArrive(Member[] live) => live.Where(IsServer).All(SendsReports);
+    private static bool ReportsArrive(MemberList members) => members.All.Where(IsServer).Where(IsLive).All(SendsReports);
 
     /// <summary>Gossip takes a member for failed whenever the others cannot reach it. Its report can say that it runs.</summary>
     private bool Runs(Member member) => IsLive(member)
