@@ -53,6 +53,8 @@ public sealed record ClusterOverview
     public bool IsAliveInGossip(OverviewServer server) =>
         Members.Exists(member => member.Name == server.Name && member is { IsAlive: true, IsSuspect: false });
 
+    public OverviewMember? MemberOf(OverviewServer server) => Members.Find(member => member.Name == server.Name);
+
     public ClusterOverview VisibleTo(Authorizer authorizer) =>
         this with { Servers = Servers.ConvertAll(server => ServerVitals.VisibleTo(server, authorizer)) };
 
@@ -62,6 +64,7 @@ public sealed record ClusterOverview
         Servers = Servers.ConvertAll(static server =>
             ServerVitals.Settled(server) with { LastIndex = 0, Lag = 0, LastContact = string.Empty, Error = string.Empty }),
         Kubernetes = Kubernetes is null ? null : Kubernetes with { Updated = DateTimeOffset.UnixEpoch },
-        Members = Members.ConvertAll(static member => member with { SuspectSince = member.IsSuspect ? DateTimeOffset.UnixEpoch : null }),
+        Members = Members.ConvertAll(static member =>
+            member with { SuspectSince = member.IsSuspect ? DateTimeOffset.UnixEpoch : null, Probe = null }),
     };
 }

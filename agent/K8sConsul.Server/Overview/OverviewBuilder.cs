@@ -83,7 +83,10 @@ public static class OverviewBuilder
             isSuspect ? since : null,
             member.Tag("build").Split(':')[0],
             member.Tag(ConsulTags.ReleaseTag),
-            IsServer: ServerParts.TryParse(member, out _));
+            IsServer: ServerParts.TryParse(member, out _))
+        {
+            Probe = sources.Probes.GetValueOrDefault(member.Name),
+        };
     }
 
     private static IEnumerable<OverviewChange> ChangesOf(OverviewServer server, OverviewSources sources) =>

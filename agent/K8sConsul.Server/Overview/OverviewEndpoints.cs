@@ -25,6 +25,9 @@ public sealed class OverviewEndpoints(
     /// <summary>The query parameter with which an election gets time to end, and the other servers get more time to respond.</summary>
     public const string Patient = "patient";
 
+    /// <summary>The query parameter that asks for <see cref="MemberProbes"/>. A blocking query ignores it.</summary>
+    public const string ProbeLost = "probe-lost";
+
     /// <summary>An operator who looks because a server is gone should not wait long for it.</summary>
     private static readonly TimeSpan _reportTimeout = TimeSpan.FromMilliseconds(500);
 
@@ -61,11 +64,13 @@ public sealed class OverviewEndpoints(
             await AwaitLeaderAsync(cancellationToken).ConfigureAwait(false);
         }
 
+        bool probes = options.MinIndex == 0 && request.Query.Has(ProbeLost);
         long started = time.GetTimestamp();
         while (true)
         {
             (Task view, Task members, Task note) = (raft.NextViewAsync(), gossip.NextMembersAsync(), notes.NextAsync());
-            ClusterOverview overview = (await CollectAsync(timeout, cancellationToken).ConfigureAwait(false)).VisibleTo(request.Authorizer);
+            ClusterOverview overview =
+                (await CollectAsync(timeout, probes, cancellationToken).ConfigureAwait(false)).VisibleTo(request.Authorizer);
             ulong index = IndexOf(overview);
             TimeSpan left = wait - time.GetElapsedTime(started);
             if (index != options.MinIndex || left <= TimeSpan.Zero)
@@ -95,9 +100,10 @@ public sealed class OverviewEndpoints(
         }
     }
 
-    private async Task<ClusterOverview> CollectAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<ClusterOverview> CollectAsync(TimeSpan timeout, bool probes, CancellationToken cancellationToken)
     {
         IReadOnlyList<ServerParts> servers = directory.Members;
+        Task<Dictionary<string, string>> probing = MemberProbes.RunAsync(probes ? LostMembers() : [], time, cancellationToken);
         (Dictionary<string, ServerReport> fetched, Dictionary<string, string> errors) =
             await reports.FetchAsync(servers, timeout, cancellationToken).ConfigureAwait(false);
         return OverviewBuilder.Build(new OverviewSources
@@ -106,6 +112,7 @@ public sealed class OverviewEndpoints(
             Gossip = servers,
             Reports = fetched,
             Errors = errors,
+            Probes = await probing.ConfigureAwait(false),
             Members = gossip.Lan(),
             Suspects = gossip.Suspects(),
             Autopilot = store.Current.Autopilot ?? new AutopilotRecord(),
@@ -119,6 +126,12 @@ public sealed class OverviewEndpoints(
             MeshCertificates = VitalsReader.MeshCertificates(store.Current),
             Format = OverviewFormat.Of(store.Current, FormatVersionMax),
         };
+    }
+
+    private IEnumerable<Member> LostMembers()
+    {
+        IReadOnlyDictionary<string, DateTimeOffset> suspects = gossip.Suspects();
+        return gossip.Lan().All.Where(member => member.Status == MemberStatus.Failed || suspects.ContainsKey(member.Name));
     }
 
     /// <summary>An FNV-1a hash, cut to the 53 bits that a JavaScript number holds exactly.</summary>

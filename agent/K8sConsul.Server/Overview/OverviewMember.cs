@@ -18,7 +18,13 @@ public sealed record OverviewMember(
     string? Release = null,
     [property: JsonPropertyName("Server")] bool IsServer = false)
 {
+    /// <summary>One of the constants of <see cref="MemberProbes"/>; null unless the member is lost, and was probed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Probe { get; init; }
+
     public bool IsAlive => Status == "alive";
 
     public bool HasFailed => Status == "failed";
+
+    public bool HasLeft => Status == "left";
 }

@@ -37,4 +37,7 @@ public sealed record OverviewSources
 
     /// <summary>What counts as healthy.</summary>
     public required AutopilotRecord Autopilot { get; init; }
+
+    /// <summary>By the member's name; see <see cref="MemberProbes"/>.</summary>
+    public IReadOnlyDictionary<string, string> Probes { get; init; } = new Dictionary<string, string>(StringComparer.Ordinal);
 }
