@@ -194,9 +194,11 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
 
             TimeSpan wait = backoff.Pause(retries++);
             TimeSpan nextAttempt = _time.GetElapsedTime(started) + wait;
-            if ((servers.Count == 0 && !mustWait) || nextAttempt > HoldOf(request, holdTimeout, mayBeBusy))
+            string? ownFault = FindOwnFault(request);
+            bool isHopeless = (servers.Count == 0 && !mustWait) || (ownFault is not null && !mayBeBusy);
+            if (isHopeless || nextAttempt > HoldOf(request, holdTimeout, mayBeBusy))
             {
-                string? cause = KnownServers == 0 ? WhyNoServers(request) : null;
+                string? cause = KnownServers == 0 ? WhyNoServers(request) : ownFault;
                 return Unreached(cause is null ? failure : $"{failure}: {cause}");
             }
 
@@ -305,7 +307,25 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
             return cause;
         }
 
-        return JoinStates.Describe(JoinError(), hasMetServer: _lan.Members.All.Any(static member => ServerParts.TryParse(member, out _)));
+        IEnumerable<Member> others = _lan.Members.All.Where(member => member.Name != _lan.LocalMember.Name);
+        return JoinStates.Describe(JoinError(), [.. others.Select(static member => (ServerParts.TryParse(member, out _), member.Status))]);
+    }
+
+    /// <summary>A server that refuses the agent's certificate closes the connection without saying why.</summary>
+    private string? FindOwnFault(ApiRequest request)
+    {
+        if (!IsProbe(request) || _tls.AwaitsCertificate)
+        {
+            return null;
+        }
+
+        DateTimeOffset now = _time.GetUtcNow();
+        if (!_tls.IsValidForRpc(now))
+        {
+            return JoinStates.TextOf(ErrorKind.OwnExpiredCertificate);
+        }
+
+        return _tls.FindDistrust(now) is null ? null : JoinStates.TextOf(ErrorKind.OwnCertificate);
     }
 
     /// <summary>A token is to blame only if a server has seen it.</summary>

@@ -19,10 +19,15 @@ internal static class Causes
     /// <summary>An agent that is refused tries to join again only after 30 seconds, and is reported from its second attempt on.</summary>
     private const int ReturnSeconds = 45;
 
+    /// <summary>A token is cached, and is next used at an agent's full sync. So its denials begin this far apart.</summary>
+    private const int SpreadSeconds = 120;
+
     /// <summary>These are notices, because they may harm nothing. If one explains a problem, it is the better thing to show.</summary>
     private static readonly string[] _mistakes =
     [
         "service-maintenance",
+        "service-starting",
+        ServiceDemand.GoneKind,
         .. Names(JobKinds.DuplicateServiceId, JobKinds.NoApiPort, JobKinds.WanJoin, JobKinds.UnknownPrimary, JobKinds.RefusedAgent),
     ];
 
@@ -40,6 +45,16 @@ internal static class Causes
 
     private static readonly string[] _registrationWork = [JobKinds.Report.Name, FindingNames.Silent, "agent-unregistered", "sync-denied"];
 
+    /// <summary>These can fail any other work of their node, and the calls to it.</summary>
+    private static readonly string[] _machineFaults =
+    [
+        FindingNames.Clock, "disk-full", "disk-stalled",
+        .. Names(JobKinds.Accept, JobKinds.ApiPort, JobKinds.HeapFull, JobKinds.DataDirectory, JobKinds.RaftLog, JobKinds.Rpc),
+    ];
+
+    /// <summary>These count whatever fails, so they have no cause of their own.</summary>
+    private static readonly string[] _catchAlls = Names(JobKinds.LoggedError, JobKinds.Http, JobKinds.AgentTask);
+
     /// <summary>Each stage of issuing a certificate fails when an earlier one does.</summary>
     private static readonly string[] _issuing =
         ["vault", .. Names(JobKinds.CaUpkeep, JobKinds.CaSigning, JobKinds.Leaf, JobKinds.ProxyCertificate, JobKinds.ProxyReady)];
@@ -50,7 +65,7 @@ internal static class Causes
         CutOffNode, LostNode, LostPeer, RefusedIdentity, RefusedMember, NoApi, MissingService, FailingService, SameError, SameReason,
         Companion, Outage, Isolation, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, DnsToken, ServiceToken,
         ReplacedService, SameDuplicate, StoppedProxy, Issuing, LostDatacenter, WrongClock,
-        UnjoinedDatacenter, RefusedJoin, UnreachableNode,
+        UnjoinedDatacenter, RefusedJoin, UnreachableNode, SameToken, SamePeer, MachineFault, GoneService, Partition, SameExpiry,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -80,10 +95,13 @@ internal static class Causes
         int RootOf(int position) => causeOf[position] == position ? position : RootOf(causeOf[position]);
     }
 
-    /// <summary>A mistake is the effect only of another mistake, or of old data.</summary>
-    private static bool Explains(Problem cause, Problem effect) =>
-        (Is(cause, _mistakes) || (cause.Severity >= Severity.Degraded && (!Is(effect, _mistakes) || effect.IsFromOldData)))
-        && Array.Exists(_rules, rule => rule(cause, effect));
+    /// <summary>A mistake is the effect only of another mistake, or of old data. A service can also be gone by no mistake.</summary>
+    private static bool Explains(Problem cause, Problem effect)
+    {
+        bool isOfMistake = Is(effect, _mistakes) && !effect.IsFromOldData && !Is(effect, ServiceDemand.GoneKind);
+        return (Is(cause, _mistakes) || (cause.Severity >= Severity.Degraded && !isOfMistake))
+            && Array.Exists(_rules, rule => rule(cause, effect));
+    }
 
     /// <summary>Whatever cuts a node off from the leader explains all work there that needs the servers.</summary>
     private static bool CutOffNode(Problem cause, Problem effect) =>
@@ -93,37 +111,92 @@ internal static class Causes
 
     /// <summary>The leader keeps the last report of such a node for a while, and its services count as critical.</summary>
     private static bool LostNode(Problem cause, Problem effect) =>
-        Is(cause, _lostNodes) && Is(effect, FindingNames.Silent, "service-down", JobKinds.GossipUdp.Name) && IsAtSameNodes(cause, effect);
+        Is(cause, _lostNodes)
+        && Is(effect, FindingNames.Silent, "service-down", "instance-failing", "instance-flapping", JobKinds.GossipUdp.Name)
+        && (IsAtSameNodes(cause, effect) || (effect.IsOfFailedAgents && Shares(cause.Nodes, effect.Nodes)));
+
+    /// <summary>Machines that are all out of reach are behind the same fault of the network, or in the same zone.</summary>
+    private static bool Partition(Problem cause, Problem effect) =>
+        cause is { Kind: "server-silent", Error: ErrorKind.Timeout }
+        && effect is { Kind: "server-silent" or "agent-failed", Error: ErrorKind.Timeout };
+
+    /// <summary>An agent's services leave the catalog when it restarts, and return only if it may register them.</summary>
+    private static bool GoneService(Problem cause, Problem effect) =>
+        Is(effect, ServiceDemand.GoneKind)
+        && ((KeepsFromCatalog(cause) && (IsAtSameNodes(cause, effect) || Covers(cause.NamedNodes, effect.Nodes)))
+            || (Is(cause, JobKinds.DuplicateServiceId.Name) && effect.FailingServices.All(service => Mentions(cause, service))));
+
+    /// <summary>A fault of the machine explains what fails there for the same reason, or begins with it and names no reason.</summary>
+    private static bool MachineFault(Problem cause, Problem effect)
+    {
+        bool isThere = IsAtSameNodes(cause, effect);
+        bool isOfResource = cause.Error
+            is ErrorKind.OpenFiles or ErrorKind.ConnectionLimit or ErrorKind.DiskFull or ErrorKind.ReadOnlyDisk;
+        if (isOfResource && isThere && cause.Error == ErrorKinds.Of(effect.Cause))
+        {
+            return !Is(cause, _catchAlls) && !Is(cause, JobKinds.TlsFiles.Name);
+        }
+
+        // An application renews its TTL checks through the agent's API.
+        bool blocksApi = cause.Error is ErrorKind.OpenFiles or ErrorKind.ConnectionLimit || Is(cause, JobKinds.ApiPort.Name);
+        bool mayFollow = NamesNoCause(effect) || (blocksApi && Is(effect, "service-down"));
+        return (isOfResource || Is(cause, _machineFaults))
+            && mayFollow
+            && (isThere || Covers(cause.Nodes, effect.NamedNodes))
+            && BeganTogether(cause, effect, ReturnSeconds);
+    }
+
+    /// <summary>One token or policy often serves many agents, and several purposes at each.</summary>
+    private static bool SameToken(Problem cause, Problem effect)
+    {
+        TokenFault fault = ErrorKinds.TokenFaultOf(cause.Cause);
+        if (!cause.HasOwnError || !effect.HasOwnError || fault == TokenFault.NotStated || fault != ErrorKinds.TokenFaultOf(effect.Cause))
+        {
+            return false;
+        }
+
+        bool hasSameAccessor = WordsOf(cause).Intersect(WordsOf(effect), StringComparer.Ordinal)
+            .Any(static word => Guid.TryParse(word.Trim('\''), out _));
+        return hasSameAccessor || BeganTogether(cause, effect, SpreadSeconds);
+    }
+
+    /// <summary>All who call one machine fail in the same way, if its firewall is closed.</summary>
+    private static bool SamePeer(Problem cause, Problem effect) =>
+        cause.Kind == effect.Kind && IsOfConnection(cause) && IsOfConnection(effect) && Covers(cause.NamedNodes, effect.NamedNodes);
+
+    /// <summary>The check of the certificates and the reports of the agents describe a shared CA in the same words.</summary>
+    private static bool SameExpiry(Problem cause, Problem effect) =>
+        Is(cause, JobKinds.CertificateExpiry.Name) && cause.Kind == effect.Kind && cause.Cause == effect.Cause;
 
     /// <summary>Gossip takes such a node for failed, until it hears of that and objects, again and again.</summary>
     private static bool UnreachableNode(Problem cause, Problem effect) =>
         Is(cause, JobKinds.AdvertisedAddress.Name)
-        && Is(effect, "agent-failed", "agent-suspect", "server-silent", "instance-flapping")
-        && IsAtSameNodes(cause, effect);
+        && (Covers(cause.Nodes, effect.FormerNodes)
+            || (Is(effect, "agent-failed", "agent-suspect", "server-silent", "instance-flapping") && IsAtSameNodes(cause, effect)));
 
     /// <summary>The error of a join quotes why the members refuse the agent.</summary>
     private static bool RefusedJoin(Problem cause, Problem effect) =>
         effect.Error == ErrorKind.NodeIdTaken && Is(cause, "node-id-taken", JobKinds.DuplicateAgent.Name) && IsAtSameNodes(cause, effect);
 
-    /// <summary>A node that is unwell explains the failed calls to it. Agents choose another server, so theirs are notices.</summary>
+    /// <summary>A node that is unwell explains the failed calls to it, and a server also the requests that have met its failure.</summary>
     private static bool LostPeer(Problem cause, Problem effect)
     {
         bool namesNode = Shares(cause.Nodes, effect.NamedNodes);
-        if (Is(effect, Names(JobKinds.Upstream, JobKinds.Ejection)))
+        if (namesNode && Is(cause, _lostNodes) && IsOfConnection(effect))
         {
-            return namesNode && Is(cause, _lostNodes) && effect.Error is ErrorKind.Refused or ErrorKind.Timeout;
+            return true;
         }
 
-        if (effect.Severity != Severity.Notice || !Is(cause, "server-silent", "server-behind"))
+        if (!Is(cause, "server-silent", "server-behind") || !WaitsForServers(effect))
         {
             return false;
         }
 
-        // Requests have also failed until the election, if that server was the leader.
-        bool mayHaveMetElection = Is(cause, "server-silent")
-            && Is(effect, Names(JobKinds.Commit, JobKinds.Read))
-            && effect.Error is ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout;
-        return mayHaveMetElection || (namesNode && WaitsForServers(effect));
+        // Requests have also failed until the election, if that server was the leader. Then the error names another server, or none.
+        bool mayHaveMetElection = IsPassing(effect)
+            ? effect.Error is ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout or ErrorKind.Closed
+            : JobKinds.Find(effect.Kind) is not null && NamesNoCause(effect) && effect.NamedNodes.Count == 0;
+        return namesNode || (mayHaveMetElection && Is(cause, "server-silent"));
     }
 
     /// <summary>If the servers do not let an agent act as its node, all that it does in its own name fails.</summary>
@@ -166,14 +239,14 @@ internal static class Causes
     {
         bool isOfProxy = IsOfUnheardProxy(effect) || (Is(effect, "service-down") && effect.NeededServices.Count > 0);
         bool blocksProxy = (Is(cause, JobKinds.NoApiPort.Name) && isOfProxy)
-            || (cause.Error == ErrorKind.ConnectionLimit && IsOfUnheardProxy(effect));
+            || (cause.Error is ErrorKind.ConnectionLimit or ErrorKind.OpenFiles && IsOfUnheardProxy(effect));
         return blocksProxy && IsAtSameNodes(cause, effect);
     }
 
     /// <summary>The catalog does not say where a missing service ran. So its cause must name it, or must have begun with it.</summary>
     private static bool MissingService(Problem cause, Problem effect)
     {
-        if (effect.Error != ErrorKind.NoSuchService || effect.NeededServices.Count == 0)
+        if (effect.Error != ErrorKind.NoSuchService || effect.NeededServices.Count == 0 || Is(cause, ServiceDemand.GoneKind))
         {
             return false;
         }
@@ -195,15 +268,16 @@ internal static class Causes
     private static bool SameReason(Problem cause, Problem effect) =>
         cause.Kind == effect.Kind
         && cause.HasOwnError
-        && ReasonOf(cause) == ReasonOf(effect)
-        && BeganTogether(cause, effect, MomentSeconds)
+        && ReasonOf(cause) is { Length: > 0 } reason
+        && reason == ReasonOf(effect)
+        && BeganTogether(cause, effect, SpreadSeconds)
         && (effect.NeededServices.Count == 0 || Covers(cause.NeededServices, effect.NeededServices));
 
     /// <summary>Work that has failed for a while where and when a problem began is part of the same event.</summary>
     private static bool Companion(Problem cause, Problem effect) =>
         cause.Severity != Severity.Notice
-        && effect.Severity == Severity.Notice
-        && (JobKinds.Find(effect.Kind) is { IsLasting: false } || Is(effect, JobKinds.Reload.Name))
+        && !Is(cause, "service-down", ServiceDemand.GoneKind)
+        && (IsPassing(effect) || Is(effect, JobKinds.Reload.Name) || (Is(effect, _catchAlls) && !Is(cause, _catchAlls)))
         && Shares(cause.Nodes, effect.Nodes)
         && BeganTogether(cause, effect, MomentSeconds);
 
@@ -219,7 +293,7 @@ internal static class Causes
     private static bool OwnCertificate(Problem cause, Problem effect) =>
         (cause is { Part: "certificates", IsRootCause: true }
             || (Is(cause, JobKinds.TlsFiles.Name) && cause.Error == ErrorKind.Certificate))
-        && Is(effect, "no-leader", "server-silent", JobKinds.Rpc.Name)
+        && Is(effect, "no-leader", "no-server", "server-silent", JobKinds.Rpc.Name)
         && effect.Error is not (ErrorKind.Refused or ErrorKind.Timeout)
         && IsAtSameNodes(cause, effect);
 
@@ -324,9 +398,12 @@ internal static class Causes
             return effect.Error == ErrorKind.UnknownDatacenter && (effect.Nodes.Count == 0 || IsAtSameNodes(cause, effect));
         }
 
-        return Is(cause, JobKinds.DatacenterDown.Name)
-            && Is(effect, JobKinds.Datacenter.Name, "replication-failing")
-            && effect.Error != ErrorKind.Denied;
+        bool isDown = Is(cause, JobKinds.DatacenterDown.Name);
+        bool isOfCalls = Is(effect, "replication-failing") || (isDown && Is(effect, JobKinds.Datacenter.Name));
+        bool mayFollow = effect.Error == ErrorKind.UnknownDatacenter || (NamesNoCause(effect) && WaitsForServers(effect));
+        return (isDown || Is(cause, JobKinds.Datacenter.Name))
+            && effect.Error != ErrorKind.Denied
+            && (isOfCalls || (mayFollow && BeganTogether(cause, effect, SpreadSeconds)));
     }
 
     /// <summary>A server that cannot join another datacenter does not know whether the name of its primary one is wrong.</summary>
@@ -334,7 +411,10 @@ internal static class Causes
         Is(cause, JobKinds.WanJoin.Name) && Is(effect, JobKinds.UnknownPrimary.Name);
 
     private static bool WrongClock(Problem cause, Problem effect) =>
-        Is(cause, FindingNames.Clock) && Is(effect, "certificate-not-valid-yet");
+        Is(cause, FindingNames.Clock)
+        && (Is(effect, "certificate-not-valid-yet")
+            || effect.Error == ErrorKind.ExpiredCertificate
+            || (IsAtSameNodes(cause, effect) && Is(effect, Names(JobKinds.CertificateExpiry, JobKinds.ProxyCertificate))));
 
     /// <summary>One failure is often counted by its own job, by the request that it fails, and as a line of the log.</summary>
     private static bool SameError(Problem cause, Problem effect) =>
@@ -365,6 +445,27 @@ internal static class Causes
         Is(problem, DefaultPolicyProblems.Kind, "node-id-taken", JobKinds.DuplicateAgent.Name)
         || (problem.Error == ErrorKind.Denied && Is(problem, Names(JobKinds.Sync, JobKinds.Report, JobKinds.AgentCertificate)));
 
+    private static bool KeepsFromCatalog(Problem problem) =>
+        LacksIdentity(problem)
+        || IsRefusalOfMember(problem)
+        || IsOfSilentAgent(problem)
+        || Is(problem, _cutOffNodes)
+        || Is(problem, _lostNodes)
+        || Is(problem, Names(JobKinds.Sync, JobKinds.SavedRegistrations));
+
+    /// <summary>Whether it says only that something gets no response, or is late.</summary>
+    private static bool NamesNoCause(Problem problem) => problem.HasOwnError
+        ? IsOfConnection(problem) || problem.Error == ErrorKind.NoLeader
+        : Is(problem, FindingNames.Silent, FindingNames.NotReporting)
+            || (JobKinds.Find(problem.Kind) is not null && problem.Cause.Length == 0);
+
+    private static bool IsOfConnection(Problem problem) =>
+        problem is { HasOwnError: true, Error: ErrorKind.Refused or ErrorKind.Timeout or ErrorKind.Closed };
+
+    /// <summary>Whether it is a notice that some requests have failed.</summary>
+    private static bool IsPassing(Problem problem) =>
+        problem.Severity == Severity.Notice && JobKinds.Find(problem.Kind) is { IsLasting: false };
+
     private static bool IsRefusalOfMember(Problem problem) => Is(problem, Names(JobKinds.Rejoin, JobKinds.RefusedAgent));
 
     private static bool IsOfSilentAgent(Problem problem) => problem is { Kind: FindingNames.Silent, Part: "agents" };
@@ -375,8 +476,9 @@ internal static class Causes
     private static bool BeganTogether(Problem cause, Problem effect, int seconds) =>
         cause.Seconds > 0 && effect.Seconds > 0 && Math.Abs(cause.Seconds - effect.Seconds) <= seconds;
 
-    /// <summary>Errors put their own words and names before those of their cause.</summary>
-    private static string ReasonOf(Problem problem) => problem.Cause.Split(": ")[^1];
+    /// <summary>Errors put their own words before those of their cause. Addresses, paths and numbers differ between nodes.</summary>
+    private static string ReasonOf(Problem problem) => string.Join(
+        ' ', MemberNames.WordsOf(problem.Cause.Split(": ")[^1]).Where(static word => !word.AsSpan().ContainsAny("0123456789/")));
 
     /// <summary>Whether the error has the name as a word. That of a sidecar stands for its service.</summary>
     private static bool Mentions(Problem problem, string name) =>
@@ -387,7 +489,9 @@ internal static class Causes
     private static bool Shares(IReadOnlyList<string> names, IReadOnlyList<string> others) =>
         others.Any(name => name.Length > 0 && names.Contains(name, StringComparer.OrdinalIgnoreCase));
 
-    private static bool IsAtSameNodes(Problem cause, Problem effect) => Covers(cause.Nodes, effect.Nodes);
+    /// <summary>What began at several nodes at once has one cause, although only the agent that is asked may be able to tell it.</summary>
+    private static bool IsAtSameNodes(Problem cause, Problem effect) =>
+        Covers(cause.Nodes, effect.Nodes) || (Shares(cause.Nodes, effect.Nodes) && BeganTogether(cause, effect, ReturnSeconds));
 
     /// <summary>An empty name is one that the token may not read, or that a shortened list leaves out.</summary>
     private static bool Covers(IReadOnlyList<string> names, IReadOnlyList<string> needed) =>

@@ -103,7 +103,8 @@ public sealed record Diagnosis(Observations Observations, IReadOnlyList<(string 
                 Severity.Down,
                 "The agent cannot be reached, so nothing is known about the datacenter.",
                 gap.Reason,
-                gap.NextStep ?? "Check that the agent runs, and that -http-addr or CONSUL_HTTP_ADDR names it. Or ask another agent.");
+                gap.NextStep ?? "Check that the agent runs, and that -http-addr or CONSUL_HTTP_ADDR names it. If so, it hangs, or a "
+                + "firewall drops the requests. \"consul status\" at another agent shows whether it answers gossip.");
             return new Diagnosis(observations, [("agent", new PartStatus("unreachable", [problem], Gap: null))]);
         }
 

@@ -9,7 +9,8 @@ public static class ErrorAdvice
         + "put it in acl.tokens.agent in that agent's configuration, and send the agent SIGHUP. If the agent has "
         + "acl.enable_token_persistence, run \"consul acl set-agent-token agent SECRET\" there instead.";
 
-    public const string OpenRpcPort = "Open port 8300 of the servers for TCP in the firewalls on the way. If it is open, check their load.";
+    public const string OpenRpcPort = "Open port 8300 of the servers for TCP in the firewalls on the way. If it is open, "
+        + "check their load, and whether the network drops large packets (MTU).";
 
     public const string CheckRelaySource =
         "Check that HashiCorp's servers run and have a leader, and that migration.source names their HTTP API.";
@@ -17,6 +18,9 @@ public static class ErrorAdvice
     /// <summary>What fails although the agent responds.</summary>
     public const string CheckWayToServers = "Run this again. If nothing changes, run it on another machine, and check the network "
         + "between this one and the servers: port 8300, and whether large packets pass (MTU).";
+
+    public const string SetGossipKey =
+        "Stop the agent, set \"encrypt\" to the cluster's key, delete serf/*.keyring in its data directory, and start it.";
 
     public const string ResetCopy = "Stop this agent, or it takes the other's place as soon as that one stops responding. If this machine "
         + "is the copy, empty its data directory, and give it a node name and a node ID of its own. If it was only renamed, start it "
@@ -28,8 +32,15 @@ public static class ErrorAdvice
         + "(\"systemctl reload k8s-consul\") or restart it. If it has one, read its log, and run \"consul status\" on a server.";
 
     private const string CheckAgentCa =
-        "The agent does not accept the server's certificate. Check that its ca_file has the CA that signed that certificate, that the "
-        + "certificate is valid, and the agent's clock. Then send the agent SIGHUP, or restart it.";
+        "The agent does not accept the server's certificate. Check that its ca_file has the CA that signed that certificate, and that the "
+        + "certificate is for a server of its datacenter. Then send the agent SIGHUP, or restart it.";
+
+    private const string CheckAgentClock =
+        "By the agent's clock, the server's certificate or its CA is not valid now. Compare that clock with a server's, and correct it. "
+        + "If it is right, replace the certificate that \"consul status\" on a server names.";
+
+    private const string ReplaceAgentCertificate =
+        "Give that agent a valid certificate from the cluster's CA with \"consul tls cert create -client\", and send it SIGHUP.";
 
     private const string RegisterUpstream = "Compare the upstream's name with \"consul catalog services\". If the name is right, register "
         + "that service with its sidecar, and run \"consul status\" on its node if it does not appear.";
@@ -55,7 +66,10 @@ public static class ErrorAdvice
     {
         ErrorKind.NoCertificate => ConfigureAgentToken,
         ErrorKind.NoSigning => "Set auto_encrypt.allow_tls on all servers, and restart them one at a time.",
-        ErrorKind.Certificate or ErrorKind.ExpiredCertificate => CheckAgentCa,
+        ErrorKind.OwnCertificate => $"{ReplaceAgentCertificate} If its certificate is right, correct its ca_file.",
+        ErrorKind.OwnExpiredCertificate => $"Check this machine's clock, and the dates of both files. {ReplaceAgentCertificate}",
+        ErrorKind.Certificate => CheckAgentCa,
+        ErrorKind.ExpiredCertificate => CheckAgentClock,
         _ => null,
     };
 
@@ -94,8 +108,8 @@ public static class ErrorAdvice
             return advice;
         }
 
-        bool isOfUpstream = error
-            is ErrorKind.NoSuchService or ErrorKind.OtherService or ErrorKind.EmptySubset or ErrorKind.Refused or ErrorKind.Timeout;
+        bool isOfUpstream = error is ErrorKind.NoSuchService or ErrorKind.OtherService or ErrorKind.EmptySubset or ErrorKind.NoSidecar
+            or ErrorKind.HiddenService or ErrorKind.Refused or ErrorKind.Timeout;
         if (job == JobKinds.Upstream.Name && isOfUpstream)
         {
             return $"{ForUpstream(error)} \"consul troubleshoot upstream\" checks the whole way.";
@@ -103,6 +117,10 @@ public static class ErrorAdvice
 
         return error switch
         {
+            ErrorKind.Certificate or ErrorKind.ExpiredCertificate when job == JobKinds.RefusedAgent.Name => ReplaceAgentCertificate,
+            ErrorKind.WrongGossipKey when job == JobKinds.Rejoin.Name => $"That agent has another gossip key. {SetGossipKey}",
+            ErrorKind.WrongDatacenter when job == JobKinds.Rejoin.Name =>
+                "Correct \"datacenter\" in that agent's configuration, and restart it. If it belongs elsewhere, correct its retry_join.",
             ErrorKind.Certificate when job == JobKinds.TlsFiles.Name =>
                 "Install a certificate that the cluster's CA has signed, or correct ca_file. Then send that agent SIGHUP.",
             ErrorKind.UnknownDatacenter when job == JobKinds.ProxyConfig.Name =>
@@ -123,7 +141,9 @@ public static class ErrorAdvice
             ErrorKind.DiskFull when !_ownFiles.Contains(job, StringComparer.Ordinal) =>
                 "Free space on the disk of that agent's data directory, or enlarge it.",
             ErrorKind.ReadOnlyDisk => "Mount that disk for writing. The kernel's log says whether an error has made it read-only.",
-            ErrorKind.OpenFiles => "Raise that process's limit on open files, or find the client that holds the connections.",
+            ErrorKind.FileDenied => "Give the user of that process access to the path that the error names: correct its owner or mode.",
+            ErrorKind.OpenFiles => "Raise that process's limit on open files (LimitNOFILE in systemd), or find the client that holds the "
+                + "connections.",
             _ => null,
         };
     }
@@ -134,6 +154,8 @@ public static class ErrorAdvice
         ErrorKind.Refused or ErrorKind.Timeout =>
             "Check that the called proxy runs, and that the firewalls let the caller's machine connect to its port.",
         ErrorKind.NoSuchService => RegisterUpstream,
+        ErrorKind.NoSidecar => "Register the called service with connect.sidecar_service, and start its proxy.",
+        ErrorKind.HiddenService => "Give the token of the caller's proxy service:read for that service and its sidecar, and node:read.",
         ErrorKind.OtherService => CorrectInstanceAddress,
         ErrorKind.EmptySubset => "Correct the subset's filter in the service-resolver, or register an instance that matches it.",
         ErrorKind.Certificate or ErrorKind.ExpiredCertificate =>
@@ -161,7 +183,7 @@ public static class ErrorAdvice
         if (use is null)
         {
             bool isAgentToken = job == JobKinds.RefusedAgent.Name || _ownCalls.Contains(job, StringComparer.Ordinal);
-            return isAgentToken && job != JobKinds.Views.Name ? SetAgentToken : null;
+            return isAgentToken && job != JobKinds.Views.Name ? ForAgentToken(ErrorKinds.TokenFaultOf(text)) : null;
         }
 
         return ErrorKinds.TokenFaultOf(text) switch
@@ -173,10 +195,19 @@ public static class ErrorAdvice
         };
     }
 
+    private static string ForAgentToken(TokenFault fault) => fault switch
+    {
+        TokenFault.Unknown => $"The agent token was deleted, has expired, or is newer than a snapshot that was restored. {SetAgentToken}",
+        TokenFault.TooNarrow => "Add the permission to the agent token, or to one of its policies; see \"consul acl token read "
+            + $"-accessor-id=ID\". Or replace it: {SetAgentToken}",
+        _ => SetAgentToken,
+    };
+
     private static string? ForOwnCall(string job, ErrorKind error) => error switch
     {
         ErrorKind.Memory => "Delete data, or raise the memory limit of all servers.",
-        ErrorKind.Refused => "Start the server that the error names. If it runs, open its port 8300 for TCP in the firewalls on the way.",
+        ErrorKind.Refused => "Open port 8300 of the server that the error names for TCP, in the firewalls on the way. If it has "
+            + "stopped, start it.",
         ErrorKind.Timeout when job == JobKinds.Rpc.Name => OpenRpcPort,
         _ => ForAgentTls(error),
     };

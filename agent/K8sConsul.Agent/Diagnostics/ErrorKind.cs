@@ -23,6 +23,12 @@ public enum ErrorKind
     /// <summary>The catalog has no instance of a proxy's upstream.</summary>
     NoSuchService,
 
+    /// <summary>The instances of a proxy's upstream have no sidecar.</summary>
+    NoSidecar,
+
+    /// <summary>A proxy's token may not read its upstream.</summary>
+    HiddenService,
+
     /// <summary>The filter of a service-resolver's subset matches no instance.</summary>
     EmptySubset,
 
@@ -40,6 +46,12 @@ public enum ErrorKind
 
     /// <summary>A certificate of a peer has expired, or is not valid yet.</summary>
     ExpiredCertificate,
+
+    /// <summary>The calls of an agent fail, and its own CA does not accept its certificate.</summary>
+    OwnCertificate,
+
+    /// <summary>The calls of an agent fail, and its own certificate or CA has expired, or is not valid yet.</summary>
+    OwnExpiredCertificate,
 
     /// <summary>A server accepts the caller's certificate, but not as that of a server.</summary>
     NoServerCertificate,
@@ -74,6 +86,9 @@ public enum ErrorKind
     /// <summary>Gossip reports all servers that an agent has met as failed or left.</summary>
     LostServers,
 
+    /// <summary>Gossip reports the other client agents as failed too, so the agent itself is likely to be cut off.</summary>
+    LostEverybody,
+
     /// <summary>An agent connects from another address than the one that it advertises.</summary>
     OtherAddress,
 
@@ -84,6 +99,9 @@ public enum ErrorKind
 
     /// <summary>A server has refused a write, because its own disk is full.</summary>
     ServerDiskFull,
+
+    /// <summary>The system denies access to a file.</summary>
+    FileDenied,
 
     DiskFull,
     ReadOnlyDisk,

@@ -9,6 +9,7 @@ public static class ErrorKinds
     [
         .. JoinStates.All,
         ("part of wrong datacenter", ErrorKind.WrongDatacenter),
+        ("No installed keys could decrypt", ErrorKind.WrongGossipKey),
         ("with this agent's ID", ErrorKind.NodeIdTaken),
         ("connects to the others from", ErrorKind.OtherAddress),
         ("no DNS token is set", ErrorKind.NoDnsToken),
@@ -20,6 +21,8 @@ public static class ErrorKinds
         ("x509: ", ErrorKind.Certificate),
         (", but the peer is spiffe:", ErrorKind.OtherService),
         (": no such service", ErrorKind.NoSuchService),
+        ("registered without a sidecar", ErrorKind.NoSidecar),
+        ("not visible to the token", ErrorKind.HiddenService),
         ("no instance matches the subset", ErrorKind.EmptySubset),
         ("exceeds http_max_conns_per_client", ErrorKind.ConnectionLimit),
         ("only servers may call this method", ErrorKind.NoServerCertificate),
@@ -30,10 +33,12 @@ public static class ErrorKinds
         ("ACL not found", ErrorKind.Denied),
         ("token does not exist", ErrorKind.Denied),
         ("token has no rules", ErrorKind.Denied),
+        ("their token may read no", ErrorKind.Denied),
         ("Not enough memory", ErrorKind.Memory),
         ("the server's data directory is full", ErrorKind.ServerDiskFull),
         ("no space left on device", ErrorKind.DiskFull),
         ("read-only file system", ErrorKind.ReadOnlyDisk),
+        ("Access to the path ", ErrorKind.FileDenied),
         ("too many open files", ErrorKind.OpenFiles),
         ("No cluster leader", ErrorKind.NoLeader),
         ("connection refused", ErrorKind.Refused),
@@ -44,6 +49,8 @@ public static class ErrorKinds
         ("timed out", ErrorKind.Timeout),
         ("no response", ErrorKind.Timeout),
         ("deadline", ErrorKind.Timeout),
+        ("did not respond in time", ErrorKind.Timeout),
+        ("gave up waiting", ErrorKind.Timeout),
         ("lost the connection to ", ErrorKind.Closed),
         ("status 403: Endpoint is blocked", ErrorKind.BlockedRequest),
         ("status 403: Access is restricted", ErrorKind.BlockedRequest),
@@ -56,6 +63,9 @@ public static class ErrorKinds
         ("anonymous token lacks", TokenFault.Missing),
         ("lacks permission", TokenFault.TooNarrow),
         ("ACL not found", TokenFault.Unknown),
+        ("token does not exist", TokenFault.Unknown),
+        ("token has no rules", TokenFault.TooNarrow),
+        ("their token may read no", TokenFault.TooNarrow),
     ];
 
     public static TokenFault TokenFaultOf(string error) =>

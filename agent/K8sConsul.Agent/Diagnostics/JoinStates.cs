@@ -1,3 +1,5 @@
+using K8sConsul.Gossip;
+
 namespace K8sConsul.Agent.Diagnostics;
 
 /// <summary>
@@ -14,18 +16,26 @@ internal static class JoinStates
         ("this agent has not joined since its start, and reaches no address in its retry_join", ErrorKind.JoinFailed),
         ("this agent has met no server since its start", ErrorKind.NeverJoined),
         ("this agent had joined, but all its servers have failed or left", ErrorKind.LostServers),
+        ("this agent had joined, but has lost the servers and all other agents", ErrorKind.LostEverybody),
+        ("the certificate of this agent is not signed by a CA in its ca_file", ErrorKind.OwnCertificate),
+        ("by its own clock, the certificate or the CA of this agent has expired or is not valid yet", ErrorKind.OwnExpiredCertificate),
     ];
 
     /// <param name="joinError">Of the last attempt to join; empty if that succeeded, or none was made.</param>
-    /// <param name="hasMetServer">Whether gossip lists a server, in any state.</param>
-    public static string Describe(string joinError, bool hasMetServer)
+    /// <param name="others">All members but the agent itself, in any state.</param>
+    public static string Describe(string joinError, IReadOnlyList<(bool IsServer, MemberStatus Status)> others)
     {
         ErrorKind state = ErrorKinds.OfJoin(joinError);
+        bool hasMetServer = others.Any(static member => member.IsServer);
         if (hasMetServer && state is ErrorKind.NeverJoined or ErrorKind.JoinFailed or ErrorKind.NoJoinAddress)
         {
-            state = ErrorKind.LostServers;
+            // Client agents rarely fail together with the servers.
+            bool isAlone = others.Contains((false, MemberStatus.Failed)) && others.All(static one => one.Status != MemberStatus.Alive);
+            state = isAlone ? ErrorKind.LostEverybody : ErrorKind.LostServers;
         }
 
-        return Array.Find(All, known => known.Kind == state).Text;
+        return TextOf(state);
     }
+
+    public static string TextOf(ErrorKind state) => Array.Find(All, known => known.Kind == state).Text;
 }

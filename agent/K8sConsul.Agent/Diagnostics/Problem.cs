@@ -32,11 +32,17 @@ public sealed record Problem(string Kind, Severity Severity, string Symptom, str
     /// <summary>Whether all its nodes are servers.</summary>
     public bool IsOfServers { get; init; }
 
+    /// <summary>Whether services are down only because gossip has lost the agents of all their nodes.</summary>
+    public bool IsOfFailedAgents { get; init; }
+
     /// <summary>Where it was seen. An empty name stands for those that are not known.</summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 
     /// <summary>The members whose name or address its error has.</summary>
     public IReadOnlyList<string> NamedNodes { get; init; } = [];
+
+    /// <summary>Where the services that it needs have last left DNS, because gossip took their agent for failed.</summary>
+    public IReadOnlyList<string> FormerNodes { get; init; } = [];
 
     /// <summary>Since it began; 0 if that is not known.</summary>
     public int Seconds { get; init; }

@@ -83,9 +83,11 @@ public sealed class AgentTls : IRpcTls
     public string? FindDistrust(DateTimeOffset now)
     {
         Loaded loaded = _now;
-        bool isValid = loaded.Rpc.Validity.All(one => one.NotBefore <= now && now < one.NotAfter);
-        return Verifies(loaded.Config) && isValid ? loaded.FindDistrust(now) : null;
+        return Verifies(loaded.Config) && IsValidForRpc(now) ? loaded.FindDistrust(now) : null;
     }
+
+    /// <summary>Whether the time lies within the validity of the certificates that the agent has loaded for RPC.</summary>
+    public bool IsValidForRpc(DateTimeOffset now) => _now.Rpc.Validity.All(one => one.NotBefore <= now && now < one.NotAfter);
 
     /// <summary>Takes the place of the one before it. New connections show it, open ones go on.</summary>
     /// <param name="certificate">With its key.</param>

@@ -18,7 +18,7 @@ internal sealed partial class TlsOrPlain(IRpcTls tls, TimeSpan timeout, TimeProv
     public ConnectionDelegate Guard(ConnectionDelegate next)
     {
         ConnectionDelegate secured =
-            new TlsConnections(tls.RpcServer, timeout, time, logger) { ReleasesIdleBuffers = true }.Guard(next);
+            new TlsConnections(tls.RpcServer, timeout, time, logger) { ReleasesIdleBuffers = true, IsForAgents = true }.Guard(next);
         return async connection =>
         {
             byte? first = await FirstByte.PeekAsync(connection, connection.ConnectionClosed).ConfigureAwait(false);

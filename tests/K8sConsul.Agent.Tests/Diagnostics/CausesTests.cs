@@ -11,7 +11,7 @@ namespace K8sConsul.Agent.Tests.Diagnostics;
 
 /// <summary>From observations to causes and effects. A finding is written as <c>KIND@NODE[/SERVICE[/SUBJECT]][=ERROR]</c>.</summary>
 /// <remarks>A notice begins with <c>?</c>, and <c>KIND+SECONDS</c> says when a finding began.</remarks>
-public sealed class CausesTests
+public sealed partial class CausesTests
 {
     private const string Refused = "dial tcp 10.0.0.1:8300: connection refused";
     private const string Denied = "Permission denied: token lacks node:write";
@@ -175,7 +175,7 @@ public sealed class CausesTests
     }
 
     [Theory]
-    [InlineData($"rpc@a={Refused}", "Start the server that the error names.")]
+    [InlineData($"rpc@a={Refused}", "Open port 8300 of the server that the error names")]
     [InlineData("rpc@a=dial tcp 10.0.0.1:8300: i/o timeout", "Open port 8300")]
     [InlineData("views@a=x509: certificate signed by unknown authority", "ca_file")]
     [InlineData($"sync@a=ACLs deny the node: {Denied}", "set-agent-token")]
@@ -193,7 +193,7 @@ public sealed class CausesTests
     [InlineData("?refused-requests@a=status 403: Permission denied: token x lacks permission 'key:read'", "add the permission")]
     [InlineData("?refused-requests@a=status 413: too large", "kv_max_value_size")]
     [InlineData("?refused-requests@a=status 400: the request is not valid", "The job's advice.")]
-    [InlineData("rpc@a=dial tcp 10.0.0.1:8300: connect: no route to host", "Start the server that the error names.")]
+    [InlineData("rpc@a=dial tcp 10.0.0.1:8300: connect: no route to host", "Open port 8300 of the server that the error names")]
     [InlineData("upstream@a/web/db=connect to 10.0.0.5:21000: network is unreachable", "the firewalls")]
     [InlineData("token@a=DNS queries get NXDOMAIN, because no DNS token is set, and the anonymous token may", "builtin/dns")]
     [InlineData("rpc@a=something new", "The job's advice.")]
@@ -296,7 +296,8 @@ public sealed class CausesTests
     [InlineData("No servers to join: 10.0.0.9 denies the lookup", false, "check the lookup in retry_join")]
     public void An_agent_without_servers_tells_anybody_its_state_but_no_name(string joinError, bool hasMetServer, string advice)
     {
-        string error = "No known Consul servers: " + JoinStates.Describe(joinError, hasMetServer);
+        string error =
+            "No known Consul servers: " + JoinStates.Describe(joinError, hasMetServer ? [(true, Gossip.MemberStatus.Failed)] : []);
         Observations seen = Seen("") with { Leader = new(null, Gap.OfRefusal(500, error, "no permission")) };
 
         Assert.Contains(advice, Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).NextStep, StringComparison.Ordinal);

@@ -54,7 +54,7 @@ public sealed class TokenWatchTests
 
     [Theory]
     [InlineData("", ErrorKind.NoDnsToken)]
-    [InlineData("keys", ErrorKind.Other)]
+    [InlineData("keys", ErrorKind.Denied)]
     public async Task The_error_says_whether_DNS_has_a_token(string dns, ErrorKind expected)
     {
         _namesNotFound = 3;

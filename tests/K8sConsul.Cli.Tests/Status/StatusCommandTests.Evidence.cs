@@ -129,7 +129,7 @@ public sealed partial class StatusCommandTests
     [Fact]
     public async Task Servers_that_miss_the_first_timeout_are_asked_again()
     {
-        _responses[ClusterPath + "?patient"] = (200, _cluster.ToJsonString());
+        _responses[ClusterPath + "?patient=&probe-lost"] = (200, _cluster.ToJsonString());
         Change("s2", """{"Role":"unknown"}""");
         Change("s3", """{"Role":"unknown"}""");
         await ExpectAsync(0, "3 of 3 voters up");

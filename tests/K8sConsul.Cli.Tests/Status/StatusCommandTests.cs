@@ -321,6 +321,8 @@ public sealed partial class StatusCommandTests
         _responses[ClusterPath] = (500, "No known Consul servers");
         _responses["agent/members"] = (200, """[{"Name":"c1","Status":1}]""");
         _responses["agent/status"] = (200, $$"""{"NodeName":"c1","JoinError":"{{joinError}}"}""");
+        await ExpectAsync(2, $"Next: Start the servers if they are down. If they run, {secondStep}");
+        _variables["KUBERNETES_SERVICE_HOST"] = "127.0.0.1";
         await ExpectAsync(
             2,
             "Next: Start the servers if they are down. On Kubernetes, \"kubectl describe consulcluster\" says what they wait for. "

@@ -50,7 +50,13 @@ internal static class AgentCheck
             [.. members.Where(member => seen.Cluster.Value?.Servers.Exists(server => server.Name == member.Name) != true)];
         if (Array.FindAll(others, static member => member.HasFailed) is { Length: > 0 } failed)
         {
-            yield return HasLostGossip(members, seen) ? LostGossip(failed, seen) : Failed(failed, seen);
+            IEnumerable<Problem> problems = HasLostGossip(members, seen)
+                ? [LostGossip(failed, seen)]
+                : ByProbe(failed).Select(same => Failed([.. same], seen));
+            foreach (Problem problem in problems)
+            {
+                yield return problem;
+            }
         }
 
         string[] suspects =
@@ -67,6 +73,13 @@ internal static class AgentCheck
                 Nodes = suspects,
             };
         }
+    }
+
+    /// <summary>Only some members are probed. The others are listed with the first of those.</summary>
+    private static IEnumerable<IGrouping<string?, OverviewMember>> ByProbe(OverviewMember[] failed)
+    {
+        OverviewMember[] probedFirst = [.. failed.OrderBy(static member => member.Probe is null)];
+        return probedFirst.GroupBy(member => member.Probe ?? probedFirst[0].Probe, StringComparer.Ordinal);
     }
 
     /// <summary>A leader needs most servers. If there is one, and the agent takes most servers for failed, its own view is wrong.</summary>
@@ -112,7 +125,13 @@ internal static class AgentCheck
             };
         }
 
-        return problem;
+        if (LostMember.Of(members[0], RemovalAdvice.ForAgent(names[0], seen)) is not { } lost)
+        {
+            return problem;
+        }
+
+        string cause = names.Length == 1 ? lost.Cause : $"{names[0]}: {lost.Cause}";
+        return problem with { Cause = cause, NextStep = lost.NextStep, Error = lost.Error };
     }
 
     private static IEnumerable<Problem> Denials(Observations seen, List<OverviewMember> members)

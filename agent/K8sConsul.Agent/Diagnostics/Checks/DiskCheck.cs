@@ -28,9 +28,20 @@ internal static class DiskCheck
             { Disk.IsFull: true } fullest => $"full on {fullest.Name}",
             var fullest => $"at least {Phrases.Size(fullest.Disk!.FreeBytes)} free",
         };
-        IEnumerable<Problem?> problems = servers.Select(
-            server => Judge(server.Name, server.Disk!, severity) is { } found ? found with { Nodes = [server.Name] } : null);
-        return new PartStatus(summary, [.. problems.OfType<Problem>()], gap);
+        IEnumerable<Problem> problems = servers
+            .Select(server => Judge(server.Name, server.Disk!, severity) is { } found ? found with { Nodes = [server.Name] } : null)
+            .OfType<Problem>()
+            .GroupBy(static problem => problem.Kind, StringComparer.Ordinal)
+            .Select(static same => Join([.. same]));
+        return new PartStatus(summary, [.. problems], gap);
+    }
+
+    /// <summary>All servers store the same data, so their disks often fill together.</summary>
+    private static Problem Join(Problem[] same)
+    {
+        string[] nodes = [.. same.SelectMany(static problem => problem.Nodes)];
+        string others = nodes.Length > 1 ? $" The same applies to {Phrases.List(nodes[1..])}." : string.Empty;
+        return same[0] with { Symptom = same[0].Symptom + others, Nodes = nodes };
     }
 
     private static Problem? Judge(string server, DiskUsage disk, Severity severity)

@@ -65,8 +65,7 @@ internal static class IsolationProblems
     {
         ErrorKind.WrongDatacenter =>
             "Set \"datacenter\" to that of the members, and restart the agent. If its own is right, correct retry_join.",
-        ErrorKind.WrongGossipKey =>
-            "Stop the agent, set \"encrypt\" to the cluster's key, delete serf/*.keyring in its data directory, and start it.",
+        ErrorKind.WrongGossipKey => ErrorAdvice.SetGossipKey,
         ErrorKind.NodeIdTaken => ErrorAdvice.ResetCopy,
 
         // A lookup finds only the machines and pods that run.
@@ -78,6 +77,8 @@ internal static class IsolationProblems
             + $"in a few seconds. {StartServers(seen)}",
         ErrorKind.LostServers => $"{StartServers(seen)} If they run, check this machine's network, and that port 8301 is open for TCP "
             + "and UDP. If they have new addresses, correct retry_join.",
+        ErrorKind.LostEverybody => "This machine is probably cut off. Check its network, and that its firewall admits port 8301 for TCP "
+            + $"and UDP. \"consul status\" on a server shows whether the others work. {StartServers(seen)}",
         _ => null,
     };
 
@@ -85,7 +86,10 @@ internal static class IsolationProblems
     {
         if (gap.Kind != GapKind.NoResponse && error is ErrorKind.Refused or ErrorKind.Timeout)
         {
-            return $"{StartServers(seen)} If they run, open their port 8300 for TCP in the firewalls on the way.";
+            // An agent calls only the servers that gossip reports as alive.
+            return "Gossip still reaches the servers, so open their port 8300 for TCP in the firewalls on the way, also in that of this "
+                + "machine. If it is open, check whether the network drops large packets (MTU), and whether the servers' logs say that "
+                + "they refuse this agent.";
         }
 
         // Without a server, an agent can verify no token but its recovery token. Before 2.5, it does not tell why it cannot join.

@@ -19,6 +19,15 @@ internal static class QuorumCheck
         "Start the missing servers with their data, and they will elect a leader. Only if they are lost for good, "
         + "run \"consul operator raft recover -h\".";
 
+    private const string AwaitVotes =
+        "Enough servers have joined, so run this again in half a minute. Each gets its vote 10 seconds after it has caught up.";
+
+    private const string RepairNetwork = "If the missing servers run, repair the network to them, and do nothing else. Otherwise:";
+
+    private const string ResumeServers =
+        "Resume or restart the servers that hang, and they will elect a leader. If they respond on their own machines, run "
+        + "\"consul status\" there.";
+
     private const string RestartOrAnnotate =
         "Bring the missing servers back with their volumes, and they will elect a leader. Only if they are lost for good, "
         + "set the annotation k8sconsul.io/recover-quorum of the ConsulCluster to its UID.";
@@ -63,6 +72,13 @@ internal static class QuorumCheck
 
         // A leader without a quorum steps down within seconds, so a missed response is no evidence against one that still leads.
         int alive = cluster.Servers.Count(server => server.IsVoter && (server.Responds || cluster.IsAliveInGossip(server)));
+        // The response of a leader proves nothing if it may be that of another cluster.
+        bool hasHeardLeader = seen.LeaderFindings.HasValue && cluster.OtherClusters.Findings.Count == 0;
+        if (leader is { Responds: false } && alive < cluster.QuorumSize && hasHeardLeader)
+        {
+            return new PartStatus($"{leader.Name} leads", [OutsideGossip(cluster)], Gap: null);
+        }
+
         if (leader is null || alive < cluster.QuorumSize)
         {
             Problem problem = IsolationProblems.OfJoin(seen)
@@ -121,6 +137,22 @@ internal static class QuorumCheck
 
         Problem isolation = IsolationProblems.OfJoin(seen) ?? IsolationProblems.OfCalls(seen, seen.Leader.Gap);
         return new PartStatus("no server is reachable", [isolation], Gap: null);
+    }
+
+    /// <summary>A server asks only those whom its gossip reports as alive. The leader has responded, so that gossip is wrong.</summary>
+    private static Problem OutsideGossip(ClusterOverview cluster)
+    {
+        string[] present = [.. cluster.Servers.Where(static server => server.Responds).Select(static server => server.Name)];
+        return new Problem(
+            "server-silent",
+            Severity.Degraded,
+            $"Server {Phrases.List(present)} is cut off from gossip, so the others take it for failed.",
+            "The leader responds to it, but its gossip reaches too few of the other servers.",
+            "Check that server's gossip key and its retry_join, and open its port 8301 for TCP and UDP in both directions.")
+        {
+            Nodes = present,
+            MayBeCutOff = true,
+        };
     }
 
     /// <summary>The server that responded has no Raft configuration.</summary>
@@ -192,6 +224,17 @@ internal static class QuorumCheck
         {
             // The command for a recovery needs a stopped server, which has no container to run it in.
             string recovery = cluster.Kubernetes is null ? RestartOrRecover : RestartOrAnnotate;
+            if (cluster.Kubernetes is null && LostMember.Of(cluster.MemberOf(silent[0]), removal: string.Empty) is { } probed)
+            {
+                cause = $"{cause} {silent[0].Name}: {probed.Cause}";
+                recovery = probed.Error switch
+                {
+                    ErrorKind.Refused => recovery,
+                    ErrorKind.Timeout => $"{RepairNetwork} {recovery}",
+                    _ => ResumeServers,
+                };
+            }
+
             var lost = new Problem("no-leader", Severity.Down, NoLeader, cause, recovery);
             return IsAlone(cluster.Members) ? lost with { NextStep = $"{AskElsewhere} {recovery}", MayBeCutOff = true } : lost;
         }
@@ -227,7 +270,7 @@ internal static class QuorumCheck
         {
             if (!server.Responds)
             {
-                yield return Silent(server, cluster, seen, tolerance) with { Nodes = [server.Name], Error = ErrorKinds.Of(server.Error) };
+                yield return Silent(server, cluster, seen, tolerance) with { Nodes = [server.Name] };
             }
             else if (hasLeaderReport && IsBehind(server))
             {
@@ -312,6 +355,10 @@ internal static class QuorumCheck
         // Servers keep announcing the old bootstrap_expect until they restart. min_quorum can state the new size at once.
         long least = seen.Autopilot.Value?.MinQuorum ?? 0;
         bool isIntended = least > 0 && least <= voters && voters % 2 == 1;
+
+        // The missing servers may have joined already.
+        int joined = cluster.Servers.Count;
+        string? wait = joined > voters && joined >= Math.Max(3, Math.Max(least, expected)) ? AwaitVotes : null;
         if (voters == 2)
         {
             yield return new Problem(
@@ -319,7 +366,7 @@ internal static class QuorumCheck
                 Severity.Degraded,
                 "There are only 2 voters, and both are needed for a quorum.",
                 cause,
-                "Start a third server. It gets its vote after 10 seconds.");
+                wait ?? "Start a third server. It gets its vote after 10 seconds.");
         }
         else if (voters < least && least > expected)
         {
@@ -328,7 +375,7 @@ internal static class QuorumCheck
                 (voters - 1) / 2 < (least - 1) / 2 ? Severity.Degraded : Severity.Notice,
                 $"The datacenter has {Phrases.Count(voters, "voter")}, but min_quorum is {Phrases.Number(least)}.",
                 cause,
-                $"Add servers until there are {Phrases.Number(least)}. If fewer are intended, "
+                wait ?? $"Add servers until there are {Phrases.Number(least)}. If fewer are intended, "
                 + "run \"consul operator autopilot set-config -min-quorum=NUMBER\".");
         }
         else if (voters < expected)
@@ -339,8 +386,8 @@ internal static class QuorumCheck
                 toleratesFewer && !isIntended ? Severity.Degraded : Severity.Notice,
                 $"The datacenter has {Phrases.Count(voters, "voter")}, but bootstrap_expect is {Phrases.Number(expected)}.",
                 cause,
-                $"Add servers until there are {Phrases.Number(expected)}. If fewer are intended, lower bootstrap_expect and restart, "
-                + "or run \"consul operator autopilot set-config -min-quorum=NUMBER\".");
+                wait ?? $"Add servers until there are {Phrases.Number(expected)}. If fewer are intended, lower bootstrap_expect and "
+                + "restart, or run \"consul operator autopilot set-config -min-quorum=NUMBER\".");
         }
         else if (voters % 2 == 0)
         {
@@ -414,7 +461,10 @@ internal static class QuorumCheck
                 Severity.Degraded,
                 symptom,
                 $"Gossip reports it as alive, but a call to {server.Address} failed: {error}",
-                next);
+                next)
+            {
+                Error = ErrorKinds.Of(error),
+            };
         }
 
         if (cluster.Kubernetes is not null)
@@ -434,13 +484,19 @@ internal static class QuorumCheck
                 + $"Otherwise {RemovalAdvice.ForServer(server, seen)} and add a new server.");
         }
 
+        string removal = $"{RemovalAdvice.ForServer(server, seen)} and add a new server";
+        if (LostMember.Of(cluster.MemberOf(server), removal) is { } lost)
+        {
+            return new Problem("server-silent", Severity.Degraded, symptom, lost.Cause, lost.NextStep) { Error = lost.Error };
+        }
+
         return new Problem(
             "server-silent",
             Severity.Degraded,
             symptom,
-            "Its process has stopped, or its machine is unreachable.",
+            "Its process has stopped or hangs, or its machine is unreachable.",
             "Start it again. If it has stopped by itself, the end of its log says why. If it runs, check its network. "
-            + $"If it is lost for good, {RemovalAdvice.ForServer(server, seen)} and add a new server.");
+            + $"If it is lost for good, {removal}.");
     }
 
     /// <returns>Null unless the only member at the server's IP address is a live client agent.</returns>

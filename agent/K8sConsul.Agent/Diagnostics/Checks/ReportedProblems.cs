@@ -7,10 +7,13 @@ namespace K8sConsul.Agent.Diagnostics.Checks;
 /// <summary>Words the findings from reports. It judges nothing, so it also shows the findings of a later release.</summary>
 internal static class ReportedProblems
 {
+    /// <summary>A failure is over after this time. A report is up to ten seconds old, and a program may try less often.</summary>
+    public const int QuietSecondsMax = 30;
+
     /// <summary>Takes the findings of a part that this release does not know.</summary>
     private const string DefaultPart = "agents";
 
-    private const string SidecarKind = "connect-proxy";
+    public const string SidecarKind = "connect-proxy";
 
     /// <summary>Each error of a finding is a problem of its own, up to this number.</summary>
     private const int ErrorsMax = 3;
@@ -22,13 +25,23 @@ internal static class ReportedProblems
             .. seen.Findings()
                 .Where(finding => !RepeatsCertificateCheck(finding, seen))
                 .Where(finding => !RepeatsMigrationCheck(finding, seen))
+                .SelectMany(finding => DeniedCallers.Split(finding, seen))
                 .SelectMany(Describe),
         ];
         var members = new MemberNames(problems.Length > 0 ? seen.Members().Value ?? [] : []);
         return problems
-            .Select(found => found with { NamedNodes = members.In(found.Cause) })
+            .Select(found => WithNamedNodes(found, members.In(found.Cause)))
+            .Select(found => found with { FormerNodes = [.. found.NeededServices.Select(seen.Departures.FailedAgentOf)] })
             .Where(found => !IsAboutStranger(found, problems, seen))
             .ToLookup(found => parts.Contains(found.Part, StringComparer.Ordinal) ? found.Part : DefaultPart, StringComparer.Ordinal);
+    }
+
+    /// <summary>The reader knows the machines by their names, and most errors have only an address.</summary>
+    private static Problem WithNamedNodes(Problem found, string[] named)
+    {
+        string[] unnamed = [.. named.Except([.. found.Nodes, .. MemberNames.WordsOf(found.Cause)], StringComparer.Ordinal)];
+        string note = unnamed.Length > 0 ? $" The error has the address of {Phrases.List(unnamed)}." : string.Empty;
+        return found with { Symptom = found.Symptom + note, NamedNodes = named };
     }
 
     /// <summary>Anybody can ask for a certificate, and so does each new agent. A refusal matters only while a member is missed.</summary>
@@ -42,7 +55,11 @@ internal static class ReportedProblems
         IEnumerable<string> silent = all.Where(static one => one is { Kind: FindingNames.Silent, Part: DefaultPart })
             .SelectMany(static one => one.Nodes);
         IEnumerable<string> unregistered = (seen.BareNodes.Value ?? []).Select(static node => node.Node);
-        return !found.NamedNodes.Intersect(silent.Concat(unregistered), StringComparer.Ordinal).Any();
+
+        // The check of the quorum says more about a server.
+        IEnumerable<string> servers = (seen.Cluster.Value?.Servers ?? []).Select(static server => server.Name);
+        IEnumerable<string> missed = silent.Concat(unregistered).Except(servers, StringComparer.Ordinal);
+        return !found.NamedNodes.Intersect(missed, StringComparer.Ordinal).Any();
     }
 
     /// <summary><see cref="CertificateCheck"/> says more about the certificates of the agent that is asked.</summary>
@@ -84,8 +101,8 @@ internal static class ReportedProblems
             yield return general with
             {
                 Symptom = string.Join(' ', ExtentOf(same).Prepend($"{finding.Summary} Seen at {names}.{rest}")),
-                Cause = CauseOf(same),
-                NextStep = ErrorAdvice.For(finding.Name, same[0].Error) ?? finding.Advice,
+                Cause = CauseOf(finding, same),
+                NextStep = NextStepFor(finding, same),
                 Error = ErrorKinds.Of(same[0].Error),
                 HasOwnError = same[0].Error.Length > 0,
                 Nodes = Array.ConvertAll(same, static found => found.Node),
@@ -94,6 +111,13 @@ internal static class ReportedProblems
                 NeededServices = [.. same.Select(found => NeededServiceOf(finding.Name, found)).OfType<string>()],
             };
         }
+    }
+
+    private static string NextStepFor(PartFinding finding, FindingCase[] same)
+    {
+        string advice = ErrorAdvice.For(finding.Name, same[0].Error) ?? finding.Advice;
+        bool isOver = Array.TrueForAll(same, static found => found.QuietSeconds > QuietSecondsMax);
+        return isOver ? $"Nothing has failed since. If it happens again: {advice}" : advice;
     }
 
     /// <returns>Null unless the case keeps a service or its sidecar from working.</returns>
@@ -122,10 +146,16 @@ internal static class ReportedProblems
             return RegisteredNameOf(found);
         }
 
-        return name == JobKinds.Delivery.Name || name == FindingNames.ApplicationErrors ? DeliveredServiceOf(found) : null;
+        if (name == FindingNames.ApplicationErrors)
+        {
+            return found.Part == SidecarKind ? found.Service : found.Subject;
+        }
+
+        return name == JobKinds.Delivery.Name ? DeliveredServiceOf(found) : null;
     }
 
-    private static string DeliveredServiceOf(FindingCase found) => found.Part == SidecarKind ? found.Service : found.Subject;
+    /// <summary>The caller's proxy counts these failures, with the called service as their subject.</summary>
+    private static string DeliveredServiceOf(FindingCase found) => found.Subject.Length > 0 ? found.Subject : found.Service;
 
     private static string RegisteredNameOf(FindingCase found) =>
         found is { Part: SidecarKind, Service.Length: > 0 } ? found.Service + Sidecars.Suffix : found.Service;
@@ -171,14 +201,25 @@ internal static class ReportedProblems
     }
 
     /// <param name="cases">All have the same error.</param>
-    private static string CauseOf(FindingCase[] cases)
+    private static string CauseOf(PartFinding finding, FindingCase[] cases)
     {
         if (cases[0].Error.Length > 0)
         {
             return Phrases.Sentence(cases[0].Error);
         }
 
-        return Array.Exists(cases, static found => found.Hidden) ? "The token may not read the details." : string.Empty;
+        if (Array.Exists(cases, static found => found.Hidden))
+        {
+            return "The token may not read the details.";
+        }
+
+        return finding switch
+        {
+            { Name: FindingNames.Silent, Area: DefaultPart } =>
+                "Its gossip works, so the servers refuse its agent token or its certificate, or its calls do not reach them.",
+            { Name: FindingNames.DeniedCalls, Degrades: true } => DeniedCallers.CauseOf(cases[0]),
+            _ => string.Empty,
+        };
     }
 
     /// <returns>Sentences that say how many requests failed, and when.</returns>

@@ -21,6 +21,9 @@ internal static class ServiceCheck
     /// <summary>Each service with a failing check of its own is a problem of its own, up to this number.</summary>
     private const int CausesMax = 5;
 
+    /// <summary>An instance that is critical for a shorter time may just be restarting.</summary>
+    private const int RestartSeconds = 60;
+
     public static PartStatus Run(Observations seen)
     {
         if (!seen.Services.HasValue)
@@ -31,7 +34,8 @@ internal static class ServiceCheck
         List<ServiceTotals> services = seen.Services.Value.Services;
         ServiceTotals[] down = [.. services.Where(static service => service.Critical >= service.Instances)];
         ILookup<bool, ServiceTotals> excused = down.ToLookup(service => IsExcused(service, seen));
-        List<Problem> problems = [.. Describe([.. excused[false]], seen.CriticalChecks), .. Notices([.. excused[true]], seen)];
+        List<Problem> problems = [.. Describe([.. excused[false]], seen), .. Notices([.. excused[true]], seen)];
+        problems.AddRange(ServiceDemand.Gone(seen).Take(CausesMax));
         Gap? gap = seen.Services.Gap;
         string[] absent =
             [.. seen.ExpectedServices.Except(services.Select(static service => service.Name), StringComparer.OrdinalIgnoreCase)];
@@ -55,6 +59,11 @@ internal static class ServiceCheck
         if (PartlyInMaintenance(down, seen.CriticalChecks.Value ?? []) is { } maintenance)
         {
             problems.Add(maintenance);
+        }
+
+        if (PartlyFailing(services, seen) is { } failing)
+        {
+            problems.Add(failing);
         }
 
         if (seen.Services.Value.Flapping is { Count: > 0 } flapping)
@@ -84,9 +93,9 @@ internal static class ServiceCheck
         {
             yield return new Problem(
                 Maintenance,
-                Severity.Notice,
+                Array.Exists(paused, service => ServiceDemand.IsWanted(service.Name, seen)) ? Severity.Degraded : Severity.Notice,
                 $"{Phrases.Count(paused.Length, "service is", "services are")} in maintenance: {NamesOf(paused)}.",
-                $"All instances are in maintenance, or their nodes are.{NodesInMaintenance(seen)}",
+                $"All instances are in maintenance, or their nodes are.{NodesInMaintenance(seen)}{MaintenanceOf(paused[0], seen)}",
                 EndMaintenance)
             {
                 FailingServices = Array.ConvertAll(paused, static service => service.Name),
@@ -102,12 +111,12 @@ internal static class ServiceCheck
         ];
         foreach (IGrouping<string, ServiceTotals> same in starting.Take(CausesMax))
         {
-            yield return Starting([.. same], same.Key);
+            yield return Starting([.. same], same.Key, critical);
         }
 
         if (starting.Length > CausesMax)
         {
-            yield return Starting([.. starting[CausesMax..].SelectMany(static same => same)], failure: string.Empty);
+            yield return Starting([.. starting[CausesMax..].SelectMany(static same => same)], failure: string.Empty, critical: []);
         }
     }
 
@@ -138,6 +147,39 @@ internal static class ServiceCheck
             : $"{check.CheckID[HealthCheck.ServiceMaintenancePrefix.Length..]} on {check.Node}";
     }
 
+    /// <summary>Nothing else reminds anybody of such an instance while others serve. Its sidecar would only repeat it.</summary>
+    private static Problem? PartlyFailing(List<ServiceTotals> services, Observations seen)
+    {
+        HashSet<string> served = [.. services.Where(static one => one.Critical < one.Instances).Select(static one => one.Name)];
+        List<HealthCheck> failing = (seen.CriticalChecks.Value ?? []).FindAll(check =>
+            served.Contains(check.ServiceName)
+            && check.Type != AliasType
+            && seen.Departures.Of(check.ServiceName) is { Cause: HealthEventCauses.Check } last
+            && (last.Node, last.CheckId) == (check.Node, check.CheckID)
+            && seen.Departures.SecondsSince(check.ServiceName) >= RestartSeconds);
+        if (failing is not [var first, ..])
+        {
+            return null;
+        }
+
+        List<string> names = failing.ConvertAll(static check => $"{check.ServiceName} on {check.Node}");
+        return new Problem(
+            "instance-failing",
+            Severity.Notice,
+            $"These instances have been critical for over a minute, while others serve: {Phrases.List(names)}.",
+            Quote(first),
+            WithAdviceFor(first, ShowHealth(first.ServiceName)))
+        {
+            Nodes = failing.ConvertAll(static check => check.Node),
+            NeededServices = failing.ConvertAll(static check => check.ServiceName),
+        };
+    }
+
+    private static string MaintenanceOf(ServiceTotals service, Observations seen) =>
+        seen.CriticalChecks.Value?.Find(check => check.ServiceName == service.Name && !IsFailure(check)) is { } paused
+            ? " " + Phrases.Sentence($"{service.Name} is in maintenance on {paused.Node}: {paused.Notes}".TrimEnd(':', ' '))
+            : string.Empty;
+
     private static string NodesInMaintenance(Observations seen)
     {
         string[] nodes =
@@ -149,12 +191,23 @@ internal static class ServiceCheck
         return nodes.Length > 0 ? $" These nodes are: {Phrases.List(nodes)}." : string.Empty;
     }
 
-    private static Problem Starting(ServiceTotals[] services, string failure) => new(
-        "service-starting",
-        Severity.Notice,
-        $"{Phrases.Count(services.Length, "service is", "services are")} starting: {NamesOf(services)}.",
-        $"The service is new, and has not had a healthy instance yet. {failure}".TrimEnd(),
-        "Wait for its checks to pass. It becomes a problem two minutes after its registration.");
+    /// <summary>It explains the failed calls to these services, as it would if they were not new.</summary>
+    private static Problem Starting(ServiceTotals[] services, string failure, List<HealthCheck> critical)
+    {
+        string[] names = Array.ConvertAll(services, static service => service.Name);
+        HealthCheck? own = critical.Find(check => names[0].Length > 0 && check.ServiceName == names[0] && check.Type != AliasType);
+        const string Wait = "Wait for its checks to pass. It becomes a problem two minutes after its registration.";
+        return new Problem(
+            "service-starting",
+            Severity.Notice,
+            $"{Phrases.Count(services.Length, "service is", "services are")} starting: {NamesOf(services)}.",
+            $"The service is new, and has not had a healthy instance yet. {failure}".TrimEnd(),
+            WithAdviceFor(own, Wait))
+        {
+            FailingServices = own is null ? names : [.. names, .. names.Select(ServedBy)],
+            NeededServices = own is null && ServedBy(names[0]) != names[0] ? Array.ConvertAll(names, ServedBy) : [],
+        };
+    }
 
     /// <returns>Empty if no check has failed yet. One that has not run has no output.</returns>
     private static string StartingFailure(ServiceTotals service, List<HealthCheck> critical)
@@ -179,6 +232,7 @@ internal static class ServiceCheck
                 : $"Run \"consul health -history {flapping[0].Service}\" to see why.")
         {
             Nodes = flapping.ConvertAll(static one => one.Node),
+            NeededServices = flapping.ConvertAll(static one => ServedBy(one.Service)),
         };
     }
 
@@ -187,14 +241,18 @@ internal static class ServiceCheck
         static service => $"{(service.IsHidden ? "a hidden service" : service.Name)} (0 of {Phrases.Number(service.Instances)})"));
 
     /// <summary>Failures come before planned maintenance.</summary>
-    private static IEnumerable<Problem> Describe(ServiceTotals[] down, Observed<List<HealthCheck>> critical)
+    private static IEnumerable<Problem> Describe(ServiceTotals[] down, Observations seen)
     {
+        Observed<List<HealthCheck>> critical = seen.CriticalChecks;
         ILookup<string, HealthCheck> checks = (critical.Value ?? []).ToLookup(static check => check.ServiceName, StringComparer.Ordinal);
         ServiceTotals[] named = Array.FindAll(down, static service => !service.IsHidden);
         ServiceTotals[] failing = Array.FindAll(named, service => checks[service.Name].Any(IsFailure));
         foreach (ServiceTotals service in failing.Take(CausesMax))
         {
-            yield return WithOwnChecks(service, [.. checks[service.Name].Where(IsFailure)]);
+            yield return WithOwnChecks(service, [.. checks[service.Name].Where(IsFailure)]) with
+            {
+                Seconds = seen.Departures.SecondsSince(service.Name),
+            };
         }
 
         if (failing.Length > CausesMax)
@@ -202,13 +260,12 @@ internal static class ServiceCheck
             yield return ProblemOf(Down, failing[CausesMax..], "Each has a critical check of its own.");
         }
 
-        if (Array.FindAll(named, service => !checks.Contains(service.Name)) is { Length: > 0 } onFailedNodes)
+        IEnumerable<IGrouping<string?, ServiceTotals>> onFailedNodes = named
+            .Where(service => !checks.Contains(service.Name))
+            .GroupBy(service => seen.Departures.Of(service.Name)?.Cause, StringComparer.Ordinal);
+        foreach (IGrouping<string?, ServiceTotals> same in onFailedNodes)
         {
-            HealthCheck[] ofNodes = [.. checks[string.Empty]];
-            yield return ProblemOf(Down, onFailedNodes, NodeCause(ofNodes, isComplete: critical.Gap is null)) with
-            {
-                Nodes = Array.ConvertAll(ofNodes, static check => check.CheckID == CheckRecord.SerfHealthId ? check.Node : string.Empty),
-            };
+            yield return WithNodeChecks([.. same], [.. checks[string.Empty]], seen);
         }
 
         if (down.Length - named.Length is > 0 and int hidden)
@@ -234,7 +291,7 @@ internal static class ServiceCheck
         Severity.Degraded,
         $"{Phrases.Count(services.Length, "service has", "services have")} no healthy instance: {NamesOf(services)}.",
         cause,
-        $"Run \"consul health {services[0].Name}\" to see each instance and its failing checks.")
+        ShowHealth(services[0].Name))
     {
         FailingServices = Array.ConvertAll(services, static service => service.Name),
     };
@@ -245,11 +302,11 @@ internal static class ServiceCheck
         HealthCheck? own = Array.Find(failing, static check => check.Type != AliasType);
         Problem problem = ProblemOf(Down, [service], Quote(own ?? failing[0]));
         string served = ServedBy(service.Name);
-        if (own is not null && CheckAdvice.For(own.Output, isOfSidecar: served != service.Name) is { } advice)
+        problem = problem with
         {
-            problem = problem with { NextStep = $"{advice} {problem.NextStep}" };
-        }
-
+            NextStep = WithAdviceFor(own, problem.NextStep),
+            Nodes = [.. failing.Select(static check => check.Node).Distinct(StringComparer.Ordinal)],
+        };
         if (served == service.Name)
         {
             return problem;
@@ -260,15 +317,27 @@ internal static class ServiceCheck
             return problem with { NeededServices = [served] };
         }
 
+        return problem with { NeededServices = [service.Name], FailingServices = [service.Name, served] };
+    }
+
+    /// <summary>Only the departures say which of the nodes with a critical check have the services.</summary>
+    private static Problem WithNodeChecks(ServiceTotals[] services, HealthCheck[] all, Observations seen)
+    {
+        HashSet<(string?, string?)> departed =
+            [.. services.Select(service => seen.Departures.Of(service.Name)).Select(static last => (last?.Node, last?.CheckId))];
+        HealthCheck[] known = Array.FindAll(all, check => departed.Contains((check.Node, check.CheckID)));
+        HealthCheck[] checks = known.Length > 0 ? known : all;
+        Problem problem = ProblemOf(Down, services, NodeCause(checks, isComplete: seen.CriticalChecks.Gap is null));
         return problem with
         {
-            Nodes = Array.ConvertAll(failing, static check => check.Node),
-            NeededServices = [service.Name],
-            FailingServices = [service.Name, served],
+            NextStep = checks is [{ CheckID: HealthCheck.NodeMaintenanceId }]
+                ? EndMaintenance
+                : WithAdviceFor(checks is [var only] ? only : null, problem.NextStep),
+            Nodes = Array.ConvertAll(checks, static check => check.CheckID == CheckRecord.SerfHealthId ? check.Node : string.Empty),
+            IsOfFailedAgents = Array.TrueForAll(checks, static check => check.CheckID == CheckRecord.SerfHealthId),
         };
     }
 
-    /// <param name="checks">The critical checks of all nodes. Which of these nodes have the services is not known.</param>
     private static string NodeCause(HealthCheck[] checks, bool isComplete)
     {
         if (!isComplete || checks.Length == 0)
@@ -277,8 +346,16 @@ internal static class ServiceCheck
         }
 
         string nodes = Phrases.List([.. checks.Select(static check => $"{check.CheckID} on {check.Node}")]);
-        return $"A check of each instance's node is critical. The critical checks of nodes are {nodes}.";
+        string output = checks[0] is { CheckID: not CheckRecord.SerfHealthId, Output.Length: > 0 } ? $" {Quote(checks[0])}" : string.Empty;
+        return $"A check of each instance's node is critical. The critical checks of nodes are {nodes}.{output}";
     }
+
+    private static string ShowHealth(string service) => $"Run \"consul health {service}\" to see each instance and its failing checks.";
+
+    private static string WithAdviceFor(HealthCheck? check, string nextStep) =>
+        check is not null && CheckAdvice.For(check.Output, isOfSidecar: ServedBy(check.ServiceName) != check.ServiceName) is { } advice
+            ? $"{advice} {nextStep}"
+            : nextStep;
 
     private static bool IsFailure(HealthCheck check) =>
         !check.CheckID.StartsWith(HealthCheck.ServiceMaintenancePrefix, StringComparison.Ordinal);

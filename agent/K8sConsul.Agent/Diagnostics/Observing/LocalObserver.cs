@@ -11,6 +11,7 @@ using K8sConsul.Outcomes;
 using K8sConsul.Server;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Relaying;
+using K8sConsul.Server.Timelines;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 
@@ -73,7 +74,7 @@ internal sealed class LocalObserver(
             return seen;
         }
 
-        return seen with
+        seen = seen with
         {
             Services = await ReadAsync(api, "internal/ui/catalog-overview", CatalogOverview.Of, cancellationToken).ConfigureAwait(false),
             AgentMembers = new(ServersInGossip()),
@@ -82,6 +83,14 @@ internal sealed class LocalObserver(
             Tokens = own.Authorizers.IsEnabled ? new(ExpiringTokensOf(state)) : seen.Tokens,
             Autopilot = new(new AutopilotSettings((long)(state.Autopilot?.MinQuorum ?? 0))),
         };
+        if (!seen.NeedsDepartures)
+        {
+            return seen;
+        }
+
+        Observed<HealthHistory> history =
+            await ReadAsync(api, Departures.Path, TimelineJsonContext.Default.HealthHistory, cancellationToken).ConfigureAwait(false);
+        return seen with { Departures = new(history.Value!.Events, seen.Now) };
     }
 
     /// <summary>The overview of the cluster has all members, but not the tags of the servers.</summary>

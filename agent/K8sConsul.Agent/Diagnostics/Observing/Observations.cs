@@ -52,13 +52,22 @@ public sealed record Observations
     /// <summary>Services that must have an instance. The catalog forgets a service with its last instance.</summary>
     public IReadOnlyList<string> ExpectedServices { get; init; } = [];
 
+    /// <summary>Read only if <see cref="NeedsDepartures"/>.</summary>
+    public Departures Departures { get; init; } = Departures.None;
+
+    /// <summary>Whether the observer runs on Kubernetes. That stands in for the platform of an agent that does not tell it.</summary>
+    public bool IsObservedInPod { get; init; }
+
+    public bool NeedsDepartures => Services.Value is { } catalog
+        && (catalog.Services.Exists(static service => service.Critical > 0) || FailedRequests().Any());
+
     public bool MayHaveAcls => Tokens.Gap?.Kind != GapKind.Disabled;
 
     /// <summary>Whether the servers relay to HashiCorp's Consul. While that verifies no token, only the errors show it.</summary>
     public bool Relays => Migration is { Value.UsesSource: true } || ErrorKinds.Of(Tokens.Gap?.Reason ?? string.Empty) == ErrorKind.Relay;
 
-    /// <summary>Also true if the agent does not tell.</summary>
-    public bool MayBeOnKubernetes => Cluster.Value?.Kubernetes is not null || Agent.Value?.Platform != AgentReport.Machine;
+    public bool MayBeOnKubernetes => Cluster.Value?.Kubernetes is not null
+        || (Agent.Value?.Platform is { Length: > 0 } platform ? platform != AgentReport.Machine : IsObservedInPod);
 
     /// <summary>The last error of the agent's own calls to the servers; null if they do not fail, or it is hidden.</summary>
     public string? OwnRpcError => (AgentFindings.Value?.Findings ?? [])
@@ -102,6 +111,11 @@ public sealed record Observations
 
     /// <summary>The findings of the leader and of the agent, each once.</summary>
     public IReadOnlyList<PartFinding> Findings() => Assessment.Merge(LeaderFindings.Value, AgentFindings.Value)?.Findings ?? [];
+
+    /// <summary>The lookups and the calls that fail. The subject of each is the service that was wanted.</summary>
+    public IEnumerable<FindingCase> FailedRequests() => Findings()
+        .Where(static finding => finding.Name == JobKinds.EmptyLookups.Name || finding.Name == JobKinds.Upstream.Name)
+        .SelectMany(static finding => finding.Cases);
 
     /// <summary>The leader, if it reports its vitals.</summary>
     public Observed<OverviewServer> LeaderStatus()

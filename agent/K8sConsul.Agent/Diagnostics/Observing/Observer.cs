@@ -6,6 +6,7 @@ using K8sConsul.Go;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Overview;
 using K8sConsul.Server.Relaying;
+using K8sConsul.Server.Timelines;
 using ConsulTags = K8sConsul.Gossip.ConsulTags;
 
 namespace K8sConsul.Agent.Diagnostics.Observing;
@@ -24,6 +25,20 @@ public sealed class Observer(IAgentReader reader, TimeSpan timeout, TimeProvider
     private readonly CancellationTokenSource _deadline = new(timeout, time);
 
     public async Task<Observations> ObserveAsync()
+    {
+        Observations seen = await ObserveStateAsync().ConfigureAwait(false);
+        if (!seen.NeedsDepartures)
+        {
+            return seen;
+        }
+
+        // They only add evidence, so a failed read leaves no gap.
+        Observed<HealthHistory> history =
+            await ReadAsync(new(Departures.Path, "service:read", Stale), TimelineJsonContext.Default.HealthHistory).ConfigureAwait(false);
+        return seen with { Departures = new(history.Value?.Events ?? [], seen.Now) };
+    }
+
+    private async Task<Observations> ObserveStateAsync()
     {
         Observations first = await ObserveOnceAsync().ConfigureAwait(false);
         if (!MayHaveMetElection(first))
@@ -93,11 +108,12 @@ public sealed class Observer(IAgentReader reader, TimeSpan timeout, TimeProvider
     public async Task<Observed<ClusterOverview>> ReadClusterAsync()
     {
         JsonTypeInfo<ClusterOverview> type = OverviewJsonContext.Default.ClusterOverview;
-        Observed<ClusterOverview> cluster = await ReadAsync(new(ClusterOverview.Path, OperatorRead), type).ConfigureAwait(false);
+        var read = new AgentRead(ClusterOverview.Path, OperatorRead, OverviewEndpoints.ProbeLost);
+        Observed<ClusterOverview> cluster = await ReadAsync(read, type).ConfigureAwait(false);
         if (cluster.Value is { IsInDoubt: true })
         {
             Observed<ClusterOverview> second =
-                await ReadAsync(new(ClusterOverview.Path, OperatorRead, OverviewEndpoints.Patient), type).ConfigureAwait(false);
+                await ReadAsync(read with { Flags = [.. read.Flags, OverviewEndpoints.Patient] }, type).ConfigureAwait(false);
             cluster = second.HasValue ? second : cluster;
         }
 

@@ -10,6 +10,8 @@ internal sealed class DiagnosisEndpoint(string datacenter, ReadOnBehalf serve, M
 {
     private readonly SharedDiagnoses _shared = new(time);
 
+    public bool IsOnKubernetes { get; init; }
+
     public ApiRoute Route() =>
         new("/v1/agent/diagnosis", new ApiOperation("GET", ApiScope.Agent, Permission.Open, ReadAsync) { UsesToken = true });
 
@@ -29,6 +31,6 @@ internal sealed class DiagnosisEndpoint(string datacenter, ReadOnBehalf serve, M
         Observations seen = await observer.ObserveAsync().ConfigureAwait(false);
 
         // The names of datacenters are public, and the web UI must know whose diagnosis it shows.
-        return new DiagnosisReport(Diagnosis.Of(seen with { Datacenter = datacenter }, skipped: []));
+        return new DiagnosisReport(Diagnosis.Of(seen with { Datacenter = datacenter, IsObservedInPod = IsOnKubernetes }, skipped: []));
     }
 }

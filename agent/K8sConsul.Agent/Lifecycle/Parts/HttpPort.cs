@@ -5,6 +5,7 @@ using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Diagnostics.Serving;
 using K8sConsul.Agent.Hosting;
 using K8sConsul.Agent.Http;
+using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Lifecycle.Settings;
 using K8sConsul.Agent.Telemetry;
 using K8sConsul.Api;
@@ -45,7 +46,10 @@ internal sealed partial class HttpPort : IAgentPart
         [
             .. new AgentEndpoints(control, agent.Logs, new ForceLeave(control, cluster, agent.Time).HandleAsync, agent.Time).Routes(),
             .. poolRoutes,
-            new DiagnosisEndpoint(agent.Source.Datacenter, ReadOnBehalfAsync, agent.Memory, agent.Time).Route(),
+            new DiagnosisEndpoint(agent.Source.Datacenter, ReadOnBehalfAsync, agent.Memory, agent.Time)
+            {
+                IsOnKubernetes = RestartCheck.IsMountedByKubelet(agent.Sources),
+            }.Route(),
             .. new MetricsEndpoint(agent.Telemetry.Registry, new ProcessFigures(), node).Routes(),
             .. new AgentTokenEndpoints(agent.Tokens, node, TokensChanged).Routes(),
             .. new LocalServiceEndpoints(local.Registry, local.Sync, agent.Memory.Data, node).Routes(),

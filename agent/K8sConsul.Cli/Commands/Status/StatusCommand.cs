@@ -63,8 +63,12 @@ internal sealed class StatusCommand : ClientCommand
         }
 
         using var observer = new Observer(new HttpAgentReader(client), _timeout.Value, Terminal.Clock);
-        Observations observations = observer.ObserveAsync().GetAwaiter().GetResult();
-        var diagnosis = Diagnosis.Of(observations with { ExpectedServices = _services.Values }, _skipped.Values);
+        Observations observations = observer.ObserveAsync().GetAwaiter().GetResult() with
+        {
+            ExpectedServices = _services.Values,
+            IsObservedInPod = Terminal.Environment("KUBERNETES_SERVICE_HOST") is { Length: > 0 },
+        };
+        var diagnosis = Diagnosis.Of(observations, _skipped.Values);
         if (WantsJson)
         {
             PrintJson(new DiagnosisReport(diagnosis).Write);

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Go;
 using K8sConsul.Posix;
+using K8sConsul.Logging;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -29,6 +30,9 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
 
     /// <summary>For a port with thousands of connections, whose buffers are outside the heap and so outside the memory budget.</summary>
     public bool ReleasesIdleBuffers { get; init; }
+
+    /// <summary>A refused certificate is logged as an event of its own, because it explains why a member is silent.</summary>
+    public bool IsForAgents { get; init; }
 
     public ConnectionDelegate Guard(ConnectionDelegate next) => context => ServeAsync(context, next);
 
@@ -64,8 +68,7 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
                 }
                 catch (Exception e) when (e is AuthenticationException or IOException or OperationCanceledException)
                 {
-                    refusal ??= OpenSslHandshake.IsMissingCertificate(e) ? NoCertificate : ReasonOf(e);
-                    LogHandshakeFailed(logger, context.RemoteEndPoint, refusal);
+                    LogFailure(context.RemoteEndPoint, refusal, e);
                     return;
                 }
             }
@@ -94,6 +97,17 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
         }
     }
 
+    private void LogFailure(System.Net.EndPoint? peer, string? refusal, Exception failure)
+    {
+        if (refusal is not null && IsForAgents)
+        {
+            LogCertificateRefused(logger, peer, refusal);
+            return;
+        }
+
+        LogHandshakeFailed(logger, peer, refusal ?? (OpenSslHandshake.IsMissingCertificate(failure) ? NoCertificate : ReasonOf(failure)));
+    }
+
     /// <summary>A handshake reports the end of the stream as an <see cref="IOException"/> without a cause.</summary>
     private static string ReasonOf(Exception failure) =>
         failure is IOException { InnerException: null } ? "connection closed" : GoNetError.Reason(failure);
@@ -103,6 +117,9 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
 
     [LoggerMessage(EventId = 7110, Level = LogLevel.Warning, Message = "TLS handshake failed: from={RemoteEndPoint} error={Error}")]
     private static partial void LogHandshakeFailed(ILogger logger, System.Net.EndPoint? remoteEndPoint, string error);
+
+    [LoggerMessage(LogEvents.PeerCertificateRefused, LogLevel.Warning, "TLS handshake failed: from={From} error={Error}")]
+    private static partial void LogCertificateRefused(ILogger logger, System.Net.EndPoint? from, string error);
 
     private sealed class TlsConnection(SslStream stream) : ITlsConnectionFeature
     {

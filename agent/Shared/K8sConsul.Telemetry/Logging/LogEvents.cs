@@ -46,6 +46,7 @@ public static class LogEvents
     public const int WatchReadFailed = 6406;
     public const int RemoteExecFailed = 6503;
     public const int ConnectionLimitExceeded = 7111;
+    public const int PeerCertificateRefused = 7112;
     public const int AllRecursorsFailed = 8601;
     public const int RecursorFailed = 8611;
     public const int RecursorTimedOut = 8612;

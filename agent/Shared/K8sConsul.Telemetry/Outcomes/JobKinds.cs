@@ -615,9 +615,9 @@ public static class JobKinds
     public static readonly JobKind RefusedAgent = new(
         "refused-agent",
         "agents",
-        "The servers refuse an agent that has no certificate yet.",
-        "Check that agent's ca_file and auto_encrypt.tls, and restart it. Its log says why it has no certificate.")
-    { IsMinor = true, PastSummary = "The servers refused an agent that has no certificate yet." };
+        "The servers refuse an agent that has no valid certificate.",
+        "Run \"consul status\" on that agent, which says why it has no certificate. Check its ca_file, auto_encrypt.tls and its clock.")
+    { IsMinor = true, PastSummary = "The servers refused an agent that has no valid certificate." };
 
     /// <summary>Causes come before their effects. Findings have the same order.</summary>
     public static readonly IReadOnlyList<JobKind> All =
