@@ -1,3 +1,6 @@
+using System.Buffers;
+using System.Buffers.Text;
+
 namespace K8sConsul.Go;
 
 /// <summary>Go's base64 decoder, for the place it names when it refuses. Line breaks may stand anywhere.</summary>
@@ -8,10 +11,15 @@ public static class GoBase64
     /// <returns>Null when refused.</returns>
     public static byte[]? TryDecode(ReadOnlySpan<byte> text, out string error)
     {
+        error = string.Empty;
+        if (TryDecodePlain(text) is { } plain)
+        {
+            return plain;
+        }
+
         byte[] bytes = new byte[(text.Length / 4 * 3) + 3];
         int length = 0;
         int at = 0;
-        error = string.Empty;
         while (at < text.Length)
         {
             int bad = DecodeQuantum(text, ref at, bytes.AsSpan(length), out int written);
@@ -24,6 +32,20 @@ public static class GoBase64
         }
 
         return bytes[..length];
+    }
+
+    /// <summary>Uses .NET's vectorized decoder for what encoders write. It would also skip spaces and tabs, which Go refuses.</summary>
+    /// <returns>Null for any other text.</returns>
+    private static byte[]? TryDecodePlain(ReadOnlySpan<byte> text)
+    {
+        if (text.IsEmpty || text.Length % 4 != 0 || text.ContainsAnyInRange((byte)0, (byte)' '))
+        {
+            return null;
+        }
+
+        int padding = text[^2..].Count((byte)'=');
+        byte[] bytes = new byte[(text.Length / 4 * 3) - padding];
+        return Base64.DecodeFromUtf8(text, bytes, out _, out _) == OperationStatus.Done ? bytes : null;
     }
 
     /// <returns>The offset to blame; -1 for none.</returns>

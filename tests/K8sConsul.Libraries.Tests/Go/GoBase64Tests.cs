@@ -22,6 +22,8 @@ public sealed class GoBase64Tests
     [InlineData("AA\nA", 1)]
     [InlineData("A\n!", 2)]
     [InlineData("AAAA ", 4)]
+    [InlineData("AAAA    ", 4)]
+    [InlineData("AA\t\t\t\tAA", 2)]
     public void A_mistake_is_blamed_on_the_byte_that_Go_blames(string text, int offset)
     {
         Assert.Null(GoBase64.TryDecode(Encoding.ASCII.GetBytes(text), out string error));

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 
@@ -14,6 +15,10 @@ public ref struct GoJsonParser
 
     /// <summary>A value takes two bytes of text and about a hundred in memory, so the size of a body alone is no useful bound.</summary>
     private const int RequestValuesMax = 100_000;
+
+    /// <summary>The quote, the backslash and the control characters.</summary>
+    private static readonly SearchValues<byte> _endsOfPlainText = SearchValues.Create(
+        "\"\\\0\x01\x02\x03\x04\x05\x06\a\b\t\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f"u8);
 
     private readonly ReadOnlySpan<byte> _input;
     private int _at;
@@ -257,29 +262,25 @@ public ref struct GoJsonParser
     {
         _at++;
         int start = _at;
-        while (true)
+        SkipPlainText();
+        switch (Peek())
         {
-            byte c = Peek();
-            if (c == '"')
-            {
+            case (byte)'"':
                 // Invalid UTF-8 becomes U+FFFD, as in Go.
                 string plain = Encoding.UTF8.GetString(_input[start.._at]);
                 _at++;
                 return plain;
-            }
-
-            if (c == '\\')
-            {
+            case (byte)'\\':
                 return ReadEscaped(start);
-            }
-
-            if (c < 0x20)
-            {
+            default:
                 throw Unexpected("in string literal");
-            }
-
-            _at++;
         }
+    }
+
+    private void SkipPlainText()
+    {
+        int length = _input[_at..].IndexOfAny(_endsOfPlainText);
+        _at = length < 0 ? _input.Length : _at + length;
     }
 
     private string ReadEscaped(int start)
@@ -301,11 +302,7 @@ public ref struct GoJsonParser
                     throw Unexpected("in string literal");
                 default:
                     int run = _at;
-                    while (!AtEnd && _input[_at] is not ((byte)'"' or (byte)'\\') && _input[_at] >= 0x20)
-                    {
-                        _at++;
-                    }
-
+                    SkipPlainText();
                     text.Append(Encoding.UTF8.GetString(_input[run.._at]));
                     break;
             }
