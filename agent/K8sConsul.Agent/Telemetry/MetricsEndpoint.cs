@@ -139,7 +139,9 @@ internal sealed class MetricsEndpoint(MetricsRegistry registry, ProcessFigures p
     {
         json.Name("Labels"u8);
         json.BeginObject();
-        foreach (MetricLabel label in identity.Labels.OrderBy(label => label.Name, StringComparer.Ordinal))
+        IEnumerable<MetricLabel> labels =
+            identity.Labels.Count > 1 ? identity.Labels.OrderBy(label => label.Name, StringComparer.Ordinal) : identity.Labels;
+        foreach (MetricLabel label in labels)
         {
             json.Name(label.Name);
             json.String(label.Value);

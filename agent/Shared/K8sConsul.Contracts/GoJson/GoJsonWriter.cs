@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Globalization;
+using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace K8sConsul.Contracts.GoJson;
@@ -16,6 +18,8 @@ namespace K8sConsul.Contracts.GoJson;
 /// </remarks>
 public sealed class GoJsonWriter(IBufferWriter<byte> output, bool pretty, string indent = "    ", bool escapesHtml = true)
 {
+    private const int FloatBytesMax = 32;
+
     private static readonly SearchValues<char> _plainAscii =
         SearchValues.Create(" !#$%'()*+,-./0123456789:;=?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[]^_`abcdefghijklmnopqrstuvwxyz{|}~");
 
@@ -41,9 +45,20 @@ public sealed class GoJsonWriter(IBufferWriter<byte> output, bool pretty, string
     /// <summary>The name of the next member, ASCII without characters that need escaping.</summary>
     public void Name(ReadOnlySpan<byte> name)
     {
-        Separate();
+        // Most names follow a comma, and each piece of the output costs two interface calls.
+        bool takesComma = _needsComma && !_afterName && !pretty;
+        if (!takesComma)
+        {
+            Separate();
+        }
+
         Span<byte> span = output.GetSpan(name.Length + 4);
         int at = 0;
+        if (takesComma)
+        {
+            span[at++] = (byte)',';
+        }
+
         span[at++] = (byte)'"';
         name.CopyTo(span[at..]);
         at += name.Length;
@@ -100,7 +115,11 @@ public sealed class GoJsonWriter(IBufferWriter<byte> output, bool pretty, string
     public void Number(double value)
     {
         Separate();
-        Raw(Encoding.ASCII.GetBytes(FormatFloat(value)));
+        if (!TryPlainFloat(value))
+        {
+            Raw(Encoding.ASCII.GetBytes(FormatFloat(value)));
+        }
+
         _needsComma = true;
     }
 
@@ -108,7 +127,11 @@ public sealed class GoJsonWriter(IBufferWriter<byte> output, bool pretty, string
     public void Number(float value)
     {
         Separate();
-        Raw(Encoding.ASCII.GetBytes(FormatFloat(value, value.ToString("R", CultureInfo.InvariantCulture))));
+        if (!TryPlainFloat(value))
+        {
+            Raw(Encoding.ASCII.GetBytes(FormatFloat(value, value.ToString("R", CultureInfo.InvariantCulture))));
+        }
+
         _needsComma = true;
     }
 
@@ -198,6 +221,21 @@ public sealed class GoJsonWriter(IBufferWriter<byte> output, bool pretty, string
         _needsComma = true;
     }
 
+    /// <summary>Writes a float for which .NET needs no exponent. Go needs none for it either, and has the same digits.</summary>
+    private bool TryPlainFloat<T>(T value)
+        where T : IFloatingPoint<T>
+    {
+        Span<byte> span = output.GetSpan(FloatBytesMax);
+        bool isFormatted = value.TryFormat(span, out int written, "R", CultureInfo.InvariantCulture);
+        if (!isFormatted || !T.IsFinite(value) || span[..written].Contains((byte)'E'))
+        {
+            return false;
+        }
+
+        output.Advance(written);
+        return true;
+    }
+
     private static string FormatFloat(double value, string shortest)
     {
         if (value == 0)
@@ -282,15 +320,20 @@ public sealed class GoJsonWriter(IBufferWriter<byte> output, bool pretty, string
     }
 
     /// <summary>Puts what belongs between the last value and the next: a comma and, in the pretty form, a line break.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Separate()
     {
-        if (_afterName)
+        if (!_afterName)
         {
-            _afterName = false;
-            _needsComma = true;
-            return;
+            SeparateItem();
         }
 
+        _afterName = false;
+        _needsComma = true;
+    }
+
+    private void SeparateItem()
+    {
         if (_needsComma)
         {
             Byte((byte)',');
@@ -300,8 +343,6 @@ public sealed class GoJsonWriter(IBufferWriter<byte> output, bool pretty, string
         {
             NewLine();
         }
-
-        _needsComma = true;
     }
 
     private void NewLine()

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 
 namespace K8sConsul.Contracts.GoJson;
 
@@ -63,14 +64,18 @@ public sealed class PooledBuffer(int sizeHint = 1024) : IBufferWriter<byte>, IDi
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Ensure(int sizeHint)
     {
         int wanted = Math.Max(sizeHint, 1);
-        if (_rented.Length - _length >= wanted)
+        if (_rented.Length - _length < wanted)
         {
-            return;
+            Grow(wanted);
         }
+    }
 
+    private void Grow(int wanted)
+    {
         byte[] larger = Rent(Math.Max(checked(_length + wanted), Math.Min(_rented.Length * 2, Array.MaxLength)));
         _rented.AsSpan(0, _length).CopyTo(larger);
         Return(_rented);
