@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using K8sConsul.Mesh;
 
@@ -9,8 +10,12 @@ internal static class TenantFields
     /// <summary>Every name below fits, also if all its characters are escaped.</summary>
     private const int NameBytesMax = 256;
 
+    /// <summary>The search for the words copies the body to the stack.</summary>
+    private const int SearchedBytesMax = 8 * 1024;
+
     private const string Namespace = "Namespace";
 
+    /// <summary>Each name ends in one of the words that <see cref="MayHaveField"/> looks for.</summary>
     private static readonly string[] _tenantFields = [Namespace, "Partition", "DestinationNamespace", "DestinationPartition"];
 
     /// <summary>
@@ -29,6 +34,11 @@ internal static class TenantFields
     /// <returns>The name of the first field with another tenant than the default one, or null.</returns>
     public static string? FindOther(ReadOnlySpan<byte> body, bool skipsNamespace)
     {
+        if (!MayHaveField(body))
+        {
+            return null;
+        }
+
         var reader = new Utf8JsonReader(body, _options);
         Span<char> buffer = stackalloc char[NameBytesMax];
         try
@@ -61,6 +71,33 @@ internal static class TenantFields
         }
 
         return null;
+    }
+
+    /// <summary>Few bodies contain the words at all. Looking for them is much cheaper than reading the tokens, and cannot throw.</summary>
+    private static bool MayHaveField(ReadOnlySpan<byte> body)
+    {
+        if (body.Length > SearchedBytesMax || !Ascii.IsValid(body) || body.IndexOf(@"\u"u8) >= 0)
+        {
+            return true;
+        }
+
+        Span<byte> text = stackalloc byte[body.Length];
+        Ascii.ToLower(body, text, out _);
+        int kept = text.IndexOf((byte)'_');
+        if (kept >= 0)
+        {
+            foreach (byte character in text[kept..])
+            {
+                if (character != '_')
+                {
+                    text[kept++] = character;
+                }
+            }
+
+            text = text[..kept];
+        }
+
+        return text.IndexOf("namespace"u8) >= 0 || text.IndexOf("partition"u8) >= 0;
     }
 
     private static bool IsDefault(ref Utf8JsonReader value)

@@ -14,6 +14,7 @@ public sealed class NamespaceRuleTests(SecuredAgents agents)
     [InlineData("PUT acl/policy", """{"Name": "refused", "name\u0073pace": "team-a"}""")]
     [InlineData("PUT acl/policy", """{"Name": "refused", "Namespace": "default", "Namespace": "team-a"} trailing""")]
     [InlineData("PUT acl/policy", """{"Name": "refused", "Description": "\ud800", "\ud800": "", "Partition": "\ud800"}""")]
+    [InlineData("PUT acl/policy", """{"Name": "refused", "_NAME_space": "team-a"}""")]
     [InlineData("PUT kv/refused?partition=team-a", "1")]
     [InlineData("PUT agent/service/register", """
         {"Name": "refused", "Connect": {"sidecar_service": {"Proxy": {"Upstreams": [{"destination_namespace": "team-a"}]}}}}
