@@ -47,16 +47,9 @@ internal sealed class ArrivingHeads(PipeReader input, ExplainingWriter output, M
         next => async connection =>
         {
             IDuplexPipe plain = connection.Transport;
-            using var heads = new ArrivingHeads(plain.Input, new ExplainingWriter(connection, plain.Output, refusals), budget, time)
-            {
-                Connection = connection.Features.Get<ConnectionMemory>(),
-            };
-            if (connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol.Span.SequenceEqual("h2"u8) != true)
-            {
-                connection.Features.Set(heads);
-                connection.Transport = heads;
-            }
-
+            ITlsApplicationProtocolFeature? tls = connection.Features.Get<ITlsApplicationProtocolFeature>();
+            bool isHttp2 = tls?.ApplicationProtocol.Span.SequenceEqual("h2"u8) == true;
+            using ArrivingHeads? heads = isHttp2 ? null : Attach(connection, budget, refusals, time);
             try
             {
                 await next(connection).ConfigureAwait(false);
@@ -129,6 +122,18 @@ internal sealed class ArrivingHeads(PipeReader input, ExplainingWriter output, M
     public override void CancelPendingRead() => _input.CancelPendingRead();
 
     public override void Complete(Exception? exception = null) => _input.Complete(exception);
+
+    private static ArrivingHeads Attach(ConnectionContext connection, MemoryBudget budget, KestrelRefusals refusals, TimeProvider time)
+    {
+        IDuplexPipe plain = connection.Transport;
+        var heads = new ArrivingHeads(plain.Input, new ExplainingWriter(connection, plain.Output, refusals), budget, time)
+        {
+            Connection = connection.Features.Get<ConnectionMemory>(),
+        };
+        connection.Features.Set(heads);
+        connection.Transport = heads;
+        return heads;
+    }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<ReadResult> ReadHeadAsync(CancellationToken cancellationToken)
