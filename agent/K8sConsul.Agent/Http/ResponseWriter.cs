@@ -15,6 +15,8 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
     /// <summary>Bodies below this are not worth compressing.</summary>
     private const int GzipBytesMin = 1400;
 
+    private const string BackendHeader = "X-Consul-Query-Backend";
+
     /// <param name="wrapped">Whether the response gets the headers that all responses of the API have.</param>
     /// <returns>The status that was sent. It is that of a refusal if there was no memory for the response.</returns>
     /// <exception cref="ReaderStalledException">The caller must abort the connection.</exception>
@@ -44,6 +46,9 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
     {
         context.Response.StatusCode = apiResponse.Status;
         IHeaderDictionary headers = context.Response.Headers;
+
+        // Asking Kestrel whether it has the header would cost as much as setting it.
+        bool hasBackend = false;
         if (wrapped)
         {
             headers.Vary = "Accept-Encoding";
@@ -56,6 +61,7 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
             foreach ((string name, string value) in options.ResponseHeaders)
             {
                 headers[name] = value;
+                hasBackend |= IsNamed(name, BackendHeader);
             }
         }
 
@@ -65,7 +71,8 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
         for (int index = 0; index < own.Count; index++)
         {
             (string name, string value) = own[index];
-            isRead |= name.Equals("X-Consul-Knownleader", StringComparison.OrdinalIgnoreCase);
+            isRead |= IsNamed(name, "X-Consul-Knownleader");
+            hasBackend |= IsNamed(name, BackendHeader);
 
             // HTTP/2 has no Connection header; there the client ends its stream.
             if (!isHttp2 || name != "Connection")
@@ -75,9 +82,9 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
         }
 
         // Added here, so that it also covers responses of older servers.
-        if (isRead)
+        if (isRead && !hasBackend)
         {
-            headers.TryAdd("X-Consul-Query-Backend", "blocking-query");
+            headers[BackendHeader] = "blocking-query";
         }
 
         if (apiResponse.ContentType is { } type)
@@ -85,6 +92,9 @@ internal sealed class ResponseWriter(MemoryBudget budget, CancellationToken stop
             headers.ContentType = type;
         }
     }
+
+    private static bool IsNamed(string name, string known) =>
+        name.Length == known.Length && name.Equals(known, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Percent-encodes all but printable ASCII, which Kestrel would refuse. A header may quote a name from the request.</summary>
     private static string Printable(string value) => value.AsSpan().ContainsAnyExceptInRange(' ', '~')
