@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Grpc.Core;
 using K8sConsul.Acl;
@@ -295,6 +296,11 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
     /// <summary>
     /// Handles one request. The order is Consul's: path, blocked endpoints, method, networks that may write, and then the handler.
     /// </summary>
+    /// <remarks>
+    /// The frames that every waiting request has are pooled. Those of plain tasks are all resumed by one interface call in the runtime,
+    /// which in native code remembers only the first 64 types that it sees, and looks up each further one at every call.
+    /// </remarks>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask HandleAsync(HttpExchange context)
     {
         HttpApiOptions options = Options;
@@ -417,6 +423,7 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
         }
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<ApiResponse> DispatchAsync(
         HttpExchange context,
         IHttpRequestFeature request,

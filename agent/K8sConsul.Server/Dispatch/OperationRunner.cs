@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Grpc.Core;
 using K8sConsul.Api;
 using K8sConsul.Api.Tokens;
@@ -35,6 +37,7 @@ public sealed class OperationRunner(
 
     /// <param name="route">Null if the operation is not the one that the request's route declares.</param>
     /// <exception cref="RpcException">The request was forwarded to this server, which is not the one that can handle it.</exception>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     internal async ValueTask<ApiResponse> RunAsync(
         ApiRequest request, ApiOperation operation, ApiRoute? route, CancellationToken cancellationToken)
     {
@@ -77,7 +80,8 @@ public sealed class OperationRunner(
             }
             else
             {
-                ReadAttempt read = await ReadAsync(request, operation, demand, unloads, outdated, cancellationToken).ConfigureAwait(false);
+                ReadAttempt read =
+                    await ReadAsync(request, operation, route, demand, unloads, outdated, cancellationToken).ConfigureAwait(false);
                 if (read.Response is { } response)
                 {
                     return response;
@@ -121,6 +125,7 @@ public sealed class OperationRunner(
     }
 
     /// <returns>Null if the leadership has moved before the operation wrote anything.</returns>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<ApiResponse?> TryServeAsync(
         ApiRequest request, ApiOperation operation, ApiRoute? route, Demand demand, CancellationToken cancellationToken)
     {
@@ -144,12 +149,25 @@ public sealed class OperationRunner(
 
             return null;
         }
+        catch (ApiRefusedException refused) when (request.Method != "GET" && IsDeclaredBy(route, operation))
+        {
+            return RouteRefusals.ToResponse(refused, route, operation);
+        }
     }
 
+    /// <summary>
+    /// Whether the dispatcher would only turn a refusal into its response. That is then done at once, because every async frame on the way
+    /// would throw the exception again, and a few throws cost as much as a whole request.
+    /// </summary>
+    private static bool IsDeclaredBy([NotNullWhen(true)] ApiRoute? route, ApiOperation operation) =>
+        ReferenceEquals(route?.Find(operation.Method), operation);
+
     /// <summary>Runs a read. A blocking query stops waiting when the local state stops following the cluster.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<ReadAttempt> ReadAsync(
         ApiRequest request,
         ApiOperation operation,
+        ApiRoute? route,
         Demand demand,
         int unloads,
         CancellationToken outdated,
@@ -174,6 +192,10 @@ public sealed class OperationRunner(
         catch (ApiRefusedException) when (raft.Unloads != unloads)
         {
             return new ReadAttempt(Response: null, NeedsCurrentState: false);
+        }
+        catch (ApiRefusedException refused) when (IsDeclaredBy(route, operation))
+        {
+            return new ReadAttempt(RouteRefusals.ToResponse(refused, route, operation), NeedsCurrentState: false);
         }
 
         bool isTooOld = operation.Scope == ApiScope.Read && !ReadOptions.Parse(request).Allows(response.LastContact);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using K8sConsul.Api;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Authorization;
@@ -31,13 +32,12 @@ public sealed class RouteDispatcher(
     /// <summary>It is set before the first request.</summary>
     public IReplicaWait? Replicas { get; set; }
 
-    private static ReadMeta FailedReadMeta => new(0, KnownLeader: false, TimeSpan.Zero, Consistency: null);
-
     /// <summary>For a route that does not support <c>?peer</c>.</summary>
     public ValueTask<ApiResponse> InvokeAsync(ApiRequest request, ApiRoute route, CancellationToken cancellationToken) =>
         InvokeAsync(request, route, peerRead: null, cancellationToken);
 
     /// <param name="peerRead">Replaces the route's operation in a read with <c>?peer</c>.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<ApiResponse> InvokeAsync(
         ApiRequest request, ApiRoute route, ApiOperation? peerRead, CancellationToken cancellationToken)
     {
@@ -103,11 +103,7 @@ public sealed class RouteDispatcher(
         }
         catch (ApiRefusedException refused)
         {
-            ApiResponse response = refused.ToResponse();
-            bool isDeniedAclRead = refused.Status == 403
-                && route is { NeedsAcls: true, HasMetaOnFailure: true }
-                && operation.Scope == ApiScope.Read;
-            return refused.WithReadMeta || isDeniedAclRead ? response.WithMeta(FailedReadMeta) : response;
+            return RouteRefusals.ToResponse(refused, route, operation);
         }
         catch (ConsensusException failure) when (failure.Failure == ConsensusFailure.TooLarge)
         {
@@ -121,7 +117,7 @@ public sealed class RouteDispatcher(
             }
 
             ApiResponse response = ApiResponse.Refusal(500, failure.Message, failure.Code);
-            return HasMetaOnFailure(route, operation.Scope) ? response.WithMeta(FailedReadMeta) : response;
+            return HasMetaOnFailure(route, operation.Scope) ? response.WithMeta(RouteRefusals.FailedReadMeta) : response;
         }
     }
 
@@ -201,7 +197,7 @@ public sealed class RouteDispatcher(
         {
             ApiResponse response = refused.ToResponse();
             return route.Find(request.Method) is { } operation && HasMetaOnFailure(route, operation.Scope)
-                ? response.WithMeta(FailedReadMeta)
+                ? response.WithMeta(RouteRefusals.FailedReadMeta)
                 : response;
         }
     }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using K8sConsul.Acl;
 using K8sConsul.Api;
 using K8sConsul.Api.Json;
@@ -120,6 +121,7 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, KvStamps st
             .WithHeader("Content-Security-Policy", "sandbox");
 
     /// <summary>PUT: store, compare-and-set, acquire or release. The response says whether the operation took effect.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     internal async ValueTask<ApiResponse> PutAsync(ApiRequest request, CancellationToken cancellationToken)
     {
         // Read parameters have no effect on a write, but invalid ones are still refused.
