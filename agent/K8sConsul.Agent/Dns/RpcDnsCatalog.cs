@@ -9,6 +9,7 @@ using K8sConsul.Contracts.GoJson;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Go;
 using K8sConsul.Server.Catalog;
+using K8sConsul.Server.PreparedQueries;
 
 namespace K8sConsul.Agent.Dns;
 
@@ -108,17 +109,24 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
             return Missing<DnsQueryResult>(answer);
         }
 
-        PreparedQueryResult found = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.PreparedQueryResult) ?? new();
-
-        // The rules for queries leave no other text than a duration.
-        TimeSpan? ttl = found.DNS.TTL.Length > 0 && GoDuration.TryParse(found.DNS.TTL, out GoDuration given, out _)
-            ? TimeSpan.FromTicks(given.Nanoseconds / TimeSpan.NanosecondsPerTick)
-            : null;
-        DnsQueryResult result = string.IsNullOrEmpty(found.PeerName)
-            ? new(found.Datacenter, found.Service, ttl, found.Nodes.ConvertAll(Instance))
-            : new(datacenter, found.Service, ttl, found.Nodes.ConvertAll(PeerInstance));
+        DnsQueryResult result = answer.Result is LocalQueryResult local
+            ? new(local.Datacenter, local.Service, TtlOf(local.Ttl), DnsRecords.Instances(local.Instances, tag: string.Empty))
+            : ReadQueryResult(answer);
         return DnsLookup<DnsQueryResult>.Found(result, version: null, ResponseAge.Of(answer));
     }
+
+    private DnsQueryResult ReadQueryResult(ApiResponse answer)
+    {
+        PreparedQueryResult found = JsonSerializer.Deserialize(answer.Body.Span, ConsulJsonContext.Default.PreparedQueryResult) ?? new();
+        return string.IsNullOrEmpty(found.PeerName)
+            ? new(found.Datacenter, found.Service, TtlOf(found.DNS.TTL), found.Nodes.ConvertAll(Instance))
+            : new(datacenter, found.Service, TtlOf(found.DNS.TTL), found.Nodes.ConvertAll(PeerInstance));
+    }
+
+    /// <summary>The rules for queries leave no other text than a duration.</summary>
+    private static TimeSpan? TtlOf(string text) => text.Length > 0 && GoDuration.TryParse(text, out GoDuration given, out _)
+        ? TimeSpan.FromTicks(given.Nanoseconds / TimeSpan.NanosecondsPerTick)
+        : null;
 
     /// <summary>For servers of the first release, which cannot search for an address: a call for the nodes, and one for each service.</summary>
     private async ValueTask<DnsLookup<DnsReverseMatch>> FindAmongAllAsync(IPAddress address, DnsConsistency consistency, CancellationToken cancellation)
@@ -202,6 +210,9 @@ internal sealed class RpcDnsCatalog(IClusterApi cluster, Func<ApiSource> source,
                 Query = ApiQuery.Of(query),
                 Source = client is null ? source() : source() with { ClientAddress = client.ToString() },
                 Token = token(),
+
+                // The cache keeps bodies.
+                AcceptsResult = !consistency.UseCache,
                 Headers = consistency is { UseCache: true, CacheMaxAge.Ticks: > 0 } ? AtMost(consistency.CacheMaxAge) : _noHeaders,
             },
             cancellation);

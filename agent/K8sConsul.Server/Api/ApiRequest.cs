@@ -81,6 +81,12 @@ public sealed class ApiRequest
     /// </summary>
     public bool AcceptsStream { get; init; }
 
+    /// <summary>
+    /// Whether the caller is a part of this agent, and takes an <see cref="ApiResponse.Result"/> in place of the body. This is not
+    /// forwarded, so such a caller must be able to read the body too.
+    /// </summary>
+    public bool AcceptsResult { get; init; }
+
     /// <summary>Counts what the request holds. It is null for the requests that an agent makes for itself.</summary>
     public RequestMemory? Memory { get; set; }
 

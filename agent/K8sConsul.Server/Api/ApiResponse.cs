@@ -62,6 +62,9 @@ public sealed class ApiResponse : IDisposable
     /// <summary>A body whose memory the response does not own, such as a cached one.</summary>
     public ReadOnlyMemory<byte> FixedBody { get; init; }
 
+    /// <summary>The records that the body would have shown, if the request <see cref="ApiRequest.AcceptsResult"/>.</summary>
+    public object? Result { get; init; }
+
     /// <summary>The memory from which the rest of a JSON body will be copied, if other responses may use it too.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>>? Borrowed { get; set; }
 

@@ -64,9 +64,15 @@ public sealed partial class QueryExecutor(
         shuffle(found);
         found = InstanceSearch.SortFrom(state, SourceOf(request, query, state), found);
         meta = meta with { IsFilteredByAcls = view.IsFilteredByAcls };
-        return found.Length == 0
-            ? await FailOverAsync(request, query, isConnect, limit, meta, cancellationToken).ConfigureAwait(false)
-            : Answer(request, query, Limited(found, limit), failovers: 0, meta);
+        if (found.Length == 0)
+        {
+            return await FailOverAsync(request, query, isConnect, limit, meta, cancellationToken).ConfigureAwait(false);
+        }
+
+        found = Limited(found, limit);
+        return request.AcceptsResult
+            ? new ApiResponse { Result = new LocalQueryResult(datacenter, query.Service.Service, query.Dns.Ttl, found) }.WithMeta(meta)
+            : Answer(request, query, found, failovers: 0, meta);
     }
 
     /// <summary>For a server of another datacenter, whose client's token says what may be seen. Without an instance the answer is empty.</summary>
