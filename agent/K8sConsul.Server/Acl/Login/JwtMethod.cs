@@ -22,6 +22,9 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time, Action<
         .TextMapOrEmpty("value", static identity => identity.Values)
         .TextListMap("list", static identity => identity.Lists);
 
+    /// <summary>The configured keys, from their first use on. Importing a key costs several times as much as verifying with it.</summary>
+    private SigningKeys? _ownKeys;
+
     public ProviderDocuments Provider { get; } = new(settings, time, onFetchFailure);
 
     public override IReadOnlyList<string> Variables { get; } = [.. settings.ClaimMappings.Values.Select(static name => "value." + name)];
@@ -69,7 +72,7 @@ internal sealed class JwtMethod(JwtSettings settings, TimeProvider time, Action<
         Screen(jwt);
         bool hasOwnKeys = settings.PublicKeys.Count > 0;
         SigningKeys keys = hasOwnKeys
-            ? new SigningKeys([.. settings.PublicKeys.Select(KeyOf)], Issuer: null)
+            ? _ownKeys ??= new SigningKeys([.. settings.PublicKeys.Select(KeyOf)], Issuer: null)
             : await Provider.Keys.GetAsync(cancellationToken).ConfigureAwait(false);
         SignatureCheck check = await keys.VerifyAsync(jwt, settings.Algorithms).ConfigureAwait(false);
 
