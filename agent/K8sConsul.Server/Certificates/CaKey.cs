@@ -7,6 +7,12 @@ namespace K8sConsul.Server.Certificates;
 /// <summary>An ECDSA or RSA private key. Running requests share it, so it is never disposed; finalization frees it.</summary>
 internal sealed class CaKey
 {
+    // RFC 5480 §2.1.1: the algorithm of a key on an elliptic curve, and the encoded OIDs of the curves, which are its parameters.
+    private const string EcPublicKeyOid = "1.2.840.10045.2.1";
+    private const string P256Der = "06082A8648CE3D030107";
+    private const string P384Der = "06052B81040022";
+    private const string P521Der = "06052B81040023";
+
     private CaKey(string pem, X509SignatureGenerator generator) => (Pem, Generator) = (pem, generator);
 
     public string Pem { get; }
@@ -42,13 +48,13 @@ internal sealed class CaKey
     /// </summary>
     public static (string Type, int Bits) Describe(PublicKey key)
     {
+        // Importing an ECDSA key to ask for its curve would cost more than verifying a signature with it.
         using RSA? rsa = key.GetRSAPublicKey();
-        using ECDsa? ecdsa = key.GetECDsaPublicKey();
-        return ecdsa?.ExportParameters(includePrivateParameters: false).Curve.Oid?.Value switch
+        return (key.Oid.Value, Convert.ToHexString(key.EncodedParameters?.RawData ?? [])) switch
         {
-            "1.2.840.10045.3.1.7" => ("ec", 256),
-            "1.3.132.0.34" => ("ec", 384),
-            "1.3.132.0.35" => ("ec", 521),
+            (EcPublicKeyOid, P256Der) => ("ec", 256),
+            (EcPublicKeyOid, P384Der) => ("ec", 384),
+            (EcPublicKeyOid, P521Der) => ("ec", 521),
             _ => rsa is null ? (string.Empty, 0) : ("rsa", rsa.KeySize),
         };
     }
