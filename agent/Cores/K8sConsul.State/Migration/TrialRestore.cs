@@ -14,17 +14,9 @@ public static class TrialRestore
     /// <exception cref="MessagePack.MsgPackFormatException">They would refuse it.</exception>
     public static Inventory Run(SnapshotHeader header, IReadOnlyList<StateRecord> records, Findings findings)
     {
-        // A plain key has no field that could be dropped. It is only read, so that its value is not held three times.
         ILookup<bool, StateRecord> byPlainness = records.ToLookup(PlainKey.Is);
-        Read(new SnapshotReader { DiscardsRecords = true }, header, byPlainness[true]);
-        StateSnapshot state = Read(new SnapshotReader(), header, byPlainness[false]);
-        IEnumerable<StateRecord> stored = RecordStream.Split(SnapshotWriter.Write(state)).Select(static record => record.Copy());
-        var restored = new Inventory(stored.Concat(byPlainness[true]));
-        foreach ((ItemId id, string what) in new Inventory(byPlainness[false]).NotIn(restored))
-        {
-            findings.Add(LossOf(id, what));
-        }
-
+        var restored = new Inventory(Store(header, byPlainness).Concat(byPlainness[true]));
+        ReportLosses(byPlainness[false], restored, findings);
         return restored;
     }
 
@@ -44,13 +36,42 @@ public static class TrialRestore
             batchBytes += record.Body.Length;
             if (batchBytes >= BatchBytes)
             {
-                Run(header, batch, findings);
+                Check(header, batch, findings);
                 batch.Clear();
                 batchBytes = 0;
             }
         }
 
-        Run(header, batch, findings);
+        Check(header, batch, findings);
+    }
+
+    private static void Check(SnapshotHeader header, List<StateRecord> batch, Findings findings)
+    {
+        ILookup<bool, StateRecord> byPlainness = batch.ToLookup(PlainKey.Is);
+        List<StateRecord> stored = [.. Store(header, byPlainness)];
+
+        // Our own snapshots may lack a mark too. Their records are stored byte for byte, and need not be decoded to be compared.
+        if (byPlainness[false].Where(static record => !Inventory.IsDerived(record.Type)).Except(stored, new SameBytes()).Any())
+        {
+            ReportLosses(byPlainness[false], new Inventory(stored.Concat(byPlainness[true])), findings);
+        }
+    }
+
+    /// <returns>What servers store of the records that are not plain keys.</returns>
+    private static IEnumerable<StateRecord> Store(SnapshotHeader header, ILookup<bool, StateRecord> byPlainness)
+    {
+        // A plain key has no field that could be dropped. It is only read, so that its value is not held three times.
+        Read(new SnapshotReader { DiscardsRecords = true }, header, byPlainness[true]);
+        StateSnapshot state = Read(new SnapshotReader(), header, byPlainness[false]);
+        return RecordStream.Split(SnapshotWriter.Write(state)).Select(static record => record.Copy());
+    }
+
+    private static void ReportLosses(IEnumerable<StateRecord> records, Inventory restored, Findings findings)
+    {
+        foreach ((ItemId id, string what) in new Inventory(records).NotIn(restored))
+        {
+            findings.Add(LossOf(id, what));
+        }
     }
 
     private static StateSnapshot Read(SnapshotReader reader, SnapshotHeader header, IEnumerable<StateRecord> records)
@@ -61,5 +82,17 @@ public static class TrialRestore
         }
 
         return reader.Finish();
+    }
+
+    private sealed class SameBytes : IEqualityComparer<StateRecord>
+    {
+        public bool Equals(StateRecord x, StateRecord y) => x.Type == y.Type && x.Body.Span.SequenceEqual(y.Body.Span);
+
+        public int GetHashCode(StateRecord obj)
+        {
+            var hash = new HashCode();
+            hash.AddBytes(obj.Body.Span);
+            return hash.ToHashCode();
+        }
     }
 }
