@@ -5,8 +5,8 @@ namespace K8sConsul.Api.Memory;
 /// one. A process runs one trimmer.
 /// </summary>
 /// <remarks>
-/// The runtime sizes the young generation by the processor's cache, and even an idle agent fills it in the end. So without load the
-/// trimmer collects it early. A smaller size in the settings would also apply under load, where more collections cost throughput.
+/// The runtime sizes the young generation by the processor's cache, and even an idle agent fills it in the end. So unless the load is
+/// high, the trimmer collects it early. The runtime's own setting is read before the program knows whether it is a server or a client.
 /// </remarks>
 public static class HeapTrimmer
 {
@@ -15,6 +15,9 @@ public static class HeapTrimmer
 
     /// <summary>Without load, the young generation is collected when it has reached this size.</summary>
     private const long IdleYoungBytes = 1024 * 1024;
+
+    /// <summary>Under a light load, such as that of health checks, it is collected whenever about this much has been allocated.</summary>
+    private const long StepBytes = 2 * 1024 * 1024;
 
     /// <summary>The runtime releases a free region after it has been unused for 20 collections.</summary>
     private const int AgeingCollections = 24;
@@ -31,6 +34,7 @@ public static class HeapTrimmer
     public static async Task RunAsync(IHeap heap, Func<long> supersededBytes, TimeProvider time, CancellationToken cancellationToken)
     {
         bool hadLoad = false;
+        int steps = 1;
         long collectedAt = heap.TotalAllocatedBytes;
         long supersededBefore = supersededBytes();
         try
@@ -38,7 +42,7 @@ public static class HeapTrimmer
             while (true)
             {
                 long before = heap.TotalAllocatedBytes;
-                await Task.Delay(_period, time, cancellationToken).ConfigureAwait(false);
+                await PassPeriodAsync(heap, steps, time, cancellationToken).ConfigureAwait(false);
                 long allocated = heap.TotalAllocatedBytes;
                 long superseded = supersededBytes();
                 bool hasLoad = allocated - before > LoadBytes || superseded - supersededBefore > LoadBytes;
@@ -55,11 +59,23 @@ public static class HeapTrimmer
                 }
 
                 hadLoad = hasLoad;
+                steps = hasLoad ? 1 : (int)Math.Max((allocated - before) / StepBytes, 1);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             // The agent is stopping.
+        }
+    }
+
+    /// <summary>Waits for one period, and collects the young generation between its steps.</summary>
+    private static async Task PassPeriodAsync(IHeap heap, int steps, TimeProvider time, CancellationToken cancellationToken)
+    {
+        await Task.Delay(_period / steps, time, cancellationToken).ConfigureAwait(false);
+        for (int step = 1; step < steps; step++)
+        {
+            heap.CollectYoung();
+            await Task.Delay(_period / steps, time, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -31,6 +31,23 @@ public sealed class HeapTrimmerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_light_load_is_collected_in_steps_until_it_ends()
+    {
+        Task trimming = HeapTrimmer.RunAsync(_heap, () => _supersededBytes, _time, _stop.Token);
+        await PassPeriodAsync(allocatedBytes: 10 * Mebibyte);
+
+        for (int step = 0; step < 5; step++)
+        {
+            Assert.Equal(TimeSpan.FromSeconds(2), _time.NextDue);
+            await PassPeriodAsync(allocatedBytes: 0);
+        }
+
+        Assert.Equal(TimeSpan.FromSeconds(10), _time.NextDue);
+        Assert.Equal((1 + 4, 0, 0), Collections);
+        await _stop.EndAsync(trimming);
+    }
+
+    [Fact]
     public async Task The_heap_is_compacted_once_when_a_load_has_ended()
     {
         Task trimming = HeapTrimmer.RunAsync(_heap, () => _supersededBytes, _time, _stop.Token);
