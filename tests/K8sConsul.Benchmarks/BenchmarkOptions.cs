@@ -15,6 +15,7 @@ internal sealed record BenchmarkOptions
           --rounds N       rounds, the median of which counts; default 3
           --only ROW,ROW   only rows whose names begin so, such as kv-write,dns. The rows mesh-..., distance-... and
                            gateway-... need this, nginx and haproxy; the last also Traefik and Valgrind.
+                           The rows breadth-... need this too, and footprint-... also root, nginx and haproxy.
                            The rows count-... need this and Valgrind, but not HashiCorp's program
           --quick          one round, short loads, fewer keys and watchers: shows that it runs, not how fast
           --markdown PATH  write the table there as markdown too

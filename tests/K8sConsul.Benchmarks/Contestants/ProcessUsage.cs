@@ -16,6 +16,10 @@ internal readonly partial record struct ProcessUsage(double CpuMs, double Reside
             CpuMsOf(processId), Megabytes(status, "VmRSS:"), Megabytes(status, "RssAnon:") + Megabytes(status, "RssShmem:"));
     }
 
+    /// <summary>The PSS: resident memory, with each shared page divided by its users. The kernel walks all pages for it.</summary>
+    public static double ProportionalMegabytesOf(int processId) =>
+        Megabytes(File.ReadAllLines(string.Create(CultureInfo.InvariantCulture, $"/proc/{processId}/smaps_rollup")), "Pss:");
+
     /// <summary>From the process's CPU clock. /proc counts in steps of 10 ms, which is what an idle server uses in five seconds.</summary>
     private static double CpuMsOf(int processId)
     {

@@ -45,25 +45,20 @@ internal sealed class BlockingHttpConnection : IDisposable
 
     public void SendGet(string path) => Send($"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
 
+    /// <param name="token">An ACL token, or an empty string.</param>
+    public (int Status, string Body) Exchange(string method, string path, string body, string token)
+    {
+        string tokenHeader = token.Length == 0 ? string.Empty : $"X-Consul-Token: {token}\r\n";
+        string lengthHeader = method == "GET" ? string.Empty : $"Content-Length: {body.Length}\r\n";
+        Send($"{method} {path} HTTP/1.1\r\nHost: localhost\r\n{tokenHeader}{lengthHeader}\r\n{body}");
+        return ReceiveAny();
+    }
+
     /// <returns>The body of the next response, whose status must be 200.</returns>
     public string Receive()
     {
-        string status = ReadLine();
-        if (!status.StartsWith("HTTP/1.1 200 ", StringComparison.Ordinal))
-        {
-            throw new BenchmarkException("a request was answered with " + status);
-        }
-
-        _headers.Clear();
-        for (string line = ReadLine(); line.Length > 0; line = ReadLine())
-        {
-            string[] parts = line.Split(':', 2, StringSplitOptions.TrimEntries);
-            _headers[parts[0]] = parts[1];
-        }
-
-        return _headers.TryGetValue("Content-Length", out string? length)
-            ? Read(int.Parse(length, CultureInfo.InvariantCulture))
-            : ReadChunks();
+        (int status, string body) = ReceiveAny();
+        return status == 200 ? body : throw new BenchmarkException($"a request was answered with the status {status}");
     }
 
     public void Dispose()
@@ -75,6 +70,20 @@ internal sealed class BlockingHttpConnection : IDisposable
     private static BenchmarkException Closed() => new("the agent closed a connection before the end of a response");
 
     private void Send(string request) => _socket.Send(Encoding.Latin1.GetBytes(request));
+
+    private (int Status, string Body) ReceiveAny()
+    {
+        int status = int.Parse(ReadLine().Split(' ')[1], CultureInfo.InvariantCulture);
+        _headers.Clear();
+        for (string line = ReadLine(); line.Length > 0; line = ReadLine())
+        {
+            string[] parts = line.Split(':', 2, StringSplitOptions.TrimEntries);
+            _headers[parts[0]] = parts[1];
+        }
+
+        bool hasLength = _headers.TryGetValue("Content-Length", out string? length);
+        return (status, hasLength ? Read(int.Parse(length!, CultureInfo.InvariantCulture)) : ReadChunks());
+    }
 
     private string ReadChunks()
     {

@@ -7,7 +7,11 @@ namespace K8sConsul.Benchmarks.Load;
 internal static class DnsQuery
 {
     public const ushort TypeA = 1;
+    public const ushort TypeNs = 2;
+    public const ushort TypeSoa = 6;
     public const ushort TypePtr = 12;
+    public const ushort TypeTxt = 16;
+    public const ushort TypeAaaa = 28;
     public const ushort TypeSrv = 33;
 
     public static byte[] Encode(string name, ushort type, bool hasEdns = true)

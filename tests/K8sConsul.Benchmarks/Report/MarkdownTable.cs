@@ -18,7 +18,7 @@ internal static class MarkdownTable
             }
         }
 
-        text.Append('\n').Append(Cells.Legend).Append('\n');
+        text.Append('\n').Append(Cells.Legend).Append('\n').Append(BreadthSummary.Format(results));
         foreach (string failure in results.Failures)
         {
             text.Append("\nNot measured: ").Append(failure).Append('\n');

@@ -19,7 +19,7 @@ internal static class TextTable
             }
         }
 
-        text.Append('\n').Append(Cells.Legend).Append('\n');
+        text.Append('\n').Append(Cells.Legend).Append('\n').Append(BreadthSummary.Format(results));
         foreach (string failure in results.Failures)
         {
             text.Append("not measured: ").Append(failure).Append('\n');

@@ -14,23 +14,12 @@ internal static class Fleet
     {
         for (int i = 1; i <= instances; i++)
         {
-            server.Put("/v1/catalog/register", Registration(service, i, "passing"));
+            server.Put("/v1/catalog/register", InstanceBody.Registration(service, i, "passing"));
         }
     }
 
     public static Task SetAsync(AgentProcess server, string service, int i, string status = "passing") =>
-        PutAsync(server, "/v1/catalog/register", Registration(service, i, status));
-
-    public static string Registration(string service, int i, string status) =>
-        string.Create(CultureInfo.InvariantCulture, $$$"""
-            {
-              "Node": "{{{service}}}-node-{{{i}}}", "Address": "10.1.{{{i / 256}}}.{{{i % 256}}}",
-              "Service": {"ID": "{{{service}}}-{{{i}}}", "Service": "{{{service}}}", "Tags": ["v1", "primary"], "Port": {{{8000 + i}}},
-                "Meta": {"zone": "a"}},
-              "Check": {"CheckID": "service:{{{service}}}-{{{i}}}", "Name": "alive", "Status": "{{{status}}}",
-                "ServiceID": "{{{service}}}-{{{i}}}", "Output": "200 OK"}
-            }
-            """);
+        PutAsync(server, "/v1/catalog/register", InstanceBody.Registration(service, i, status));
 
     public static Task RemoveAsync(AgentProcess server, string service, int i) =>
         PutAsync(server, "/v1/catalog/deregister", string.Create(CultureInfo.InvariantCulture, $$"""{"Node": "{{service}}-node-{{i}}"}"""));

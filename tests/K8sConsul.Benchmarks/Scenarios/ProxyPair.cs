@@ -11,35 +11,49 @@ namespace K8sConsul.Benchmarks.Scenarios;
 internal sealed class ProxyPair : IDisposable
 {
     private readonly List<ChildProcess> _processes = [];
+    private readonly string[] _launcher;
 
     /// <param name="writeIntentions">Is not called for haproxy, which reads none.</param>
+    /// <param name="suffix">Of the services' names, so that an agent can have several pairs.</param>
+    /// <param name="launcher">What precedes the command of each proxy. It must keep the process ID.</param>
     public ProxyPair(
-        Contestant contestant, AgentProcess agent, string directory, int layer, ProxyPorts ports, Action? writeIntentions = null)
+        Contestant contestant,
+        AgentProcess agent,
+        string directory,
+        int layer,
+        ProxyPorts ports,
+        Action? writeIntentions = null,
+        string suffix = "",
+        string[]? launcher = null)
     {
+        _launcher = launcher ?? [];
+        string callee = "db" + suffix;
+        string caller = "web" + suffix;
         if (layer == 7 && contestant.IsPeer)
         {
-            string calleeTls = Tls(agent, directory, "db");
-            string callerTls = Tls(agent, directory, "web");
-            _processes.Add(StartHaproxy(directory, "db", $"{ports.Inbound} {calleeTls}", $"{ports.Application}"));
-            _processes.Add(StartHaproxy(directory, "web", $"{ports.Outbound}", $"{ports.Dialed} {callerTls}"));
+            string calleeTls = Tls(agent, directory, callee);
+            string callerTls = Tls(agent, directory, caller);
+            _processes.Add(StartHaproxy(directory, callee, $"{ports.Inbound} {calleeTls}", $"{ports.Application}"));
+            _processes.Add(StartHaproxy(directory, caller, $"{ports.Outbound}", $"{ports.Dialed} {callerTls}"));
             return;
         }
 
         if (layer == 7)
         {
-            agent.Put("/v1/config", """{"Kind": "service-defaults", "Name": "db", "Protocol": "http"}""");
+            agent.Put("/v1/config", $$"""{"Kind": "service-defaults", "Name": "{{callee}}", "Protocol": "http"}""");
         }
 
         writeIntentions?.Invoke();
-        Register(agent, "db", ports.Application, ports.Inbound, upstreams: string.Empty);
+        Register(agent, callee, ports.Application, ports.Inbound, upstreams: string.Empty);
         if (ports.Dialed != ports.Inbound)
         {
-            DivertCallers(agent, ports.Dialed);
+            DivertCallers(agent, callee, ports.Dialed);
         }
 
-        Register(agent, "web", Ports.Take(), Ports.Take(), $$"""{"DestinationName": "db", "LocalBindPort": {{ports.Outbound}}}""");
-        _processes.Add(StartSidecar(contestant, agent, "db"));
-        _processes.Add(StartSidecar(contestant, agent, "web"));
+        string upstream = $$"""{"DestinationName": "{{callee}}", "LocalBindPort": {{ports.Outbound}}}""";
+        Register(agent, caller, Ports.Take(), Ports.Take(), upstream);
+        _processes.Add(StartSidecar(contestant, agent, callee));
+        _processes.Add(StartSidecar(contestant, agent, caller));
     }
 
     public IReadOnlyList<ChildProcess> Processes => _processes;
@@ -54,25 +68,25 @@ internal sealed class ProxyPair : IDisposable
             """);
 
     /// <summary>Consul's built-in proxy listens on its registered port, so the relay is registered as the only healthy instance.</summary>
-    private static void DivertCallers(AgentProcess agent, int port)
+    private static void DivertCallers(AgentProcess agent, string callee, int port)
     {
-        agent.Put("/v1/agent/service/maintenance/db-sidecar-proxy?enable=true", string.Empty);
+        agent.Put($"/v1/agent/service/maintenance/{callee}-sidecar-proxy?enable=true", string.Empty);
         agent.Put("/v1/agent/service/register", $$"""
             {"Name": "relay", "Kind": "connect-proxy", "Address": "127.0.0.1", "Port": {{port}},
-              "Proxy": {"DestinationServiceName": "db"} }
+              "Proxy": {"DestinationServiceName": "{{callee}}"} }
             """);
     }
 
-    private static ChildProcess StartSidecar(Contestant contestant, AgentProcess agent, string service)
+    private ChildProcess StartSidecar(Contestant contestant, AgentProcess agent, string service)
     {
         string[] metrics = contestant.IsK8sConsul ? [$"-metrics-addr=127.0.0.1:{Ports.Take()}"] : [];
-        return new ChildProcess(
+        return Launch(
             contestant.Program,
             ["connect", "proxy", "-sidecar-for=" + service, "-http-addr=" + agent.HttpAddress, "-log-level=err", .. metrics]);
     }
 
-    private static ChildProcess StartHaproxy(string directory, string name, string bind, string server) =>
-        new("haproxy", "-db", "-f", Write(directory, name + ".cfg", $"""
+    private ChildProcess StartHaproxy(string directory, string name, string bind, string server) =>
+        Launch("haproxy", "-db", "-f", Write(directory, name + ".cfg", $"""
             global
               maxconn 1000
             listen {name}
@@ -83,6 +97,12 @@ internal sealed class ProxyPair : IDisposable
               bind 127.0.0.1:{bind}
               server next 127.0.0.1:{server}
             """));
+
+    private ChildProcess Launch(string program, params string[] arguments)
+    {
+        string[] command = [.. _launcher, program, .. arguments];
+        return new ChildProcess(command[0], command[1..]);
+    }
 
     /// <summary>haproxy's options for mutual TLS with a certificate of the mesh.</summary>
     private static string Tls(AgentProcess agent, string directory, string service)

@@ -1,4 +1,6 @@
 using K8sConsul.Benchmarks.Scenarios.Balancing;
+using K8sConsul.Benchmarks.Scenarios.Breadth;
+using K8sConsul.Benchmarks.Scenarios.Breadth.Samples;
 using K8sConsul.Benchmarks.Scenarios.Cost;
 using K8sConsul.Benchmarks.Scenarios.Counts;
 using K8sConsul.Benchmarks.Scenarios.Gateways;
@@ -38,6 +40,7 @@ internal static class ScenarioTable
         new StartScenario(),
         new IdleScenario(options),
         new IdleServerScenario(options),
+        new FootprintScenario(options),
         new KeysScenario(options),
         new CommandsScenario(options),
         new TemplateScenario(options, ours),
@@ -52,6 +55,7 @@ internal static class ScenarioTable
         new GatewayScenario(options, "haproxy", routes: 1000),
         new GatewayCostScenario(options),
         .. BalancingScenario.All(options),
+        .. SampleGroup.All.Select(group => new BreadthScenario(options, group)),
         new GrowthScenario(options),
         new InstructionsScenario(options),
         new AllocationsScenario(options),

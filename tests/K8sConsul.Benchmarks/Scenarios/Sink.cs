@@ -30,6 +30,13 @@ internal sealed class Sink(BenchmarkOptions options, Contestant contestant, Resu
         Add(row, new Figure(load.Rate, load.Latency.AtMs(0.5), load.Latency.AtMs(0.99)));
     }
 
+    /// <summary>Reports that one row could not be measured, while its scenario goes on.</summary>
+    public void Fail(Row row, string reason)
+    {
+        results.Failures.Add($"{row.Name}, {contestant.Name}: {reason}");
+        Console.Error.WriteLine($"  {row.Name} failed: {reason}");
+    }
+
     private void Add(Row row, Figure figure)
     {
         if (options.Wants(row.Name))

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using System.Text.Json;
-using K8sConsul.EndToEnd.Tests.Operations;
 using K8sConsul.EndToEnd.Tests.Size;
 
 namespace K8sConsul.EndToEnd.Tests.Pressure;

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using K8sConsul.EndToEnd.Tests.Operations;
 
 namespace K8sConsul.EndToEnd.Tests.Size;
 

@@ -12,6 +12,7 @@ internal static class CpuMeter
     private const double IdleShare = 0.03;
 
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan BatchPause = TimeSpan.FromMilliseconds(30);
     private static readonly TimeSpan LongPause = TimeSpan.FromMilliseconds(150);
 
     public static Row RowOf(string name) => Row.Cpu("cost-" + name);
@@ -40,6 +41,20 @@ internal static class CpuMeter
 
         costs.Sort();
         return costs[costs.Count / 2];
+    }
+
+    /// <summary>Returns the sum in milliseconds, for operations that are too short to measure one by one.</summary>
+    public static double MeasureBatch(AgentProcess server, IEnumerable<Action> operations)
+    {
+        AwaitIdle(server, BatchPause);
+        double before = server.Usage.CpuMs;
+        foreach (Action operation in operations)
+        {
+            operation();
+        }
+
+        AwaitIdle(server, BatchPause);
+        return server.Usage.CpuMs - before;
     }
 
     private static void AwaitIdle(AgentProcess server, TimeSpan pause) => server.WaitFor("is idle", () =>

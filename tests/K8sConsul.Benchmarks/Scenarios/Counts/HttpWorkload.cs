@@ -1,6 +1,7 @@
 using System.Globalization;
 using K8sConsul.Benchmarks.Contestants;
 using K8sConsul.Benchmarks.Load;
+using K8sConsul.Benchmarks.Scenarios.Breadth.Samples;
 
 namespace K8sConsul.Benchmarks.Scenarios.Counts;
 
@@ -29,6 +30,24 @@ internal sealed class HttpWorkload(AgentProcess server, Action<BlockingHttpConne
     {
         Fleet.RegisterInOrder(server, "web", Instances);
         return new HttpWorkload(server, static (connection, _) => connection.Get("/v1/health/service/web?passing"));
+    }
+
+    /// <summary>The caller is one of the sources in the destination's config entry.</summary>
+    public static HttpWorkload Authorize(AgentProcess server, int sources)
+    {
+        string destination = $"db-{sources}";
+        IEnumerable<string> list = Enumerable.Range(1, sources).Select(static i => $$"""{"Name": "caller-{{i}}", "Action": "allow"}""");
+        string entry = $$"""{"Kind": "service-intentions", "Name": "{{destination}}", "Sources": [{{string.Join(',', list)}}]}""";
+        server.Put("/v1/config", entry);
+        HttpCall call = TypicalData.Authorize($"caller-{sources}", destination);
+        return new HttpWorkload(server, (connection, _) =>
+        {
+            string response = connection.Exchange(call.Method, call.Path, call.Body, token: string.Empty).Body;
+            if (!response.Contains("Matched", StringComparison.Ordinal))
+            {
+                throw new BenchmarkException("no intention has matched the caller: " + response);
+            }
+        });
     }
 
     public void Perform() => request(_connection, _count++);

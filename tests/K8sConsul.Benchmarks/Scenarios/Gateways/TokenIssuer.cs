@@ -6,7 +6,7 @@ using K8sConsul.Mesh;
 namespace K8sConsul.Benchmarks.Scenarios.Gateways;
 
 /// <summary>A JWT provider with one RSA key, and a token of it.</summary>
-internal sealed record TokenIssuer(JwtProvider Provider, string Token)
+internal sealed record TokenIssuer(JwtProvider Provider, string Token, string PublicKeyPem)
 {
     public const string Name = "sso";
 
@@ -23,8 +23,9 @@ internal sealed record TokenIssuer(JwtProvider Provider, string Token)
             """));
 
         string signed = Base64Url.EncodeToString("""{"alg":"RS256","kid":"one"}"""u8) + "."
-            + Base64Url.EncodeToString("""{"iss":"https://id.example.com","aud":"shop","sub":"ann","exp":4102444800}"""u8);
+            + Base64Url.EncodeToString("""{"iss":"https://id.example.com","aud":"shop","sub":"ann","iat":1700000000,"exp":4102444800}"""u8);
         byte[] signature = key.SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-        return new TokenIssuer(JwtProvider.Of(entry.Normalize())!, signed + "." + Base64Url.EncodeToString(signature));
+        string token = signed + "." + Base64Url.EncodeToString(signature);
+        return new TokenIssuer(JwtProvider.Of(entry.Normalize())!, token, key.ExportSubjectPublicKeyInfoPem());
     }
 }
