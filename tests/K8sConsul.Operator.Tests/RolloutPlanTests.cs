@@ -63,6 +63,8 @@ public sealed class RolloutPlanTests
     [InlineData("nRR", "", Reach.One, "1")]
     [InlineData("uRR", "", Reach.One, "")]
     [InlineData("fRR", "", Reach.None, "")]
+    [InlineData("frR", "", Reach.None, "")]
+    [InlineData("frL", "", Reach.None, "")]
     [InlineData("bRR", "", Reach.None, "")]
     public void One_agent_is_the_canary_and_only_a_fault_of_the_template_takes_it_back(
         string pods, string unavailable, Reach next, string replaced)

@@ -79,6 +79,11 @@ public static class AgentCanary
         return SettledSeconds(observed) < needed ? $"the change begins when the agents have been ready for {needed} s" : null;
     }
 
+    /// <summary>Whether the pod has worked with the present template for the canary's period.</summary>
+    public static bool Proves(AgentPod pod, ObservedAgents observed) =>
+        pod is { IsReady: true, IsOutdated: false, HasCrashed: false } && pod.ReadyFor >= observed.CanaryPeriod
+        && !HasFailedInGossip(pod, observed);
+
     private static Rollout Begin(ObservedAgents observed, AgentRollout agents, Rollout held)
     {
         if (held.Failure is not null && !observed.IsRetried && !IsAtFault(held.FailedNode, observed, agents))
@@ -126,10 +131,6 @@ public static class AgentCanary
     /// <summary>No new agent becomes ready without a leader, whatever its template and its node are.</summary>
     private static bool MayLackServer(AgentPod pod, ObservedAgents observed) =>
         pod.Trouble == AgentTrouble.NeverReady && observed.ServersSettledFor < ServerPlan.LostAfter;
-
-    private static bool Proves(AgentPod pod, ObservedAgents observed) =>
-        pod is { IsReady: true, IsOutdated: false, HasCrashed: false } && pod.ReadyFor >= observed.CanaryPeriod
-        && !HasFailedInGossip(pod, observed);
 
     private static bool OnlySeemsReady(AgentPod pod, ObservedAgents observed) =>
         pod.IsReady && pod.ReadyFor.TotalSeconds >= JoiningSeconds && HasFailedInGossip(pod, observed);

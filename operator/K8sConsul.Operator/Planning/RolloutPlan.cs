@@ -21,13 +21,18 @@ public static class RolloutPlan
         bool FailedBefore(AgentPod pod) => pod.Trouble == AgentTrouble.NodeLost || (Fails(pod) && unavailable.Contains(pod.Node));
 
         AgentPod[] pods = [.. observed.Pods.OrderBy(static pod => pod.Node, StringComparer.Ordinal)];
-        int proven = observed.IsCurrent ? pods.Count(pod => pod is { IsReady: true, IsOutdated: false } && !Fails(pod)) : 0;
+        AgentPod[] working = Array.FindAll(pods, pod => observed.IsCurrent && pod is { IsReady: true, IsOutdated: false } && !Fails(pod));
         int outdated = pods.Count(pod => pod.IsOutdated && !FailedBefore(pod));
-        bool isRolledOut = proven > 0 && outdated == 0;
+        bool isRolledOut = working.Length > 0 && outdated == 0;
+
+        // A node that returns gets the canary's template too. Until one of the two has proven it, neither excuses the other's failure.
+        bool hasCanary = observed.Rollout is { Reach: Reach.One };
+        int proven = working.Count(pod => !hasCanary || AgentCanary.Proves(pod, observed));
+        bool blamesNodes = isRolledOut && proven > 0;
 
         // Kubernetes replaces an outdated pod that is not ready, and such a pod says nothing about the template.
         AgentPod[] suspects = [.. pods.Where(pod => !pod.IsOutdated && Fails(pod) && !FailedBefore(pod))];
-        bool isTolerated = isRolledOut || (observed.IsCurrent && suspects.Length <= Tolerance(suspects, proven));
+        bool isTolerated = blamesNodes || (observed.IsCurrent && suspects.Length <= Tolerance(suspects, proven));
         AgentPod[] blamed = [.. isTolerated ? [] : suspects];
         if (outdated == 0 && observed.IsCurrent)
         {
@@ -40,9 +45,8 @@ public static class RolloutPlan
         int starting = observed.Missing + pods.Length - ready - away.Length - blamed.Count(static pod => !pod.IsReady);
 
         // A canary that has crashed on an excused node is unavailable for Kubernetes, although it is ready.
-        bool hasCanary = observed.Rollout is { Reach: Reach.One };
         bool isFrozen = maxUnavailable > 0 && (hasCanary ? excused : away).Length >= maxUnavailable;
-        bool mayReplace = isFrozen && observed.HasLeader && blamed.Length == 0 && !(hasCanary && proven > 0);
+        bool mayReplace = isFrozen && observed.HasLeader && blamed.Length == 0 && !(hasCanary && working.Length > 0);
         int places = mayReplace ? maxUnavailable - starting : 0;
         var found = new AgentRollout
         {
@@ -56,7 +60,7 @@ public static class RolloutPlan
             Starting = starting,
             IsRolledOut = isRolledOut,
             LacksPods = observed.LacksPods,
-            UnavailableNodes = UnavailableNodes(observed, pods, unavailable, isRolledOut),
+            UnavailableNodes = UnavailableNodes(observed, pods, unavailable, blamesNodes),
         };
         return WithCanary(found, maxUnavailable, observed);
     }
@@ -96,11 +100,11 @@ public static class RolloutPlan
     }
 
     /// <summary>Kubernetes replaces a failing pod as soon as the template changes, so only this list shows that it failed before.</summary>
-    private static string[] UnavailableNodes(ObservedAgents observed, AgentPod[] pods, HashSet<string> before, bool isRolledOut)
+    private static string[] UnavailableNodes(ObservedAgents observed, AgentPod[] pods, HashSet<string> before, bool blamesNodes)
     {
         // A pod that is only starting, as the last ones of a rollout are, would excuse the first failures of the next template.
         bool IsAdded(AgentPod pod) =>
-            pod.Trouble == AgentTrouble.NodeLost || (pod.Trouble != AgentTrouble.None && isRolledOut && observed.HasLeader);
+            pod.Trouble == AgentTrouble.NodeLost || (pod.Trouble != AgentTrouble.None && blamesNodes && observed.HasLeader);
 
         // A node that kills its agents after a while has a ready one most of the time, and would fail every canary.
         bool HasRecovered(AgentPod pod) => pod.IsReady

@@ -37,6 +37,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(740215)]
     [CiTierData(750149)]
     [CiTierData(810114)]
+    [CiTierData(820274)]
     [CiTierData(7310158)]
     [CiTierData(7310208)]
     [CiTierData(9530020)]
