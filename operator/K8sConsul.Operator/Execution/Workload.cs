@@ -99,6 +99,9 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
 
     protected virtual V1PodSpec PodSpecOf(V1PodSpec template) => template;
 
+    /// <param name="pod">That of the proven template, with the gossip key of the change.</param>
+    protected virtual V1PodTemplateSpec WithKey(V1PodTemplateSpec proven, V1PodSpec pod) => proven with { Spec = pod };
+
     /// <summary>A new object with only the fields of the spec that the operator manages.</summary>
     protected abstract T With(T basis, V1PodTemplateSpec template, Rollout? progress);
 
@@ -106,7 +109,7 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
     private StoredRollout Begin(Rollout first, string provenHash, V1PodTemplateSpec proven, T wanted)
     {
         V1PodTemplateSpec next = TemplateOf(wanted);
-        V1PodTemplateSpec fallback = WithoutRestart(proven) with { Spec = PodGossip.WithKeyOf(proven.Spec, next.Spec) };
+        V1PodTemplateSpec fallback = WithKey(WithoutRestart(proven), PodGossip.WithKeyOf(proven.Spec, next.Spec));
         return new StoredRollout(first, provenHash, fallback, next);
     }
 
@@ -122,6 +125,8 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
 internal sealed record ServerWorkload(ClusterState State) : Workload<V1StatefulSet>(
     KubeResources.StatefulSets, State.Layout.ServersName, State.Servers, State.StoredServerRollout, State.ServerPods)
 {
+    private const string FallbackAnnotation = "k8sconsul.io/fallback";
+
     protected override SavedTemplate? Saved => State.SavedServerTemplate;
 
     public override V1PodTemplateSpec TemplateOf(V1StatefulSet workload) => workload.Spec.Template;
@@ -136,6 +141,19 @@ internal sealed record ServerWorkload(ClusterState State) : Workload<V1StatefulS
             .. (template.Volumes ?? []).Where(static volume => volume.Name != "data"),
         ],
     };
+
+    /// <summary>If only the key changes, an evicted server would otherwise seem to have the change, and be taken back for ever.</summary>
+    protected override V1PodTemplateSpec WithKey(V1PodTemplateSpec proven, V1PodSpec pod)
+    {
+        if (PodGossip.Of(pod) == PodGossip.Of(proven.Spec))
+        {
+            return proven;
+        }
+
+        Dictionary<string, string> annotations = proven.Metadata.Annotations.ToDictionary(StringComparer.Ordinal);
+        annotations[FallbackAnnotation] = "true";
+        return new V1PodTemplateSpec { Metadata = proven.Metadata with { Annotations = annotations }, Spec = pod };
+    }
 
     protected override V1StatefulSet With(V1StatefulSet basis, V1PodTemplateSpec template, Rollout? progress) =>
         new() { Spec = ServerObjects.Spec(State.Layout, template, basis.Spec.Replicas, Live ?? basis) };

@@ -122,6 +122,22 @@ public sealed class CanaryTests
     }
 
     [Fact]
+    public async Task A_server_that_is_evicted_during_a_change_of_only_the_gossip_key_stays()
+    {
+        await using World world = await StartAsync("servers: {updatePartition: 2}");
+        var key = new V1Secret { Metadata = new() { Name = "own" }, Data = Secrets.Data(("key", Convert.ToBase64String(new byte[32]))) };
+        world.Api.Put(KubeResources.Secrets, key);
+        world.Change("gossip: {secretName: own}");
+        await RunAsync(world, minutes: 8);
+
+        world.Evict(world.ServerPods.Single(static pod => pod.Name == "consul-server-0"));
+        await RunAsync(world, minutes: 3);
+
+        Assert.DoesNotContain("returns to the last proven template", world.History, StringComparison.Ordinal);
+        Assert.Equal(3, world.ServerPods.Count(static pod => pod.Works));
+    }
+
+    [Fact]
     public async Task No_agent_stops_for_a_change_that_is_set_back_to_a_refused_template()
     {
         await using World world = await StartAsync();
