@@ -67,7 +67,9 @@ public static class ServerRollout
     {
         if (next is not null)
         {
-            return next.Reach == Reach.All && Canary.Crashed(servers).Length == 0;
+            // The stages of a change do not wait for the proof of an only server. Further servers must not start with its template.
+            bool isTrusted = next.IsProven || wanted.Replicas == 1;
+            return next.Reach == Reach.All && isTrusted && Canary.Crashed(servers).Length == 0;
         }
 
         // Kubernetes creates no pod with it, so no server could return to it.

@@ -48,11 +48,13 @@ public sealed class OnlyServerTests
         Assert.Equal("Ready", world.Cluster.Status!.Phase);
     }
 
-    [Fact]
-    public async Task New_servers_do_not_fall_back_to_a_change_that_has_crashed_it()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task New_servers_do_not_fall_back_to_a_change_that_has_crashed_it_or_is_about_to(int minutes)
     {
         await using World world = await ChangeAsync("once");
-        await RunAsync(world, minutes: 2);
+        await RunAsync(world, minutes);
 
         world.Change("servers: {replicas: 3, config: null}, logLevel: debug");
         await world.RunUntilAsync(() => world.ServerPods.Count(static pod => pod.Works) == 3);
