@@ -155,9 +155,9 @@ internal static class Causes
             return false;
         }
 
-        bool hasSameAccessor = WordsOf(cause).Intersect(WordsOf(effect), StringComparer.Ordinal)
-            .Any(static word => Guid.TryParse(word.Trim('\''), out _));
-        return hasSameAccessor || BeganTogether(cause, effect, SpreadSeconds);
+        return AccessorOf(cause) is { } accessor && AccessorOf(effect) is { } other
+            ? accessor == other
+            : BeganTogether(cause, effect, SpreadSeconds);
     }
 
     /// <summary>All who call one machine fail in the same way, if its firewall is closed.</summary>
@@ -483,6 +483,9 @@ internal static class Causes
     /// <summary>Whether the error has the name as a word. That of a sidecar stands for its service.</summary>
     private static bool Mentions(Problem problem, string name) =>
         name.Length > 0 && WordsOf(problem).Select(ServiceCheck.ServedBy).Contains(name, StringComparer.Ordinal);
+
+    private static string? AccessorOf(Problem problem) =>
+        MemberNames.WordsOf(problem.Cause).SkipWhile(static word => word != "AccessorID").ElementAtOrDefault(1);
 
     private static HashSet<string> WordsOf(Problem problem) => new(MemberNames.WordsOf(problem.Cause), StringComparer.Ordinal);
 

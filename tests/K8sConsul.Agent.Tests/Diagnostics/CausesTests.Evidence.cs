@@ -19,7 +19,7 @@ public sealed partial class CausesTests
     [InlineData("token+40@a=the dns token does not exist, or has expired|sync+90@b=ACLs deny the service db: ACL not found", "token(sync)")]
     [InlineData("token+40@a=the dns token does not exist, or has expired|sync+900@b=ACLs deny the service db: ACL not found", "token sync")]
     [InlineData($"sync+40@a=ACLs deny the service db: {Narrow} 'service:write'|watch+900@b={Narrow} 'key:read'", "sync(watch)")]
-    [InlineData($"sync+40@a=ACLs deny the service db: {Narrow} 'service:write'|watch+900@b={OtherNarrow} 'key:read'", "sync watch")]
+    [InlineData($"sync+40@a=ACLs deny the service db: {Narrow} 'service:write'|watch+40@b={OtherNarrow} 'key:read'", "sync watch")]
     [InlineData("accept+40@a=too many open files|dns-port+30@a=3 attempts got no response|silent+35@a/web", "accept(dns-port silent)")]
     [InlineData("accept+40@a=too many open files|dns-port+900@a=3 attempts got no response", "accept dns-port")]
     [InlineData("accept+40@a=too many open files|audit+40@a=the file cannot be opened", "accept audit")]
@@ -101,12 +101,11 @@ public sealed partial class CausesTests
 
     [Theory]
     [InlineData(MissedCalls, 40, "service-gone(upstream)", Severity.Degraded)]
-    [InlineData(MissedLookups, 40, "service-gone(empty-lookups)", Severity.Degraded)]
-    [InlineData(MissedLookups, 7200, "service-gone(empty-lookups)", Severity.Notice)]
+    [InlineData(MissedLookups, 40, "service-gone(empty-lookups)", Severity.Notice)]
     [InlineData("?empty-lookups@b//dbb=NXDOMAIN for dbb.service.consul: no such service", 40, "empty-lookups", Severity.Notice)]
-    [InlineData($"{MissedCalls}|silent+900@a", 40, "silent(service-gone upstream)", Severity.Degraded)]
-    [InlineData($"{MissedLookups}|silent+900@c", 40, "service-gone(empty-lookups) silent", Severity.Degraded)]
-    public void A_service_that_is_gone_is_a_problem_while_it_is_missed(string findings, int seconds, string expected, Severity severity)
+    [InlineData($"{MissedCalls}|silent+900@a", 40, "silent(upstream service-gone)", Severity.Degraded)]
+    [InlineData($"{MissedLookups}|silent+900@c", 40, "silent service-gone(empty-lookups)", Severity.Degraded)]
+    public void A_service_that_is_gone_explains_the_requests_for_it(string findings, int seconds, string expected, Severity severity)
     {
         Observations seen = Seen(findings) with
         {
@@ -119,17 +118,17 @@ public sealed partial class CausesTests
     }
 
     [Theory]
-    [InlineData("", Severity.Notice)]
-    [InlineData("?empty-lookups@b//other", Severity.Notice)]
-    [InlineData("?empty-lookups@b//db", Severity.Degraded)]
-    public void A_maintenance_is_a_problem_while_programs_ask_for_the_service(string findings, Severity severity)
+    [InlineData("")]
+    [InlineData("?empty-lookups@b//db")]
+    [InlineData("?denied-calls@a/cache/web")]
+    public void A_maintenance_or_a_denial_is_a_notice_whoever_keeps_asking(string findings)
     {
         Observations seen = Seen(findings) with
         {
             Services = new(new CatalogOverview([new ServiceTotals("db", 1, 1) { IsInMaintenance = true }], [])),
         };
 
-        Assert.Equal(severity, Diagnosis.Of(seen, skipped: []).Findings.Single(found => found.Kind == "service-maintenance").Severity);
+        Assert.Equal([Severity.Notice], Diagnosis.Of(seen, skipped: []).Findings.Select(found => found.Severity).Distinct());
     }
 
     [Theory]
@@ -169,8 +168,10 @@ public sealed partial class CausesTests
     public void An_unreachable_address_explains_failed_lookups_also_while_its_agent_counts_as_alive(string cause, string expected) =>
         Assert.Equal(expected, Shape(Seen("advertised-address@a|?empty-lookups@b//db") with { Departures = Departed(cause, 5) }));
 
-    [Fact]
-    public void Servers_that_only_await_their_vote_need_not_be_added()
+    [Theory]
+    [InlineData("follower", true)]
+    [InlineData("unknown", false)]
+    public void Servers_that_only_await_their_vote_need_not_be_added(string role, bool waits)
     {
         var cluster = new ClusterOverview
         {
@@ -178,12 +179,14 @@ public sealed partial class CausesTests
             [
                 new() { Name = "s1", Role = "leader", IsVoter = true },
                 new() { Name = "s2", Role = "follower", IsHealthy = true },
-                new() { Name = "s3", Role = "follower", IsHealthy = true },
+                new() { Name = "s3", Role = role, IsHealthy = waits },
             ],
         };
         Observations seen = Seen("") with { Cluster = new(cluster), Autopilot = new(new AutopilotSettings(3)) };
 
-        Assert.StartsWith("Enough servers", Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).NextStep, StringComparison.Ordinal);
+        IReadOnlyList<Problem> problems = Diagnosis.Of(seen, skipped: []).Problems();
+
+        Assert.Equal(waits, problems.Any(problem => problem.NextStep.StartsWith("Enough servers", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -197,24 +200,6 @@ public sealed partial class CausesTests
 
         Assert.Equal("service-starting(upstream)", Shape(seen));
         Assert.StartsWith("Nothing listens", Diagnosis.Of(seen, skipped: []).Problems()[0].NextStep, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("web", 15, 14, Severity.Degraded)]
-    [InlineData("web", 14, 0, Severity.Notice)]
-    [InlineData("web", 15, 15, Severity.Notice)]
-    [InlineData("gateway", 1000, 0, Severity.Notice)]
-    public void A_service_whose_calls_keep_being_denied_is_a_problem(string caller, int denied, int allowed, Severity severity)
-    {
-        PartFinding finding = Parse($"?denied-calls@a/db/{caller}");
-        finding = finding with { Cases = [finding.Cases[0] with { Failed = denied, Succeeded = allowed }] };
-        Observations seen = Seen("") with
-        {
-            LeaderFindings = new(new Assessment { Findings = [finding] }),
-            Services = new(new CatalogOverview([new("web-sidecar-proxy", 1, 0), new("gateway", 1, 0)], [])),
-        };
-
-        Assert.Equal(severity, Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).Severity);
     }
 
     [Theory]

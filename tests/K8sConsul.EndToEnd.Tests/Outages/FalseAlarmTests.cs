@@ -112,7 +112,10 @@ public sealed class FalseAlarmTests : IAsyncDisposable
 
         await servers[0].PutAsync("config", """{"Kind": "service-defaults", "Name": "api", "Protocol": "http"}""");
         await servers[0].PutAsync("connect/intentions/exact?source=web&destination=api", """{"Action": "allow"}""");
-        const string Rules = """operator = "read" acl = "read" agent_prefix "" { policy = "read" } node_prefix "" { policy = "read" }""";
+        const string Rules = """
+            operator = "read" acl = "read" agent_prefix "" { policy = "read" } node_prefix "" { policy = "read" }
+            service_prefix "" { policy = "read" }
+            """;
         await servers[0].PutAsync("acl/policy", new JsonObject { ["Name"] = "monitor", ["Rules"] = Rules }.ToJsonString());
         return servers[0];
     }

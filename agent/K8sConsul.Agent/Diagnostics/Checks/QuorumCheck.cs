@@ -357,7 +357,7 @@ internal static class QuorumCheck
         bool isIntended = least > 0 && least <= voters && voters % 2 == 1;
 
         // The missing servers may have joined already.
-        int joined = cluster.Servers.Count;
+        int joined = cluster.Servers.Count(static server => server.IsVoter || server.Responds);
         string? wait = joined > voters && joined >= Math.Max(3, Math.Max(least, expected)) ? AwaitVotes : null;
         if (voters == 2)
         {

@@ -8,12 +8,12 @@ namespace K8sConsul.Agent.Diagnostics.Checks;
 internal static class ReportedProblems
 {
     /// <summary>A failure is over after this time. A report is up to ten seconds old, and a program may try less often.</summary>
-    public const int QuietSecondsMax = 30;
+    private const int QuietSecondsMax = 30;
 
     /// <summary>Takes the findings of a part that this release does not know.</summary>
     private const string DefaultPart = "agents";
 
-    public const string SidecarKind = "connect-proxy";
+    private const string SidecarKind = "connect-proxy";
 
     /// <summary>Each error of a finding is a problem of its own, up to this number.</summary>
     private const int ErrorsMax = 3;
@@ -25,7 +25,6 @@ internal static class ReportedProblems
             .. seen.Findings()
                 .Where(finding => !RepeatsCertificateCheck(finding, seen))
                 .Where(finding => !RepeatsMigrationCheck(finding, seen))
-                .SelectMany(finding => DeniedCallers.Split(finding, seen))
                 .SelectMany(Describe),
         ];
         var members = new MemberNames(problems.Length > 0 ? seen.Members().Value ?? [] : []);
@@ -217,7 +216,7 @@ internal static class ReportedProblems
         {
             { Name: FindingNames.Silent, Area: DefaultPart } =>
                 "Its gossip works, so the servers refuse its agent token or its certificate, or its calls do not reach them.",
-            { Name: FindingNames.DeniedCalls, Degrades: true } => DeniedCallers.CauseOf(cases[0]),
+            { Name: FindingNames.DeniedCalls } => "The intentions do not allow these calls, or their JWTs are refused.",
             _ => string.Empty,
         };
     }

@@ -93,7 +93,7 @@ internal static class ServiceCheck
         {
             yield return new Problem(
                 Maintenance,
-                Array.Exists(paused, service => ServiceDemand.IsWanted(service.Name, seen)) ? Severity.Degraded : Severity.Notice,
+                Severity.Notice,
                 $"{Phrases.Count(paused.Length, "service is", "services are")} in maintenance: {NamesOf(paused)}.",
                 $"All instances are in maintenance, or their nodes are.{NodesInMaintenance(seen)}{MaintenanceOf(paused[0], seen)}",
                 EndMaintenance)

@@ -1,23 +1,12 @@
 using K8sConsul.Agent.Diagnostics.Observing;
-using K8sConsul.Outcomes;
 using K8sConsul.Server.Timelines;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
 
-/// <summary>A service may be paused or removed on purpose. That is an outage all the same while programs keep asking for it.</summary>
+/// <summary>Explains the requests for a service that is gone. That is a notice, because anybody can ask for a retired service.</summary>
 internal static class ServiceDemand
 {
     public const string GoneKind = "service-gone";
-
-    /// <summary>After this time, a service is taken to be gone on purpose.</summary>
-    private const int MissedSecondsMax = 3600;
-
-    /// <summary>The lookups are reported only once they have failed for 15 seconds. A few failed calls prove less.</summary>
-    public static bool IsWanted(string service, Observations seen) => service.Length > 0 && seen.Findings()
-        .Where(static finding => finding.Name == JobKinds.EmptyLookups.Name || (finding.Name == JobKinds.Upstream.Name && finding.Degrades))
-        .SelectMany(static finding => finding.Cases)
-        .Where(static found => found.QuietSeconds <= ReportedProblems.QuietSecondsMax)
-        .Any(found => found.Subject.Equals(service, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>The services that are asked for, and whose last instance was deregistered. A misspelt name never had one.</summary>
     public static IEnumerable<Problem> Gone(Observations seen)
@@ -45,13 +34,12 @@ internal static class ServiceDemand
         int seconds = seen.Departures.SecondsSince(first.Service);
         string when = seconds > 0 ? $" {Phrases.Duration(TimeSpan.FromSeconds(seconds))} ago" : string.Empty;
         bool hasLeft = seen.Members().Value?.Exists(member => member.Name == first.Node && member.HasLeft) == true;
-        bool isMissed = seconds is > 0 and <= MissedSecondsMax && Array.Exists(names, name => IsWanted(name, seen));
         string restore = hasLeft
             ? $"Start the agent {first.Node} again. If it runs, run \"consul status\" there."
             : $"Register {first.Service} again. If the agent {first.Node} still has it, run \"consul status\" there.";
         return new Problem(
             GoneKind,
-            isMissed ? Severity.Degraded : Severity.Notice,
+            Severity.Notice,
             $"Programs ask for {Phrases.Count(names.Length, "service that has", "services that have")} no instance any more: "
             + $"{Phrases.List(names)}.",
             $"The last instance, {first.ServiceId} on {first.Node}, was removed{when}, because "
