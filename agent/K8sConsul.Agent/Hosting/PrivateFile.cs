@@ -17,7 +17,7 @@ public static class PrivateFile
 
         // One that a crash has left would keep its owner and its mode.
         File.Delete(temporary);
-        using (FileStream file = Create(temporary))
+        using (FileStream file = FileModes.CreatePrivate(temporary))
         {
             file.Write(content);
             share?.Invoke(temporary);

@@ -75,7 +75,7 @@ public sealed class AgentUserTests : IAsyncLifetime
         async Task AssertRefusedAsync()
         {
             (int code, string output) = await _machine.TryRunProcessAsync("join", "-again", token);
-            Assert.Contains("The agent's user cannot write to", output, StringComparison.Ordinal);
+            Assert.Contains("permission denied", output, StringComparison.OrdinalIgnoreCase);
             Assert.Equal(1, code);
             Assert.Empty(Directory.GetFileSystemEntries(target));
         }
@@ -96,6 +96,40 @@ public sealed class AgentUserTests : IAsyncLifetime
         Assert.Contains("belongs to the user with the ID 65534", output, StringComparison.Ordinal);
         Assert.Equal(1, code);
         Assert.Equal(before, _server.Contents());
+    }
+
+    [Theory]
+    [InlineData("config", 0b111_111_000, Nobody)]
+    [InlineData("config", 0b1_111_111_111, 0)]
+    [InlineData("", 0b111_111_111, 0)]
+    public async Task Root_refuses_a_configuration_folder_to_which_another_user_can_write(string shared, int mode, int group)
+    {
+        RequireRoot();
+        string folder = Path.Combine(_server.Folder, shared);
+        FileOwner.Change(folder, FileOwner.Unchanged, group);
+        FileModes.Set(folder, (UnixFileMode)mode);
+
+        (int code, string output) = await _server.TryRunProcessAsync("init", $"-secrets={_server.SecretsFile}");
+
+        Assert.Contains($"Other users may write to {folder},", output, StringComparison.Ordinal);
+        Assert.Equal(1, code);
+    }
+
+    [Fact]
+    public async Task A_join_keeps_its_token_if_the_agent_cannot_write_a_file_of_the_data_directory()
+    {
+        await InitAsync();
+        string token = (string)JsonNode.Parse(
+            await _server.ReadAsync("cluster token create -format=json", _server.Secrets.ManagementToken))!["Token"]!;
+        string serf = Directory.CreateDirectory(Path.Combine(_machine.DataDirectory, "serf")).FullName;
+        FileModes.Set(serf, OpenFolder);
+
+        (int code, string output) = await _machine.TryRunProcessAsync("join", token);
+
+        Assert.Contains("An agent would not start", output, StringComparison.Ordinal);
+        Assert.Equal(1, code);
+        Directory.Delete(serf);
+        await _machine.RunProcessAsync("join", token);
     }
 
     [Fact]

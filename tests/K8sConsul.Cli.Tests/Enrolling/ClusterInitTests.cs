@@ -231,20 +231,23 @@ public sealed class ClusterInitTests : IAsyncDisposable
         Assert.Contains("MinQuorum = 1", await successor.ReadAsync("operator autopilot get-config", token), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_rebuild_with_the_secrets_of_another_cluster_warns_and_can_be_repeated_with_the_right_ones()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_rebuild_with_the_secrets_of_another_cluster_is_refused_until_it_is_corrected_or_forced(bool forces)
     {
         await SaveAndLoseClusterAsync();
         await using var other = new TestMachine("x1");
         await using var successor = new TestMachine("s2");
         Succeeded(await other.InitAsync());
 
-        RunResult wrong = Succeeded(await successor.InitAsync($"-secrets={other.SecretsFile} -restore={SnapshotFile}"));
-        Directory.Delete(successor.DataDirectory, recursive: true);
-        RunResult right = Succeeded(await successor.InitAsync($"-secrets={_server.SecretsFile} -restore={SnapshotFile}"));
+        Refused("may be of different clusters", await successor.InitAsync($"-secrets={other.SecretsFile} -restore={SnapshotFile}"));
+        Assert.Null(successor.Machine.Earlier);
 
-        Assert.Contains("may be of another cluster", wrong.Error, StringComparison.Ordinal);
-        Assert.Equal((string.Empty, _server.Secrets.CaKey), (right.Error, successor.Machine.Earlier!.CaKey));
+        string secrets = forces ? $"-force -secrets={other.SecretsFile}" : $"-secrets={_server.SecretsFile}";
+        RunResult second = Succeeded(await successor.InitAsync($"{secrets} -restore={SnapshotFile}"));
+
+        Assert.Equal((string.Empty, (forces ? other : _server).Secrets.CaKey), (second.Error, successor.Machine.Earlier!.CaKey));
     }
 
     [Fact]

@@ -57,11 +57,23 @@ internal sealed class AgentAccount
     /// <exception cref="CommandFailedException">This process is root, and another user can change where the path leads.</exception>
     public static void RequireTrusted(string configFolder)
     {
-        if (IsRoot && ForeignEntry.FindOn(Path.GetFullPath(configFolder)) is { } entry)
+        if (!IsRoot)
+        {
+            return;
+        }
+
+        string path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(configFolder));
+        if (ForeignEntry.FindOn(path) is { } entry)
         {
             throw new CommandFailedException(
                 $"{entry.Path} belongs to the user with the ID {entry.User}, who could redirect what root writes. "
                 + "Give it to root, or run the command as that user.");
+        }
+
+        if (ForeignEntry.FindSharedOn(path) is { } shared)
+        {
+            throw new CommandFailedException(
+                $"Other users may write to {shared}, and could redirect what root writes. Run \"chmod go-w {shared}\" first.");
         }
     }
 
@@ -92,8 +104,12 @@ internal sealed class AgentAccount
     {
         if (_isPackaged && _agent is { } agent && dataDirectory == SystemdUnit.DataDirectory && ForeignEntry.FindOn(dataDirectory) is null)
         {
+            // systemd gives the agent the content only if the folder itself has another owner.
             CreatePrivateFolder(dataDirectory);
-            FileOwner.Change(dataDirectory, agent.User, agent.Group);
+            if (!Directory.EnumerateFileSystemEntries(dataDirectory).Any())
+            {
+                FileOwner.Change(dataDirectory, agent.User, agent.Group);
+            }
         }
     }
 

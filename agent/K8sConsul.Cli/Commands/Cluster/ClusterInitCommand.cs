@@ -19,6 +19,7 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
 
     private readonly Flag<string> _datacenter;
     private readonly Flag<string> _domain;
+    private readonly Flag<bool> _force;
     private readonly Flag<bool> _newSecrets;
     private readonly Flag<string> _restore;
     private readonly Flag<string> _secrets;
@@ -29,6 +30,7 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
     {
         _datacenter = Flags.String("datacenter", "The name of the datacenter. Default: that of the configuration, or dc1.");
         _domain = Flags.String("domain", "The DNS domain of the cluster. Default: that of the configuration, or consul.");
+        _force = Flags.Bool("force", "With -restore, accepts a snapshot that lacks the management token of the secrets file.");
         _newSecrets = Flags.Bool("new-secrets", "With -restore, replaces a lost secrets file. Every other machine must then join again.");
         _restore = Flags.String("restore", "Rebuilds a lost datacenter from this snapshot and the file of -secrets.");
         _secrets = Flags.String("secrets", "The secrets file to write, or with -restore to read. Default: DATACENTER-secrets.json.");
@@ -160,9 +162,9 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
             throw new CommandFailedException($"-servers must be 1 to {ServersMax}.");
         }
 
-        if (_newSecrets.Value && !Restores)
+        if ((_newSecrets.Value || _force.Value) && !Restores)
         {
-            throw new CommandFailedException("-new-secrets requires -restore.");
+            throw new CommandFailedException($"{(_force.Value ? "-force" : "-new-secrets")} requires -restore.");
         }
     }
 
@@ -282,11 +284,11 @@ internal sealed class ClusterInitCommand : EnrolmentCommand
             if (snapshot is not null)
             {
                 bool hadToken = await founding.RestoreAsync(snapshot, secrets.ManagementToken, setsMinQuorum: _servers.IsSet);
-                if (!hadToken && NeedsSecretsFile)
+                if (!hadToken && NeedsSecretsFile && !_force.Value)
                 {
-                    Warn(
-                        "The snapshot lacked the management token of the secrets file, so that file may be of another cluster. If it is, "
-                        + "stop the agent, empty its data directory, and repeat the command with the right file.");
+                    throw new CommandFailedException(
+                        "The snapshot lacks the management token of the secrets file, so the two may be of different clusters. If you "
+                        + "have deleted that token, and the file is the right one, give -force. The token is then added again.");
                 }
             }
 

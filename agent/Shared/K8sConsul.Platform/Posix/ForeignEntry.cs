@@ -12,7 +12,30 @@ public sealed record ForeignEntry(string Path, int User, int Group)
     /// <param name="path">A full path, which need not exist.</param>
     /// <returns>Null if all that exists of the path belongs to root, and on other systems than Linux.</returns>
     /// <exception cref="IOException">The links form a loop.</exception>
-    public static ForeignEntry? FindOn(string path)
+    public static ForeignEntry? FindOn(string path) => EntriesOn(path).FirstOrDefault(static entry => entry.User != Root);
+
+    /// <summary>Finds the first folder on the way to a path, or at its end, in which other users than root may replace entries.</summary>
+    /// <param name="path">A full path of a folder, for which <see cref="FindOn"/> finds nothing.</param>
+    public static string? FindSharedOn(string path)
+    {
+        foreach (ForeignEntry entry in EntriesOn(path).Where(static entry => new FileInfo(entry.Path).LinkTarget is null))
+        {
+            UnixFileMode mode = FileModes.Of(entry.Path);
+            bool isWritable = mode.HasFlag(UnixFileMode.OtherWrite) || (mode.HasFlag(UnixFileMode.GroupWrite) && entry.Group != Root);
+
+            // In a folder such as /tmp, others can add entries, but cannot replace those of root.
+            bool protectsPath = mode.HasFlag(UnixFileMode.StickyBit) && entry.Path != path;
+            if (isWritable && !protectsPath)
+            {
+                return entry.Path;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Each entry that exists on the way to a path, including those of root.</summary>
+    private static IEnumerable<ForeignEntry> EntriesOn(string path)
     {
         var names = new Stack<string>(path.Split('/').Reverse());
         string reached = "/";
@@ -22,14 +45,10 @@ public sealed record ForeignEntry(string Path, int User, int Group)
             string next = System.IO.Path.GetFullPath(System.IO.Path.Join(reached, name));
             if (FileStatus.OwnerOf(next, followLinks: false) is not { } owner)
             {
-                return null;
+                yield break;
             }
 
-            if (owner.User != Root)
-            {
-                return new ForeignEntry(next, owner.User, owner.Group);
-            }
-
+            yield return new ForeignEntry(next, owner.User, owner.Group);
             if (new FileInfo(next).LinkTarget is not { } target)
             {
                 reached = next;
@@ -47,7 +66,5 @@ public sealed record ForeignEntry(string Path, int User, int Group)
                 names.Push(part);
             }
         }
-
-        return null;
     }
 }

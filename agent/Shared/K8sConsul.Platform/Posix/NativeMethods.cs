@@ -42,6 +42,10 @@ internal static partial class NativeMethods
     [LibraryImport("libc", EntryPoint = "access", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Access(string path, int mode);
 
+    /// <summary>For the effective user, which <see cref="EffectiveUser"/> changes. macOS lacks it.</summary>
+    [LibraryImport("libc", EntryPoint = "euidaccess", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int EffectiveAccess(string path, int mode);
+
     [LibraryImport("libc", EntryPoint = "posix_spawn", StringMarshalling = StringMarshalling.Utf8)]
     public static unsafe partial int PosixSpawn(out int pid, string path, byte* fileActions, byte* attributes, byte** arguments, byte** environment);
 

@@ -16,7 +16,10 @@ public static class WriteAccess
             return Path.Exists(path) ? 0 : Missing;
         }
 
-        return NativeMethods.Access(path, NativeMethods.MayWrite) == 0 ? 0 : Marshal.GetLastPInvokeError();
+        int result = HostSystem.UsesLinuxCalls
+            ? NativeMethods.EffectiveAccess(path, NativeMethods.MayWrite)
+            : NativeMethods.Access(path, NativeMethods.MayWrite);
+        return result == 0 ? 0 : Marshal.GetLastPInvokeError();
     }
 
     /// <summary>For creating a file in a folder.</summary>
