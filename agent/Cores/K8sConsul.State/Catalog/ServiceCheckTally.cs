@@ -89,7 +89,7 @@ internal static class ServiceCheckTally
             {
                 instances++;
                 edits.Meter.HoldInRelease23(CountBytesInRelease23);
-                edits.Meter.Visit();
+                edits.Meter.Step();
                 continue;
             }
 

@@ -268,11 +268,13 @@ internal sealed partial class StateTransaction
         Set(Schema.Checks, stored);
         Touch(Schema.Checks);
         long bytesBefore = Meter.Release23Bytes;
+        long stepsBefore = Meter.Steps;
         TouchServicesOfCheck(stored);
         if (keepsServices)
         {
-            // Release 2.3 touches them for the former check too.
+            // Followers of releases up to 2.4 touch them for the former check too, and the limits must protect those.
             Meter.HoldInRelease23(Meter.Release23Bytes - bytesBefore);
+            Meter.Step(Meter.Steps - stepsBefore);
         }
     }
 

@@ -86,6 +86,22 @@ public sealed class ApplyCostTests
         Assert.Equal(RehearsalEnd.Complete, Rehearsal.Run(_store.Now, entry, bytesMax: 8 * Mebibyte).End);
     }
 
+    /// <summary>Release 2.4 takes four steps for each pair of a changed check and an instance, also if all are of one service.</summary>
+    [Fact]
+    public void The_limit_on_steps_also_protects_followers_that_repeat_the_work_for_each_instance()
+    {
+        _store.Node("n");
+        for (int i = 0; i < 300; i++)
+        {
+            _store.Service("n", "web", id: $"web-{i}");
+        }
+
+        _store.Run(Checks(100, CheckStatus.Passing));
+        byte[] entry = Checks(100, CheckStatus.Critical).Encode();
+
+        Assert.Equal(RehearsalEnd.OutOfSteps, Rehearsal.Run(_store.Now, entry, long.MaxValue, stepsMax: 4 * 300 * 100).End);
+    }
+
     /// <summary>Each session's end fails a check, which ends the next session. Recursion would overflow this thread's stack.</summary>
     [Fact]
     public void A_chain_of_sessions_ends_without_recursion()
