@@ -154,7 +154,7 @@ internal sealed class ServiceSummary(string name)
     {
         IEnumerable<string> linked = services.Count < gateway.Services.Count && !GatewayIndex.HasLink(gateway, MeshNames.Wildcard)
             ? services.Keys.Where(name => GatewayIndex.FindLink(gateway, name)?.Name == name)
-            : ServicesOf(gateway, state);
+            : state.TerminatingLinks(gateway.Name).Links.Select(static link => link.Service);
         foreach (string service in linked)
         {
             services.GetValueOrDefault(service)?.HasGateway = true;

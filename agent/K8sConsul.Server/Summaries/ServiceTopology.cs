@@ -21,7 +21,8 @@ internal sealed class ServiceTopology(StateSnapshot state, string datacenter, bo
 
     /// <summary>The services of all terminating gateways. They matter only to transparent proxies.</summary>
     private HashSet<string> Linked => field ??= _entries.OfKind(ConfigEntryKinds.TerminatingGateway)
-        .SelectMany(gateway => ServicesOf(gateway.Name))
+        .SelectMany(gateway => state.TerminatingLinks(gateway.Name).Links)
+        .Select(static link => link.Service)
         .ToHashSet(StringComparer.Ordinal);
 
     private IEnumerable<string> Members => state.MeshMembers.Select(static member => member.Service);
