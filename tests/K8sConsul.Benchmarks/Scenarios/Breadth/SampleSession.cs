@@ -51,6 +51,7 @@ internal sealed partial class SampleSession(AgentProcess server, Dictionary<stri
         "n" => repetition.ToString(CultureInfo.InvariantCulture),
         "odd" => repetition % 2 == 1 ? "true" : "false",
         "flapping" => repetition % 2 == 1 ? "critical" : "passing",
+        "key" => Convert.ToBase64String(SHA256.HashData(BitConverter.GetBytes(repetition))),
         "random" => Encoding.Latin1.GetString(RandomNumberGenerator.GetBytes(RandomBytes)),
         "random-base64" => Convert.ToBase64String(RandomNumberGenerator.GetBytes(RandomBytes)),
         string name => variables[name],

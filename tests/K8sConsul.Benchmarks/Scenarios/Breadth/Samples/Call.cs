@@ -3,8 +3,8 @@ namespace K8sConsul.Benchmarks.Scenarios.Breadth.Samples;
 /// <summary>A request, and what shows that it has succeeded.</summary>
 /// <remarks>
 /// Paths, bodies and tokens can contain variables in angle brackets. <c>n</c> is the number of the repetition, <c>odd</c> and
-/// <c>flapping</c> alternate with it, and <c>random</c> is 300 kB of random bytes. Others are predefined by the session, or have
-/// the value that an earlier call has <see cref="HttpCall.Keeps">kept</see>.
+/// <c>flapping</c> alternate with it, <c>key</c> is its gossip key, and <c>random</c> is 300 kB of random bytes. Others are predefined by
+/// the session, or have the value that an earlier call has <see cref="HttpCall.Keeps">kept</see>.
 /// </remarks>
 internal abstract record Call
 {

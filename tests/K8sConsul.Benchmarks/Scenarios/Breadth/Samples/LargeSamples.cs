@@ -9,7 +9,14 @@ internal static class LargeSamples
     /// <summary>Consul 1.8.7 accepts no more in one transaction.</summary>
     private const int MaxOperations = 64;
 
-    public static IEnumerable<SampleGroup> Groups => [ManySources, LargeNode, LargeValues, ManyInstances];
+    public static IEnumerable<SampleGroup> Groups =>
+    [
+        ManySources,
+        LargeNode("large-node-check", instancesPerService: 10),
+        LargeNode("large-node-services", instancesPerService: 1),
+        LargeValues,
+        ManyInstances,
+    ];
 
     private static HttpCall Save => Get("/v1/snapshot", string.Empty).Keep("snapshot", member: null);
 
@@ -22,18 +29,6 @@ internal static class LargeSamples
             new("sources-authorize", Authorize("caller-50", "db")) { Repetitions = 200 },
             new("sources-check", Get("/v1/connect/intentions/check?source=caller-50&destination=db", "true")),
             new("sources-create", Post("/v1/connect/intentions", Intention("new-<n>", "db"))),
-        ]);
-
-    private static SampleGroup LargeNode => new(
-        "a node with 5,000 instances",
-        Transactions(Enumerable.Range(1, 5000).Select(static i => SetService("large", i)).Prepend(SetNode("large"))),
-        [
-            new("large-node-check", Put("/v1/catalog/register", """
-                {"Node": "large", "Address": "10.3.0.1", "Check": {"CheckID": "disk", "Name": "disk", "Status": "<flapping>"}}
-                """))
-            {
-                Repetitions = 10,
-            },
         ]);
 
     private static SampleGroup LargeValues => new(
@@ -58,6 +53,18 @@ internal static class LargeSamples
             new("snapshot-restore-instances", Restore) { Repetitions = 3 },
         ]);
 
+    private static SampleGroup LargeNode(string row, int instancesPerService) => new(
+        $"a node with 5,000 instances, {instancesPerService} of each service",
+        Transactions(Enumerable.Range(1, 5000).Select(i => SetService("large", i, instancesPerService)).Prepend(SetNode("large"))),
+        [
+            new(row, Put("/v1/catalog/register", """
+                {"Node": "large", "Address": "10.3.0.1", "Check": {"CheckID": "disk", "Name": "disk", "Status": "<flapping>"}}
+                """))
+            {
+                Repetitions = 10,
+            },
+        ]);
+
     private static IEnumerable<HttpCall> Transactions(IEnumerable<string> operations) =>
         operations.Chunk(MaxOperations).Select(static chunk => Put("/v1/txn", $"[{string.Join(',', chunk)}]"));
 
@@ -65,9 +72,9 @@ internal static class LargeSamples
 
     private static string SetNode(string node) => $$"""{"Node": {"Verb": "set", "Node": {"Node": "{{node}}", "Address": "10.3.0.1"} } }""";
 
-    /// <summary>Ten instances belong to one service.</summary>
-    private static string SetService(string node, int i) => $$"""
-        {"Service": {"Verb": "set", "Node": "{{node}}", "Service": {"ID": "app-{{i}}", "Service": "app{{i / 10}}", "Port": {{i}} } } }
+    private static string SetService(string node, int i, int instancesPerService = 10) => $$"""
+        {"Service": {"Verb": "set", "Node": "{{node}}",
+          "Service": {"ID": "app-{{i}}", "Service": "app{{i / instancesPerService}}", "Port": {{i}} } } }
         """;
 
     private static string SetCheck(string node, int i) => $$"""

@@ -10,7 +10,7 @@ internal static class WriteSamples
     /// <summary>The key that the server starts with.</summary>
     public const string GossipKey = "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=";
 
-    private const string SpareKey = """{"Key": "WbL6oaTPom+7RG7Q/INbJWKy09OLar/Hf2SuOAdoQE4="}""";
+    private const string SpareKey = """{"Key": "<key>"}""";
 
     public static IEnumerable<Sample> All => [.. Keys, .. Catalog, .. Mesh, .. Acls, .. Agent, .. Cluster];
 
@@ -118,6 +118,8 @@ internal static class WriteSamples
         new("agent-join", Put("/v1/agent/join/<gossip-address>")) { Repetitions = 20 },
     ];
 
+    private static HttpCall InstallKey => Post("/v1/operator/keyring", SpareKey);
+
     private static IEnumerable<Sample> Cluster =>
     [
         new("event-fire", Put("/v1/event/fire/deploy", "v<n>")),
@@ -125,9 +127,9 @@ internal static class WriteSamples
         new("autopilot-configure", Put("/v1/operator/autopilot/configuration", """
             {"CleanupDeadServers": true, "LastContactThreshold": "200ms", "MaxTrailingLogs": 25<n>, "ServerStabilizationTime": "10s"}
             """)),
-        new("keyring-install", Post("/v1/operator/keyring", SpareKey)) { Repetitions = 10 },
-        new("keyring-use", Put("/v1/operator/keyring", $$"""{"Key": "{{GossipKey}}"}""")) { Repetitions = 10 },
-        new("keyring-remove", Delete("/v1/operator/keyring", SpareKey)) { Repetitions = 10 },
+        new("keyring-install", InstallKey) { Repetitions = 10 },
+        new("keyring-remove", Delete("/v1/operator/keyring", SpareKey)) { Repetitions = 10, Before = InstallKey },
+        new("keyring-use", Put("/v1/operator/keyring", SpareKey)) { Repetitions = 10, Before = InstallKey },
     ];
 
     private static string Query(string name) => $$$"""{"Name": "{{{name}}}", "Service": {"Service": "web", "OnlyPassing": true}}""";
