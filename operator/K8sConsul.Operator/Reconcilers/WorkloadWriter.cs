@@ -1,3 +1,4 @@
+using System.Net;
 using k8s;
 using k8s.Models;
 using K8sConsul.Controllers.Api;
@@ -54,6 +55,11 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
             await successors.RequireAsync(context, successor, mayBeCached: true, cancellationToken);
         }
 
+        if (rollout is { Progress.Reach: Reach.None } && workload.Live is not null && workload.HashOf(wanted) != workload.Hash)
+        {
+            await ValidateAsync(workload.Build(wanted, workload.TemplateOf(wanted), rollout: null), cancellationToken);
+        }
+
         DesiredObject<T> built = workload.Build(wanted, workload.TemplateOf(wanted), rollout);
         string mounted = configuration.Content.Name();
         await objects.PruneAsync(layout, workload.ConfigMaps, mounted, built.Typed.Metadata, workload.Live?.Metadata, cancellationToken);
@@ -88,6 +94,21 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         await objects.RemoveForeignProbesAsync(built, live, workload.TemplateOf, cancellationToken);
         await objects.SetAsync(layout, built, isWanted: true, cancellationToken);
         return await api.Cache.GetAsync(workload.Resource, layout.Namespace, workload.Name, cancellationToken);
+    }
+
+    /// <summary>A change is at first only stored in annotations, where the API server would not find an invalid template.</summary>
+    /// <remarks>The dry run creates the workload, because an apply would merge the template with the fields of other managers.</remarks>
+    private async Task ValidateAsync<T>(DesiredObject<T> changed, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        try
+        {
+            await api.CreateAsync(changed.Resource, (T)changed.Content, cancellationToken, dryRun: true);
+        }
+        catch (KubeApiException refused) when (refused.IsConflict || refused.Code == HttpStatusCode.Forbidden)
+        {
+            // The name and the quota of workloads are checked after the validation.
+        }
     }
 
     /// <summary>Whether this write leads to the stop of a pod. The trial may be long past.</summary>

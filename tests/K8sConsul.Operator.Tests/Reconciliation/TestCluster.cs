@@ -153,8 +153,12 @@ internal sealed class TestCluster : IDisposable
         await ListAsync(KubeResources.Events),
         found => found.Type == "Warning" && found.Reason == reason && found.Message.Contains(text, StringComparison.Ordinal));
 
-    public async Task<V1PodTemplateSpec> ServerTemplateAsync() =>
-        (await GetAsync(KubeResources.StatefulSets, Name + "-server")).Spec.Template;
+    /// <summary>The template that all servers are to get. During a rollout, the StatefulSet may have the proven one instead.</summary>
+    public async Task<V1PodTemplateSpec> ServerTemplateAsync()
+    {
+        V1StatefulSet servers = await GetAsync(KubeResources.StatefulSets, Name + "-server");
+        return StoredRollout.Of(servers.Metadata)?.Next ?? servers.Spec.Template;
+    }
 
     public async Task<string> SecretEntryAsync(string name, string entry) =>
         Encoding.UTF8.GetString((await GetAsync(KubeResources.Secrets, name)).Data[entry]);

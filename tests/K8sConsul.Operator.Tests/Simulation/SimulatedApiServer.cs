@@ -130,6 +130,11 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
 
         if (parts.Length == plural + 1)
         {
+            if (uri.Query.Contains("dryRun", StringComparison.Ordinal))
+            {
+                return (HttpStatusCode.Created, body.ToJsonString());
+            }
+
             return request.Method == HttpMethod.Post ? Create(path, body) : List(uri);
         }
 
