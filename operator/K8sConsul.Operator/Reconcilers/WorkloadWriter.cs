@@ -105,10 +105,16 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         {
             await api.CreateAsync(changed.Resource, (T)changed.Content, cancellationToken, dryRun: true);
         }
-        catch (KubeApiException refused) when (refused.IsConflict || refused.Code == HttpStatusCode.Forbidden)
+        catch (KubeApiException refused) when (IsOnlyOfCreation(refused))
         {
-            // The name and the quota of workloads are checked after the validation.
+            // The write that follows is judged as an update.
         }
+
+        // The name is taken, or a quota or a policy refuses new workloads. The validation comes before those checks.
+        static bool IsOnlyOfCreation(KubeApiException refused) =>
+            refused.Code is HttpStatusCode.Conflict or HttpStatusCode.Forbidden or HttpStatusCode.BadRequest
+            || (refused.Code == HttpStatusCode.UnprocessableEntity
+                && !refused.ServerMessage.Contains(" is invalid: ", StringComparison.Ordinal));
     }
 
     /// <summary>Whether this write leads to the stop of a pod. The trial may be long past.</summary>

@@ -78,6 +78,9 @@ public sealed class SpecChangeTests
         cluster.Entity.Spec = original;
         await cluster.ReplaceAsync(ConsulCluster.Resource, cluster.Entity);
         await cluster.SettleAsync();
+
+        // The write that ends a rollout causes one more round, which deletes the ConfigMap of the former template.
+        await cluster.ReconcileAsync();
         Assert.Equal(initial, TestCluster.WithoutHashes(await ObjectsAsync(cluster)));
     }
 

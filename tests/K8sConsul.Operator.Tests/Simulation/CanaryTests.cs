@@ -137,6 +137,20 @@ public sealed class CanaryTests
         Assert.Equal(3, world.ServerPods.Count(static pod => pod.Works));
     }
 
+    [Theory]
+    [InlineData("statefulsets.apps consul-server is forbidden: ValidatingAdmissionPolicy 'freeze' denied request", "v2")]
+    [InlineData("StatefulSet.apps consul-server is invalid: spec.template: Invalid value", "v1")]
+    public async Task An_invalid_change_is_refused_at_once_but_a_policy_for_new_workloads_stops_none(string refusal, string image)
+    {
+        await using World world = await StartAsync();
+        world.Api.CreationRefusal = refusal;
+
+        world.Change("image: v2");
+        await RunAsync(world, minutes: 10);
+
+        Assert.All(world.Pods, pod => Assert.Equal(image, pod.Container.Image));
+    }
+
     [Fact]
     public async Task No_agent_stops_for_a_change_that_is_set_back_to_a_refused_template()
     {

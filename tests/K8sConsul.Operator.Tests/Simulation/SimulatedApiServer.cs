@@ -34,6 +34,9 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
     /// <summary>The client has the role of release 2.4, which may neither create nor evict pods.</summary>
     public bool HasOldRole { get; set; }
 
+    /// <summary>Why a dry run cannot create a workload, or null.</summary>
+    public string? CreationRefusal { get; set; }
+
     /// <summary>Called when a client's write has had its effect.</summary>
     public Action OnWrite { get; set; } = static () => { };
 
@@ -132,7 +135,9 @@ internal sealed class SimulatedApiServer(TimeProvider time) : HttpMessageHandler
         {
             if (uri.Query.Contains("dryRun", StringComparison.Ordinal))
             {
-                return (HttpStatusCode.Created, body.ToJsonString());
+                return CreationRefusal is { } refusal
+                    ? Refusal(HttpStatusCode.UnprocessableEntity, refusal)
+                    : (HttpStatusCode.Created, body.ToJsonString());
             }
 
             return request.Method == HttpMethod.Post ? Create(path, body) : List(uri);
