@@ -32,6 +32,9 @@ internal sealed class TestMachine : IAsyncDisposable
 
     public string Folder { get; }
 
+    /// <summary>The words before the command line of each process.</summary>
+    public string[] Launcher { get; set; } = [];
+
     public string ConfigFolder => Path.Combine(Folder, "config");
 
     public string DataDirectory => Path.Combine(Folder, "data");
@@ -87,8 +90,8 @@ internal sealed class TestMachine : IAsyncDisposable
 
     public async Task<(int ExitCode, string Output)> TryRunProcessAsync(string command, params string[] arguments)
     {
-        await using var process =
-            new BackgroundProcess(AgentProcess.Program, ["cluster", command, $"-config-dir={ConfigFolder}", .. arguments]);
+        string[] line = [.. Launcher, AgentProcess.Program, "cluster", command, $"-config-dir={ConfigFolder}", .. arguments];
+        await using var process = new BackgroundProcess(line[0], line[1..]);
 
         // The command has its own limit of five minutes.
         await Eventually.TrueAsync($"{command} ends", () => Task.FromResult(process.HasExited), () => process.Log, 6 * Eventually.Timeout);
@@ -99,8 +102,8 @@ internal sealed class TestMachine : IAsyncDisposable
     /// <param name="user">Also the group. Null for that of the test.</param>
     public async Task StartProcessAsync(int? user = null)
     {
-        string[] launcher = user is null ? [] : ["setpriv", $"--reuid={user}", $"--regid={user}", "--clear-groups"];
-        string[] command = [.. launcher, AgentProcess.Program, "agent", $"-config-dir={ConfigFolder}"];
+        string[] asUser = user is null ? [] : ["setpriv", $"--reuid={user}", $"--regid={user}", "--clear-groups"];
+        string[] command = [.. Launcher, .. asUser, AgentProcess.Program, "agent", $"-config-dir={ConfigFolder}"];
         _process = new BackgroundProcess(command[0], command[1..]);
 
         // This process must keep its user, so it reads the data directory with its own rights.

@@ -42,6 +42,25 @@ public sealed class ImageTests
         Assert.Contains("dc2", await containers.ExecuteAsync("one", "consul members"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task One_container_creates_a_secure_cluster_and_another_joins_it_and_stays_a_member()
+    {
+        await using var containers = new Containers();
+        await containers.StartAsync("s1", "-e CONSUL_CLUSTER_INIT=1 -e 'CONSUL_CLUSTER_OPTIONS=-node=s1 -servers=1'", "agent");
+        await containers.PrintsAsync($"docker exec {containers.Name("s1")} consul info 2>&1 || true", "Permission denied");
+        string root = (await containers.ExecuteAsync("s1", "jq -r .ManagementToken /consul/data/secrets.json")).Trim();
+        await containers.PrintsAsync($"docker exec {containers.Name("s1")} consul kv put -token={root} a stored", "Success!");
+        string token = (await containers.ExecuteAsync("s1", $"consul cluster token create -token={root}")).Trim();
+        string volume = $"-v '{containers.Folder}/c1:/consul/data'";
+
+        await containers.StartAsync("c1", $"{volume} -e CONSUL_CLUSTER_JOIN={token} -e CONSUL_CLUSTER_OPTIONS=-node=c1", "agent");
+        await containers.PrintsAsync($"docker exec {containers.Name("c1")} consul kv get -token={root} a", "stored");
+        await containers.RunAsync($"docker stop {containers.Name("c1")}");
+        await containers.StartAsync("successor", volume, "agent");
+
+        await containers.PrintsAsync($"docker exec {containers.Name("successor")} consul kv get -token={root} a", "stored");
+    }
+
     /// <summary>A folder for nothing but reading, as ConfigMaps are, keeps its owner.</summary>
     [Fact]
     public async Task Configuration_may_be_mounted_to_be_read_only()
