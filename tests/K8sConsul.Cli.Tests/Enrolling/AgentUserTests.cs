@@ -149,6 +149,17 @@ public sealed class AgentUserTests : IAsyncLifetime
         Assert.Throws<IOException>(() => ForeignEntry.FindOn(Of("loop")));
     }
 
+    [Fact]
+    public void A_sticky_folder_protects_only_the_entries_of_root_in_it_also_behind_a_link()
+    {
+        RequireRoot();
+        FileModes.Set(_server.ConfigFolder, (UnixFileMode)0b1_111_111_111);
+        string link = Directory.CreateSymbolicLink(Path.Combine(_server.Folder, "link"), "config").FullName;
+
+        Assert.Equal(_server.ConfigFolder, ForeignEntry.FindSharedOn(link));
+        Assert.Null(ForeignEntry.FindSharedOn(Directory.CreateDirectory(Path.Combine(link, "own")).FullName));
+    }
+
     private static void RequireRoot()
     {
         if (!Environment.IsPrivilegedProcess)

@@ -90,6 +90,20 @@ public sealed class DebianPackageTests
     }
 
     [Fact]
+    public async Task A_cluster_is_created_on_a_new_disk_but_not_among_files_of_root()
+    {
+        Testbed.Program("systemd-nspawn");
+        await using var machines = new Machines();
+        await machines.StartAsync("one");
+        await machines.RunAsync("one", "dpkg -i k8s-consul_*.deb && mkdir -p /var/lib/k8s-consul/{lost+found,copied}");
+
+        Assert.Contains("must belong to it", (await machines.TryAsync("one", "consul cluster init -servers=1")).Error);
+        await machines.RunAsync("one", "rmdir /var/lib/k8s-consul/copied && consul cluster init -servers=1");
+
+        await machines.PrintsAsync("one", "curl -s localhost:8500/v1/status/leader", "\"10.0.0.1:8300\"");
+    }
+
+    [Fact]
     public async Task A_reload_replaces_a_gateway_and_a_failed_one_leaves_it_running()
     {
         const string Unit = "k8s-consul-proxy@edge";

@@ -62,7 +62,7 @@ internal sealed class AgentAccount
             return;
         }
 
-        string path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(configFolder));
+        string path = Path.GetFullPath(configFolder);
         if (ForeignEntry.FindOn(path) is { } entry)
         {
             throw new CommandFailedException(
@@ -106,7 +106,7 @@ internal sealed class AgentAccount
         {
             // systemd gives the agent the content only if the folder itself has another owner.
             CreatePrivateFolder(dataDirectory);
-            if (!Directory.EnumerateFileSystemEntries(dataDirectory).Any())
+            if (Directory.EnumerateFileSystemEntries(dataDirectory).All(static entry => Path.GetFileName(entry) == "lost+found"))
             {
                 FileOwner.Change(dataDirectory, agent.User, agent.Group);
             }

@@ -18,13 +18,15 @@ public sealed record ForeignEntry(string Path, int User, int Group)
     /// <param name="path">A full path of a folder, for which <see cref="FindOn"/> finds nothing.</param>
     public static string? FindSharedOn(string path)
     {
-        foreach (ForeignEntry entry in EntriesOn(path).Where(static entry => new FileInfo(entry.Path).LinkTarget is null))
+        ForeignEntry[] folders = [.. EntriesOn(path).Where(static entry => new FileInfo(entry.Path).LinkTarget is null)];
+        string? resolved = Directory.Exists(path) ? folders.LastOrDefault()?.Path : null;
+        foreach (ForeignEntry entry in folders)
         {
             UnixFileMode mode = FileModes.Of(entry.Path);
             bool isWritable = mode.HasFlag(UnixFileMode.OtherWrite) || (mode.HasFlag(UnixFileMode.GroupWrite) && entry.Group != Root);
 
             // In a folder such as /tmp, others can add entries, but cannot replace those of root.
-            bool protectsPath = mode.HasFlag(UnixFileMode.StickyBit) && entry.Path != path;
+            bool protectsPath = mode.HasFlag(UnixFileMode.StickyBit) && entry.Path != resolved;
             if (isWritable && !protectsPath)
             {
                 return entry.Path;
