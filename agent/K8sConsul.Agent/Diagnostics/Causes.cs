@@ -289,13 +289,13 @@ internal static class Causes
         && (effect.Error == ErrorKind.ExpiredCertificate || (effect.Kind == JobKinds.TlsFiles.Name && IsAtSameNodes(cause, effect)))
         && effect.Part is not ("mesh" or "gateways" or "peerings");
 
-    /// <summary>The servers close the connections of such an agent without saying why.</summary>
+    /// <summary>The servers close the connections of such an agent without saying why. To a server, the others then seem silent.</summary>
     private static bool OwnCertificate(Problem cause, Problem effect) =>
         (cause is { Part: "certificates", IsRootCause: true }
             || (Is(cause, JobKinds.TlsFiles.Name) && cause.Error == ErrorKind.Certificate))
         && Is(effect, "no-leader", "no-server", "server-silent", JobKinds.Rpc.Name)
         && effect.Error is not (ErrorKind.Refused or ErrorKind.Timeout)
-        && IsAtSameNodes(cause, effect);
+        && (IsAtSameNodes(cause, effect) || effect is { Kind: "server-silent", Error: ErrorKind.Closed });
 
     private static bool BlockedDisk(Problem cause, Problem effect)
     {

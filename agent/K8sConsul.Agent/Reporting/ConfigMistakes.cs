@@ -1,3 +1,4 @@
+using System.Net;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Outcomes;
@@ -13,6 +14,7 @@ internal sealed class ConfigMistakes(Func<RuntimeConfig> config)
     {
         jobs.Probe(JobKinds.DuplicateServiceId, () => Judge().DuplicateId);
         jobs.Probe(JobKinds.NoApiPort, () => Judge().NoApi);
+        jobs.Probe(JobKinds.LoopbackService, () => Judge().Loopback);
     }
 
     /// <summary>A definition that is only repeated replaces nothing.</summary>
@@ -30,6 +32,25 @@ internal sealed class ConfigMistakes(Func<RuntimeConfig> config)
         return null;
     }
 
+    /// <summary>A service behind a proxy is meant to be out of reach, but the proxy is not.</summary>
+    /// <param name="node">If that is a loopback address too, all callers are on this machine.</param>
+    internal static string? FindLoopbackAddress(IReadOnlyList<ServiceDefinition> services, IPAddress node)
+    {
+        if (IPAddress.IsLoopback(node))
+        {
+            return null;
+        }
+
+        HashSet<string?> proxied = new(services.Select(static one => one.Record.Proxy?.DestinationServiceName), StringComparer.Ordinal);
+        ServiceDefinition? local = services.Where(service => !proxied.Contains(service.Name))
+            .Select(static service => Sidecars.Preview(service) ?? service)
+            .FirstOrDefault(static service => IsLoopback(service.Record.Address));
+        return local is null ? null : $"{local.Id} has the address {local.Record.Address}";
+
+        static bool IsLoopback(string address) => address.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+            || (IPAddress.TryParse(address, out IPAddress? parsed) && IPAddress.IsLoopback(parsed));
+    }
+
     private static string? FindMissingApi(RuntimeConfig config)
     {
         bool hasProxy = config.ServiceDefinitions.Any(static service => service.Sidecar is not null || service.Record.Kind.Length > 0);
@@ -42,12 +63,13 @@ internal sealed class ConfigMistakes(Func<RuntimeConfig> config)
         RuntimeConfig current = config();
         if (_last is not { } last || !ReferenceEquals(last.Config, current))
         {
-            last = new Verdict(current, FindDuplicateId(current.ServiceDefinitions), FindMissingApi(current));
+            string? loopback = FindLoopbackAddress(current.ServiceDefinitions, current.Addresses.AdvertiseLan);
+            last = new Verdict(current, FindDuplicateId(current.ServiceDefinitions), FindMissingApi(current), loopback);
             _last = last;
         }
 
         return last;
     }
 
-    private sealed record Verdict(RuntimeConfig Config, string? DuplicateId, string? NoApi);
+    private sealed record Verdict(RuntimeConfig Config, string? DuplicateId, string? NoApi, string? Loopback);
 }

@@ -3,6 +3,7 @@ using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Overview;
+using K8sConsul.Server.Settings;
 using K8sConsul.Server.Timelines;
 
 namespace K8sConsul.Agent.Tests.Diagnostics;
@@ -78,6 +79,27 @@ public sealed partial class CausesTests
     [InlineData("sync@a=Invalid service address", "server-silent sync")]
     public void A_lost_server_explains_the_requests_that_have_met_it(string findings, string expected) =>
         Assert.Equal(expected, Shape(WithLost(MemberProbes.Refused, client: null, findings)));
+
+    [Theory]
+    [InlineData("lost the connection to the server at s3:8300: connection closed", "certificate-expiry(server-silent)")]
+    [InlineData("dial tcp s3:8300: connect: connection refused", "certificate-expiry server-silent")]
+    public void A_server_with_an_expired_certificate_does_not_blame_those_that_hang_up(string error, string expected)
+    {
+        DateTimeOffset end = DateTimeOffset.UnixEpoch.AddHours(-1);
+        var expired = new CertificateValidity(CertificateValidity.AgentCertificate, "s2.pem", end.AddYears(-1), end);
+        var cluster = new ClusterOverview
+        {
+            Servers =
+            [
+                new() { Name = "s1", Role = "leader", IsVoter = true },
+                new() { Name = "s2", Role = "follower", IsVoter = true, IsHealthy = true, Certificates = [expired] },
+                new() { Name = "s3", IsVoter = true, Error = error },
+            ],
+            Members = [new("s3", Status: "alive")],
+        };
+
+        Assert.Equal(expected, Shape(Seen("") with { Cluster = new(cluster) }));
+    }
 
     [Fact]
     public void A_server_whom_the_leader_answers_has_not_lost_the_quorum()

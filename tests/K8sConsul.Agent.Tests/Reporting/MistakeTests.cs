@@ -1,3 +1,4 @@
+using System.Net;
 using K8sConsul.Acl;
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Reporting;
@@ -23,6 +24,23 @@ public sealed class MistakeTests
         ];
 
         Assert.Equal(error, ConfigMistakes.FindDuplicateId(services));
+    }
+
+    [Theory]
+    [InlineData("10.0.0.5", "127.0.0.1", null, "api has the address 127.0.0.1")]
+    [InlineData("10.0.0.5", "localhost", null, "api has the address localhost")]
+    [InlineData("10.0.0.5", "::1", "", "api-sidecar-proxy has the address ::1")]
+    [InlineData("10.0.0.5", "127.0.0.1", "10.0.0.5", null)]
+    [InlineData("10.0.0.5", "", null, null)]
+    [InlineData("127.0.0.1", "127.0.0.1", null, null)]
+    public void An_address_that_no_other_machine_reaches_is_reported(string node, string address, string? ofSidecar, string? error)
+    {
+        var service = new ServiceDefinition(new ServiceRecord { Node = "", Id = "", Service = "api", Address = address, Port = 80 })
+        {
+            Sidecar = ofSidecar is null ? null : new(new ServiceRecord { Node = "", Id = "", Service = "", Address = ofSidecar }),
+        };
+
+        Assert.Equal(error, ConfigMistakes.FindLoopbackAddress([service], IPAddress.Parse(node)));
     }
 
     [Theory]

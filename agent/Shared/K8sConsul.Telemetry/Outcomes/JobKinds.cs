@@ -589,6 +589,13 @@ public static class JobKinds
         "Set ports.http or ports.https in that agent's configuration, restart it, and start its proxies.")
     { IsLasting = true, IsMinor = true };
 
+    public static readonly JobKind LoopbackService = new(
+        "loopback-service",
+        "services",
+        "A service is registered with a loopback address, which callers on other machines cannot reach.",
+        "If it has such callers, remove the address from its definition, so that the node's is used, and run \"consul reload\" there.")
+    { IsLasting = true, IsMinor = true };
+
     public static readonly JobKind UnknownPrimary = new(
         "unknown-primary",
         "replication",
@@ -631,7 +638,7 @@ public static class JobKinds
         JwtKeys, Inbound, Delivery, Upstream, Ejection, Handshake, AccessLog, RegistratorSilent, RegistratorSource, Registration,
         ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, ServerSpread, GatewayApiRule, GossipUdp, WanJoin,
         DuplicateServiceId, NoApiPort, UnknownPrimary, OpenAnonymousToken, RefusedAgent, RefusedRequests, EmptyLookups,
-        JoinTokenExpiry,
+        JoinTokenExpiry, LoopbackService,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =
