@@ -92,7 +92,10 @@ internal sealed class Invariants(World world)
         world.Require(!isKnown || BadTemplates.RefusalOf(template.Spec) is null, $"{pod.Name} is stopped for a pod that is refused");
 
         string revision = SimulatedPod.RevisionOf(template);
-        if (pod is { IsServer: true, Container.Image: not BadTemplates.LeakingImage }
+
+        // If a user has restarted all servers with a bad image, that is the one to fall back to until its successor is proven.
+        bool fallsBack = world.HadMistake && world.Cluster.Spec.Image != BadTemplates.LeakingImage;
+        if (pod is { IsServer: true, Container.Image: not BadTemplates.LeakingImage } && !fallsBack
             && template.Spec.Containers[0].Image == BadTemplates.LeakingImage)
         {
             bool isFirst = !world.ServerPods.Any(
