@@ -48,6 +48,16 @@ public sealed class AgentObservationTests
     }
 
     [Theory]
+    [InlineData(0, false)]
+    [InlineData(3, true)]
+    public void A_restart_stays_a_crash_when_the_kubelet_has_forgotten_its_cause(int restarts, bool isCrash)
+    {
+        V1Pod pod = PodOf("a", $"containerStatuses: [{{name: consul, restartCount: {restarts}, lastState: {{}} }}]");
+
+        Assert.Equal(isCrash, PodTrouble.CrashedContainerOf(pod) is not null);
+    }
+
+    [Theory]
     [InlineData("spec: {}", false)]
     [InlineData("spec: {unschedulable: true}", true)]
     [InlineData("spec: {taints: [{key: ToBeDeletedByClusterAutoscaler, effect: NoSchedule}]}", true)]

@@ -60,7 +60,9 @@ internal static class PodTrouble
             return null;
         }
 
-        return pod.Status?.ContainerStatuses?.Where(container => EndOf(container) is not null && !EndedWithNode(pod, container))
+        // The kubelet's garbage collection can remove the record of the last end, but not the count of restarts.
+        return pod.Status?.ContainerStatuses?
+            .Where(container => (EndOf(container) is not null || container.RestartCount > 0) && !EndedWithNode(pod, container))
             .MinBy(static container => container.Name != PodParts.AgentContainer);
     }
 
