@@ -141,9 +141,11 @@ internal sealed class SnapshotJobs(KubeApi api, EventRecorder events, string ima
 
         bool isDisrupted = pod is null or { Metadata.DeletionTimestamp: not null }
             || pod.Status?.Conditions?.Any(static condition => condition is { Type: "DisruptionTarget", Status: "True" }) == true;
-        return new JobProgress(SnapshotPhase.Failed, output ?? $"the Job failed: {state?.Terminated?.Reason ?? end?.Message}", [])
+        bool isInterrupted = isDisrupted && end?.Reason != "DeadlineExceeded";
+        string? cause = isInterrupted ? "its pod was evicted or deleted" : state?.Terminated?.Reason ?? end?.Message;
+        return new JobProgress(SnapshotPhase.Failed, output ?? $"the Job failed: {cause}", [])
         {
-            IsInterrupted = isDisrupted && end?.Reason != "DeadlineExceeded",
+            IsInterrupted = isInterrupted,
             IsJobRunning = isJobRunning,
         };
     }
