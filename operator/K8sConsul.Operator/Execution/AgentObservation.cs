@@ -50,9 +50,10 @@ internal static class AgentObservation
     }
 
     /// <summary>As Kubernetes computes it: a percentage of the nodes is rounded up.</summary>
+    /// <returns>Zero if a user has chosen the strategy <c>OnDelete</c>. The operator's own pause does not count.</returns>
     public static int MaxUnavailableOf(V1DaemonSet agents)
     {
-        if (agents.Spec.UpdateStrategy?.Type == "OnDelete")
+        if (agents.Spec.UpdateStrategy?.Type == "OnDelete" && StoredRollout.Of(agents.Metadata) is not { Progress.IsPaused: true })
         {
             return 0;
         }

@@ -19,6 +19,9 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
 
     public ConfigMaps ConfigMaps => new(Name, new[] { Template, Rollout?.Proven }.OfType<V1PodTemplateSpec>(), Pods);
 
+    /// <summary>Whether Kubernetes stops the outdated pods, and not the operator.</summary>
+    public virtual bool IsRolledByKubernetes => false;
+
     /// <summary>What the pods have, if the operator has deleted the workload to create it again.</summary>
     protected virtual SavedTemplate? Saved => null;
 
@@ -162,6 +165,8 @@ internal sealed record ServerWorkload(ClusterState State) : Workload<V1StatefulS
 internal sealed record AgentWorkload(ClusterState State)
     : Workload<V1DaemonSet>(KubeResources.DaemonSets, State.Layout.AgentsName, State.Agents, State.StoredAgentRollout, State.AgentPods)
 {
+    public override bool IsRolledByKubernetes => Live is { } live && AgentObservation.MaxUnavailableOf(live) > 0;
+
     public override V1PodTemplateSpec TemplateOf(V1DaemonSet workload) => workload.Spec.Template;
 
     public override string HashOf(V1DaemonSet workload) => FittedResources.TemplateHashOf(workload.Metadata);

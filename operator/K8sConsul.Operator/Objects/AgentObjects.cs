@@ -40,12 +40,18 @@ public static class AgentObjects
     {
         bool hasCanary = rollout is { Reach: Reach.One };
         IntOrString? pace = hasCanary ? 1 : layout.Cluster.Spec.Agents.MaxUnavailable;
+        V1DaemonSetUpdateStrategy? strategy = pace is null ? null : new() { RollingUpdate = new() { MaxUnavailable = pace } };
+        if (rollout is { IsPaused: true })
+        {
+            strategy = new V1DaemonSetUpdateStrategy { Type = "OnDelete", RollingUpdate = strategy?.RollingUpdate };
+        }
+
         return new V1DaemonSetSpec
         {
             Selector = existing?.Spec.Selector ?? new V1LabelSelector { MatchLabels = layout.SelectorLabels("client") },
             Template = template,
             MinReadySeconds = hasCanary ? rollout!.MinReadySeconds : null,
-            UpdateStrategy = pace is null ? null : new() { RollingUpdate = new V1RollingUpdateDaemonSet { MaxUnavailable = pace } },
+            UpdateStrategy = strategy,
         };
     }
 

@@ -57,7 +57,7 @@ internal sealed class AgentReconciler(ObjectApplier objects, WorkloadWriter writ
     /// <summary>How the rollout of a new template begins. Null: it has no canary.</summary>
     private static Rollout? FirstOf(ReconcileContext context)
     {
-        bool isRolled = context.State.Agents is { } live && AgentObservation.MaxUnavailableOf(live) > 0;
+        bool isRolled = new AgentWorkload(context.State).IsRolledByKubernetes;
         return isRolled && !context.IsNew && context.Wanted.CanaryPeriod > TimeSpan.Zero ? new Rollout() : null;
     }
 

@@ -32,12 +32,15 @@ internal sealed class SuccessorCheck(KubeApi api, TimeProvider time)
     private readonly RecentMap<string, (KubeApiException? Refusal, long At)> _verdicts =
         new(TimeSpan.FromMinutes(1), time, StringComparer.Ordinal);
 
+    public static string Describe(string refusal) =>
+        $"no pod is stopped, because its successor would be refused: {refusal}. Remove that obstacle, or set the change back";
+
     /// <exception cref="ReconcileException">The successor would be refused.</exception>
     public async Task RequireAsync(ReconcileContext context, Successor successor, bool mayBeCached, CancellationToken cancellationToken)
     {
         if (await RefusalAsync(context, successor, mayBeCached, cancellationToken) is { } refusal)
         {
-            throw new ReconcileException(Reason, $"no pod is stopped, because its successor would be refused: {refusal}");
+            throw new ReconcileException(Reason, Describe(refusal));
         }
     }
 

@@ -60,6 +60,11 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
             await ValidateAsync(workload.Build(wanted, workload.TemplateOf(wanted), rollout: null), cancellationToken);
         }
 
+        if (rollout is not null)
+        {
+            rollout = rollout with { Progress = await PauseIfRefusedAsync(context, workload, rollout, cancellationToken) };
+        }
+
         DesiredObject<T> built = workload.Build(wanted, workload.TemplateOf(wanted), rollout);
         string mounted = configuration.Content.Name();
         await objects.PruneAsync(layout, workload.ConfigMaps, mounted, built.Typed.Metadata, workload.Live?.Metadata, cancellationToken);
@@ -75,10 +80,18 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         ReconcileContext context, Workload<T> workload, Rollout? progress, CancellationToken cancellationToken)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        if (workload is not { Rollout: { } stored, Live: { Metadata.DeletionTimestamp: null } live }
-            || (progress is not null && StoredRollout.TextOf(progress) == StoredRollout.TextOf(stored.Progress)))
+        if (workload is not { Rollout: { } stored, Live: { Metadata.DeletionTimestamp: null } live })
         {
             return workload.Live;
+        }
+
+        if (progress is not null)
+        {
+            progress = await PauseIfRefusedAsync(context, workload, stored with { Progress = progress }, cancellationToken);
+            if (StoredRollout.TextOf(progress) == StoredRollout.TextOf(stored.Progress))
+            {
+                return live;
+            }
         }
 
         ClusterLayout layout = context.Layout;
@@ -94,6 +107,26 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         await objects.RemoveForeignProbesAsync(built, live, workload.TemplateOf, cancellationToken);
         await objects.SetAsync(layout, built, isWanted: true, cancellationToken);
         return await api.Cache.GetAsync(workload.Resource, layout.Namespace, workload.Name, cancellationToken);
+    }
+
+    /// <summary>A refusal can begin during a rollout, and Kubernetes would go on stopping pods for successors that never come.</summary>
+    private async Task<Rollout> PauseIfRefusedAsync<T>(
+        ReconcileContext context, Workload<T> workload, StoredRollout rollout, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        if (rollout.Progress.Reach == Reach.None || !workload.IsRolledByKubernetes)
+        {
+            return rollout.Progress;
+        }
+
+        var successor = Successor.Of(workload, rollout.Next, context.Layout.Namespace);
+        string? refusal = await successors.RefusalAsync(context, successor, mayBeCached: true, cancellationToken);
+        if (refusal is not null)
+        {
+            context.Failures.Add(new Problem(SuccessorCheck.Reason, SuccessorCheck.Describe(refusal)));
+        }
+
+        return rollout.Progress with { IsPaused = refusal is not null };
     }
 
     /// <summary>A change is at first only stored in annotations, where the API server would not find an invalid template.</summary>

@@ -28,6 +28,7 @@ public sealed partial class KubernetesTests
         await TimeAsync("a cordoned node leaves the Services and returns", AssertCordonedNodeLeavesServicesAsync);
         await ChangeSpecAsync("rollout: {canarySeconds: 40}");
         await TimeAsync("an agent fails late, and is taken back", AssertAgentIsTakenBackAsync);
+        await TimeAsync("a refusal pauses the agents", AssertRefusalPausesAgentsAsync);
         await TimeAsync("a server fails late, and another is evicted", AssertEvictedServerLacksChangeAsync);
         await ChangeSpecAsync("rollout: {canarySeconds: 5}");
         await TimeAsync("a server below the partition is evicted", AssertPartitionOutlastsEvictionAsync);
@@ -98,6 +99,28 @@ public sealed partial class KubernetesTests
         await ChangeSpecAsync("agents: {labels: null, podTemplate: null}");
         await _cluster.RunAsync(Ready);
         Assert.Single(before.Except((await _cluster.RunAsync(MemberUids)).Split(' ')));
+    }
+
+    private async Task AssertRefusalPausesAgentsAsync()
+    {
+        const string CreateClass = "kubectl create priorityclass agents --value=1";
+        const string Strategy = "kubectl get daemonset consul-client -o jsonpath={.spec.updateStrategy.type}";
+        const string Classes = "kubectl get pods -l hasDNS -o jsonpath={.items[*].spec.priorityClassName}";
+        await _cluster.RunAsync(CreateClass);
+        await ChangeSpecAsync("agents: {priorityClassName: agents}");
+        await _cluster.PrintsAsync(Classes, "^agents$");
+
+        await _cluster.RunAsync("kubectl delete priorityclass agents");
+        await AssertDegradedAsync("PodRefused", "no PriorityClass");
+        await _cluster.PrintsAsync(Strategy, "^OnDelete$");
+
+        await _cluster.RunAsync(CreateClass);
+        await _cluster.PrintsAsync(Classes, "^agents agents agents$");
+        Assert.Equal("RollingUpdate", await _cluster.RunAsync(Strategy));
+        await ChangeSpecAsync("rollout: {canarySeconds: 0}, agents: {priorityClassName: null}");
+        await _cluster.RunAsync(Ready);
+        await _cluster.RunAsync("kubectl delete priorityclass agents");
+        await ChangeSpecAsync("rollout: {canarySeconds: 40}");
     }
 
     private async Task AssertEvictedServerLacksChangeAsync()

@@ -151,6 +151,27 @@ public sealed class CanaryTests
         Assert.All(world.Pods, pod => Assert.Equal(image, pod.Container.Image));
     }
 
+    [Theory]
+    [InlineData("agents: {labels: {a: b}}")]
+    [InlineData("agents: {labels: {a: b}, maxUnavailable: 2}")]
+    [InlineData("logLevel: debug")]
+    public async Task A_refusal_that_begins_during_the_agents_rollout_pauses_it(string change)
+    {
+        await using World world = await StartAsync();
+        SimulatedPod[] before = [.. world.AgentPods];
+        world.Change(change);
+        await world.RunUntilAsync(() => world.AgentPods.Except(before).Any(static agent => agent.Works));
+
+        world.Policy = "pods are frozen";
+        await RunAsync(world, minutes: 5);
+
+        AssertDegraded(world, "PodRefused", "pods are frozen");
+        Assert.Equal((3, 1), (world.AgentPods.Count(static agent => agent.Works), world.AgentPods.Except(before).Count()));
+        world.Policy = null;
+        await SettleAsync(world);
+        Assert.Empty(world.AgentPods.Intersect(before));
+    }
+
     [Fact]
     public async Task No_agent_stops_for_a_change_that_is_set_back_to_a_refused_template()
     {
