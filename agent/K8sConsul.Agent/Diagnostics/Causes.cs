@@ -295,7 +295,7 @@ internal static class Causes
             || (Is(cause, JobKinds.TlsFiles.Name) && cause.Error == ErrorKind.Certificate))
         && Is(effect, "no-leader", "no-server", "server-silent", JobKinds.Rpc.Name)
         && effect.Error is not (ErrorKind.Refused or ErrorKind.Timeout)
-        && (IsAtSameNodes(cause, effect) || effect is { Kind: "server-silent", Error: ErrorKind.Closed });
+        && (IsAtSameNodes(cause, effect) || (cause.IsRootCause && effect is { Kind: "server-silent", Error: ErrorKind.Closed }));
 
     private static bool BlockedDisk(Problem cause, Problem effect)
     {
