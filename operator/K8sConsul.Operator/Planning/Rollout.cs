@@ -43,7 +43,7 @@ public sealed record Rollout
     /// <summary>Of agents: the DaemonSet's <c>minReadySeconds</c>, which keeps Kubernetes from going on after the canary.</summary>
     public int MinReadySeconds { get; set; }
 
-    /// <summary>Of agents: the API server refuses pods with the change, so the DaemonSet is kept from stopping any.</summary>
+    /// <summary>Of agents: the API server refuses the DaemonSet's present template, so it is kept from stopping any pod.</summary>
     public bool IsPaused { get; set; }
 
     /// <summary>Of agents: where the one of <see cref="Failure"/> ran, or null.</summary>

@@ -79,7 +79,7 @@ public static class RolloutPlan
         {
             Progress = progress,
             Obstacle = progress is { Reach: Reach.None, Failure: null } ? AgentCanary.Obstacle(observed) : null,
-            IsEstablished = works && !isHeld && progress is not { Reach: Reach.One },
+            IsEstablished = works && !isHeld && progress is not ({ Reach: Reach.One } or { IsPaused: true }),
             HoldsOnlyServer = isRolling && maxUnavailable > 0 && !mayNeedServer,
         };
     }

@@ -80,6 +80,11 @@ internal sealed class SuccessorCheck(KubeApi api, TimeProvider time)
     public async Task<string?> RefusalOfAnotherAsync(V1Pod pod, CancellationToken cancellationToken) =>
         await DryRunAsync(pod, mayBeCached: true, cancellationToken) is { LacksPermission: false } refused ? TextOf(refused) : null;
 
+    /// <summary>A webhook that must be asked refuses every pod while it is out of reach.</summary>
+    private static bool IsRefusal(KubeApiException refused) =>
+        refused.Code is HttpStatusCode.BadRequest or HttpStatusCode.Forbidden or HttpStatusCode.UnprocessableEntity
+        || refused.ServerMessage.Contains("failed calling webhook", StringComparison.Ordinal);
+
     private static bool IsOfQuota(KubeApiException refused) =>
         refused.ServerMessage.Contains("exceeded quota: ", StringComparison.Ordinal)
         || refused.ServerMessage.Contains("status unknown for quota: ", StringComparison.Ordinal);
@@ -104,8 +109,7 @@ internal sealed class SuccessorCheck(KubeApi api, TimeProvider time)
         {
             // The name is checked after the admission, and belongs to the present pod.
         }
-        catch (KubeApiException refused)
-            when (refused.Code is HttpStatusCode.BadRequest or HttpStatusCode.Forbidden or HttpStatusCode.UnprocessableEntity)
+        catch (KubeApiException refused) when (IsRefusal(refused))
         {
             refusal = refused;
         }

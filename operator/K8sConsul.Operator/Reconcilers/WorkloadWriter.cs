@@ -114,14 +114,16 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         ReconcileContext context, Workload<T> workload, StoredRollout rollout, CancellationToken cancellationToken)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        if (rollout.Progress.Reach == Reach.None || !workload.IsRolledByKubernetes)
+        if (!workload.IsRolledByKubernetes)
         {
             return rollout.Progress;
         }
 
-        var successor = Successor.Of(workload, rollout.Next, context.Layout.Namespace);
+        var successor = Successor.Of(workload, rollout.Offered, context.Layout.Namespace);
         string? refusal = await successors.RefusalAsync(context, successor, mayBeCached: true, cancellationToken);
-        if (refusal is not null)
+
+        // A refusal of the proven template is no obstacle to the change, which may well be its remedy.
+        if (refusal is not null && rollout.Progress.Reach != Reach.None)
         {
             context.Failures.Add(new Problem(SuccessorCheck.Reason, SuccessorCheck.Describe(refusal)));
         }

@@ -1,6 +1,7 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Objects;
 using static K8sConsul.Operator.Tests.Simulation.Script;
 
 namespace K8sConsul.Operator.Tests.Simulation;
@@ -170,6 +171,40 @@ public sealed class CanaryTests
         world.Policy = null;
         await SettleAsync(world);
         Assert.Empty(world.AgentPods.Intersect(before));
+    }
+
+    [Fact]
+    public async Task A_paused_change_is_not_the_one_to_fall_back_to()
+    {
+        await using World world = await StartAsync();
+        SimulatedPod[] before = [.. world.AgentPods];
+        world.Change("agents: {labels: {a: refused}}");
+        await world.RunUntilAsync(() => world.AgentPods.Except(before).Any(static agent => agent.Works));
+        world.Policy = "pods are frozen";
+        await RunAsync(world, minutes: 3);
+
+        world.Change("agents: {labels: {a: corrected}}, rollout: {trial: false}");
+        await world.RunUntilAsync(() => Stored().Next.Metadata.Labels["a"] == "corrected");
+
+        Assert.DoesNotContain("a", Stored().Proven.Metadata.Labels.Keys);
+
+        StoredRollout Stored() => StoredRollout.Of(world.Api.Find(KubeResources.DaemonSets, World.Agents)!.Metadata)!;
+    }
+
+    [Fact]
+    public async Task A_failing_agent_is_not_stopped_for_a_proven_template_that_is_refused()
+    {
+        await using World world = await StartAsync();
+        world.Change(LateAgents);
+        await world.RunUntilAsync(() => world.AgentPods.Any(static agent => agent is { Works: true, LateFailure: not null }));
+
+        world.Policy = "pods are frozen";
+        await RunAsync(world, minutes: 3);
+
+        Assert.Equal(3, world.AgentPods.Count(static agent => agent.DeletedAt is null));
+        world.Policy = null;
+        await RunAsync(world, minutes: 3);
+        Assert.All(world.AgentPods, static agent => Assert.True(agent is { Works: true, LateFailure: null }));
     }
 
     [Fact]
