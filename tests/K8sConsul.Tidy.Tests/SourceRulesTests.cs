@@ -17,6 +17,7 @@ public sealed partial class SourceRulesTests
         "agent/K8sConsul.Cli/Commands/Cni/RunCommand.cs",
         "agent/K8sConsul.Cli/Commands/Cni/WaitCommand.cs",
         "agent/K8sConsul.Cli/Commands/Debugging/DebugCommand.cs",
+        "agent/K8sConsul.Cli/Commands/Cluster/ClusterRemoveCommand.cs",
         "agent/K8sConsul.Cli/Commands/Cluster/EnrolmentCommand.cs",
         "agent/K8sConsul.Cli/Commands/Development/DevCommand.cs",
         "agent/K8sConsul.Cli/Commands/Kv/Sync/SyncCommand.Attempts.cs",
