@@ -15,10 +15,8 @@ internal sealed class CaState
     /// <summary>The longest TTL of a client agent's certificate.</summary>
     public static readonly TimeSpan AgentTtlMax = TimeSpan.FromHours(72);
 
-    private readonly X509Certificate2Collection _roots;
-    private readonly X509Certificate2Collection _intermediates;
-
-    public CaState(CaRecords records, ulong index = 0, int restores = 0)
+    /// <param name="previous">Lends its <see cref="Signer"/> if the key is the same. Opening one takes milliseconds.</param>
+    public CaState(CaRecords records, ulong index = 0, int restores = 0, CaState? previous = null)
     {
         (Records, Index, Restores) = (records, index, restores);
         Settings = CaSettings.ReadStored(records.Configuration?.Config ?? string.Empty);
@@ -35,7 +33,11 @@ internal sealed class CaState
             UsesVault = config.Provider == CaSettings.VaultProvider;
             if (Key is not null)
             {
-                Signer = config.Provider == CaSettings.BuiltInProvider ? CaSigner.TryOpen(Key, ClusterId) : null;
+                if (config.Provider == CaSettings.BuiltInProvider)
+                {
+                    Signer = previous?.FindSigner(Key, ClusterId) ?? CaSigner.TryOpen(Key, ClusterId);
+                }
+
                 X509Certificate2? signing = UsesVault && Key.VaultIssuerId is not null
                     ? CaCertificates.Parse(Key.IntermediateCertificate).FirstOrDefault()
                     : Signer?.Certificate;
@@ -54,8 +56,6 @@ internal sealed class CaState
             });
         IEnumerable<CaRootRecord> stored = records.Roots.Select(MeshRoots.WithoutParents);
         Roots = [.. stored.Concat(agentOnly).DistinctBy(static root => root.Id, StringComparer.Ordinal)];
-        _roots = CaCertificates.Parse(Roots.Select(static root => root.RootCert));
-        _intermediates = CaCertificates.Parse(Roots.SelectMany(static root => root.IntermediateCerts));
     }
 
     public CaRecords Records { get; }
@@ -98,6 +98,11 @@ internal sealed class CaState
 
     public CaSigner? AgentOnlySigner { get; }
 
+    private X509Certificate2Collection RootCertificates => field ??= CaCertificates.Parse(Roots.Select(static root => root.RootCert));
+
+    private X509Certificate2Collection IntermediateCertificates =>
+        field ??= CaCertificates.Parse(Roots.SelectMany(static root => root.IntermediateCerts));
+
     public LeafProfile AgentLeaf(CertificateSigningRequest request, string trustDomain)
     {
         var id = SpiffeId.ForAgent(trustDomain, request.Datacenter, request.Node);
@@ -127,13 +132,25 @@ internal sealed class CaState
     public bool TrustsAgent(X509Certificate2 certificate, string datacenter, DateTimeOffset now) =>
         CaCertificates.IdentitiesOf(certificate) is [{ Kind: SpiffeKind.Agent } id]
         && id.Datacenter == datacenter
-        && CaCertificates.Verify(certificate, _intermediates, _roots, now);
+        && CaCertificates.Verify(certificate, IntermediateCertificates, RootCertificates, now);
 
     /// <summary>The copies of the root that its predecessors have signed.</summary>
     public static IEnumerable<string> CrossSignedOf(CaRootRecord root)
     {
+        if (root.IntermediateCerts.Count == 0)
+        {
+            return [];
+        }
+
         string? subject = CaCertificates.Parse(root.RootCert).FirstOrDefault()?.Subject;
         return root.IntermediateCerts.Where(pem => CaCertificates.Parse(pem).Any(copy => copy.Subject == subject));
+    }
+
+    private CaSigner? FindSigner(AgentCaRecord key, string clusterId)
+    {
+        bool isSame = Key is { } own
+            && (own.Key, own.Certificate, own.IntermediateCertificate) == (key.Key, key.Certificate, key.IntermediateCertificate);
+        return isSame && ClusterId == clusterId ? Signer : null;
     }
 
     private static string ClusterIdOf(AgentCaRecord agentOnly) => agentOnly.Id[AgentCaRecord.OwnPrefix.Length..];

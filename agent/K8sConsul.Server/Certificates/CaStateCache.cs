@@ -21,7 +21,7 @@ internal sealed class CaStateCache(StateStore store)
 
         if (ca is null || (ca.Index, ca.Restores) != (state.CaIndex(), state.Restores))
         {
-            _last = ca = new CaState(state.Ca(), state.CaIndex(), state.Restores);
+            _last = ca = new CaState(state.Ca(), state.CaIndex(), state.Restores, previous: ca);
         }
 
         return ca;

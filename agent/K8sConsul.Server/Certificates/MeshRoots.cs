@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using K8sConsul.Contracts.Client;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Server.Certificates;
@@ -12,7 +13,8 @@ internal static class MeshRoots
     /// </remarks>
     public static CaRootRecord WithoutParents(CaRootRecord root)
     {
-        if (CaCertificates.Parse(root.RootCert) is not [var own, ..])
+        bool isAlone = root.IntermediateCerts.Count == 0 && !HasSeveralBlocks(root.RootCert);
+        if (isAlone || CaCertificates.Parse(root.RootCert) is not [var own, ..])
         {
             return root;
         }
@@ -25,7 +27,8 @@ internal static class MeshRoots
     }
 
     /// <summary>The first certificate of a chain. A text with a single certificate is returned unchanged.</summary>
-    public static string FirstOf(string pem) => CaCertificates.Parse(pem) is [var first, _, ..] ? PemOf([first]) : pem;
+    public static string FirstOf(string pem) =>
+        HasSeveralBlocks(pem) && CaCertificates.Parse(pem) is [var first, _, ..] ? PemOf([first]) : pem;
 
     /// <summary>Whether another CA has issued the root. Proxies before release 2.2 cannot use such a root.</summary>
     public static bool HasParent(CaRootRecord root)
@@ -43,6 +46,9 @@ internal static class MeshRoots
     /// <summary>Whether both certificates have the same name and key, so that each verifies what the other has signed.</summary>
     public static bool AreSameCa(X509Certificate2 left, X509Certificate2 right) =>
         left.Subject == right.Subject && left.GetPublicKey().AsSpan().SequenceEqual(right.GetPublicKey());
+
+    /// <summary>Far cheaper than parsing the certificates.</summary>
+    private static bool HasSeveralBlocks(string pem) => new PemText(pem).Sections.Count > 1;
 
     /// <summary>Keeps the certificates that the root has issued, and its cross-signed copies.</summary>
     private static string Below(X509Certificate2 root, string pem)

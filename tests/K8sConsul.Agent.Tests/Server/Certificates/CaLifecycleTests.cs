@@ -72,6 +72,19 @@ public sealed class CaLifecycleTests : IDisposable
         Assert.Single(CaCertificates.Parse(await _dc1.LeafAsync()));
     }
 
+    [Fact]
+    public async Task A_new_configuration_keeps_the_open_key_unless_it_rotates()
+    {
+        await _dc1.LeafAsync();
+        CaState before = _dc1.State;
+        Assert.NotNull(before.Signer);
+        Assert.Same(before.Signer, new CaState(before.Records, previous: before).Signer);
+
+        await _dc1.ConfigureAsync(OtherKey);
+        CaSigner? rotated = new CaState(_dc1.State.Records, previous: before).Signer;
+        Assert.Equal(CaCertificates.Parse(_dc1.State.ActiveRoot!.RootCert)[0].RawData, rotated?.Certificate.RawData);
+    }
+
     [Theory]
     [InlineData("""{"LeafCertTTL":"1h"}""")]
     [InlineData(OtherKey)]
