@@ -90,6 +90,9 @@ internal sealed class AgentTokens : ISyncTokens
 
     public string Recovery => Of(AgentTokenKind.AgentRecovery);
 
+    /// <summary>Whether <see cref="Set"/> waits for the disk.</summary>
+    public bool ArePersisted => _file is not null;
+
     /// <summary>A token that changed in the files replaces one that the API has set, unless tokens are persisted.</summary>
     public void Reconfigure(AclConfig config)
     {

@@ -35,7 +35,15 @@ internal sealed class AgentTokenEndpoints(AgentTokens tokens, string nodeName, A
             _ => throw new ApiRefusedException(404, $"Token {GoText.Quote(request.Argument)} is unknown"),
         };
         string token = Decode(request);
-        await _disk.QueueAsync(() => tokens.Set(kind, token), cancellationToken).ConfigureAwait(false);
+        if (tokens.ArePersisted)
+        {
+            await _disk.QueueAsync(() => tokens.Set(kind, token), cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            tokens.Set(kind, token);
+        }
+
         onChanged();
         return ApiResponse.Empty();
     }
