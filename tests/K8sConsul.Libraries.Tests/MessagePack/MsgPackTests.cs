@@ -74,6 +74,13 @@ public sealed class MsgPackTests
         Assert.Equal(text, new MsgPackReader(Convert.FromHexString(hex)).ReadText());
     }
 
+    [Theory]
+    [InlineData("", "a0")]
+    [InlineData("aé", "a361c3a9")]
+    [InlineData("éééééééééééééééé", "da0020c3a9")]
+    public void The_length_of_a_short_text_is_in_bytes(string text, string start) =>
+        Assert.StartsWith(start, Hex(w => w.WriteText(text)), StringComparison.Ordinal);
+
     [Fact]
     public void Bin_is_refused_for_text_and_accepted_for_bytes()
     {

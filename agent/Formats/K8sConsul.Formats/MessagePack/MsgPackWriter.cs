@@ -122,13 +122,20 @@ public readonly ref struct MsgPackWriter(IBufferWriter<byte> output)
 
     public void WriteText(string value)
     {
-        int length = Encoding.UTF8.GetByteCount(value);
-        WriteRawHeader(length);
-        if (length == 0)
+        // Most texts are short and ASCII, so their length is known without a pass that counts the bytes.
+        if (value.Length < 32)
         {
-            return;
+            Span<byte> whole = _output.GetSpan(1 + value.Length);
+            if (Ascii.FromUtf16(value, whole[1..], out int written) == OperationStatus.Done)
+            {
+                whole[0] = (byte)(0xa0 | written);
+                _output.Advance(1 + written);
+                return;
+            }
         }
 
+        int length = Encoding.UTF8.GetByteCount(value);
+        WriteRawHeader(length);
         Span<byte> span = _output.GetSpan(length);
         Encoding.UTF8.GetBytes(value, span);
         _output.Advance(length);
