@@ -36,6 +36,8 @@ public sealed class SerializationTests
     [InlineData("{'Kind':'service-resolver','ConnectTimeout':'x'}", "time: invalid duration")]
     [InlineData("{'Kind':'service-splitter','Splits':{'Weight':'NaN'}}", "cannot parse")]
     [InlineData("{'Kind':'ingress-gateway','Listeners':{'Port':4294967297}}", "out of range")]
+    [InlineData("{'Kind':'service-router','Routes':[{'Destination':{'NumRetries':'x'}}]}", "parse 'Routes[0].Destination.NumRetries'")]
+    [InlineData("{'Kind':'mesh','ModifyIndex':-1}", "cannot parse 'ModifyIndex' as uint")]
     [InlineData("{'Kind':'mesh','Name':'a','name':'b'}", "more than once")]
     [InlineData("{'Kind':'mesh','Namespace':'team'}", "Enterprise")]
     [InlineData("{'Kind':'mesh','Name':1e999}", "out of range")]

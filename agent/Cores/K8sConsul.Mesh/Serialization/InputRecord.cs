@@ -37,7 +37,7 @@ public sealed class InputRecord
             TryTake(alias, out member);
         }
 
-        return new InputValue(member.Value, member.Value is null ? name : _prefix + name, _errors);
+        return new InputValue(member.Value, name, _errors, _prefix);
     }
 
     internal T Decode<T>()

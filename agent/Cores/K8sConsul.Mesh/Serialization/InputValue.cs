@@ -13,12 +13,22 @@ namespace K8sConsul.Mesh.Serialization;
 public readonly struct InputValue
 {
     private readonly object? _value;
-    private readonly string _path;
+    private readonly string _prefix;
+    private readonly string _name;
     private readonly DecodeErrors _errors;
 
-    internal InputValue(object? value, string path, DecodeErrors errors) => (_value, _path, _errors) = (value, path, errors);
+    internal InputValue(object? value, string name, DecodeErrors errors, string prefix = "")
+    {
+        _value = value;
+        _prefix = prefix;
+        _name = name;
+        _errors = errors;
+    }
 
     public InputValue? Optional => _value is null ? null : this;
+
+    /// <summary>Only errors and nested values need it.</summary>
+    private string Path => _prefix + _name;
 
     private string GoType => _value switch
     {
@@ -46,9 +56,9 @@ public readonly struct InputValue
         return _errors.IsStrict ? Number<int>("int") : int.CreateSaturating(AsInt64());
     }
 
-    public long AsInt64() => Number<long>("int");
+    public long AsInt64() => _value is long number ? number : Number<long>("int");
 
-    public ulong AsUInt64() => Number<ulong>("uint");
+    public ulong AsUInt64() => _value is long number and >= 0 ? (ulong)number : Number<ulong>("uint");
 
     public double AsDouble() => Number<double>("float");
 
@@ -63,7 +73,7 @@ public readonly struct InputValue
         }
         else if (!GoDuration.TryParse(text, out duration, out string error))
         {
-            _errors.BadValue($"error decoding '{_path}': {error}");
+            _errors.BadValue($"error decoding '{Path}': {error}");
         }
 
         return TimeSpan.FromTicks(Math.Clamp(duration.ToTimeSpan().Ticks, -TicksMax, TicksMax));
@@ -71,6 +81,11 @@ public readonly struct InputValue
 
     public DateTimeOffset AsDateTimeOffset()
     {
+        if (_value is byte[] bytes && GoTimestamp.TryDecode(bytes, out DateTimeOffset stored))
+        {
+            return stored;
+        }
+
         string text = Scalar("time.Time");
         return GoTimestamp.TryDecode(_value as byte[] ?? Encoding.UTF8.GetBytes(text), out DateTimeOffset time)
             || GoTimestamp.TryParse(text, out time)
@@ -93,7 +108,7 @@ public readonly struct InputValue
         var list = new T[items.Count];
         for (int i = 0; i < list.Length; i++)
         {
-            list[i] = decode(new InputValue(items[i], $"{_path}[{i}]", _errors));
+            list[i] = decode(new InputValue(items[i], $"{_prefix}{_name}[{i}]", _errors));
         }
 
         return list;
@@ -111,13 +126,13 @@ public readonly struct InputValue
         var map = new SortedDictionary<string, T>(StringComparer.Ordinal);
         foreach ((string key, object? value) in Members())
         {
-            map[key] = decode(new InputValue(value, $"{_path}[{key.AsSpan(0, Math.Min(key.Length, ShownKeyLengthMax))}]", _errors));
+            map[key] = decode(new InputValue(value, $"{Path}[{key.AsSpan(0, Math.Min(key.Length, ShownKeyLengthMax))}]", _errors));
         }
 
         return map;
     }
 
-    internal InputRecord Record() => new(Members(), _path, _errors);
+    internal InputRecord Record() => new(Members(), Path, _errors);
 
     private IEnumerable<KeyValuePair<string, object?>> Members()
     {
@@ -130,7 +145,7 @@ public readonly struct InputValue
             case IReadOnlyList<object?> blocks when blocks.All(static block => block is IReadOnlyDictionary<string, object?>):
                 return blocks.SelectMany(static block => (IReadOnlyDictionary<string, object?>)block!);
             default:
-                _errors.BadValue($"'{_path}' expected a map, got '{GoType}'");
+                _errors.BadValue($"'{Path}' expected a map, got '{GoType}'");
                 return [];
         }
     }
@@ -148,7 +163,7 @@ public readonly struct InputValue
         };
         if (text is null)
         {
-            _errors.BadValue($"'{_path}' expected type '{expected}', got unconvertible type '{GoType}'");
+            _errors.BadValue($"'{Path}' expected type '{expected}', got unconvertible type '{GoType}'");
         }
 
         return text ?? string.Empty;
@@ -166,7 +181,7 @@ public readonly struct InputValue
     private T Unparsable<T>(string expected, string text)
         where T : struct
     {
-        _errors.BadValue($"cannot parse '{_path}' as {expected}: {GoText.Quote(text)} is invalid or out of range");
+        _errors.BadValue($"cannot parse '{Path}' as {expected}: {GoText.Quote(text)} is invalid or out of range");
         return default;
     }
 }
