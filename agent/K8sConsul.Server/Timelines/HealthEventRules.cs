@@ -89,26 +89,38 @@ internal static partial class HealthEventRules
     /// <summary>Of the checks whose status has changed, the one that explains most; null if there is none.</summary>
     private static CheckChange? MainChangeOf(IReadOnlyList<CheckRecord> before, IReadOnlyList<CheckRecord> after)
     {
-        var former = new OrderedDictionary<string, CheckRecord>(StringComparer.OrdinalIgnoreCase);
-        foreach (CheckRecord check in before.Where(IsFailing))
+        OrderedDictionary<string, CheckRecord>? former = null;
+        foreach (CheckRecord check in before)
         {
-            former[check.CheckId] = check;
-        }
-
-        List<CheckChange> changes = [];
-        foreach (CheckRecord check in after)
-        {
-            string from = former.Remove(check.CheckId, out CheckRecord? failed) ? failed.Status : CheckStatus.Passing;
-            string to = IsFailing(check) ? check.Status : CheckStatus.Passing;
-            if (from != to)
+            if (IsFailing(check))
             {
-                changes.Add(new CheckChange(check, from, to));
+                former ??= new(StringComparer.OrdinalIgnoreCase);
+                former[check.CheckId] = check;
             }
         }
 
-        changes.AddRange(former.Values.Select(static check => new CheckChange(check, check.Status, To: null)));
-        return changes.MinBy(RankOf);
+        CheckChange? main = null;
+        foreach (CheckRecord check in after)
+        {
+            string from = former is not null && former.Remove(check.CheckId, out CheckRecord? failed) ? failed.Status : CheckStatus.Passing;
+            string to = IsFailing(check) ? check.Status : CheckStatus.Passing;
+            if (from != to)
+            {
+                main = MainOf(main, new CheckChange(check, from, to));
+            }
+        }
+
+        for (int i = 0; i < former?.Count; i++)
+        {
+            CheckRecord removed = former.GetAt(i).Value;
+            main = MainOf(main, new CheckChange(removed, removed.Status, To: null));
+        }
+
+        return main;
     }
+
+    private static CheckChange MainOf(CheckChange? earlier, CheckChange later) =>
+        earlier is not null && RankOf(earlier) <= RankOf(later) ? earlier : later;
 
     private static int RankOf(CheckChange change) => change switch
     {
@@ -233,6 +245,12 @@ internal static partial class HealthEventRules
     /// <summary>Cuts between two characters.</summary>
     private static string Cut(string text)
     {
+        const int BytesPerCharMax = 3;
+        if (text.Length <= TextBytesMax / BytesPerCharMax)
+        {
+            return text;
+        }
+
         Span<byte> bytes = stackalloc byte[TextBytesMax];
         Utf8.FromUtf16(text, bytes, out int length, out _);
         return text[..length];

@@ -1,3 +1,4 @@
+using K8sConsul.State.Radix;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.State.Transactions;
@@ -150,14 +151,17 @@ internal sealed partial class StateTransaction
                 return null;
             }
 
-            List<CheckRecord> checks = [.. _nodeChecks];
-            foreach (CheckRecord check in tables.Prefix(Schema.ChecksByService, TableKey.Under(node, id)))
-            {
-                checks.Add(check);
-            }
+            RadixRange<CheckRecord> own = tables.Prefix(Schema.ChecksByService, TableKey.Under(node, id));
+            CheckRecord[] checks = own.IsEmpty ? _nodeChecks : [.. _nodeChecks, .. own];
+            return new HealthRecord(_host, service, BelongingTo(service, checks));
+        }
 
-            checks.RemoveAll(check => !ServiceCheckTally.Belongs(check, service));
-            return new HealthRecord(_host, service, checks);
+        /// <returns>Nearly always the same array.</returns>
+        private static CheckRecord[] BelongingTo(ServiceRecord service, CheckRecord[] checks)
+        {
+            return Array.TrueForAll(checks, Belongs) ? checks : Array.FindAll(checks, Belongs);
+
+            bool Belongs(CheckRecord check) => ServiceCheckTally.Belongs(check, service);
         }
     }
 }
