@@ -30,7 +30,8 @@ internal sealed partial class ArchiveImport(ILogger<ArchiveImport> logger)
                 return [];
             }
 
-            scratch.SetLength(0);
+            // Both files are overwritten and then cut. Emptying them first would make the kernel allocate all their pages again.
+            scratch.Position = 0;
             IEnumerable<StateRecord> records = SnapshotImport.Convert(RecordStream.Split(Pieces(state, cancellationToken)), findings, used);
             foreach (ReadOnlyMemory<byte> piece in RecordStream.Join(header, TrialRestore.InBatches(header, records, findings)))
             {
@@ -42,9 +43,11 @@ internal sealed partial class ArchiveImport(ILogger<ArchiveImport> logger)
             throw ApiRefusedException.Failed($"failed to restore snapshot: {failure.Message}");
         }
 
-        state.SetLength(0);
+        scratch.SetLength(scratch.Position);
         scratch.Position = 0;
+        state.Position = 0;
         scratch.CopyTo(state);
+        state.SetLength(scratch.Length);
         List<string> warnings = [.. findings.All.Select(static finding => finding.Text)];
         if (findings.IsTruncated)
         {

@@ -178,7 +178,8 @@ internal sealed class SnapshotEndpoints(
     private async Task ReceiveAsync(Stream body, FileStream archive, CancellationToken cancellationToken)
     {
         byte[] buffer = new byte[64 * 1024];
-        while (await body.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and int count)
+        while (await body.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false)
+            is > 0 and int count)
         {
             await _disk.QueueAsync(() => archive.Write(buffer, 0, count), cancellationToken).ConfigureAwait(false);
         }
