@@ -169,7 +169,10 @@ internal sealed class Kubelets(World world)
         pod.Content.Status.StartTime ??= world.Now;
         pod.Content.Status.ContainerStatuses =
             [new() { Name = container.Name, Image = container.Image, State = state, RestartCount = Math.Max(0, pod.Starts - 1) }];
-        pod.Content.Status.ContainerStatuses[0].LastState = new V1ContainerState { Terminated = pod.LastEnd };
+
+        // A container that has restarted without a crash has lost its node's power, and the runtime has not seen its end.
+        V1ContainerStateTerminated? unseen = pod.Starts > 1 ? new() { ExitCode = 255, Reason = "Unknown" } : null;
+        pod.Content.Status.ContainerStatuses[0].LastState = new V1ContainerState { Terminated = pod.LastEnd ?? unseen };
         pod.SetCondition("ContainersReady", isTrue: false, world.Now, "ContainersNotReady");
         pod.SetCondition("Ready", isTrue: false, world.Now, "ContainersNotReady");
         world.Publish(pod);
