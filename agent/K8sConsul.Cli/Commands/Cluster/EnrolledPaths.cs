@@ -10,8 +10,8 @@ internal sealed record EnrolledPaths(string Folder)
     /// <summary>It sorts before the user's files, so these override it.</summary>
     public string Defaults => Path.Combine(Folder, "00-enrolled-defaults.hcl");
 
-    /// <summary>It is locked while a command runs.</summary>
-    public string Lock => Path.Combine(Folder, ".enrolling.lock");
+    /// <summary>It is locked while a command runs. The agent starts meanwhile, and would warn of it among its configuration.</summary>
+    public string Lock => Path.Combine(TlsFolder, "enrolling.lock");
 
     public string TlsFolder => Path.Combine(Folder, "tls");
 

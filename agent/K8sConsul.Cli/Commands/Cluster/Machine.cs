@@ -72,7 +72,7 @@ internal sealed class Machine
     /// <summary>Keeps other runs of <c>init</c> and <c>join</c> away until it is disposed, or the process ends.</summary>
     public FileStream Lock()
     {
-        Account.CreateConfigFolder(Paths.Folder);
+        CreateFolders(Paths);
         var options = new FileStreamOptions
         {
             Mode = FileMode.OpenOrCreate,
