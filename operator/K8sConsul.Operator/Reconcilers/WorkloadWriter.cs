@@ -85,22 +85,22 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
             return workload.Live;
         }
 
+        ClusterLayout layout = context.Layout;
         if (progress is not null)
         {
+            var successor = Successor.Of(workload, stored.Next, layout.Namespace);
+            if (ChoosesPod(workload, progress)
+                && await successors.RefusalAsync(context, successor, mayBeCached: true, cancellationToken) is not null)
+            {
+                // The status already says why the workload is not written.
+                progress = stored.Progress;
+            }
+
             progress = await PauseIfRefusedAsync(context, workload, stored with { Progress = progress }, cancellationToken);
             if (StoredRollout.TextOf(progress) == StoredRollout.TextOf(stored.Progress))
             {
                 return live;
             }
-        }
-
-        ClusterLayout layout = context.Layout;
-        var successor = Successor.Of(workload, stored.Next, layout.Namespace);
-        if (progress is not null && ChoosesPod(workload, progress)
-            && await successors.RefusalAsync(context, successor, mayBeCached: true, cancellationToken) is not null)
-        {
-            // The status already says why the workload is not written.
-            return live;
         }
 
         DesiredObject<T> built = workload.Build(live, stored.Next, progress is null ? null : stored with { Progress = progress });
@@ -121,14 +121,23 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
 
         var successor = Successor.Of(workload, rollout.Offered, context.Layout.Namespace);
         string? refusal = await successors.RefusalAsync(context, successor, mayBeCached: true, cancellationToken);
+        if (refusal is null)
+        {
+            return rollout.Progress with { IsPaused = false };
+        }
 
-        // A refusal of the proven template is no obstacle to the change, which may well be its remedy.
-        if (refusal is not null && rollout.Progress.Reach != Reach.None)
+        // Before a change begins, a refusal of the proven template is no obstacle. The change may well be its remedy.
+        if (rollout.Progress.Reach != Reach.None)
         {
             context.Failures.Add(new Problem(SuccessorCheck.Reason, SuccessorCheck.Describe(refusal)));
         }
+        else if (rollout.Progress.Failure is not null)
+        {
+            string text = $"no agent returns to the last proven template, because its pod would be refused: {refusal}";
+            context.Failures.Add(new Problem(SuccessorCheck.Reason, text));
+        }
 
-        return rollout.Progress with { IsPaused = refusal is not null };
+        return rollout.Progress with { IsPaused = true };
     }
 
     /// <summary>A change is at first only stored in annotations, where the API server would not find an invalid template.</summary>

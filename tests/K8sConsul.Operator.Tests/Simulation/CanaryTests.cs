@@ -191,8 +191,10 @@ public sealed class CanaryTests
         StoredRollout Stored() => StoredRollout.Of(world.Api.Find(KubeResources.DaemonSets, World.Agents)!.Metadata)!;
     }
 
-    [Fact]
-    public async Task A_failing_agent_is_not_stopped_for_a_proven_template_that_is_refused()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_failing_agent_is_not_stopped_for_a_proven_template_that_is_refused(bool setsBack)
     {
         await using World world = await StartAsync();
         world.Change(LateAgents);
@@ -200,7 +202,13 @@ public sealed class CanaryTests
 
         world.Policy = "pods are frozen";
         await RunAsync(world, minutes: 3);
+        if (setsBack)
+        {
+            world.Change("agents: {config: null}");
+            await RunAsync(world, minutes: 2);
+        }
 
+        AssertDegraded(world, "PodRefused", "pods are frozen");
         Assert.Equal(3, world.AgentPods.Count(static agent => agent.DeletedAt is null));
         world.Policy = null;
         await RunAsync(world, minutes: 3);
