@@ -31,6 +31,7 @@ public sealed class ErrorTextTests
         ("ErrorHints.cs", "Unexpected response code: "), // the texts of Go's client and of Go's flag parser, which scripts match
         ("FlagHint.cs", "flag provided but not defined: -"),
         ("SuccessorCheck.cs", "status unknown for quota: "), // Kubernetes' quota admission
+        ("SuccessorCheck.cs", "failed calling webhook"), // Kubernetes' webhook admission
         ("KvApi.cs", "true"), // the body of a successful write
     ];
 

@@ -47,7 +47,7 @@ public sealed class ImageTests
     {
         await using var containers = new Containers();
         await containers.StartAsync("s1", "-e CONSUL_CLUSTER_INIT=1 -e 'CONSUL_CLUSTER_OPTIONS=-node=s1 -servers=1'", "agent");
-        await containers.PrintsAsync($"docker exec {containers.Name("s1")} consul info 2>&1 || true", "Permission denied");
+        await containers.PrintsAsync($"! docker exec {containers.Name("s1")} consul info 2>&1", "Permission denied");
         string root = (await containers.ExecuteAsync("s1", "jq -r .ManagementToken /consul/data/secrets.json")).Trim();
         await containers.PrintsAsync($"docker exec {containers.Name("s1")} consul kv put -token={root} a stored", "Success!");
         string token = (await containers.ExecuteAsync("s1", $"consul cluster token create -token={root}")).Trim();
