@@ -167,12 +167,20 @@ public sealed class ClusterInitTests : IAsyncDisposable
     [Fact]
     public async Task A_second_run_is_refused_while_the_first_has_the_lock()
     {
-        await using (_server.Machine.Lock())
+        using (_server.Machine.Lock())
         {
             Refused("Another init or join may run", await _server.InitAsync());
         }
 
         Succeeded(await _server.InitAsync());
+    }
+
+    [Fact]
+    public async Task A_refused_run_leaves_no_folder_for_certificates()
+    {
+        Refused("cannot be the name of a node", await _server.InitAsync("-node=no/name"));
+
+        Assert.False(Directory.Exists(_server.Machine.Paths.TlsFolder));
     }
 
     [Fact]

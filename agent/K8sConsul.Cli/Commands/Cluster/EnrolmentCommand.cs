@@ -78,7 +78,7 @@ internal abstract class EnrolmentCommand : Command
         }
 
         // The machine is read again under the lock, because another run may have enrolled it meanwhile.
-        await using FileStream locked = new Machine(options, ConfigHost.System(), Terminal).Lock();
+        using EnrolmentLock locked = new Machine(options, ConfigHost.System(), Terminal).Lock();
         var machine = new Machine(options, ConfigHost.System(), Terminal);
         machine.RequireEnrollable();
         EnrolmentOutcome outcome = await EnrolAsync(machine, arguments, cancellationToken);

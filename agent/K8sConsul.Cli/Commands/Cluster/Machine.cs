@@ -70,24 +70,11 @@ internal sealed class Machine
     public string AgentCommand => string.Join(' ', ["consul agent", .. _options.ConfigFolders.Select(static one => $"-config-dir={one}")]);
 
     /// <summary>Keeps other runs of <c>init</c> and <c>join</c> away until it is disposed, or the process ends.</summary>
-    public FileStream Lock()
+    public EnrolmentLock Lock()
     {
+        bool isFolderNew = !Directory.Exists(Paths.TlsFolder);
         CreateFolders(Paths);
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.OpenOrCreate,
-            Access = FileAccess.Write,
-            Share = FileShare.None,
-            Options = FileOptions.DeleteOnClose,
-        };
-        try
-        {
-            return FileModes.Open(Paths.Lock, options, FileModes.OwnerOnly);
-        }
-        catch (IOException failure)
-        {
-            throw new CommandFailedException($"Cannot lock the configuration. Another init or join may run: {failure.Message}", failure);
-        }
+        return new EnrolmentLock(Paths.Lock, ownsFolder: isFolderNew);
     }
 
     /// <summary>Refuses an invalid or changed name, and a machine that belongs to a cluster without being enrolled.</summary>
