@@ -29,6 +29,17 @@ internal static class QuotaRoom
         return null;
     }
 
+    /// <summary>Whether a pod has the requests and limits that a template states. Admission may have added others.</summary>
+    public static bool HasSizeOf(V1PodSpec pod, V1PodSpec template)
+    {
+        IEnumerable<string> limits = template.Containers.SelectMany(static it => NamesOf("limits.", it.Resources?.Limits));
+        IEnumerable<string> requests = template.Containers.SelectMany(static it => NamesOf("requests.", it.Resources?.Requests));
+        return limits.Concat(requests).All(name => AmountOf(pod, name) == AmountOf(template, name));
+    }
+
+    private static IEnumerable<string> NamesOf(string prefix, IDictionary<string, ResourceQuantity>? amounts) =>
+        amounts?.Keys.Select(resource => prefix + resource) ?? [];
+
     /// <param name="name">As a quota has it. A name without a prefix means the requests.</param>
     private static decimal AmountOf(V1PodSpec pod, string name) =>
         name is "pods" or "count/pods" ? 1 : pod.Containers.Sum(container => AmountOf(container, name));

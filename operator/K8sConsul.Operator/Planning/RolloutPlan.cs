@@ -69,9 +69,9 @@ public static class RolloutPlan
     {
         Rollout? progress = AgentCanary.Next(observed, found);
 
-        // An agent that runs without becoming ready may need the new server, and a missing one may need its share of a quota.
+        // An agent that runs without becoming ready may need the new server, and a missing or refused one its share of a quota.
         bool mayNeedServer = found.Blamed.Any(static pod => pod.Trouble == AgentTrouble.NeverReady)
-            || observed.MissingFor >= ServerPlan.LostAfter || observed.AwaitsImage;
+            || observed.MissingFor >= ServerPlan.LostAfter || observed.AwaitsImage || progress is { IsPaused: true, Reach: Reach.All };
         bool isHeld = observed.Rollout is { Reach: Reach.None } || progress is { Reach: Reach.None };
         bool isRolling = !observed.IsCurrent || found.Starting > 0 || found.Outdated > 0 || isHeld;
         bool works = found.Ready - found.Blamed.Count(static pod => pod.IsReady) > found.Blamed.Count;

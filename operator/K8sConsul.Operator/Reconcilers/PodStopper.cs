@@ -27,7 +27,7 @@ internal sealed class PodStopper(KubeApi api, SuccessorCheck successors)
         V1Pod[] running = [.. pods.Where(static pod => pod.Metadata.DeletionTimestamp is null)];
         if (running.Length > 0)
         {
-            await RequireSuccessorAsync(context, ClusterReader.IsServer(running[0]), cancellationToken);
+            await RequireSuccessorAsync(context, ClusterReader.IsServer(running[0]), running, cancellationToken);
             await StopAsync(context, running, cancellationToken);
         }
     }
@@ -37,7 +37,7 @@ internal sealed class PodStopper(KubeApi api, SuccessorCheck successors)
     /// <exception cref="ReconcileException">The API server would refuse the server's next pod.</exception>
     public async Task<bool> RestartAsync(ReconcileContext context, V1Pod server, CancellationToken cancellationToken)
     {
-        await RequireSuccessorAsync(context, isServer: true, cancellationToken);
+        await RequireSuccessorAsync(context, isServer: true, [server], cancellationToken);
         ServersSpec spec = context.Cluster.Spec.Servers;
         if (ClusterReader.IsReady(server) && ServerObjects.NeedsDisruptionBudget(spec) && spec.MaxUnavailable != 0)
         {
@@ -58,10 +58,14 @@ internal sealed class PodStopper(KubeApi api, SuccessorCheck successors)
     }
 
     /// <exception cref="ReconcileException">The API server would refuse the pod that the workload creates next.</exception>
-    public Task RequireSuccessorAsync(ReconcileContext context, bool isServer, CancellationToken cancellationToken)
+    public async Task RequireSuccessorAsync(
+        ReconcileContext context, bool isServer, IReadOnlyList<V1Pod> stopping, CancellationToken cancellationToken)
     {
         Successor? successor = isServer ? Successor.Of(new ServerWorkload(context.State)) : Successor.Of(new AgentWorkload(context.State));
-        return successor is null ? Task.CompletedTask : successors.RequireAsync(context, successor, mayBeCached: false, cancellationToken);
+        if (successor is not null)
+        {
+            await successors.RequireAsync(context, successor.InPlaceOf(stopping), mayBeCached: false, cancellationToken);
+        }
     }
 
     /// <summary>The budget lists an evicted pod until that is being deleted, so in this order no eviction is missed.</summary>

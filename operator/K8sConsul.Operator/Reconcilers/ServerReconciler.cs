@@ -95,7 +95,8 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul, PodSt
     private async Task ReplaceAsync(ReconcileContext context, ReplaceServer replace, CancellationToken cancellationToken)
     {
         ClusterState state = context.State;
-        await pods.RequireSuccessorAsync(context, isServer: true, cancellationToken);
+        V1Pod[] stopping = [.. state.ServerPods.Where(pod => pod.Uid() == replace.PodUid)];
+        await pods.RequireSuccessorAsync(context, isServer: true, stopping, cancellationToken);
         if (replace.PeerId is not null)
         {
             await consul.RemovePeerAsync(AddressOf(state), replace.PeerId, cancellationToken);

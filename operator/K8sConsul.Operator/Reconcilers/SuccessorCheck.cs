@@ -19,6 +19,9 @@ internal sealed record Successor(V1Pod Pod, IReadOnlyList<V1Pod> Present)
     public static Successor? Of<T>(Workload<T> workload)
         where T : class, IKubernetesObject<V1ObjectMeta> =>
         workload.Live is { } live ? Of(workload, workload.TemplateOf(live), live.Namespace()) : null;
+
+    /// <summary>Names the pods that will stop, if any are known. Others may have grown already, and would free more of a quota.</summary>
+    public Successor InPlaceOf(IReadOnlyList<V1Pod> stopping) => stopping.Count > 0 ? this with { Present = stopping } : this;
 }
 
 /// <summary>Asks the API server, by a dry run, whether it would admit a pod.</summary>

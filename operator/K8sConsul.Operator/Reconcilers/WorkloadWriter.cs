@@ -119,7 +119,9 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
             return rollout.Progress;
         }
 
+        // The sizes tell which pods are left. Revisions cannot, because they are unknown just after each write of the workload.
         var successor = Successor.Of(workload, rollout.Offered, context.Layout.Namespace);
+        successor = successor.InPlaceOf([.. workload.Pods.Where(pod => !QuotaRoom.HasSizeOf(pod.Spec, successor.Pod.Spec))]);
         string? refusal = await successors.RefusalAsync(context, successor, mayBeCached: true, cancellationToken);
         if (refusal is null)
         {

@@ -1,7 +1,9 @@
 using k8s.Models;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Operator.Execution;
+using K8sConsul.Operator.Injection;
 using K8sConsul.Operator.Objects;
+using K8sConsul.Operator.Tests.Reconciliation;
 using static K8sConsul.Operator.Tests.Simulation.Script;
 
 namespace K8sConsul.Operator.Tests.Simulation;
@@ -171,6 +173,41 @@ public sealed class CanaryTests
         world.Policy = null;
         await SettleAsync(world);
         Assert.Empty(world.AgentPods.Intersect(before));
+    }
+
+    [Theory]
+    [InlineData("servers")]
+    [InlineData("agents")]
+    public async Task No_second_pod_stops_if_the_quota_had_room_only_for_the_first(string pods)
+    {
+        await using World world = await StartAsync($"{pods}: {{maxUnavailable: 1, resources: {{limits: {{memory: 512Mi}}}}}}");
+        SimulatedPod[] before = [.. world.Pods];
+        world.Change($"{pods}: {{resources: {{limits: {{memory: 1Gi}}}}}}");
+        await world.RunUntilAsync(() => world.ServerPods.Concat(world.AgentPods).Except(before).Any(static pod => pod.Works));
+
+        world.Jobs.IsBlocked = true;
+        const string Quota = "{metadata: {name: q}, spec: {hard: {limits.memory: 8Gi}}, status: {used: {limits.memory: 8000Mi}}}";
+        world.Api.Put(NamespacePolicies.Quotas, Yaml.To<V1ResourceQuota>(Quota));
+        await RunAsync(world, minutes: 5);
+
+        AssertDegraded(world, "PodRefused", "the ResourceQuota q");
+        Assert.Equal(5, world.Pods.Intersect(before).Count());
+    }
+
+    [Fact]
+    public async Task An_only_server_does_not_wait_for_agents_that_may_need_its_share_of_a_quota()
+    {
+        await using World world = await StartAsync("servers: {replicas: 1, resources: {limits: {memory: 1Gi}}}");
+        SimulatedPod[] before = [.. world.AgentPods];
+        world.Change("servers: {resources: {limits: {memory: 512Mi}}}, agents: {resources: {limits: {memory: 1Gi}}}");
+        await world.RunUntilAsync(() => world.AgentPods.Except(before).Any(static agent => agent.Works));
+
+        world.Jobs.IsBlocked = true;
+        const string Quota = "{metadata: {name: q}, spec: {hard: {limits.memory: 8Gi}}, status: {used: {limits.memory: 8Gi}}}";
+        world.Api.Put(NamespacePolicies.Quotas, Yaml.To<V1ResourceQuota>(Quota));
+        await RunAsync(world, minutes: 5);
+
+        Assert.Equal("512Mi", world.ServerPods.Single().Container.Resources.Limits["memory"].ToString());
     }
 
     [Fact]
