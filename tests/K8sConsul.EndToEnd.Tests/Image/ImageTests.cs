@@ -53,7 +53,7 @@ public sealed class ImageTests
         string token = (await containers.ExecuteAsync("s1", $"consul cluster token create -token={root}")).Trim();
         string volume = $"-v '{containers.Folder}/c1:/consul/data'";
 
-        await containers.StartAsync("c1", $"{volume} -e CONSUL_CLUSTER_JOIN={token} -e CONSUL_CLUSTER_OPTIONS=-node=c1", "agent");
+        await containers.StartAsync("c1", $"{volume} -e 'CONSUL_CLUSTER_JOIN={token}' -e CONSUL_CLUSTER_OPTIONS=-node=c1", "agent");
         await containers.PrintsAsync($"docker exec {containers.Name("c1")} consul kv get -token={root} a", "stored");
         await containers.RunAsync($"docker stop {containers.Name("c1")}");
         await containers.StartAsync("successor", volume, "agent");
