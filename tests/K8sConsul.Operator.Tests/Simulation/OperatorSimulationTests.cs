@@ -101,9 +101,10 @@ public sealed class OperatorSimulationTests
             ? text.Replace("\"k8sconsul.io/rollout\"", "\"hidden\"", StringComparison.Ordinal)
             : text;
 
-    /// <summary>Release 2.4 took a container that had exited with 0 for one that had never ended.</summary>
-    private static void HideExitsWithZero(World world) => world.Api.Distort = static text =>
-        text.Replace("\"terminated\":{\"exitCode\":0,\"finishedAt", "\"hidden\":{\"exitCode\":0,\"finishedAt", StringComparison.Ordinal);
+    /// <summary>Release 2.4 took a container that had exited with 0 for one that had never ended, and counted no restarts.</summary>
+    private static void HideExitsWithZero(World world) => world.Api.Distort = static text => text
+        .Replace("\"terminated\":{\"exitCode\":0,\"finishedAt", "\"hidden\":{\"exitCode\":0,\"finishedAt", StringComparison.Ordinal)
+        .Replace("\"restartCount\"", "\"hiddenCount\"", StringComparison.Ordinal);
 
     private static void HideDeletedClaims(World world) => world.Api.Distort = static text =>
         text.Contains("pvc-protection", StringComparison.Ordinal)
