@@ -23,13 +23,18 @@ public static class ErrorAdvice
         "Stop the agent, set \"encrypt\" to the cluster's key, delete serf/*.keyring in its data directory, and start it.";
 
     public const string ResetCopy = "Stop this agent, or it takes the other's place as soon as that one stops responding. If this machine "
-        + "is the copy, empty its data directory, and give it a node name and a node ID of its own. If it was only renamed, start it "
-        + "again after a minute.";
+        + "is the copy, empty its data directory, and give it a node name and a node ID of its own, and with ACLs an agent token. If it "
+        + "was only renamed, start it again after a minute.";
 
     /// <summary>Such an agent cannot verify the token of <c>consul reload</c> or <c>consul acl set-agent-token</c>.</summary>
     private const string ConfigureAgentToken =
         "The agent needs a valid agent token to get its certificate. Put one in acl.tokens.agent in its configuration, and send it SIGHUP "
         + "(\"systemctl reload k8s-consul\") or restart it. If it has one, read its log, and run \"consul status\" on a server.";
+
+    private const string ReplaceSharedToken =
+        "Create a token with \"consul acl token create -node-identity=NODE:DATACENTER -templated-policy=builtin/dns\". Put it in place of "
+        + "the old one everywhere in acl.tokens in that agent's configuration, and send the agent SIGHUP. If the agent has "
+        + "acl.enable_token_persistence, use \"consul acl set-agent-token\" for each of those tokens instead.";
 
     private const string CheckAgentCa =
         "The agent does not accept the server's certificate. Check that its ca_file has the CA that signed that certificate, and that the "
@@ -166,6 +171,11 @@ public static class ErrorAdvice
     /// <summary>The job says whose token it is, and the error what is wrong with it.</summary>
     private static string? ForDenial(string job, ErrorKind error, string text)
     {
+        if (ErrorKinds.SharesAgentToken(text))
+        {
+            return ReplaceSharedToken;
+        }
+
         string? use = null;
         if (error == ErrorKind.RegistrationDenied)
         {

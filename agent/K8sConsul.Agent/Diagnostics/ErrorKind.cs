@@ -92,6 +92,9 @@ public enum ErrorKind
     /// <summary>An agent connects from another address than the one that it advertises.</summary>
     OtherAddress,
 
+    /// <summary>A server is refused because it has the data of another cluster.</summary>
+    OtherCluster,
+
     /// <summary>DNS uses the anonymous token, which may not read what is asked for.</summary>
     NoDnsToken,
 

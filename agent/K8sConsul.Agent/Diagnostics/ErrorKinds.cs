@@ -12,6 +12,10 @@ public static class ErrorKinds
         ("No installed keys could decrypt", ErrorKind.WrongGossipKey),
         ("with this agent's ID", ErrorKind.NodeIdTaken),
         ("connects to the others from", ErrorKind.OtherAddress),
+        ("belongs to cluster ", ErrorKind.OtherCluster),
+        ("is not a member of the receiver's cluster", ErrorKind.OtherCluster),
+        ("a server of another cluster is in the gossip pool", ErrorKind.OtherCluster),
+        ("a datacenter has servers of two clusters", ErrorKind.OtherCluster),
         ("no DNS token is set", ErrorKind.NoDnsToken),
         ("relaying to HashiCorp's Consul at", ErrorKind.Relay),
         ("No path to datacenter", ErrorKind.UnknownDatacenter),
@@ -70,6 +74,9 @@ public static class ErrorKinds
 
     public static TokenFault TokenFaultOf(string error) =>
         Array.Find(_tokenMarks, mark => error.Contains(mark.Text, StringComparison.Ordinal)).Fault;
+
+    /// <summary>Whether a token that fails in one role is the agent token too.</summary>
+    public static bool SharesAgentToken(string error) => error.Contains("is also the agent token", StringComparison.Ordinal);
 
     /// <param name="error">Of the last attempt to join. The errors of lookups come before those of peers, and may have any text.</param>
     /// <remarks>The peer may be any program that speaks memberlist, whose protocol has error texts but no codes.</remarks>

@@ -67,7 +67,8 @@ internal sealed class TokenWatch(AgentTokens tokens, ITokenResolver resolver, Fu
 
         if (await resolver.ResolveAsync(secret, cancellationToken).ConfigureAwait(false) is not { } rights)
         {
-            return $"the {name} token does not exist, or has expired";
+            string error = $"the {name} token does not exist, or has expired";
+            return name == "dns" && secret == tokens.Agent ? $"{error}; it is also the agent token" : error;
         }
 
         // Without rules, the default policy decides about all resources alike. Rights without an accessor are those of down_policy.

@@ -79,12 +79,24 @@ public sealed class TokenWatchTests
         Assert.Equal([1, 1, 1, 1, 1, 1, 0], failing);
     }
 
-    private TokenWatch Watch(string byDefault, string dns)
+    [Theory]
+    [InlineData("deleted", true)]
+    [InlineData("keys", false)]
+    public async Task The_advice_for_a_deleted_DNS_token_covers_its_use_as_the_agent_token(string agent, bool isShared)
+    {
+        await Watch(byDefault: "", dns: "deleted", agent).CheckAsync(CancellationToken.None);
+
+        string? advice = ErrorAdvice.For(JobKinds.Token.Name, Assert.Single(_board.Read().Jobs).Error);
+        Assert.Equal(isShared, advice?.Contains("-node-identity", StringComparison.Ordinal) == true);
+    }
+
+    private TokenWatch Watch(string byDefault, string dns, string agent = "")
     {
         AclConfig config = new ConfigLoader(ConfigHost.System()).Load(new ConfigInputs { DevMode = true }).Config!.Acl;
         var tokens = new AgentTokens(config, dataDirectory: "");
         tokens.Set(AgentTokenKind.Default, byDefault);
         tokens.Set(AgentTokenKind.Dns, dns);
+        tokens.Set(AgentTokenKind.Agent, agent);
         return new TokenWatch(tokens, new Resolver(), () => (_namesNotFound, _servicesNotFound), _board);
     }
 

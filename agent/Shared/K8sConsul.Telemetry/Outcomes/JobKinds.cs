@@ -143,7 +143,7 @@ public static class JobKinds
         "agents",
         "Two running agents have the same name or node ID, so one of them is refused, and its services are not in the catalog.",
         "Stop the one whose address \"consul members\" on the leader does not list. Empty its data directory, give it a node name and a "
-        + "node ID of its own, and start it again.")
+        + "node ID of its own, and with ACLs an agent token, and start it again.")
     { IsLasting = true };
 
     public static readonly JobKind OwnCluster = new(
@@ -622,9 +622,9 @@ public static class JobKinds
     public static readonly JobKind RefusedAgent = new(
         "refused-agent",
         "agents",
-        "The servers refuse an agent that has no valid certificate.",
+        "An agent cannot connect to the servers, because it has no valid certificate or does not accept theirs.",
         "Run \"consul status\" on that agent, which says why it has no certificate. Check its ca_file, auto_encrypt.tls and its clock.")
-    { IsMinor = true, PastSummary = "The servers refused an agent that has no valid certificate." };
+    { IsMinor = true, PastSummary = "An agent could not connect to the servers, because of a certificate." };
 
     /// <summary>Causes come before their effects. Findings have the same order.</summary>
     public static readonly IReadOnlyList<JobKind> All =
