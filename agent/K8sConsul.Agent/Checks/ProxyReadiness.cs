@@ -95,7 +95,7 @@ internal sealed class ProxyReadiness(Func<LocalSnapshot> local, Action<string> r
                 return false;
             }
 
-            var next = new Claim(report.Instance, ReportLimits.Cut(report.NotReady, ReportLimits.ErrorLengthMax), time.GetTimestamp());
+            var next = new Claim(report.Instance, ReportLimits.CutError(report.NotReady), time.GetTimestamp());
             _claims[report.ProxyId] = [next, .. others];
             return last is null || last.NotReady != next.NotReady || time.GetElapsedTime(last.At) > _gapMax;
         }

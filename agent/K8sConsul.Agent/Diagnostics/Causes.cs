@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Diagnostics.Checks;
 using K8sConsul.Outcomes;
+using K8sConsul.Server.Reports;
 
 namespace K8sConsul.Agent.Diagnostics;
 
@@ -66,6 +67,7 @@ internal static class Causes
         Companion, Outage, Isolation, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, DnsToken, ServiceToken,
         ReplacedService, SameDuplicate, StoppedProxy, Issuing, LostDatacenter, WrongClock,
         UnjoinedDatacenter, RefusedJoin, UnreachableNode, SameToken, SamePeer, MachineFault, GoneService, Partition, SameExpiry,
+        OtherCluster,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -83,16 +85,23 @@ internal static class Causes
         ILookup<int, int> members = Enumerable.Range(0, problems.Count).ToLookup(RootOf);
         return
         [
-            .. members.Select(group => problems[group.Key] with
-            {
-                Effects = [.. group.Where(one => one != group.Key).Select(one => problems[one])],
-                Severity = problems[group.Key].Severity == Severity.Notice
-                    ? group.Max(one => problems[one].Severity)
-                    : problems[group.Key].Severity,
-            }),
+            .. members.Select(group =>
+                Combine(problems[group.Key], [.. group.Where(one => one != group.Key).Select(one => problems[one])])),
         ];
 
         int RootOf(int position) => causeOf[position] == position ? position : RootOf(causeOf[position]);
+    }
+
+    /// <summary>A program may try again only rarely, so a cause is not over while one of its effects lasts.</summary>
+    private static Problem Combine(Problem cause, Problem[] effects)
+    {
+        bool isOver = cause.IsQuiet && Array.TrueForAll(effects, static effect => effect.IsQuiet);
+        return cause with
+        {
+            Effects = effects,
+            Severity = cause.Severity == Severity.Notice ? effects.Append(cause).Max(static one => one.Severity) : cause.Severity,
+            NextStep = isOver ? $"Nothing has failed since. If it happens again: {cause.NextStep}" : cause.NextStep,
+        };
     }
 
     /// <summary>A mistake is the effect only of another mistake, or of old data. A service can also be gone by no mistake.</summary>
@@ -167,6 +176,11 @@ internal static class Causes
     /// <summary>The check of the certificates and the reports of the agents describe a shared CA in the same words.</summary>
     private static bool SameExpiry(Problem cause, Problem effect) =>
         Is(cause, JobKinds.CertificateExpiry.Name) && cause.Kind == effect.Kind && cause.Cause == effect.Cause;
+
+    /// <summary>The servers of two clusters refuse each other's messages, and log that. One of them cannot report either.</summary>
+    private static bool OtherCluster(Problem cause, Problem effect) =>
+        Is(cause, Finding.ServerOfAnotherCluster, Finding.DatacenterOfTwoClusters, "no-leader")
+        && (effect.Error == ErrorKind.OtherCluster || (WaitsForServers(effect) && Covers(cause.Nodes, effect.Nodes)));
 
     /// <summary>Gossip takes such a node for failed, until it hears of that and objects, again and again.</summary>
     private static bool UnreachableNode(Problem cause, Problem effect) =>

@@ -13,7 +13,7 @@ public static class Phrases
         : $"{string.Join(", ", names.Take(NamesMax))} and {Number(names.Count - NamesMax)} more";
 
     /// <summary>Ends a quoted error, so that another sentence can follow it.</summary>
-    public static string Sentence(string text) => text.TrimEnd().TrimEnd('.') + ".";
+    public static string Sentence(string text) => text.EndsWith('…') ? text : text.TrimEnd().TrimEnd('.') + ".";
 
     public static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 

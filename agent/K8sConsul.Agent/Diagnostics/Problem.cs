@@ -23,6 +23,9 @@ public sealed record Problem(string Kind, Severity Severity, string Symptom, str
     /// <summary>Whether <see cref="Cause"/> is the error that a job has reported.</summary>
     public bool HasOwnError { get; init; }
 
+    /// <summary>Whether the work has not failed again for a while.</summary>
+    public bool IsQuiet { get; init; }
+
     /// <summary>Whether it was found in the data of a server that has lost the leader, and may have ended long ago.</summary>
     public bool IsFromOldData { get; init; }
 

@@ -50,7 +50,7 @@ internal sealed class RepeatedFailures(JobKind kind, JobBoard jobs, TimeProvider
     /// <param name="error">Shown to operators, so it must contain no secret.</param>
     public void Note(string subject, string request, string error)
     {
-        if (Repeats(ReportLimits.Cut(request, ReportLimits.ErrorLengthMax)))
+        if (Repeats(ReportLimits.CutError(request)))
         {
             jobs.Job(kind, subject).Observed(error);
         }

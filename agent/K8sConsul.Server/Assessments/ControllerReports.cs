@@ -170,7 +170,7 @@ public sealed class ControllerReports
     }
 
     private JobReport Silence(JobKind kind, string error, TimeSpan since) =>
-        new(kind.Name, Lasting: true, Streak: 1, Error: ReportLimits.Cut(error, ReportLimits.ErrorLengthMax), Seconds: SecondsSince(since));
+        new(kind.Name, Lasting: true, Streak: 1, Error: ReportLimits.CutError(error), Seconds: SecondsSince(since));
 
     private int SecondsSince(TimeSpan time) => (int)(_now - time).TotalSeconds;
 

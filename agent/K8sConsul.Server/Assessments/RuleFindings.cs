@@ -62,7 +62,7 @@ internal sealed class RuleFindings(StateStore store, TimeProvider time)
         ? new FindingCase(
             FindingCase.ConfigEntry,
             Subject: ReportLimits.Cut(found.Warning.Place.Owner, ReportLimits.NameLengthMax),
-            Error: ReportLimits.Cut(found.Warning.Text, ReportLimits.ErrorLengthMax))
+            Error: ReportLimits.CutError(found.Warning.Text))
         : new FindingCase(FindingCase.ConfigEntry, Hidden: true);
 
     private (Task<Warned[]> Review, Warned[] Former) Refresh()

@@ -3,6 +3,7 @@ using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Outcomes;
 using K8sConsul.Server.Overview;
+using K8sConsul.Server.Reports;
 using K8sConsul.Server.Settings;
 using K8sConsul.Server.Timelines;
 
@@ -37,6 +38,45 @@ public sealed partial class CausesTests
     [InlineData("silent@a|?refused-agent@s1=from=10.0.0.5:1 error=x509: certificate signed by unknown authority", "refused-agent(silent)")]
     public void One_token_one_machine_or_one_peer_is_one_problem(string findings, string expected) =>
         Assert.Equal(expected, Shape(Seen(findings) with { AgentMembers = new([Member("a", MemberStatus.Alive, "10.0.0.5")]) }));
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("silent@a", false)]
+    public void A_cause_is_not_called_over_while_an_effect_lasts(string effects, bool isOver)
+    {
+        PartFinding quiet = Parse($"rpc@a={Refused}");
+        quiet = quiet with { Cases = [quiet.Cases[0] with { QuietSeconds = 40 }] };
+        var findings = new Assessment { Findings = [quiet, .. Seen(effects).Findings()] };
+
+        Problem problem = Assert.Single(Diagnosis.Of(Seen("") with { LeaderFindings = new(findings) }, skipped: []).Problems());
+
+        Assert.Equal(isOver, problem.NextStep.StartsWith("Nothing has failed since", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("logged-error@s1=refused: the sender belongs to cluster 12dd, and the receiver to cluster ce3a", 1)]
+    [InlineData("logged-error@s1=refused: the sender is not a member of the receiver's cluster", 1)]
+    [InlineData("logged-error@s1=a file cannot be read", 2)]
+    public void A_server_of_another_cluster_explains_that_it_is_refused(string findings, int problems)
+    {
+        var cluster = new ClusterOverview
+        {
+            Servers = [new() { Name = "s1", Role = "leader", IsVoter = true, IsHealthy = true }],
+            OtherClusters = new(1, [new(Finding.ServerOfAnotherCluster, "s3", "ce3a")]),
+        };
+
+        Assert.Equal(problems, Diagnosis.Of(Seen(findings) with { Cluster = new(cluster) }, skipped: []).Problems().Count);
+    }
+
+    [Fact]
+    public void An_error_that_was_shortened_does_not_end_like_a_sentence()
+    {
+        string error = ReportLimits.CutError(new string('x', ReportLimits.ErrorLengthMax) + " with an empty data directory");
+
+        Problem problem = Assert.Single(Diagnosis.Of(Seen($"logged-error@a={error}"), skipped: []).Problems());
+
+        Assert.Equal((ReportLimits.ErrorLengthMax, '…'), (problem.Cause.Length, problem.Cause[^1]));
+    }
 
     [Theory]
     [InlineData(50, "report(silent)")]

@@ -40,8 +40,8 @@ internal static class QuorumCheck
         + "every survivor, and start them. Otherwise stop the servers that it gave up, and start them only with empty data directories.";
 
     private const string RejoinEmpty =
-        "To keep the data of this cluster, stop that server and start it with an empty data directory and a join address. "
-        + "Save a snapshot of it first if it has accepted writes. " + ResetClients;
+        "To keep the data of this cluster, stop that server and start it with an empty data directory and a join address, and without "
+        + "\"bootstrap\". Save a snapshot of it first if it has accepted writes. " + ResetClients;
 
     private const string ResetClients = "Once the other cluster has stopped, stop each client agent that has followed it, "
         + "delete the file cluster-id in its data directory, and start it.";
@@ -429,7 +429,7 @@ internal static class QuorumCheck
     {
         string names = Phrases.List([.. servers.Select(server => $"{server.Name} ({cluster.OtherClusterOf(server)})")]);
         return $"Another cluster ID is in use on {names}. Usually, a recovery was run on only some of the servers, "
-            + "or a server without data has founded a cluster, because it had no join address.";
+            + "or a server without data has founded a cluster, because it had no join address or had \"bootstrap\" set.";
     }
 
     private static Problem Silent(OverviewServer server, ClusterOverview cluster, Observations seen, string tolerance)
@@ -441,7 +441,10 @@ internal static class QuorumCheck
                 Severity.Degraded,
                 $"Server {server.Name} belongs to another cluster. The datacenter {tolerance}.",
                 DescribeOtherCluster([server], cluster),
-                RejoinEmpty);
+                RejoinEmpty)
+            {
+                Nodes = [server.Name],
+            };
         }
 
         string symptom = $"Server {server.Name} does not respond. The datacenter {tolerance}.";

@@ -101,7 +101,8 @@ internal static class ReportedProblems
             {
                 Symptom = string.Join(' ', ExtentOf(same).Prepend($"{finding.Summary} Seen at {names}.{rest}")),
                 Cause = CauseOf(finding, same),
-                NextStep = NextStepFor(finding, same),
+                NextStep = ErrorAdvice.For(finding.Name, same[0].Error) ?? finding.Advice,
+                IsQuiet = Array.TrueForAll(same, static found => found.QuietSeconds > QuietSecondsMax),
                 Error = ErrorKinds.Of(same[0].Error),
                 HasOwnError = same[0].Error.Length > 0,
                 Nodes = Array.ConvertAll(same, static found => found.Node),
@@ -110,13 +111,6 @@ internal static class ReportedProblems
                 NeededServices = [.. same.Select(found => NeededServiceOf(finding.Name, found)).OfType<string>()],
             };
         }
-    }
-
-    private static string NextStepFor(PartFinding finding, FindingCase[] same)
-    {
-        string advice = ErrorAdvice.For(finding.Name, same[0].Error) ?? finding.Advice;
-        bool isOver = Array.TrueForAll(same, static found => found.QuietSeconds > QuietSecondsMax);
-        return isOver ? $"Nothing has failed since. If it happens again: {advice}" : advice;
     }
 
     /// <returns>Null unless the case keeps a service or its sidecar from working.</returns>

@@ -106,7 +106,7 @@ public sealed class Job
             _failed++;
             _succeededAtFailure = succeeded;
             _lastFailure = now;
-            _error = ReportLimits.Cut(error, ReportLimits.ErrorLengthMax);
+            _error = ReportLimits.CutError(error);
         }
     }
 

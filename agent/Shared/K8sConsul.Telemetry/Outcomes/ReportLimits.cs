@@ -28,6 +28,9 @@ public static class ReportLimits
 
     public static readonly TimeSpan ProxyInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>Shortens an error visibly, because the beginning of a sentence can advise the opposite of the whole.</summary>
+    public static string CutError(string text) => text.Length <= ErrorLengthMax ? text : Cut(text, ErrorLengthMax - 1) + "…";
+
     /// <summary>Shortens a text, without splitting a surrogate pair.</summary>
     public static string Cut(string text, int lengthMax)
     {
