@@ -39,7 +39,8 @@ internal sealed class StatefulSetReconciler(KubeApi api, WorkloadWriter writer) 
             return;
         }
 
-        StoredRollout? rollout = workload.RolloutOf(wanted, context.Plan.Rollout, FirstOf(context), context.Plan.IsTemplateEstablished);
+        bool isEstablished = context.Plan.IsTemplateEstablished && await writer.CanFallBackAsync(workload, wanted, cancellation);
+        StoredRollout? rollout = workload.RolloutOf(wanted, context.Plan.Rollout, FirstOf(context), isEstablished);
         if (context.Step is RecoverQuorum)
         {
             // The consent goes first: after a crash in between, the user is asked again rather than the recovery run twice.

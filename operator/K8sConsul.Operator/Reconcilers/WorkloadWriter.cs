@@ -37,6 +37,16 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         return await trial.AdmitsAsync(context, next, operation, cancellationToken);
     }
 
+    /// <summary>Whether pods could return to the present template. If none runs, only the API server can tell.</summary>
+    public async Task<bool> CanFallBackAsync<T>(Workload<T> workload, T wanted, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        bool isInDoubt = workload.HashOf(wanted) != workload.Hash && workload.Pods.Count == 0;
+        return !isInDoubt
+            || Successor.Of(workload) is not { } present
+            || await successors.RefusalOfAnotherAsync(present.Pod, cancellationToken) is null;
+    }
+
     /// <returns>The workload as it is afterwards.</returns>
     /// <exception cref="ReconcileException">A pod would be stopped for one that the API server refuses.</exception>
     public async Task<T?> WriteAsync<T>(
