@@ -145,6 +145,13 @@ public sealed partial class StatusCommandTests
     }
 
     [Fact]
+    public async Task An_agent_that_learns_late_of_a_new_leader_gives_no_alarm()
+    {
+        _responses["status/leader"] = (200, "\"\"");
+        await ExpectAsync(0, "WELL: datacenter dc1 has no problems.");
+    }
+
+    [Fact]
     public async Task A_removed_server_keeps_its_name()
     {
         _cluster["Servers"]!.AsArray().RemoveAt(2);

@@ -40,13 +40,13 @@ public sealed class Observer(IAgentReader reader, TimeSpan timeout, TimeProvider
 
     private async Task<Observations> ObserveStateAsync()
     {
-        Observations first = await ObserveOnceAsync().ConfigureAwait(false);
+        Observations first = await ObserveOnceAsync(expectsLeader: false).ConfigureAwait(false);
         if (!MayHaveMetElection(first))
         {
             return first;
         }
 
-        Observations second = await ObserveOnceAsync().ConfigureAwait(false);
+        Observations second = await ObserveOnceAsync(expectsLeader: true).ConfigureAwait(false);
         return _deadline.IsCancellationRequested ? first : second;
     }
 
@@ -57,7 +57,8 @@ public sealed class Observer(IAgentReader reader, TimeSpan timeout, TimeProvider
         return seen.LeaderStatus().HasValue && Array.Exists(gaps, static gap => gap?.Kind == GapKind.Failed);
     }
 
-    private async Task<Observations> ObserveOnceAsync()
+    /// <param name="expectsLeader">A leader was seen. The agent that is asked may learn of it only in a moment.</param>
+    private async Task<Observations> ObserveOnceAsync(bool expectsLeader)
     {
         // The version needs no token and no server, so it shows whether the agent itself responds.
         Task<Observed<GoJsonValue>> version = ReadAsync(new("agent/version", "no permission"), static json => json);
@@ -67,7 +68,7 @@ public sealed class Observer(IAgentReader reader, TimeSpan timeout, TimeProvider
         await ((Task)leader).WaitAsync(timeout / 2, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         Task<Observed<ClusterOverview>> cluster = ReadClusterAsync();
-        Task<Observed<Assessment>> findings = ReadLeaderFindingsAsync(leader);
+        Task<Observed<Assessment>> findings = ReadLeaderFindingsAsync(leader, expectsLeader);
         Task<Observed<Assessment>> ownFindings = ReadFindingsAsync("agent/findings", "agent:read");
         Task<Observed<AgentReport>> agent = ReadAsync(new("agent/status", "agent:read"), AgentReportJsonContext.Default.AgentReport);
         Task<Observed<List<AgentMember>>> members = ReadAsync(new("agent/members", "node:read"), ConsulJsonContext.Default.ListAgentMember);
@@ -144,9 +145,9 @@ public sealed class Observer(IAgentReader reader, TimeSpan timeout, TimeProvider
     }
 
     /// <summary>Without a leader, the server would hold the request beyond the deadline.</summary>
-    private async Task<Observed<Assessment>> ReadLeaderFindingsAsync(Task<Observed<string>> leader)
+    private async Task<Observed<Assessment>> ReadLeaderFindingsAsync(Task<Observed<string>> leader, bool expectsLeader)
     {
-        if ((await leader.ConfigureAwait(false)).Value is { Length: 0 })
+        if ((await leader.ConfigureAwait(false)).Value is { Length: 0 } && !expectsLeader)
         {
             return new(null, new Gap(GapKind.Failed, "there is no leader"));
         }
