@@ -68,7 +68,7 @@ internal sealed class OutcomeReporter(IProxyWatcher watcher, DataPlane plane, Ag
         JobReport[] all = [.. _runtime.Jobs.Read().Jobs, .. jobs];
         return identity with
         {
-            NotReady = ReportLimits.Cut(notReady ?? string.Empty, ReportLimits.ErrorLengthMax),
+            NotReady = ReportLimits.CutError(notReady ?? string.Empty),
             Jobs = JobReport.Shortened(all, [.. all.Take(ReportLimits.JobsMax)]),
             Traffic = traffic,
             Facts = plane.Facts(),

@@ -36,7 +36,7 @@ internal static class GatewayFacts
         kind,
         ReportLimits.Cut(name, ReportLimits.NameLengthMax),
         value,
-        ReportLimits.Cut(error ?? string.Empty, ReportLimits.ErrorLengthMax));
+        ReportLimits.CutError(error ?? string.Empty));
 
     private static string TextOf(DateTimeOffset expires) =>
         expires == default ? string.Empty : expires.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);

@@ -58,7 +58,7 @@ internal sealed partial class OutcomeExchange(IConsulGateway consul, TimeProvide
         IEnumerable<JobReport> jobs = context.Outcomes
             .Where(static outcome => outcome.Value is not null)
             .Select(static outcome => new JobReport(
-                outcome.Key.Name, Lasting: true, Streak: 1, Error: ReportLimits.Cut(outcome.Value!, ReportLimits.ErrorLengthMax)));
+                outcome.Key.Name, Lasting: true, Streak: 1, Error: ReportLimits.CutError(outcome.Value!)));
         var report = new PartReport(ControllerKinds.Operator) { Jobs = [.. jobs, .. NoticesOf(context.Cluster)] };
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(report, OutcomeJson.Default.PartReport);
         try
@@ -80,7 +80,7 @@ internal sealed partial class OutcomeExchange(IConsulGateway consul, TimeProvide
             Lasting: true,
             Minor: true,
             Streak: 1,
-            Error: ReportLimits.Cut(warning.Text, ReportLimits.ErrorLengthMax),
+            Error: ReportLimits.CutError(warning.Text),
             HasMore: warnings.Length > WarningsMax));
     }
 
