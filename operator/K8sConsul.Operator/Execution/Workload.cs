@@ -172,7 +172,8 @@ internal sealed record AgentWorkload(ClusterState State)
     public override string HashOf(V1DaemonSet workload) => FittedResources.TemplateHashOf(workload.Metadata);
 
     public override bool RollsBackTo(V1DaemonSet wanted) =>
-        Rollout is { Progress: { Reach: not Reach.None } or { IsPaused: true } } && Rollout.ProvenHash == HashOf(wanted);
+        Rollout is { Progress: { Reach: not Reach.None } or { IsPaused: true, Failure: not null } }
+        && Rollout.ProvenHash == HashOf(wanted);
 
     protected override V1DaemonSet With(V1DaemonSet basis, V1PodTemplateSpec template, Rollout? progress) =>
         new() { Spec = AgentObjects.Spec(State.Layout, template, basis, progress) };

@@ -59,7 +59,13 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         ClusterLayout layout = context.Layout;
-        if (workload.RollsBackTo(wanted) || (rollout is not null && ChoosesPod(workload, rollout.Progress)))
+        if (workload.RollsBackTo(wanted)
+            && await RefusalOfRolloutAsync(context, workload, workload.TemplateOf(wanted), cancellationToken) is { } refusal)
+        {
+            throw new ReconcileException(SuccessorCheck.Reason, DescribeReturn(refusal));
+        }
+
+        if (rollout is not null && ChoosesPod(workload, rollout.Progress))
         {
             var successor = Successor.Of(workload, workload.TemplateOf(wanted), layout.Namespace);
             await successors.RequireAsync(context, successor, mayBeCached: true, cancellationToken);
@@ -129,10 +135,7 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
             return rollout.Progress;
         }
 
-        // The sizes tell which pods are left. Revisions cannot, because they are unknown just after each write of the workload.
-        var successor = Successor.Of(workload, rollout.Offered, context.Layout.Namespace);
-        successor = successor.InPlaceOf([.. workload.Pods.Where(pod => !QuotaRoom.HasSizeOf(pod.Spec, successor.Pod.Spec))]);
-        string? refusal = await successors.RefusalAsync(context, successor, mayBeCached: true, cancellationToken);
+        string? refusal = await RefusalOfRolloutAsync(context, workload, rollout.Offered, cancellationToken);
         if (refusal is null)
         {
             return rollout.Progress with { IsPaused = false };
@@ -145,12 +148,26 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         }
         else if (rollout.Progress.Failure is not null)
         {
-            string text = $"no agent returns to the last proven template, because its pod would be refused: {refusal}";
-            context.Failures.Add(new Problem(SuccessorCheck.Reason, text));
+            context.Failures.Add(new Problem(SuccessorCheck.Reason, DescribeReturn(refusal)));
         }
 
         return rollout.Progress with { IsPaused = true };
     }
+
+    /// <returns>Why the pods that Kubernetes would still replace could not get the template, or null.</returns>
+    private Task<string?> RefusalOfRolloutAsync<T>(
+        ReconcileContext context, Workload<T> workload, V1PodTemplateSpec template, CancellationToken cancellationToken)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        // The sizes tell which pods are left. Revisions cannot, because they are unknown just after each write of the workload.
+        V1Pod[] left =
+            [.. workload.Pods.Where(pod => pod.Metadata.DeletionTimestamp is null && !QuotaRoom.HasSizeOf(pod.Spec, template.Spec))];
+        Successor successor = Successor.Of(workload, template, context.Layout.Namespace).InPlaceOf(left);
+        return successors.RefusalAsync(context, successor, mayBeCached: true, cancellationToken);
+    }
+
+    private static string DescribeReturn(string refusal) =>
+        $"no agent returns to the last proven template, because its pod would be refused: {refusal}. Remove that obstacle";
 
     /// <summary>A change is at first only stored in annotations, where the API server would not find an invalid template.</summary>
     /// <remarks>The dry run creates the workload, because an apply would merge the template with the fields of other managers.</remarks>

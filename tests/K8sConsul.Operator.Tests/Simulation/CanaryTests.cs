@@ -195,6 +195,25 @@ public sealed class CanaryTests
     }
 
     [Fact]
+    public async Task No_agent_stops_for_a_change_that_is_set_back_after_its_room_in_a_quota_was_taken()
+    {
+        await using World world = await StartAsync("agents: {maxUnavailable: 1, resources: {limits: {memory: 1Gi}}}");
+        SimulatedPod[] before = [.. world.AgentPods];
+        world.Change("agents: {resources: {limits: {memory: 512Mi}}}, rollout: {canarySeconds: 600}");
+        await world.RunUntilAsync(() => world.AgentPods.Except(before).Any(static agent => agent.Works));
+        SimulatedPod[] running = [.. world.AgentPods];
+
+        world.Jobs.IsBlocked = true;
+        const string Quota = "{metadata: {name: q}, spec: {hard: {limits.memory: 8Gi}}, status: {used: {limits.memory: 8Gi}}}";
+        world.Api.Put(NamespacePolicies.Quotas, Yaml.To<V1ResourceQuota>(Quota));
+        world.Change("agents: {resources: {limits: {memory: 1Gi}}}");
+        await RunAsync(world, minutes: 2);
+
+        AssertDegraded(world, "PodRefused", "the ResourceQuota q");
+        Assert.Equal(running, world.AgentPods);
+    }
+
+    [Fact]
     public async Task An_only_server_does_not_wait_for_agents_that_may_need_its_share_of_a_quota()
     {
         await using World world = await StartAsync("servers: {replicas: 1, resources: {limits: {memory: 1Gi}}}");
