@@ -147,12 +147,23 @@ public sealed class Observer(IAgentReader reader, TimeSpan timeout, TimeProvider
     /// <summary>Without a leader, the server would hold the request beyond the deadline.</summary>
     private async Task<Observed<Assessment>> ReadLeaderFindingsAsync(Task<Observed<string>> leader, bool expectsLeader)
     {
-        if ((await leader.ConfigureAwait(false)).Value is { Length: 0 } && !expectsLeader)
+        const string Path = "operator/findings";
+        if ((await leader.ConfigureAwait(false)).Value is not { Length: 0 })
         {
-            return new(null, new Gap(GapKind.Failed, "there is no leader"));
+            return await ReadFindingsAsync(Path, OperatorRead).ConfigureAwait(false);
         }
 
-        return await ReadFindingsAsync("operator/findings", OperatorRead).ConfigureAwait(false);
+        if (expectsLeader)
+        {
+            // A server that is cut off from the leader never learns of it, so this read gets only a part of the time.
+            using var brief = new Observer(reader, timeout / 5, time);
+            if (await brief.ReadFindingsAsync(Path, OperatorRead).ConfigureAwait(false) is { HasValue: true } found)
+            {
+                return found;
+            }
+        }
+
+        return new(null, new Gap(GapKind.Failed, "there is no leader"));
     }
 
     /// <summary>ACLs hide the names in findings but never a finding, so a filtered response is complete.</summary>
