@@ -6,13 +6,13 @@ namespace K8sConsul.Cli.Commands.Cluster;
 internal sealed class EnrolmentLock : IDisposable
 {
     private readonly FileStream _file;
-    private readonly string? _ownFolder;
+    private readonly string[] _createdFolders;
 
-    /// <param name="ownsFolder">Whether the file's folder was created for this run.</param>
+    /// <param name="createdFolders">Those that were created for this run, the innermost first.</param>
     /// <exception cref="CommandFailedException">Another run holds it.</exception>
-    public EnrolmentLock(string path, bool ownsFolder)
+    public EnrolmentLock(string path, string[] createdFolders)
     {
-        _ownFolder = ownsFolder ? Path.GetDirectoryName(path) : null;
+        _createdFolders = createdFolders;
         var options = new FileStreamOptions
         {
             Mode = FileMode.OpenOrCreate,
@@ -35,9 +35,12 @@ internal sealed class EnrolmentLock : IDisposable
         _file.Dispose();
 
         // A refused run must leave no folder. It would keep its owner, although the next run may work for another agent's user.
-        if (_ownFolder is not null && !Directory.EnumerateFileSystemEntries(_ownFolder).Any())
+        foreach (string folder in _createdFolders)
         {
-            Directory.Delete(_ownFolder);
+            if (!Directory.EnumerateFileSystemEntries(folder).Any())
+            {
+                Directory.Delete(folder);
+            }
         }
     }
 }

@@ -72,9 +72,9 @@ internal sealed class Machine
     /// <summary>Keeps other runs of <c>init</c> and <c>join</c> away until it is disposed, or the process ends.</summary>
     public EnrolmentLock Lock()
     {
-        bool isFolderNew = !Directory.Exists(Paths.TlsFolder);
+        string[] created = Array.FindAll([Paths.TlsFolder, Paths.Folder], static folder => !Directory.Exists(folder));
         CreateFolders(Paths);
-        return new EnrolmentLock(Paths.Lock, ownsFolder: isFolderNew);
+        return new EnrolmentLock(Paths.Lock, created);
     }
 
     /// <summary>Refuses an invalid or changed name, and a machine that belongs to a cluster without being enrolled.</summary>
