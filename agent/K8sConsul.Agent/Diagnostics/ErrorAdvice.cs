@@ -114,7 +114,7 @@ public static class ErrorAdvice
         }
 
         bool isOfUpstream = error is ErrorKind.NoSuchService or ErrorKind.OtherService or ErrorKind.EmptySubset or ErrorKind.NoSidecar
-            or ErrorKind.HiddenService or ErrorKind.Refused or ErrorKind.Timeout;
+            or ErrorKind.HiddenService or ErrorKind.OtherProtocol or ErrorKind.Refused or ErrorKind.Timeout;
         if (job == JobKinds.Upstream.Name && isOfUpstream)
         {
             return $"{ForUpstream(error)} \"consul troubleshoot upstream\" checks the whole way.";
@@ -162,6 +162,8 @@ public static class ErrorAdvice
         ErrorKind.NoSidecar => "Register the called service with connect.sidecar_service, and start its proxy.",
         ErrorKind.HiddenService => "Give the token of the caller's proxy service:read for that service and its sidecar, and node:read.",
         ErrorKind.OtherService => CorrectInstanceAddress,
+        ErrorKind.OtherProtocol => "If the called service does not speak HTTP, set Protocol = \"tcp\" in its service-defaults. If it does, "
+            + "let the application call its proxy with plain HTTP, without TLS.",
         ErrorKind.EmptySubset => "Correct the subset's filter in the service-resolver, or register an instance that matches it.",
         ErrorKind.Certificate or ErrorKind.ExpiredCertificate =>
             "Run \"consul status\" to check the CA and the clocks, and read the logs of both proxies.",

@@ -95,6 +95,9 @@ public enum ErrorKind
     /// <summary>A server is refused because it has the data of another cluster.</summary>
     OtherCluster,
 
+    /// <summary>An application sends something other than HTTP to an upstream whose protocol is HTTP.</summary>
+    OtherProtocol,
+
     /// <summary>DNS uses the anonymous token, which may not read what is asked for.</summary>
     NoDnsToken,
 

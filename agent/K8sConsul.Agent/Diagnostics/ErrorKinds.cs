@@ -25,6 +25,7 @@ public static class ErrorKinds
         ("x509: ", ErrorKind.Certificate),
         (", but the peer is spiffe:", ErrorKind.OtherService),
         (": no such service", ErrorKind.NoSuchService),
+        ("the caller did not send HTTP", ErrorKind.OtherProtocol),
         ("registered without a sidecar", ErrorKind.NoSidecar),
         ("not visible to the token", ErrorKind.HiddenService),
         ("no instance matches the subset", ErrorKind.EmptySubset),

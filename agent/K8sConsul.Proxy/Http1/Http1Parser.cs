@@ -39,7 +39,7 @@ internal static class Http1Parser
         }
         else if (start is not ([] or [(byte)'\r']) && !HttpSyntax.IsToken(Before(start, " \r"u8)))
         {
-            throw new HttpSyntaxException(NotHttp);
+            throw new HttpSyntaxException(NotHttp) { IsOtherProtocol = true };
         }
     }
 
@@ -90,7 +90,7 @@ internal static class Http1Parser
         int last = line.LastIndexOf((byte)' ');
         if (last <= first + 1 || !HttpSyntax.IsToken(line[..first]) || !line[(last + 1)..].StartsWith("HTTP/"u8))
         {
-            throw new HttpSyntaxException(NotHttp);
+            throw new HttpSyntaxException(NotHttp) { IsOtherProtocol = true };
         }
 
         ReadOnlySpan<byte> target = line[(first + 1)..last];

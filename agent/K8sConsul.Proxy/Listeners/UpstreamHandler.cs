@@ -14,6 +14,9 @@ internal sealed class UpstreamHandler(RouteTable upstream, Router router) : Http
 
     public override ValueTask<LocalReply?> HandleAsync(Exchange exchange) => router.ForwardAsync(exchange, upstream);
 
+    /// <summary>The client is the proxy's own application, so the upstream's protocol is probably set wrongly.</summary>
+    public override void CountOtherProtocol(string reason) => router.CountFailure(upstream, reason);
+
     public override TrafficMetrics TrafficOf(Connection connection) => router.TrafficTo(upstream.Name);
 
     public override void Review(Connection connection)

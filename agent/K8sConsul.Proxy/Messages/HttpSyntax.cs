@@ -10,6 +10,9 @@ namespace K8sConsul.Proxy.Messages;
 internal sealed class HttpSyntaxException(string message, int status = 400) : IOException(message)
 {
     public int Status => status;
+
+    /// <summary>Whether the peer speaks another protocol, rather than faulty HTTP.</summary>
+    public bool IsOtherProtocol { get; init; }
 }
 
 /// <summary>The rules of RFC 9110 that all versions share.</summary>

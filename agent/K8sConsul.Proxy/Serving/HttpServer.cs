@@ -45,6 +45,11 @@ internal static class HttpServer
         try
         {
             HttpListenerHandler handler = connection.HttpHandler;
+            if (refusal is { IsOtherProtocol: true })
+            {
+                handler.CountOtherProtocol(refusal.Message);
+            }
+
             LocalReply? reply = refusal is null ? await handler.HandleAsync(exchange) : LocalReply.Invalid(refusal.Status, refusal.Message);
             if (reply is not null)
             {

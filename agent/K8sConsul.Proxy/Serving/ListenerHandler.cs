@@ -34,6 +34,11 @@ internal abstract class HttpListenerHandler : ListenerHandler
     /// <returns>What the proxy itself must respond; null if a response was forwarded.</returns>
     public abstract ValueTask<LocalReply?> HandleAsync(Exchange exchange);
 
+    /// <summary>Takes note that a client has sent something other than HTTP. It has no request, and so no route.</summary>
+    public virtual void CountOtherProtocol(string reason)
+    {
+    }
+
     /// <summary>Where an error on this connection is counted if it has no route.</summary>
     public abstract TrafficMetrics TrafficOf(Connection connection);
 }

@@ -106,6 +106,14 @@ internal sealed partial class Router(ServiceContext service, ClusterLookup clust
 
     public TrafficMetrics TrafficTo(string destination) => _runtime.Metrics.Outbound(service.Config.Service, destination);
 
+    /// <summary>Counts a call that has failed before it could be routed, under the upstream's default route.</summary>
+    public void CountFailure(RouteTable upstream, string reason)
+    {
+        Split split = upstream.Routes[^1].Choose(_runtime.Random);
+        CallCounter calls = _counters.Of(upstream, string.Empty, split, Resolve(split).FirstOrDefault());
+        calls.CountError(ProxyError.RequestError, reason, CallOutcome.Failed);
+    }
+
     /// <summary>At most one instance of each cluster.</summary>
     private IEnumerable<(Cluster Cluster, InstanceAddress Instance)> DirectInstancesAt(IPEndPoint dialed, IPAddress? source)
     {

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using K8sConsul.Outcomes;
+using K8sConsul.Proxy.Http1;
 using K8sConsul.Proxy.Telemetry;
 using K8sConsul.Proxy.Tests.Support;
 using K8sConsul.Proxy.Transport;
@@ -71,6 +73,22 @@ public sealed class CallCountingTests : MeshTest
         Assert.Equal(["out web>db: 1 0 1 0"], Web.Plane.Traffic());
         Assert.Equal(["in web>db: 1 0 1 0"], db.Plane.Traffic());
         Assert.Empty(Web.Plane.Failures().Concat(db.Plane.Failures()));
+    }
+
+    [Theory]
+    [InlineData("PING\r\n", true)]
+    [InlineData("GET / HTTP/1.1\r\nno colon\r\n\r\n", false)]
+    public async Task Another_protocol_fails_an_upstream_of_HTTP_but_a_faulty_request_does_not(string sent, bool fails)
+    {
+        await AddServiceAsync();
+        Apply(Speaking("http"));
+        await using NetworkStream caller = await ConnectAsync(Web.UpstreamPort);
+
+        await caller.WriteAsync(Encoding.ASCII.GetBytes(sent));
+        using var response = new StreamReader(caller);
+
+        Assert.StartsWith("HTTP/1.1 400", await response.ReadLineAsync().InTimeAsync(), StringComparison.Ordinal);
+        Assert.Equal(fails ? [$"upstream [db] {Http1Parser.NotHttp}"] : [], Web.Plane.Failures());
     }
 
     [Theory]
