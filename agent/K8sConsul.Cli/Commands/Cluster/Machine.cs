@@ -3,7 +3,6 @@ using K8sConsul.Agent.Lifecycle.Preparing;
 using K8sConsul.Agent.Tls;
 using K8sConsul.Api;
 using K8sConsul.Hcl;
-using K8sConsul.Posix;
 using K8sConsul.State.Joining;
 
 namespace K8sConsul.Cli.Commands.Cluster;
