@@ -21,7 +21,8 @@ internal sealed class SimulatedNode(string name, bool isVirtual = false)
     /// <summary>Its pods keep running, but other workloads take all room that becomes free.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>It was silent or full, and no agent has become ready on it since. A failure there says nothing about a template.</summary>
+    /// <summary>It was silent, full or unable to start an agent, and none has become ready on it since.</summary>
+    /// <remarks>A failure there says nothing about a template.</remarks>
     public bool IsSuspect { get; set; }
 
     /// <summary>For agents with a host path.</summary>
