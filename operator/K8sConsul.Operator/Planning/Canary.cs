@@ -30,7 +30,7 @@ public static class Canary
 
         // An older pod has the template because a change was set back. Its crash of long ago must not prevent that.
         Server[] canaries = rollout is null
-            ? [.. updated.Where(server => server.Pod!.Age <= pod.Age)]
+            ? [.. updated.Where(server => server.Pod!.Age <= pod.Age || FailsWhereOtherWorks(server.Pod, pod, wanted))]
             : [.. updated.Intersect(Of(servers))];
         Server? crashed = Array.Find(canaries, static server => server.Pod!.HasCrashed);
 
@@ -93,6 +93,10 @@ public static class Canary
     /// <summary>Whether a server has an earlier change that did not reach all servers. It is the canary of the next change too.</summary>
     public static bool HasUnfinishedChange(ServerSet servers, Server server) =>
         server.Pod!.Revision != servers.Observed.Pods.Where(static pod => !pod.IsLost).MaxBy(static pod => pod.Age)?.Revision;
+
+    /// <summary>The record of a rollout is lost with the StatefulSet, and after a drain its canary is older than the others.</summary>
+    private static bool FailsWhereOtherWorks(ServerPod updated, ServerPod outdated, Wanted wanted) =>
+        updated.HasCrashed && updated.ReadyFor < wanted.CanaryPeriod && outdated is { IsReady: true, HasCrashed: false };
 
     /// <summary>A container that has just crashed may be back in seconds, so it is not given up for a template that fails too.</summary>
     private static bool HasNothingToLose(ServerPod pod, Server[] canaries)

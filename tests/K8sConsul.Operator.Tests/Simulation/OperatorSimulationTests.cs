@@ -41,6 +41,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(830131)]
     [CiTierData(860036)]
     [CiTierData(870294)]
+    [CiTierData(890247)]
     [CiTierData(890548)]
     [CiTierData(7310158)]
     [CiTierData(7310208)]
