@@ -15,7 +15,7 @@ public static class FindingNames
     /// <summary>A part of an earlier release, or a proxy that has not started. It never degrades.</summary>
     public const string NotReporting = "not-reporting";
 
-    /// <summary>The leader never lets it degrade, but the diagnosis may.</summary>
+    /// <summary>It never degrades.</summary>
     public const string DeniedCalls = "denied-calls";
 
     /// <summary>It never degrades.</summary>
