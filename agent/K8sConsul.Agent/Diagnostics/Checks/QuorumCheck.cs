@@ -441,10 +441,7 @@ internal static class QuorumCheck
                 Severity.Degraded,
                 $"Server {server.Name} belongs to another cluster. The datacenter {tolerance}.",
                 DescribeOtherCluster([server], cluster),
-                RejoinEmpty)
-            {
-                Nodes = [server.Name],
-            };
+                RejoinEmpty);
         }
 
         string symptom = $"Server {server.Name} does not respond. The datacenter {tolerance}.";
