@@ -103,7 +103,7 @@ internal sealed class ServerReconciler(KubeApi api, IConsulGateway consul, PodSt
         }
 
         await DeleteClaimAsync(state, replace.Claim, cancellationToken);
-        await pods.StopAsync(context, state.ServerPods.Where(pod => pod.Uid() == replace.PodUid), cancellationToken);
+        await pods.StopAsync(context, stopping, cancellationToken);
         if (state.Cluster.Metadata.Annotation(ReplacementPlan.RequestAnnotation) is not null)
         {
             await api.RemoveAnnotationAsync(state.Cluster, ReplacementPlan.RequestAnnotation, cancellationToken);
