@@ -64,7 +64,7 @@ public sealed partial class GossipNode
     /// <summary>Null unless another member has this node's identity.</summary>
     public IdentityConflict? Conflict => _memberlist.Conflict;
 
-    /// <summary>Whether our own probes keep succeeding over TCP only.</summary>
+    /// <summary>Whether our own probes keep succeeding only over TCP, or through other members.</summary>
     public UdpFault UdpFault => _memberlist.UdpFault;
 
     /// <summary>The members that keep responding to our probes over TCP only.</summary>

@@ -29,6 +29,7 @@ internal static class Causes
         "service-maintenance",
         "service-starting",
         ServiceDemand.GoneKind,
+        JobKinds.PacketLoss.Name,
         .. Names(JobKinds.DuplicateServiceId, JobKinds.NoApiPort, JobKinds.WanJoin, JobKinds.UnknownPrimary, JobKinds.RefusedAgent),
     ];
 
@@ -67,7 +68,7 @@ internal static class Causes
         Companion, Outage, Isolation, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, DnsToken, ServiceToken,
         ReplacedService, SameDuplicate, StoppedProxy, Issuing, LostDatacenter, WrongClock,
         UnjoinedDatacenter, RefusedJoin, UnreachableNode, SameToken, SamePeer, MachineFault, GoneService, Partition, SameExpiry,
-        OtherCluster,
+        OtherCluster, PacketLoss,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -128,6 +129,18 @@ internal static class Causes
     private static bool Partition(Problem cause, Problem effect) =>
         cause is { Kind: "server-silent", Error: ErrorKind.Timeout }
         && effect is { Kind: "server-silent" or "agent-failed", Error: ErrorKind.Timeout };
+
+    /// <summary>Lost packets delay all calls of their node, and at a server those of everybody who waits for it.</summary>
+    private static bool PacketLoss(Problem cause, Problem effect)
+    {
+        bool isThere = IsAtSameNodes(cause, effect) || Covers(cause.Nodes, effect.NamedNodes);
+        bool isOfLateCalls = NamesNoCause(effect) && effect.Error != ErrorKind.Refused;
+        bool isOfLateMember = Is(effect, "server-behind", "agent-suspect", "instance-flapping")
+            || effect is { Kind: "server-silent", Error: ErrorKind.Timeout };
+        bool isOfQuorum = Is(effect, Names(JobKinds.Commit, JobKinds.Read))
+            && effect.Error is ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout;
+        return Is(cause, JobKinds.PacketLoss.Name) && ((isThere && (isOfLateCalls || isOfLateMember)) || (cause.IsOfServers && isOfQuorum));
+    }
 
     /// <summary>An agent's services leave the catalog when it restarts, and return only if it may register them.</summary>
     private static bool GoneService(Problem cause, Problem effect) =>

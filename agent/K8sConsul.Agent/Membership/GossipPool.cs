@@ -105,7 +105,7 @@ public sealed partial class GossipPool : IAsyncDisposable
     /// <summary>Consul's <c>serf_lan</c> or <c>serf_wan</c> figures.</summary>
     public GossipStats Stats => _view.Stats;
 
-    /// <summary>Whether UDP is blocked at this member.</summary>
+    /// <summary>Whether UDP is blocked at this member, or its packets get lost.</summary>
     public UdpFault UdpFault => _view.UdpFault;
 
     /// <summary>Since a TCP connection last arrived at the gossip port; very long if none has.</summary>

@@ -5,12 +5,15 @@ using K8sConsul.Outcomes;
 
 namespace K8sConsul.Agent.Reporting;
 
-/// <summary>Reports that UDP is blocked at this agent's gossip ports. Reports travel over TCP, so they still reach the leader.</summary>
+/// <summary>Reports that this agent's gossip packets are blocked or lost. Reports travel over TCP, so they still reach the leader.</summary>
 internal static class BlockedUdp
 {
+    private const string Loss = "at least a tenth of its gossip probes, of several members, were answered only through other members";
+
     public static void ReportTo(JobBoard jobs, GossipPool lan, GossipPool? wan)
     {
         jobs.Probe(JobKinds.GossipUdp, () => UnreachableAddress.IsSeenBy(lan) ? null : FindError(lan), "LAN");
+        jobs.Probe(JobKinds.PacketLoss, () => lan.UdpFault == UdpFault.Lossy ? Loss : null);
         if (wan is not null)
         {
             jobs.Probe(JobKinds.GossipUdp, () => FindError(wan) ?? FindDatacenterError(wan.Members, wan.TcpOnlyMembers), "WAN");
@@ -39,7 +42,7 @@ internal static class BlockedUdp
     /// <summary>A pool that has not started has no fault, and no local member yet.</summary>
     private static string? FindError(GossipPool pool) => pool.UdpFault switch
     {
-        UdpFault.None => null,
+        UdpFault.None or UdpFault.Lossy => null,
         _ when OnlyPeerOf(pool) is { } peer =>
             $"UDP is blocked between {pool.LocalMember.Address} and {peer.Address}, at either end, although TCP works",
         UdpFault.NothingArrives => $"no UDP packet arrives at {pool.LocalMember.Address}, although other members respond over TCP",

@@ -188,7 +188,7 @@ internal sealed partial class Memberlist
         ExpectAck(
             sequence,
             _options.ProbeTimeout,
-            (in Ack _, TimeSpan _) =>
+            (in Ack _, PacketOrigin _) =>
             {
                 nack?.Cancel();
                 SendDirected(asker, new Ack(request.SeqNo, Payload: null).Encode());

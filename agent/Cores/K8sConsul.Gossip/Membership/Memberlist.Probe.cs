@@ -8,15 +8,16 @@ internal sealed partial class Memberlist
 {
     private readonly Dictionary<uint, AckHandler> _ackHandlers = [];
     private readonly UdpWatch _udp = new();
+    private readonly LossWatch _loss = new();
     private int _probeIndex;
     private Probe? _probe;
 
     // A tick that came while a probe was running; it is made up for at once, and only once.
     private bool _probeTickMissed;
 
-    private delegate void AckReceived(in Ack ack, TimeSpan receivedAt);
+    private delegate void AckReceived(in Ack ack, PacketOrigin origin);
 
-    public UdpFault UdpFault => _udp.Fault;
+    public UdpFault UdpFault => _udp.Fault == UdpFault.None && _loss.IsLossy ? UdpFault.Lossy : _udp.Fault;
 
     public ImmutableHashSet<string> TcpOnlyMembers => _udp.TcpOnlyMembers;
 
@@ -62,6 +63,7 @@ internal sealed partial class Memberlist
         }
 
         _udp.Reset();
+        _loss.Reset();
     }
 
     private void BeginProbe(NodeRecord node)
@@ -73,7 +75,7 @@ internal sealed partial class Memberlist
         ExpectAck(
             sequence,
             interval,
-            (in Ack ack, TimeSpan receivedAt) => ProbeAnswered(probe, ack, receivedAt),
+            (in Ack ack, PacketOrigin origin) => ProbeAnswered(probe, ack, origin),
             nacked: () => probe.Nacks++);
         var ping = new Ping(sequence, node.Name, Source);
         if (node.State == NodeState.Alive)
@@ -90,16 +92,17 @@ internal sealed partial class Memberlist
         probe.Timer = _context.After(_options.ProbeTimeout, () => ProbeIndirectly(probe));
     }
 
-    private void ProbeAnswered(Probe probe, in Ack ack, TimeSpan receivedAt)
+    private void ProbeAnswered(Probe probe, in Ack ack, PacketOrigin origin)
     {
         // Only a direct answer in time says something about the distance.
-        TimeSpan roundTrip = receivedAt - probe.SentAt;
+        TimeSpan roundTrip = origin.ReceivedAt - probe.SentAt;
         if (!probe.Indirect && roundTrip >= TimeSpan.Zero)
         {
             _delegate.NotifyPingComplete(probe.Node, roundTrip, ack.Payload);
         }
 
         _udp.NoteAck(probe.Node.Name);
+        _loss.NoteAck(probe.Node.Name, isDirect: !probe.Helpers.Any(helper => helper.Address.IsSameEndPoint(origin.From)));
         EndProbe(probe, awarenessDelta: -1);
     }
 
@@ -107,9 +110,9 @@ internal sealed partial class Memberlist
     {
         _context.Debug($"memberlist: Failed UDP ping: {probe.Node.Name} (timeout reached)");
         probe.Indirect = true;
-        List<NodeRecord> helpers = RandomNodes(
+        probe.Helpers = RandomNodes(
             _options.IndirectChecks, node => node != _local && node != probe.Node && node.State == NodeState.Alive);
-        foreach (NodeRecord helper in helpers)
+        foreach (NodeRecord helper in probe.Helpers)
         {
             bool nack = helper.ProtocolMax >= NackProtocol;
             probe.ExpectedNacks += nack ? 1 : 0;
@@ -216,7 +219,7 @@ internal sealed partial class Memberlist
         if (_ackHandlers.Remove(ack.SeqNo, out AckHandler? handler))
         {
             handler.Expiry.Cancel();
-            handler.Received(ack, origin.ReceivedAt);
+            handler.Received(ack, origin);
         }
     }
 
@@ -245,6 +248,9 @@ internal sealed partial class Memberlist
         public required TimeSpan Deadline { get; init; }
 
         public bool Indirect { get; set; }
+
+        /// <summary>The members that were asked to probe the target.</summary>
+        public IReadOnlyList<NodeRecord> Helpers { get; set; } = [];
 
         public int ExpectedNacks { get; set; }
 

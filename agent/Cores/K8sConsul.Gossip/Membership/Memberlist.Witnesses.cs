@@ -31,7 +31,7 @@ internal sealed partial class Memberlist
         {
             uint sequence = NextSequence();
             sequences.Add(sequence);
-            ExpectAck(sequence, timeout, (in Ack _, TimeSpan _) => Finish($"another member reaches {target.Name}"), () => Nacked(target));
+            ExpectAck(sequence, timeout, (in _, _) => Finish($"another member reaches {target.Name}"), () => Nacked(target));
             byte[] request = new IndirectPing(sequence, target.Ip.GetAddressBytes(), target.Port, target.Name, Nack: true, Source).Encode();
             foreach (NodeRecord witness in witnesses)
             {

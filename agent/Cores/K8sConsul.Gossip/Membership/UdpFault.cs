@@ -10,4 +10,7 @@ public enum UdpFault
 
     /// <summary>Packets arrive, but no member responds to ours.</summary>
     NobodyResponds,
+
+    /// <summary>Some of the packets to or from several members are lost.</summary>
+    Lossy,
 }

@@ -106,6 +106,7 @@ internal static class ReportedProblems
                 Error = ErrorKinds.Of(same[0].Error),
                 HasOwnError = same[0].Error.Length > 0,
                 Nodes = Array.ConvertAll(same, static found => found.Node),
+                IsOfServers = Array.TrueForAll(same, static found => found.Part == PartReport.Server),
                 Seconds = same.Max(static found => found.Seconds),
                 FailingServices = [.. same.Select(found => FailingServiceOf(finding.Name, found)).OfType<string>()],
                 NeededServices = [.. same.Select(found => NeededServiceOf(finding.Name, found)).OfType<string>()],

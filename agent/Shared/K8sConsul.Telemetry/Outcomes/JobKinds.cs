@@ -546,6 +546,14 @@ public static class JobKinds
         "Open the port that the error names for UDP, in both directions, in the firewall of that machine and of its network.")
     { IsLasting = true, IsMinor = true };
 
+    public static readonly JobKind PacketLoss = new(
+        "packet-loss",
+        "agents",
+        "The network of an agent loses packets, which slows its requests, and can cause elections.",
+        "Measure the loss with \"ping\" from that machine to the others, and check its link and its interface (\"ip -s link\"). If several "
+        + "agents report it, check the network between them.")
+    { IsLasting = true, IsMinor = true };
+
     public static readonly JobKind AdvertisedAddress = new(
         "advertised-address",
         "agents",
@@ -638,7 +646,7 @@ public static class JobKinds
         JwtKeys, Inbound, Delivery, Upstream, Ejection, Handshake, AccessLog, RegistratorSilent, RegistratorSource, Registration,
         ServiceSyncSilent, ServiceSyncSource, ServiceSync, DnsForwarding, ServerSpread, GatewayApiRule, GossipUdp, WanJoin,
         DuplicateServiceId, NoApiPort, UnknownPrimary, OpenAnonymousToken, RefusedAgent, RefusedRequests, EmptyLookups,
-        JoinTokenExpiry, LoopbackService,
+        JoinTokenExpiry, LoopbackService, PacketLoss,
     ];
 
     private static readonly FrozenDictionary<string, JobKind> _byName =

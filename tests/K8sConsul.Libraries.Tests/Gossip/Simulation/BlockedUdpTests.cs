@@ -34,14 +34,47 @@ public sealed class BlockedUdpTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(10)]
-    public void Lost_packets_are_no_fault(int count)
+    public void Lost_packets_are_no_blocked_port(int count)
     {
         SimulatedPool pool = Settled(count);
 
         pool.Faults = new NetworkFaults { Loss = 0.2 };
 
-        Assert.False(RunUntilFault(pool, pool.Nodes));
+        Assert.False(RunUntilFault(pool, pool.Nodes, ignored: UdpFault.Lossy));
         Assert.Contains(pool.Nodes.SelectMany(static node => node.Log), static line => line.Contains("UDP probes failed"));
+    }
+
+    [Theory]
+    [InlineData(3, 0.3)]
+    [InlineData(5, 0.15)]
+    [InlineData(5, 0.3)]
+    [InlineData(20, 0.3)]
+    public void Only_the_member_with_a_bad_link_finds_the_loss_until_it_is_repaired(int count, double loss)
+    {
+        SimulatedPool pool = Settled(count);
+        SimulatedNode lossy = pool["n2"];
+        var random = new Random(1);
+
+        pool.DropsPackets = (from, to) => (from == lossy || to == lossy) && random.NextDouble() < loss;
+        pool.RunFor(TimeSpan.FromSeconds(90));
+
+        Assert.Equal(UdpFault.Lossy, lossy.Core.UdpFault);
+        Assert.False(RunUntilFault(pool, pool.Nodes.Where(node => node != lossy)));
+
+        pool.DropsPackets = null;
+        pool.RunFor(TimeSpan.FromSeconds(35));
+
+        Assert.Equal(UdpFault.None, lossy.Core.UdpFault);
+    }
+
+    [Fact]
+    public void An_ordinary_loss_of_one_packet_in_two_hundred_is_no_fault()
+    {
+        SimulatedPool pool = Settled(10);
+
+        pool.Faults = new NetworkFaults { Loss = 0.005 };
+
+        Assert.False(RunUntilFault(pool, pool.Nodes));
     }
 
     [Fact]
@@ -115,8 +148,10 @@ public sealed class BlockedUdpTests
         return pool;
     }
 
-    private static bool RunUntilFault(SimulatedPool pool, IEnumerable<SimulatedNode> nodes) =>
-        pool.RunUntil(pool.Now + TimeSpan.FromMinutes(5), () => nodes.Any(static node => node.Core.UdpFault != UdpFault.None));
+    private static bool RunUntilFault(SimulatedPool pool, IEnumerable<SimulatedNode> nodes, UdpFault ignored = UdpFault.None) =>
+        pool.RunUntil(
+            pool.Now + TimeSpan.FromMinutes(5),
+            () => nodes.Any(node => node.Core.UdpFault != UdpFault.None && node.Core.UdpFault != ignored));
 
     private static KeyringAnswer ListKeys(SimulatedPool pool)
     {
