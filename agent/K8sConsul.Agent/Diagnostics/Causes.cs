@@ -29,6 +29,7 @@ internal static class Causes
         "service-maintenance",
         "service-starting",
         ServiceDemand.GoneKind,
+        RestoreProblems.Kind,
         JobKinds.PacketLoss.Name,
         .. Names(JobKinds.DuplicateServiceId, JobKinds.NoApiPort, JobKinds.WanJoin, JobKinds.UnknownPrimary, JobKinds.RefusedAgent),
     ];
@@ -68,7 +69,7 @@ internal static class Causes
         Companion, Outage, Isolation, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, DnsToken, ServiceToken,
         ReplacedService, SameDuplicate, StoppedProxy, Issuing, LostDatacenter, WrongClock,
         UnjoinedDatacenter, RefusedJoin, UnreachableNode, SameToken, SamePeer, MachineFault, GoneService, Partition, SameExpiry,
-        OtherCluster, PacketLoss,
+        OtherCluster, PacketLoss, Restore,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -141,6 +142,9 @@ internal static class Causes
             && effect.Error is ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout;
         return Is(cause, JobKinds.PacketLoss.Name) && ((isThere && (isOfLateCalls || isOfLateMember)) || (cause.IsOfServers && isOfQuorum));
     }
+
+    private static bool Restore(Problem cause, Problem effect) =>
+        Is(cause, RestoreProblems.Kind) && RestoreProblems.Explains(cause.Seconds, effect);
 
     /// <summary>An agent's services leave the catalog when it restarts, and return only if it may register them.</summary>
     private static bool GoneService(Problem cause, Problem effect) =>

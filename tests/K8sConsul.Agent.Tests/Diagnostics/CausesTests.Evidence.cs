@@ -84,6 +84,21 @@ public sealed partial class CausesTests
         Assert.Equal(expected, Shape(Seen("") with { LeaderFindings = new(new() { Findings = [Parse(findings), loss] }) }));
     }
 
+    [Theory]
+    [InlineData(60, "sync+40@a=ACLs deny the check db: ACL not found|?denied-calls@b/db/web", "snapshot-restored(sync denied-calls)")]
+    [InlineData(4000, $"report+3990@a={Narrow}", "snapshot-restored(report)")]
+    [InlineData(60, "sync+300@a=ACLs deny the check db: ACL not found", "sync")]
+    [InlineData(4000, "sync+40@a=ACLs deny the check db: ACL not found|?denied-calls@b/db/web", "sync denied-calls")]
+    [InlineData(60, $"rpc+40@a={Refused}", "rpc")]
+    public void A_restore_explains_the_denials_that_began_soon_after_it(int seconds, string findings, string expected)
+    {
+        Observations seen = Seen(findings) with { Services = new(new CatalogOverview([], [])) };
+        var mark = new HealthEvent(1, HealthEventKinds.Restored, HealthEventCauses.Snapshot, "") { Time = seen.Now.AddSeconds(-seconds) };
+
+        Assert.Equal(expected != "rpc", seen.NeedsDepartures);
+        Assert.Equal(expected, Shape(seen with { Departures = new([mark], seen.Now) }));
+    }
+
     [Fact]
     public void An_error_that_was_shortened_does_not_end_like_a_sentence()
     {

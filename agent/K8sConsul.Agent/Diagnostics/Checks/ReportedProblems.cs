@@ -32,6 +32,7 @@ internal static class ReportedProblems
             .Select(found => WithNamedNodes(found, members.In(found.Cause)))
             .Select(found => found with { FormerNodes = [.. found.NeededServices.Select(seen.Departures.FailedAgentOf)] })
             .Where(found => !IsAboutStranger(found, problems, seen))
+            .Concat(RestoreProblems.Of(seen.Departures.SecondsSinceRestore, problems))
             .ToLookup(found => parts.Contains(found.Part, StringComparer.Ordinal) ? found.Part : DefaultPart, StringComparer.Ordinal);
     }
 

@@ -59,7 +59,7 @@ public sealed record Observations
     public bool IsObservedInPod { get; init; }
 
     public bool NeedsDepartures => Services.Value is { } catalog
-        && (catalog.Services.Exists(static service => service.Critical > 0) || FailedRequests().Any());
+        && (catalog.Services.Exists(static service => service.Critical > 0) || FailedRequests().Any() || HasDenials());
 
     public bool MayHaveAcls => Tokens.Gap?.Kind != GapKind.Disabled;
 
@@ -165,4 +165,9 @@ public sealed record Observations
             (local ?? []).ToLookup(static one => one.Name, static one => one.Release, StringComparer.Ordinal);
         return new(Cluster.Value.Members.ConvertAll(one => one with { Release = one.Release ?? releases[one.Name].FirstOrDefault() }));
     }
+
+    /// <summary>A restore may have caused them.</summary>
+    private bool HasDenials() => Findings().Any(static finding =>
+        finding.Name == FindingNames.DeniedCalls
+        || finding.Cases.Any(static found => ErrorKinds.TokenFaultOf(found.Error) != TokenFault.NotStated));
 }
