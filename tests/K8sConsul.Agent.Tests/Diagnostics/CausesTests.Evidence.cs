@@ -99,6 +99,20 @@ public sealed partial class CausesTests
         Assert.Equal(expected, Shape(seen with { Departures = new([mark], seen.Now) }));
     }
 
+    [Theory]
+    [InlineData("a", "dial tcp 10.0.0.5:21000: connect: connection refused", "Its process has stopped: ")]
+    [InlineData("b", "dial tcp 10.0.0.6:21000: connect: connection refused", "Its process has stopped or hangs")]
+    [InlineData("a", "dial tcp 10.0.0.5:21000: i/o timeout", "Its process has stopped or hangs")]
+    public void The_check_of_a_silent_proxy_shows_whether_it_has_stopped(string node, string output, string cause)
+    {
+        Observations seen = Seen("silent@a/db") with
+        {
+            CriticalChecks = new([new() { Node = node, ServiceName = "db-sidecar-proxy", Output = output }]),
+        };
+
+        Assert.StartsWith(cause, Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).Cause, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void An_error_that_was_shortened_does_not_end_like_a_sentence()
     {

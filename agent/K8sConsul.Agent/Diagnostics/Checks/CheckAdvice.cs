@@ -33,8 +33,11 @@ internal static class CheckAdvice
         ("deadline exceeded", OpenPort),
     ];
 
+    /// <summary>Whether nothing listens at the check's address.</summary>
+    public static bool ShowsStop(string output) => output.Contains(Refused, StringComparison.Ordinal);
+
     /// <returns>Null if the output names no cause.</returns>
-    public static string? For(string output, bool isOfSidecar) => isOfSidecar && output.Contains(Refused, StringComparison.Ordinal)
+    public static string? For(string output, bool isOfSidecar) => isOfSidecar && ShowsStop(output)
         ? StartSidecar
         : Array.Find(_marks, mark => output.Contains(mark.Text, StringComparison.Ordinal)).Advice;
 }

@@ -1,5 +1,6 @@
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Diagnostics.Observing;
+using K8sConsul.Contracts.Model;
 using K8sConsul.Outcomes;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
@@ -30,6 +31,7 @@ internal static class ReportedProblems
         var members = new MemberNames(problems.Length > 0 ? seen.Members().Value ?? [] : []);
         return problems
             .Select(found => WithNamedNodes(found, members.In(found.Cause)))
+            .Select(found => WithStoppedProxy(found, seen))
             .Select(found => found with { FormerNodes = [.. found.NeededServices.Select(seen.Departures.FailedAgentOf)] })
             .Where(found => !IsAboutStranger(found, problems, seen))
             .Concat(RestoreProblems.Of(seen.Departures.SecondsSinceRestore, problems))
@@ -42,6 +44,27 @@ internal static class ReportedProblems
         string[] unnamed = [.. named.Except([.. found.Nodes, .. MemberNames.WordsOf(found.Cause)], StringComparer.Ordinal)];
         string note = unnamed.Length > 0 ? $" The error has the address of {Phrases.List(unnamed)}." : string.Empty;
         return found with { Symptom = found.Symptom + note, NamedNodes = named };
+    }
+
+    /// <summary>The health check of a silent proxy shows whether its process still runs.</summary>
+    private static Problem WithStoppedProxy(Problem found, Observations seen)
+    {
+        if (found is not { Kind: FindingNames.Silent, FailingServices: [_, ..] proxies } || proxies.Count != found.Nodes.Count)
+        {
+            return found;
+        }
+
+        List<HealthCheck> critical = seen.CriticalChecks.Value ?? [];
+        bool haveStopped = found.Nodes.Zip(proxies).All(proxy => critical.Exists(check =>
+            (check.Node, check.ServiceName) == proxy && CheckAdvice.ShowsStop(check.Output)));
+        return haveStopped
+            ? found with
+            {
+                Cause = "Its process has stopped: nothing listens at its port.",
+                NextStep = "Start the proxy again. If it has stopped by itself, the end of its log says why, or the kernel's log if it was "
+                    + "killed for lack of memory. If it is gone for good, deregister it.",
+            }
+            : found;
     }
 
     /// <summary>Anybody can ask for a certificate, and so does each new agent. A refusal matters only while a member is missed.</summary>
@@ -212,6 +235,7 @@ internal static class ReportedProblems
         {
             { Name: FindingNames.Silent, Area: DefaultPart } =>
                 "Its gossip works, so the servers refuse its agent token or its certificate, or its calls do not reach them.",
+            { Name: FindingNames.Silent } => "Its process has stopped or hangs, or its agent refuses its connections or its token.",
             { Name: FindingNames.DeniedCalls } => "The intentions do not allow these calls, or their JWTs are refused.",
             _ => string.Empty,
         };
