@@ -153,6 +153,21 @@ public static class ErrorAdvice
         };
     }
 
+    /// <param name="upstream">The name that was called, with its place after an <c>@</c>.</param>
+    /// <returns>Null unless the calls are sent on to another service, which does not exist.</returns>
+    public static string? ForMissingTarget(string upstream, string text)
+    {
+        string called = upstream.Split('@')[0];
+        if (ErrorKinds.MissingServiceOf(text) is not { } target || called.Length == 0
+            || called.Equals(target, StringComparison.OrdinalIgnoreCase))
+        {
+            return null;
+        }
+
+        return $"A service-router, service-splitter or service-resolver sends the calls for {called} to {target}. Register {target} with "
+            + $"its sidecar, or correct that entry; see \"consul config read -kind service-router -name {called}\".";
+    }
+
     /// <summary>The next step for the failed calls of a proxy, when the catalog and the configuration are in order.</summary>
     public static string ForUpstream(ErrorKind error) => error switch
     {

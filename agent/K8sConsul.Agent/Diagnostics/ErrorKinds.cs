@@ -101,6 +101,9 @@ public static class ErrorKinds
         return ofPeers.Contains("crypt", StringComparison.Ordinal) ? ErrorKind.WrongGossipKey : ErrorKind.JoinFailed;
     }
 
+    /// <returns>The service that a proxy has not found, or null if the error says something else.</returns>
+    public static string? MissingServiceOf(string error) => Of(error) == ErrorKind.NoSuchService ? error.Split([':', ' '], 2)[0] : null;
+
     /// <summary>Whether the peer's machine responds, but its process does not. A missing route says nothing about the process.</summary>
     public static bool ShowsStop(string error) =>
         Of(error) == ErrorKind.Closed || error.Contains("connection refused", StringComparison.Ordinal);

@@ -113,6 +113,17 @@ public sealed partial class CausesTests
         Assert.StartsWith(cause, Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).Cause, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("db-v2: no such service", "A service-router, service-splitter or service-resolver sends the calls for db to db-v2.")]
+    [InlineData("DB: no such service", "Compare the upstream's name")]
+    [InlineData("db: 0 of 1 instances healthy; failover to db-v2: no such service", "Compare the upstream's name")]
+    public void Calls_that_are_routed_to_a_missing_service_name_the_config_entry(string error, string advice)
+    {
+        Problem problem = Assert.Single(Diagnosis.Of(Seen($"upstream@a/web/db={error}"), skipped: []).Problems());
+
+        Assert.StartsWith(advice, problem.NextStep, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void An_error_that_was_shortened_does_not_end_like_a_sentence()
     {
