@@ -5,7 +5,8 @@ namespace K8sConsul.Agent.Diagnostics;
 /// <summary>The next step for an error whose cause is clear. It takes the place of the general advice for the work that failed.</summary>
 public static class ErrorAdvice
 {
-    public const string SetAgentToken = "Create a token with \"consul acl token create -node-identity=NODE:DATACENTER\", "
+    /// <summary>A node identity would take no name with dots or capitals, which many host names have.</summary>
+    public const string SetAgentToken = "Create a token with \"consul acl token create -templated-policy=builtin/node -var=name:NODE\", "
         + "put it in acl.tokens.agent in that agent's configuration, and send the agent SIGHUP. If the agent has "
         + "acl.enable_token_persistence, run \"consul acl set-agent-token agent SECRET\" there instead.";
 
@@ -32,9 +33,9 @@ public static class ErrorAdvice
         + "(\"systemctl reload k8s-consul\") or restart it. If it has one, read its log, and run \"consul status\" on a server.";
 
     private const string ReplaceSharedToken =
-        "Create a token with \"consul acl token create -node-identity=NODE:DATACENTER -templated-policy=builtin/dns\". Put it in place of "
-        + "the old one everywhere in acl.tokens in that agent's configuration, and send the agent SIGHUP. If the agent has "
-        + "acl.enable_token_persistence, use \"consul acl set-agent-token\" for each of those tokens instead.";
+        "Create one token with \"consul acl token create -templated-policy=builtin/node -var=name:NODE\", and another with "
+        + "-templated-policy=builtin/dns. Put them in acl.tokens.agent and acl.tokens.dns in that agent's configuration, and send the "
+        + "agent SIGHUP. If the agent has acl.enable_token_persistence, use \"consul acl set-agent-token\" for both instead.";
 
     private const string CheckAgentCa =
         "The agent does not accept the server's certificate. Check that its ca_file has the CA that signed that certificate, and that the "

@@ -87,7 +87,7 @@ public sealed class TokenWatchTests
         await Watch(byDefault: "", dns: "deleted", agent).CheckAsync(CancellationToken.None);
 
         string? advice = ErrorAdvice.For(JobKinds.Token.Name, Assert.Single(_board.Read().Jobs).Error);
-        Assert.Equal(isShared, advice?.Contains("-node-identity", StringComparison.Ordinal) == true);
+        Assert.Equal(isShared, advice?.Contains("builtin/node", StringComparison.Ordinal) == true);
     }
 
     private TokenWatch Watch(string byDefault, string dns, string agent = "")
