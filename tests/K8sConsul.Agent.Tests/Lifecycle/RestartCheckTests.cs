@@ -39,7 +39,7 @@ public sealed class RestartCheckTests : IDisposable
     [Theory]
     [InlineData("ca.pem", "tls-files", "the agent's CA does not accept its certificate")]
     [InlineData("own-key.pem", "tls-files", "private key does not match public key")]
-    [InlineData("agent.hcl", "configuration", "are not valid")]
+    [InlineData("agent.hcl", "configuration", "agent.hcl has changed, and is not valid")]
     public void A_file_that_would_fail_at_the_next_start_is_reported_until_it_is_corrected(string file, string job, string error)
     {
         File.WriteAllText(_other.PathOf("agent.hcl"), "encrypt = \"secret");

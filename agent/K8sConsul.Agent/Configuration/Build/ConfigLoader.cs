@@ -29,6 +29,9 @@ public sealed class ConfigOutcome
     /// <summary>The keys of all sources, merged; empty when refused.</summary>
     internal Settings Settings { get; private init; } = Settings.Empty;
 
+    /// <summary>The path of the file that <see cref="Error"/> is about, if there is one. Unlike the error, it quotes no secret.</summary>
+    internal string? FaultyFile { get; private init; }
+
     /// <summary>The machine that <see cref="Config"/> was built for; null when refused.</summary>
     internal ConfigHost? Host { get; private init; }
 
@@ -37,9 +40,9 @@ public sealed class ConfigOutcome
         return new ConfigOutcome(config, string.Empty, warnings) { Settings = settings, Host = host };
     }
 
-    internal static ConfigOutcome Refused(string error, ConfigWarnings warnings)
+    internal static ConfigOutcome Refused(string error, ConfigWarnings warnings, string? file = null)
     {
-        return new ConfigOutcome(null, error, warnings);
+        return new ConfigOutcome(null, error, warnings) { FaultyFile = file };
     }
 }
 
@@ -60,7 +63,8 @@ public sealed class ConfigLoader(ConfigHost host)
         if (!ConfigFiles.TryFind(inputs.Paths, inputs.Format, warnings, out List<ConfigSource> files, out string error)
             || !TryMerge(inputs, files, warnings, out Settings settings, out error))
         {
-            return ConfigOutcome.Refused(error, warnings);
+            ConfigSource? faulty = files.Find(static file => !file.TryRead(new ConfigWarnings(), out _, out _));
+            return ConfigOutcome.Refused(error, warnings, faulty?.Name);
         }
 
         try

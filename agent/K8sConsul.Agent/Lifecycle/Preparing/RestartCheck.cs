@@ -82,7 +82,8 @@ internal sealed class RestartCheck(Func<RuntimeConfig> config, ConfigSources? so
         {
             // Faulty TLS files fail the preparation too, but have a finding of their own.
             bool isValid = loaded.Config is not null && (_filesError is not null || CanPrepare(loaded));
-            _configurationError = isValid ? null : InvalidConfiguration;
+            string error = loaded.FaultyFile is { } file ? $"{file} has changed, and is not valid" : InvalidConfiguration;
+            _configurationError = isValid ? null : error;
         }
     }
 
