@@ -153,6 +153,14 @@ public sealed class MergeTests : IDisposable
             Load(new ConfigInputs { HclFragments = ["server = true", "foo = 1"] }).Error);
     }
 
+    [Fact]
+    public void Two_service_blocks_are_told_the_plural()
+    {
+        Assert.Contains(
+            "'service' expected a map, got 'slice' (line 1; did you mean services?)",
+            Load(new ConfigInputs { HclFragments = ["service { name = \"a\" }\nservice { name = \"b\" }"] }).Error);
+    }
+
     private RuntimeConfig Accepted(ConfigInputs inputs)
     {
         ConfigOutcome outcome = Load(inputs);

@@ -216,7 +216,9 @@ internal sealed class SettingsDecoder
 
     private object? NotAMap(ConfigValue value, string path)
     {
-        _mistakes.Add($"'{path}' expected a map, got '{value.GoKind}'{PlaceOf(value)}");
+        // A file can have several of these only under the plural.
+        string? meant = path is "service" or "check" && value is ConfigList ? path + "s" : null;
+        _mistakes.Add($"'{path}' expected a map, got '{value.GoKind}'{PlaceOf(value, meant)}");
         return null;
     }
 
