@@ -61,7 +61,9 @@ internal sealed class ProcessFigures
 
     private static IEnumerable<ProcessFigure> Linux()
     {
-        yield return new("process_open_fds", Gauge, "Number of open file descriptors.", Directory.EnumerateFileSystemEntries("/proc/self/fd").Count());
+        // The entries of /proc/self/fd are links, for each of which the runtime would look up its target.
+        int descriptors = Directory.EnumerateFileSystemEntries("/proc/self/fdinfo").Count();
+        yield return new("process_open_fds", Gauge, "Number of open file descriptors.", descriptors);
         if (Limit("Max open files") is { } files)
         {
             yield return new("process_max_fds", Gauge, "Maximum number of open file descriptors.", files);
