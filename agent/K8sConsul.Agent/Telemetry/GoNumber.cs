@@ -22,6 +22,12 @@ internal static class GoNumber
             return double.IsNegative(value) ? "-0" : "0";
         }
 
+        // Most metrics are in this range, in which .NET writes the same.
+        if (value is >= 1e-4 and < 1e6)
+        {
+            return value.ToString("R", CultureInfo.InvariantCulture);
+        }
+
         (string digits, int exponent) = Split(Math.Abs(value).ToString("R", CultureInfo.InvariantCulture));
         string sign = value < 0 ? "-" : string.Empty;
         return sign + (exponent is < PlainExponentMin or > PlainExponentMax ? WithExponent(digits, exponent) : Plain(digits, exponent));

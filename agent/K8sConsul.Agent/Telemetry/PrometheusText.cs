@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using K8sConsul.Metrics;
@@ -7,7 +8,11 @@ namespace K8sConsul.Agent.Telemetry;
 /// <summary>Prometheus' text format 0.0.4: families by name, in each the metrics by their labels.</summary>
 internal static class PrometheusText
 {
-    private const string Forbidden = " .=-/";
+    private static readonly SearchValues<char> _nameCharacters =
+        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_:");
+
+    private static readonly MetricLabel[] _quantiles =
+        Array.ConvertAll(Ranks.ToArray(), static rank => new MetricLabel("quantile", rank.ToString(CultureInfo.InvariantCulture)));
 
     /// <summary>The quantiles of summaries.</summary>
     public static ReadOnlySpan<double> Ranks => [0.5, 0.9, 0.99];
@@ -39,7 +44,7 @@ internal static class PrometheusText
         var all = new StringBuilder();
         foreach ((string name, Family family) in families)
         {
-            all.Append("# HELP ").Append(name).Append(' ').Append(family.Help.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal)).Append('\n');
+            all.Append("# HELP ").Append(name).Append(' ').Append(Escape(family.Help)).Append('\n');
             all.Append("# TYPE ").Append(name).Append(' ').Append(family.Type).Append('\n');
             family.Metrics.Sort(static (a, b) => Compare(a.Labels, b.Labels));
             foreach ((MetricLabel[] labels, Action<StringBuilder, string, MetricLabel[]> write) in family.Metrics)
@@ -52,19 +57,16 @@ internal static class PrometheusText
     }
 
     /// <summary>Letters keep their case, and colons stay.</summary>
+    /// <remarks>Consul replaces only five characters. Any other that a host's name brings would make Prometheus refuse the answer.</remarks>
     internal static string NameOf(string dotted)
     {
-        var name = new StringBuilder(dotted.Length);
-        foreach (char c in dotted)
+        string name = dotted.Replace('.', '_');
+        if (name.AsSpan().ContainsAnyExcept(_nameCharacters))
         {
-            bool isValid = char.IsAsciiLetterOrDigit(c) || c is '_' or ':';
-
-            // Consul replaces the forbidden five. What else Prometheus does not take, such as a host's name may bring, would
-            // make it refuse the whole answer.
-            name.Append(Forbidden.Contains(c, StringComparison.Ordinal) || !isValid ? '_' : c);
+            name = string.Concat(name.Select(static c => _nameCharacters.Contains(c) ? c : '_'));
         }
 
-        return name.Length == 0 || char.IsAsciiDigit(name[0]) ? "_" + name : name.ToString();
+        return name.Length == 0 || char.IsAsciiDigit(name[0]) ? "_" + name : name;
     }
 
     private static void Add(
@@ -95,8 +97,7 @@ internal static class PrometheusText
     {
         for (int i = 0; i < sample.Quantiles.Length; i++)
         {
-            var quantile = new MetricLabel("quantile", Ranks[i].ToString(CultureInfo.InvariantCulture));
-            Line(text, name, [.. labels, quantile], sample.Quantiles[i]);
+            Line(text, name, [.. labels, _quantiles[i]], sample.Quantiles[i]);
         }
 
         Line(text, name + "_sum", labels, sample.Value.Sum);
@@ -108,23 +109,15 @@ internal static class PrometheusText
         text.Append(name);
         for (int i = 0; i < labels.Length; i++)
         {
-            text.Append(i == 0 ? '{' : ',').Append(labels[i].Name).Append("=\"");
-            foreach (char c in labels[i].Value)
-            {
-                _ = c switch
-                {
-                    '\\' => text.Append("\\\\"),
-                    '"' => text.Append("\\\""),
-                    '\n' => text.Append("\\n"),
-                    _ => text.Append(c),
-                };
-            }
-
-            text.Append('"');
+            string escaped = Escape(labels[i].Value).Replace("\"", "\\\"", StringComparison.Ordinal);
+            text.Append(i == 0 ? '{' : ',').Append(labels[i].Name).Append("=\"").Append(escaped).Append('"');
         }
 
         text.Append(labels.Length > 0 ? "} " : " ").Append(GoNumber.Shortest(value)).Append('\n');
     }
+
+    private static string Escape(string text) =>
+        text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
 
     /// <summary>Fewer labels first, then by their values: the order of Prometheus' own client.</summary>
     private static int Compare(MetricLabel[] a, MetricLabel[] b)
