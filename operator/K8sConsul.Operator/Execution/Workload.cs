@@ -171,9 +171,17 @@ internal sealed record AgentWorkload(ClusterState State)
 
     public override string HashOf(V1DaemonSet workload) => FittedResources.TemplateHashOf(workload.Metadata);
 
-    public override bool RollsBackTo(V1DaemonSet wanted) =>
-        Rollout is { Progress: { Reach: not Reach.None } or { IsPaused: true, Failure: not null } }
-        && Rollout.ProvenHash == HashOf(wanted);
+    public override bool RollsBackTo(V1DaemonSet wanted)
+    {
+        if (Rollout is null || Rollout.ProvenHash != HashOf(wanted))
+        {
+            return false;
+        }
+
+        // While it is paused, agents keep a change that the DaemonSet no longer has. Just after a write, nobody knows which.
+        bool mayHaveOutdatedPod = State.AgentRollout.Outdated > 0 || Live!.Status?.ObservedGeneration != Live.Generation();
+        return Rollout.Progress.Reach != Reach.None || (Rollout.Progress.IsPaused && mayHaveOutdatedPod);
+    }
 
     protected override V1DaemonSet With(V1DaemonSet basis, V1PodTemplateSpec template, Rollout? progress) =>
         new() { Spec = AgentObjects.Spec(State.Layout, template, basis, progress) };

@@ -60,9 +60,12 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
     {
         ClusterLayout layout = context.Layout;
         if (workload.RollsBackTo(wanted)
-            && await RefusalOfRolloutAsync(context, workload, workload.TemplateOf(wanted), cancellationToken) is { } refusal)
+            && await RefusalOfRolloutAsync(context, workload, workload.TemplateOf(wanted), cancellationToken) is not null)
         {
-            throw new ReconcileException(SuccessorCheck.Reason, DescribeReturn(refusal));
+            // The change must reach no further pod, although those that have it cannot return yet.
+            Rollout stored = workload.Rollout!.Progress;
+            Rollout givenUp = stored.Failure is null ? new Rollout { Failure = "it was set back earlier" } : stored;
+            return await ContinueAsync(context, workload, givenUp, cancellationToken);
         }
 
         if (rollout is not null && ChoosesPod(workload, rollout.Progress))
@@ -148,7 +151,9 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         }
         else if (rollout.Progress.Failure is not null)
         {
-            context.Failures.Add(new Problem(SuccessorCheck.Reason, DescribeReturn(refusal)));
+            context.Failures.Add(new Problem(
+                SuccessorCheck.Reason,
+                $"no agent returns to the last proven template, because its pod would be refused: {refusal}. Remove that obstacle"));
         }
 
         return rollout.Progress with { IsPaused = true };
@@ -165,9 +170,6 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         Successor successor = Successor.Of(workload, template, context.Layout.Namespace).InPlaceOf(left);
         return successors.RefusalAsync(context, successor, mayBeCached: true, cancellationToken);
     }
-
-    private static string DescribeReturn(string refusal) =>
-        $"no agent returns to the last proven template, because its pod would be refused: {refusal}. Remove that obstacle";
 
     /// <summary>A change is at first only stored in annotations, where the API server would not find an invalid template.</summary>
     /// <remarks>The dry run creates the workload, because an apply would merge the template with the fields of other managers.</remarks>

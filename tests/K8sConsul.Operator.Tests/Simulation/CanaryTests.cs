@@ -207,7 +207,7 @@ public sealed class CanaryTests
         const string Quota = "{metadata: {name: q}, spec: {hard: {limits.memory: 8Gi}}, status: {used: {limits.memory: 8Gi}}}";
         world.Api.Put(NamespacePolicies.Quotas, Yaml.To<V1ResourceQuota>(Quota));
         world.Change("agents: {resources: {limits: {memory: 1Gi}}}");
-        await RunAsync(world, minutes: 2);
+        await RunAsync(world, minutes: 15);
 
         AssertDegraded(world, "PodRefused", "the ResourceQuota q");
         Assert.Equal(running, world.AgentPods);
@@ -281,10 +281,14 @@ public sealed class CanaryTests
 
         world.Policy = "pods need the label a";
         world.Change("agents: {labels: null}");
-        await RunAsync(world, minutes: 2);
+        await RunAsync(world, minutes: 15);
 
         AssertDegraded(world, "PodRefused", "pods need the label a");
         Assert.Equal(3, world.AgentPods.Count(static agent => agent.Works));
+
+        world.Policy = null;
+        await SettleAsync(world);
+        Assert.All(world.AgentPods, static agent => Assert.DoesNotContain("a", agent.Content.Metadata.Labels.Keys));
     }
 
     [Fact]
