@@ -114,7 +114,7 @@ internal sealed class Kubelets(World world)
         if (world.ConfigurationOf(pod.Content.Spec) is not { } file || (file.ContainsKey("cert_file") && CertificateOf(pod) is null))
         {
             // A pod whose ConfigMap a user has deleted looks like one whose node cannot mount volumes.
-            pod.Node!.IsSuspect |= !pod.IsServer && world.ConfigurationOf(pod.Content.Spec) is null;
+            pod.Node!.IsSuspect |= world.HadMistake && !pod.IsServer && world.ConfigurationOf(pod.Content.Spec) is null;
             Fail(pod, "ContainerCreating");
             return;
         }
