@@ -51,8 +51,7 @@ internal sealed class SuccessorCheck(KubeApi api, TimeProvider time)
     public async Task<string?> RefusalAsync(
         ReconcileContext context, Successor successor, bool mayBeCached, CancellationToken cancellationToken)
     {
-        // A policy can also depend on who creates a pod, so there has to be a way around this.
-        if (context.Cluster.Spec.Rollout is { Trial: false })
+        if (IsTurnedOff(context))
         {
             return null;
         }
@@ -83,10 +82,23 @@ internal sealed class SuccessorCheck(KubeApi api, TimeProvider time)
     public async Task<string?> RefusalOfAnotherAsync(V1Pod pod, CancellationToken cancellationToken) =>
         await DryRunAsync(pod, mayBeCached: true, cancellationToken) is { LacksPermission: false } refused ? TextOf(refused) : null;
 
-    /// <summary>A webhook that must be asked refuses every pod while it is out of reach.</summary>
+    /// <summary>Whether a policy is known to refuse the pod. A full quota and an outage of a webhook may end at any time.</summary>
+    public async Task<bool> IsForbiddenAsync(ReconcileContext context, V1Pod pod, CancellationToken cancellationToken) =>
+        !IsTurnedOff(context)
+        && await DryRunAsync(pod, mayBeCached: true, cancellationToken) is { LacksPermission: false } refused
+        && !IsOfQuota(refused)
+        && !IsOfWebhookOutage(refused);
+
+    /// <summary>A policy can also depend on who creates a pod, so there has to be a way around the dry run.</summary>
+    private static bool IsTurnedOff(ReconcileContext context) => context.Cluster.Spec.Rollout is { Trial: false };
+
     private static bool IsRefusal(KubeApiException refused) =>
         refused.Code is HttpStatusCode.BadRequest or HttpStatusCode.Forbidden or HttpStatusCode.UnprocessableEntity
-        || refused.ServerMessage.Contains("failed calling webhook", StringComparison.Ordinal);
+        || IsOfWebhookOutage(refused);
+
+    /// <summary>A webhook that must be asked refuses every pod while it is out of reach.</summary>
+    private static bool IsOfWebhookOutage(KubeApiException refused) =>
+        refused.ServerMessage.Contains("failed calling webhook", StringComparison.Ordinal);
 
     private static bool IsOfQuota(KubeApiException refused) =>
         refused.ServerMessage.Contains("exceeded quota: ", StringComparison.Ordinal)

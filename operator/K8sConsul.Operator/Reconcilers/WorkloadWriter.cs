@@ -38,13 +38,13 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
     }
 
     /// <summary>Whether pods could return to the present template. If none runs, only the API server can tell.</summary>
-    public async Task<bool> CanFallBackAsync<T>(Workload<T> workload, T wanted, CancellationToken cancellationToken)
+    public async Task<bool> CanFallBackAsync<T>(ReconcileContext context, Workload<T> workload, T wanted, CancellationToken cancellation)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         bool isInDoubt = workload.HashOf(wanted) != workload.Hash && workload.Pods.Count == 0;
         return !isInDoubt
             || Successor.Of(workload) is not { } present
-            || await successors.RefusalOfAnotherAsync(present.Pod, cancellationToken) is null;
+            || !await successors.IsForbiddenAsync(context, present.Pod, cancellation);
     }
 
     /// <returns>The workload as it is afterwards.</returns>

@@ -292,6 +292,22 @@ public sealed class CanaryTests
     }
 
     [Fact]
+    public async Task Servers_keep_their_proven_template_if_only_a_dry_run_that_is_turned_off_would_be_refused()
+    {
+        await using World world = await StartAsync("rollout: {trial: false}");
+        world.Change("hibernated: true");
+        await world.RunUntilAsync(() => !world.ServerPods.Any());
+
+        world.Policy = "pods are frozen";
+        world.Change($"hibernated: null, {LateServers}");
+        await world.RunUntilAsync(() => world.Api.Find(KubeResources.StatefulSets, World.Servers)!.Spec.Replicas == 3);
+        world.Policy = null;
+        await RunAsync(world, minutes: 4);
+
+        Assert.InRange(world.ServerPods.Count(static pod => pod.LateFailure is null), 2, 3);
+    }
+
+    [Fact]
     public async Task A_change_that_was_given_up_for_an_unrelated_crash_is_tried_again_on_request()
     {
         await using World world = await StartAsync();
