@@ -135,11 +135,12 @@ internal static class Causes
     private static bool PacketLoss(Problem cause, Problem effect)
     {
         bool isThere = IsAtSameNodes(cause, effect) || Covers(cause.Nodes, effect.NamedNodes);
-        bool isOfLateCalls = NamesNoCause(effect) && effect.Error != ErrorKind.Refused;
+        bool isOfLateCalls = NamesNoCause(effect) && effect.Error != ErrorKind.Refused && !IsOfUnheardProxy(effect);
         bool isOfLateMember = Is(effect, "server-behind", "agent-suspect", "instance-flapping")
             || effect is { Kind: "server-silent", Error: ErrorKind.Timeout };
         bool isOfQuorum = Is(effect, Names(JobKinds.Commit, JobKinds.Read))
-            && effect.Error is ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout;
+            && effect.Error is ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout
+            && (isThere || BeganTogether(cause, effect, SpreadSeconds));
         return Is(cause, JobKinds.PacketLoss.Name) && ((isThere && (isOfLateCalls || isOfLateMember)) || (cause.IsOfServers && isOfQuorum));
     }
 

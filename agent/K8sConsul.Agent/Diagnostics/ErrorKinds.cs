@@ -8,6 +8,7 @@ public static class ErrorKinds
     private static readonly (string Text, ErrorKind Kind)[] _marks =
     [
         .. JoinStates.All,
+        ("has changed, and is not valid", ErrorKind.Other),
         ("part of wrong datacenter", ErrorKind.WrongDatacenter),
         ("No installed keys could decrypt", ErrorKind.WrongGossipKey),
         ("with this agent's ID", ErrorKind.NodeIdTaken),

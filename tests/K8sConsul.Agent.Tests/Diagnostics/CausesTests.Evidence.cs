@@ -69,16 +69,18 @@ public sealed partial class CausesTests
     }
 
     [Theory]
-    [InlineData(PartReport.Server, "read@s2=it takes more than 2 seconds", "packet-loss(read)")]
-    [InlineData(PartReport.Server, "?commit@s2=leadership lost while committing log", "packet-loss(commit)")]
-    [InlineData(PartReport.Server, "commit@s2=the server's data directory is full", "commit packet-loss")]
-    [InlineData(PartReport.Agent, "read@s2=it takes more than 2 seconds", "read packet-loss")]
+    [InlineData(PartReport.Server, "read+20@s2=it takes more than 2 seconds", "packet-loss(read)")]
+    [InlineData(PartReport.Server, "read+900@s2=it takes more than 2 seconds", "read packet-loss")]
+    [InlineData(PartReport.Server, "silent@a/web", "silent packet-loss")]
+    [InlineData(PartReport.Server, "?commit@a=leadership lost while committing log", "packet-loss(commit)")]
+    [InlineData(PartReport.Server, "commit@a=the server's data directory is full", "commit packet-loss")]
+    [InlineData(PartReport.Agent, "read+20@s2=it takes more than 2 seconds", "read packet-loss")]
     [InlineData(PartReport.Agent, "rpc@a=no response from 10.0.0.1:8300", "packet-loss(rpc)")]
     [InlineData(PartReport.Agent, "rpc@b=no response from 10.0.0.1:8300", "rpc packet-loss")]
     [InlineData(PartReport.Agent, $"rpc@a={Refused}", "rpc packet-loss")]
     public void Lost_packets_explain_late_calls_of_their_node_and_a_slow_quorum(string part, string findings, string expected)
     {
-        PartFinding loss = Parse("?packet-loss@a=its probes were answered only through other members");
+        PartFinding loss = Parse("?packet-loss+40@a=its probes were answered only through other members");
         loss = loss with { Cases = [loss.Cases[0] with { Part = part }] };
 
         Assert.Equal(expected, Shape(Seen("") with { LeaderFindings = new(new() { Findings = [Parse(findings), loss] }) }));

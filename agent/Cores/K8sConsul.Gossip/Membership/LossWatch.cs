@@ -21,6 +21,9 @@ internal sealed class LossWatch
     /// <summary>The target of each recent loss and the number of its probe, the oldest first.</summary>
     private readonly List<(string Target, long Probe)> _losses = [];
 
+    /// <summary>The members that have answered their last probe themselves. One behind a firewall never does, and loses nothing.</summary>
+    private readonly HashSet<string> _reached = new(StringComparer.Ordinal);
+
     private long _probes;
 
     /// <summary>It stays set while losses go on, so that a rate near the threshold does not flap.</summary>
@@ -32,17 +35,24 @@ internal sealed class LossWatch
     {
         _probes++;
         _losses.RemoveAll(loss => _probes - loss.Probe >= WindowProbes);
-        if (!isDirect)
+        if (isDirect)
+        {
+            _reached.Add(target);
+        }
+        else if (_reached.Remove(target))
         {
             _losses.Add((target, _probes));
             int ofWorst = _losses.CountBy(static loss => loss.Target, StringComparer.Ordinal).Max(static counted => counted.Value);
             IsLossy |= _losses.Count >= LossesMin && _losses.Count - ofWorst >= OtherLossesMin;
         }
-        else if (_losses.Count == 0 || _probes - _losses[^1].Probe >= RecoveryProbes)
+
+        if (_losses.Count == 0 || _probes - _losses[^1].Probe >= RecoveryProbes)
         {
             Reset();
         }
     }
+
+    public void Forget(string member) => _reached.Remove(member);
 
     public void Reset()
     {

@@ -197,6 +197,7 @@ internal sealed partial class Memberlist
             {
                 _byName.Remove(node.Name);
                 _udp.Forget(node.Name);
+                _loss.Forget(node.Name);
             }
 
             return forget;

@@ -68,6 +68,16 @@ public sealed class BlockedUdpTests
     }
 
     [Fact]
+    public void A_firewall_that_other_members_bridge_is_no_loss()
+    {
+        SimulatedPool pool = Settled(9);
+
+        pool.DropsPackets = static (from, to) => from.Number > 3 && to.Number > 3 && (from.Number <= 6) != (to.Number <= 6);
+
+        Assert.False(RunUntilFault(pool, pool.Nodes));
+    }
+
+    [Fact]
     public void An_ordinary_loss_of_one_packet_in_two_hundred_is_no_fault()
     {
         SimulatedPool pool = Settled(10);
