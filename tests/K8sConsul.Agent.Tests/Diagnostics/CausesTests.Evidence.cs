@@ -91,6 +91,8 @@ public sealed partial class CausesTests
     [InlineData(4000, $"report+3990@a={Narrow}", "snapshot-restored(report)")]
     [InlineData(60, "sync+300@a=ACLs deny the check db: ACL not found", "sync")]
     [InlineData(4000, "sync+40@a=ACLs deny the check db: ACL not found|?denied-calls@b/db/web", "sync denied-calls")]
+    [InlineData(60, "?denied-calls@b/db/web", "denied-calls")]
+    [InlineData(60, "?refused-agent+40@s1=ACL not found", "")]
     [InlineData(60, $"rpc+40@a={Refused}", "rpc")]
     public void A_restore_explains_the_denials_that_began_soon_after_it(int seconds, string findings, string expected)
     {

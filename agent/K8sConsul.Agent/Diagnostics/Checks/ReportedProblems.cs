@@ -29,12 +29,17 @@ internal static class ReportedProblems
                 .SelectMany(Describe),
         ];
         var members = new MemberNames(problems.Length > 0 ? seen.Members().Value ?? [] : []);
-        return problems
-            .Select(found => WithNamedNodes(found, members.In(found.Cause)))
-            .Select(found => WithStoppedProxy(found, seen))
-            .Select(found => found with { FormerNodes = [.. found.NeededServices.Select(seen.Departures.FailedAgentOf)] })
-            .Where(found => !IsAboutStranger(found, problems, seen))
-            .Concat(RestoreProblems.Of(seen.Departures.SecondsSinceRestore, problems))
+        int sinceRestore = seen.Departures.SecondsSinceRestore;
+        Problem[] shown =
+        [
+            .. problems
+                .Select(found => WithNamedNodes(found, members.In(found.Cause)))
+                .Select(found => WithStoppedProxy(found, seen))
+                .Select(found => RestoreProblems.WithHint(sinceRestore, found))
+                .Select(found => found with { FormerNodes = [.. found.NeededServices.Select(seen.Departures.FailedAgentOf)] })
+                .Where(found => !IsAboutStranger(found, problems, seen)),
+        ];
+        return shown.Concat(RestoreProblems.Of(sinceRestore, shown))
             .ToLookup(found => parts.Contains(found.Part, StringComparer.Ordinal) ? found.Part : DefaultPart, StringComparer.Ordinal);
     }
 

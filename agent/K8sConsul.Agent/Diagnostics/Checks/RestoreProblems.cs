@@ -16,7 +16,7 @@ internal static class RestoreProblems
     /// <param name="seconds">Since the restore; 0 if there was none.</param>
     public static IEnumerable<Problem> Of(int seconds, IEnumerable<Problem> reported)
     {
-        if (reported.Where(problem => Explains(seconds, problem)).MaxBy(static problem => problem.Severity) is not { } worst)
+        if (reported.Where(problem => HasLostRights(seconds, problem)).MaxBy(static problem => problem.Severity) is not { } worst)
         {
             yield break;
         }
@@ -24,7 +24,7 @@ internal static class RestoreProblems
         yield return new Problem(
             Kind,
             Severity.Notice,
-            $"A snapshot was restored {Phrases.Duration(TimeSpan.FromSeconds(seconds))} ago, and requests have been denied since.",
+            $"{Describe(seconds)}, and requests have been denied since.",
             "The tokens, policies and intentions that are newer than that snapshot are gone, as is all other newer data.",
             $"If the snapshot was too old, restore a newer one. Otherwise create again what is missing. {worst.NextStep}")
         {
@@ -34,13 +34,21 @@ internal static class RestoreProblems
     }
 
     /// <param name="seconds">Since the restore; 0 if there was none.</param>
-    public static bool Explains(int seconds, Problem effect)
-    {
-        // Nobody knows when denied calls began, so only a recent restore counts.
-        bool hasLostRights = effect.HasOwnError && effect.Seconds > 0
-            && ErrorKinds.TokenFaultOf(effect.Cause) is TokenFault.Unknown or TokenFault.TooNarrow;
-        return seconds > 0
-            && (hasLostRights || effect.Kind == FindingNames.DeniedCalls)
-            && seconds - effect.Seconds is >= -ToleranceSeconds and <= EffectSecondsMax;
-    }
+    public static bool Explains(int seconds, Problem effect) => HasLostRights(seconds, effect) || MayHaveLostIntention(seconds, effect);
+
+    /// <summary>Nobody knows when denied calls began, and they may be intended. So by themselves they only mention the restore.</summary>
+    public static Problem WithHint(int seconds, Problem found) => MayHaveLostIntention(seconds, found)
+        ? found with { Cause = $"{found.Cause} {Describe(seconds)}, and it lacks the intentions that are newer." }
+        : found;
+
+    private static string Describe(int seconds) => $"A snapshot was restored {Phrases.Duration(TimeSpan.FromSeconds(seconds))} ago";
+
+    private static bool HasLostRights(int seconds, Problem effect) =>
+        seconds > 0
+        && effect is { HasOwnError: true, Seconds: > 0 }
+        && ErrorKinds.TokenFaultOf(effect.Cause) is TokenFault.Unknown or TokenFault.TooNarrow
+        && seconds - effect.Seconds is >= -ToleranceSeconds and <= EffectSecondsMax;
+
+    private static bool MayHaveLostIntention(int seconds, Problem effect) =>
+        effect.Kind == FindingNames.DeniedCalls && seconds is > 0 and <= EffectSecondsMax;
 }
