@@ -107,11 +107,12 @@ public sealed partial class CausesTests
     [InlineData("a", "dial tcp 10.0.0.5:21000: connect: connection refused", "Its process has stopped: ")]
     [InlineData("b", "dial tcp 10.0.0.6:21000: connect: connection refused", "Its process has stopped or hangs")]
     [InlineData("a", "dial tcp 10.0.0.5:21000: i/o timeout", "Its process has stopped or hangs")]
-    public void The_check_of_a_silent_proxy_shows_whether_it_has_stopped(string node, string output, string cause)
+    [InlineData("a", "Aliased check failing: connection refused", "Its process has stopped or hangs", "alias")]
+    public void The_check_of_a_silent_proxy_shows_whether_it_has_stopped(string node, string output, string cause, string type = "tcp")
     {
         Observations seen = Seen("silent@a/db") with
         {
-            CriticalChecks = new([new() { Node = node, ServiceName = "db-sidecar-proxy", Output = output }]),
+            CriticalChecks = new([new() { Node = node, ServiceName = "db-sidecar-proxy", Type = type, Output = output }]),
         };
 
         Assert.StartsWith(cause, Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).Cause, StringComparison.Ordinal);

@@ -61,7 +61,7 @@ internal static class ReportedProblems
 
         List<HealthCheck> critical = seen.CriticalChecks.Value ?? [];
         bool haveStopped = found.Nodes.Zip(proxies).All(proxy => critical.Exists(check =>
-            (check.Node, check.ServiceName) == proxy && CheckAdvice.ShowsStop(check.Output)));
+            (check.Node, check.ServiceName) == proxy && check.Type != ServiceCheck.AliasType && CheckAdvice.ShowsStop(check.Output)));
         return haveStopped
             ? found with
             {

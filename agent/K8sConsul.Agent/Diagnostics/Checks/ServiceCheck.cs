@@ -10,9 +10,10 @@ namespace K8sConsul.Agent.Diagnostics.Checks;
 /// <summary>Whether each service has a healthy instance. As in DNS, an instance with a warning counts as healthy.</summary>
 internal static class ServiceCheck
 {
-    private const string Down = "service-down";
+    /// <summary>Such a check of a sidecar repeats the status and the output of its service's checks.</summary>
+    public const string AliasType = "alias";
 
-    private const string AliasType = "alias";
+    private const string Down = "service-down";
 
     private const string Maintenance = "service-maintenance";
 
