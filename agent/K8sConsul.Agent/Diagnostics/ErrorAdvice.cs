@@ -10,6 +10,9 @@ public static class ErrorAdvice
         + "put it in acl.tokens.agent in that agent's configuration, and send the agent SIGHUP. If the agent has "
         + "acl.enable_token_persistence, run \"consul acl set-agent-token agent SECRET\" there instead.";
 
+    /// <summary>Ends the advice for failed calls, except in that command.</summary>
+    public const string Troubleshoot = " \"consul troubleshoot upstream\" checks the whole way.";
+
     public const string OpenRpcPort = "Open port 8300 of the servers for TCP in the firewalls on the way. If it is open, "
         + "check their load, and whether the network drops large packets (MTU).";
 
@@ -118,7 +121,7 @@ public static class ErrorAdvice
             or ErrorKind.HiddenService or ErrorKind.OtherProtocol or ErrorKind.Refused or ErrorKind.Timeout;
         if (job == JobKinds.Upstream.Name && isOfUpstream)
         {
-            return $"{ForUpstream(error)} \"consul troubleshoot upstream\" checks the whole way.";
+            return ForUpstream(error) + Troubleshoot;
         }
 
         return error switch
@@ -166,7 +169,7 @@ public static class ErrorAdvice
         }
 
         return $"A service-router, service-splitter or service-resolver sends the calls for {called} to {target}. Register {target} with "
-            + $"its sidecar, or correct that entry; see \"consul config read -kind service-router -name {called}\".";
+            + $"its sidecar, or correct that entry; see \"consul config read -kind KIND -name {called}\".";
     }
 
     /// <summary>The next step for the failed calls of a proxy, when the catalog and the configuration are in order.</summary>

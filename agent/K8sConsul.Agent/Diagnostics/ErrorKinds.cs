@@ -103,7 +103,8 @@ public static class ErrorKinds
     }
 
     /// <returns>The service that a proxy has not found, or null if the error says something else.</returns>
-    public static string? MissingServiceOf(string error) => Of(error) == ErrorKind.NoSuchService ? error.Split([':', ' '], 2)[0] : null;
+    public static string? MissingServiceOf(string error) =>
+        Array.Find(error.Split("; failover to "), static target => Of(target) == ErrorKind.NoSuchService)?.Split([':', ' '], 2)[0];
 
     /// <summary>Whether the peer's machine responds, but its process does not. A missing route says nothing about the process.</summary>
     public static bool ShowsStop(string error) =>

@@ -121,12 +121,12 @@ public sealed partial class CausesTests
     [Theory]
     [InlineData("db-v2: no such service", "A service-router, service-splitter or service-resolver sends the calls for db to db-v2.")]
     [InlineData("DB: no such service", "Compare the upstream's name")]
-    [InlineData("db: 0 of 1 instances healthy; failover to db-v2: no such service", "Compare the upstream's name")]
+    [InlineData("db: 0 of 1 instances healthy; failover to db-v3: no such service", "calls for db to db-v3. Register db-v3")]
     public void Calls_that_are_routed_to_a_missing_service_name_the_config_entry(string error, string advice)
     {
         Problem problem = Assert.Single(Diagnosis.Of(Seen($"upstream@a/web/db={error}"), skipped: []).Problems());
 
-        Assert.StartsWith(advice, problem.NextStep, StringComparison.Ordinal);
+        Assert.Contains(advice, problem.NextStep, StringComparison.Ordinal);
     }
 
     [Fact]

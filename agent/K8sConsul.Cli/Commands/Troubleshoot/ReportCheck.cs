@@ -82,11 +82,15 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
     {
         bool isOfCalls = problem.Kind == JobKinds.Upstream.Name;
         bool failsCalls = isOfCalls || problem.Effects.Any(static effect => effect.Kind == JobKinds.Upstream.Name);
+
+        // The general advice for failed calls is to run this command.
+        bool isGeneral = isOfCalls && problem.NextStep.EndsWith(JobKinds.Upstream.Advice, StringComparison.Ordinal);
+        string advice = isGeneral ? ErrorAdvice.ForUpstream(problem.Error) : problem.NextStep;
         return new Finding(
             mostFail && failsCalls ? Severity.Failure : Severity.Warning,
             isOfCalls ? "calls" : "proxy",
             $"{problem.Symptom} {problem.Cause}".TrimEnd(),
-            isOfCalls ? ErrorAdvice.ForUpstream(problem.Error) : problem.NextStep);
+            advice.Replace(ErrorAdvice.Troubleshoot, string.Empty, StringComparison.Ordinal));
     }
 
     private static PartFinding WithCasesOf(string[] services, PartFinding finding)
