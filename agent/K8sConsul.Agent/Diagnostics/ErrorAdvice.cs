@@ -5,9 +5,10 @@ namespace K8sConsul.Agent.Diagnostics;
 /// <summary>The next step for an error whose cause is clear. It takes the place of the general advice for the work that failed.</summary>
 public static class ErrorAdvice
 {
-    /// <summary>A node identity would take no name with dots or capitals, which many host names have.</summary>
-    public const string SetAgentToken = "Create a token with \"consul acl token create -templated-policy=builtin/node -var=name:NODE\", "
-        + "put it in acl.tokens.agent in that agent's configuration, and send the agent SIGHUP. If the agent has "
+    /// <summary>A node identity is limited to its datacenter, but takes only some of the names that hosts have.</summary>
+    public const string SetAgentToken = "Create a token with \"consul acl token create -node-identity=NODE:DATACENTER\", or, for a name "
+        + "with dots or capitals, with \"-templated-policy=builtin/node -var=name:NODE\". "
+        + "Put it in acl.tokens.agent in that agent's configuration, and send the agent SIGHUP. If the agent has "
         + "acl.enable_token_persistence, run \"consul acl set-agent-token agent SECRET\" there instead.";
 
     /// <summary>Ends the advice for failed calls, except in that command.</summary>
