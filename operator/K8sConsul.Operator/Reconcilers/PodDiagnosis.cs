@@ -22,8 +22,7 @@ internal static class PodDiagnosis
     {
         // A server that does not join needs the user, so another one's node must not hide it.
         string? problem = state.ServerPods.Where(pod => Of(pod, state) is null).Select(pod => NotJoining(pod, state))
-            .Concat(state.ServerPods.Select(pod => Of(pod, state)))
-            .FirstOrDefault(found => found is not null);
+            .FirstOrDefault(found => found is not null) ?? OfPods(state);
         return problem is null && state is { ServerPods.Count: 0, Servers: { Spec.Replicas: not 0, Metadata: { } servers } }
             && IsOld(servers.CreationTimestamp, state)
             ? $"no pod was created; the Events of the StatefulSet {servers.Name} say why"
@@ -86,6 +85,16 @@ internal static class PodDiagnosis
             ? $"{name} runs, but does not join; see kubectl logs {name}. If the gossip key or encryption has changed since its volume "
                 + "was last used, replace the server with the annotation " + ReplacementPlan.RequestFor(claim.Name(), claim.Uid())
             : null;
+    }
+
+    /// <summary>The crashes of one server come and go, so they must not hide that another has no node.</summary>
+    private static string? OfPods(ClusterState state)
+    {
+        string? FirstOf(IEnumerable<V1Pod> pods) => pods.Select(pod => Of(pod, state)).FirstOrDefault(static found => found is not null);
+
+        string? first = FirstOf(state.ServerPods);
+        string? unscheduled = FirstOf(state.ServerPods.Where(static pod => string.IsNullOrEmpty(pod.Spec.NodeName)));
+        return unscheduled is null || unscheduled == first ? first : $"{first}. {unscheduled}";
     }
 
     private static string? OfContainer(V1Pod pod, V1ContainerStatus container) => container.State switch

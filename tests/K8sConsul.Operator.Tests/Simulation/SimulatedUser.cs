@@ -11,6 +11,7 @@ namespace K8sConsul.Operator.Tests.Simulation;
 internal sealed class SimulatedUser(World world)
 {
     private const string GiveUpClaim = "and only then delete its pod";
+    private const string Replace = "k8sconsul.io/replace-server=";
     private const string AddServers = "set servers.replicas to 3";
 
     /// <summary>A message that passes by itself is no advice.</summary>
@@ -56,6 +57,11 @@ internal sealed class SimulatedUser(World world)
 
         // While a server crashes again and again, the advice for its claim changes back and forth, and so does the rest.
         string subject = Says("because its claim is being deleted") ? "a deleted claim" : _message;
+        if (Says(Replace) && world.ServerPods.Any(KeepsCrashing))
+        {
+            subject = Replace;
+        }
+
         if (subject != _subject)
         {
             _subject = subject;
@@ -94,7 +100,7 @@ internal sealed class SimulatedUser(World world)
     /// <summary>Replaces a server unless its volume is on a node that will return.</summary>
     private bool ReplacesServer()
     {
-        if (_message.Split("k8sconsul.io/replace-server=") is not [_, var advice]
+        if (_message.Split(Replace) is not [_, var advice]
             || world.ServerPods.FirstOrDefault(pod => advice.StartsWith(pod.Name + ":", StringComparison.Ordinal)) is not { } server
             || !(world.IsLost(server.Volume!) || server.Process is not null))
         {
@@ -144,6 +150,9 @@ internal sealed class SimulatedUser(World world)
             world.Recreate(keepsVolumes: false);
         }
     }
+
+    private static bool KeepsCrashing(SimulatedPod pod) =>
+        pod.LastEnd is not null && (pod.LateFailure == "always" || pod.Container.Image == BadTemplates.LeakingImage);
 
     private bool Says(string advice) => _message.Contains(advice, StringComparison.Ordinal);
 
