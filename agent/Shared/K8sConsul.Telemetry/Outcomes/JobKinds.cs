@@ -142,8 +142,9 @@ public static class JobKinds
         "duplicate-agent",
         "agents",
         "Two running agents have the same name or node ID, so one of them is refused, and its services are not in the catalog.",
-        "Stop the one whose address \"consul members\" on the leader does not list. Empty its data directory, give it a node name and a "
-        + "node ID of its own, and with ACLs an agent token, and start it again.")
+        "Stop the one whose address \"consul members\" on the leader does not list as alive. Empty its data directory, and remove any "
+        + "node_id from its configuration. If it has the other's name, rename it, and with ACLs give it its own agent token. "
+        + "Then start it again.")
     { IsLasting = true };
 
     public static readonly JobKind OwnCluster = new(
