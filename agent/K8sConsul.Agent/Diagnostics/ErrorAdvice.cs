@@ -103,6 +103,17 @@ public static class ErrorAdvice
     /// <returns>Null unless the error of a read through an agent names its cause.</returns>
     public static string? ForRead(ErrorKind error) => error == ErrorKind.Relay ? CheckRelaySource : ForAgentTls(error);
 
+    /// <summary>Some advice needs the names of the case.</summary>
+    /// <inheritdoc cref="For(string, string)"/>
+    public static string? For(string job, FindingCase found) => ErrorKinds.Of(found.Error) switch
+    {
+        ErrorKind.IntentionDenies => $"If these calls should pass, run \"consul intention create -replace {found.Subject} {found.Service}\", "
+            + $"or allow {found.Subject} where you keep the service-intentions of {found.Service}.",
+        ErrorKind.IntentionAllows => "This notice ends a minute after the last denial. If it stays, check the token of that proxy.",
+        ErrorKind.NoSuchService when job == JobKinds.Upstream.Name => ForMissingTarget(found.Subject, found.Error) ?? For(job, found.Error),
+        _ => For(job, found.Error),
+    };
+
     /// <param name="job">The name of the finding.</param>
     /// <returns>Null if the error says no more than the job does.</returns>
     public static string? For(string job, string text)
@@ -158,21 +169,6 @@ public static class ErrorAdvice
         };
     }
 
-    /// <param name="upstream">The name that was called, with its place after an <c>@</c>.</param>
-    /// <returns>Null unless the calls are sent on to another service, which does not exist.</returns>
-    public static string? ForMissingTarget(string upstream, string text)
-    {
-        string called = upstream.Split('@')[0];
-        if (ErrorKinds.MissingServiceOf(text) is not { } target || called.Length == 0
-            || called.Equals(target, StringComparison.OrdinalIgnoreCase))
-        {
-            return null;
-        }
-
-        return $"A service-router, service-splitter or service-resolver sends the calls for {called} to {target}. Register {target} with "
-            + $"its sidecar, or correct that entry; see \"consul config read -kind KIND -name {called}\".";
-    }
-
     /// <summary>The next step for the failed calls of a proxy, when the catalog and the configuration are in order.</summary>
     public static string ForUpstream(ErrorKind error) => error switch
     {
@@ -189,6 +185,21 @@ public static class ErrorAdvice
             "Run \"consul status\" to check the CA and the clocks, and read the logs of both proxies.",
         _ => "Read the logs of both proxies, and run \"consul connect proxy status\" beside each.",
     };
+
+    /// <param name="upstream">The name that was called, with its place after an <c>@</c>.</param>
+    /// <returns>Null unless the calls are sent on to another service, which does not exist.</returns>
+    private static string? ForMissingTarget(string upstream, string text)
+    {
+        string called = upstream.Split('@')[0];
+        if (ErrorKinds.MissingServiceOf(text) is not { } target || called.Length == 0
+            || called.Equals(target, StringComparison.OrdinalIgnoreCase))
+        {
+            return null;
+        }
+
+        return $"A service-router, service-splitter or service-resolver sends the calls for {called} to {target}. Register {target} with "
+            + $"its sidecar, or correct that entry; see \"consul config read -kind KIND -name {called}\".";
+    }
 
     /// <summary>The job says whose token it is, and the error what is wrong with it.</summary>
     private static string? ForDenial(string job, ErrorKind error, string text)

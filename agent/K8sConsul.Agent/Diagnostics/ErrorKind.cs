@@ -121,4 +121,10 @@ public enum ErrorKind
 
     /// <summary>The body of a request exceeds a limit.</summary>
     TooLarge,
+
+    /// <summary>An intention, or the lack of one, denies all calls of a caller.</summary>
+    IntentionDenies,
+
+    /// <summary>Calls were denied that the intentions have allowed since.</summary>
+    IntentionAllows,
 }

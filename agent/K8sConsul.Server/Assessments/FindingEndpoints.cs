@@ -22,6 +22,9 @@ internal sealed class FindingEndpoints(StateStore state, Func<MemberList> member
     private volatile ReportStore? _store;
     private volatile ServiceSums? _services;
 
+    /// <summary>Whether a call is allowed if no intention applies to it.</summary>
+    public bool AllowsByDefault { get; init; }
+
     /// <summary>A new leader has no store until it has applied its log. That is the same as an empty one.</summary>
     private ReportStore Store => _store ?? new ReportStore(time);
 
@@ -103,7 +106,9 @@ internal sealed class FindingEndpoints(StateStore state, Func<MemberList> member
         IEnumerable<PartFinding> ofRules = await _rules.ReadAsync(request.Authorizer, cancellationToken).ConfigureAwait(false);
         Assessment reported = FindingRules.Assess(Store.Evidence(members()), request.Authorizer);
         IEnumerable<PartFinding> ofCatalog = UncheckedInstances.Find(state.Current, request.Authorizer);
-        Assessment assessment = reported with { Findings = PartFinding.InOrder([.. reported.Findings, .. ofRules, .. ofCatalog]) };
+        var denials = new DenialReasons(state.Current, AllowsByDefault, request.Authorizer);
+        IEnumerable<PartFinding> ofReports = reported.Findings.Select(denials.AddTo);
+        Assessment assessment = reported with { Findings = PartFinding.InOrder([.. ofReports, .. ofRules, .. ofCatalog]) };
         return OutcomeBodies.Respond(request, assessment, OutcomeJson.Default.Assessment);
     }
 

@@ -9,7 +9,10 @@ namespace K8sConsul.Server.Assessments;
 /// <summary>The reports of agents and proxies, and what follows from them. None of it is in Raft.</summary>
 internal sealed class FindingModule(ServerContext server, ClusterParts cluster) : IServerModule<FindingModule>
 {
-    private readonly FindingEndpoints _endpoints = new(server.Store, cluster.Gossip.Lan, server.Time);
+    private readonly FindingEndpoints _endpoints = new(server.Store, cluster.Gossip.Lan, server.Time)
+    {
+        AllowsByDefault = server.Options.Mesh.AllowsByDefault,
+    };
 
     public static IEnumerable<ApiRoute> Routes(RouteBinder<FindingModule> bind)
     {

@@ -33,7 +33,7 @@ internal static class FindingTexts
                 "Synchronize the clocks, for example with NTP."),
             (FindingNames.DeniedCalls, _) => (
                 "Calls to a service were denied.",
-                "If that is not intended, run \"consul intention check\" with the caller and the service."),
+                "If that is not intended, run \"consul troubleshoot upstream\" for the caller and the service, which shows the rule."),
             (FindingNames.LimitedCalls, _) => (
                 "Calls to a service exceeded its rate limit.",
                 "If that is not intended, raise the RateLimits in its service-defaults, or add instances."),

@@ -130,7 +130,7 @@ internal static class ReportedProblems
             {
                 Symptom = string.Join(' ', ExtentOf(same).Prepend($"{finding.Summary} Seen at {names}.{rest}")),
                 Cause = CauseOf(finding, same),
-                NextStep = AdviceFor(finding, same[0]),
+                NextStep = ErrorAdvice.For(finding.Name, same[0]) ?? finding.Advice,
                 IsQuiet = Array.TrueForAll(same, static found => found.QuietSeconds > QuietSecondsMax),
                 Error = ErrorKinds.Of(same[0].Error),
                 HasOwnError = same[0].Error.Length > 0,
@@ -141,12 +141,6 @@ internal static class ReportedProblems
                 NeededServices = [.. same.Select(found => NeededServiceOf(finding.Name, found)).OfType<string>()],
             };
         }
-    }
-
-    private static string AdviceFor(PartFinding finding, FindingCase found)
-    {
-        string? ofRoute = finding.Name == JobKinds.Upstream.Name ? ErrorAdvice.ForMissingTarget(found.Subject, found.Error) : null;
-        return ofRoute ?? ErrorAdvice.For(finding.Name, found.Error) ?? finding.Advice;
     }
 
     /// <returns>Null unless the case keeps a service or its sidecar from working.</returns>

@@ -51,13 +51,19 @@ public sealed record Assessment(bool Settling = false, int Agents = 0, int Proxi
         // If the leader's list is cut or has hidden names, its count may include the local cases already.
         bool isComplete = leaders.Count == leaders.Cases.Count && !leaders.Cases.Any(static found => found.Hidden);
         int count = Math.Max(isComplete ? leaders.Count + added.Length : leaders.Count, local.Count);
-        IEnumerable<FindingCase> cases = local.Cases.Concat(leaders.Cases.Where(found => !IsIn(local, found)));
+        IEnumerable<FindingCase> cases = local.Cases.Select(WithReason).Concat(leaders.Cases.Where(found => !IsIn(local, found)));
         return leaders with
         {
             Count = count,
             HasMore = leaders.HasMore || local.HasMore,
             Cases = [.. cases.Take(Math.Min(count, PartFinding.CasesMax))],
         };
+
+        // Only the leader knows why calls are denied.
+        FindingCase WithReason(FindingCase found) =>
+            found is { Error.Length: 0, Hidden: false } && leaders.Cases.FirstOrDefault(other => KeyOf(other) == KeyOf(found)) is { } same
+                ? found with { Error = same.Error }
+                : found;
     }
 
     private static bool IsIn(PartFinding finding, FindingCase found) => finding.Cases.Any(other => KeyOf(other) == KeyOf(found));
