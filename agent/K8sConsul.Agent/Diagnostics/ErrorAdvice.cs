@@ -36,6 +36,10 @@ public static class ErrorAdvice
         "The agent needs a valid agent token to get its certificate. Put one in acl.tokens.agent in its configuration, and send it SIGHUP "
         + "(\"systemctl reload k8s-consul\") or restart it. If it has one, read its log, and run \"consul status\" on a server.";
 
+    private const string SetDnsToken = "Create a token with \"consul acl token create -templated-policy=builtin/dns\", put it in "
+        + "acl.tokens.dns in that agent's configuration, and send the agent SIGHUP. If the agent has acl.enable_token_persistence, "
+        + "run \"consul acl set-agent-token dns SECRET\" there instead.";
+
     private const string ReplaceSharedToken =
         "Create one token with \"consul acl token create -templated-policy=builtin/node -var=name:NODE\", and another with "
         + "-templated-policy=builtin/dns. Put them in acl.tokens.agent and acl.tokens.dns in that agent's configuration, and send the "
@@ -153,8 +157,7 @@ public static class ErrorAdvice
                 "The server that was asked knew no leader. If that lasts, run \"consul status\" on each server.",
             ErrorKind.OtherAddress => "Set that agent's advertise_addr to an address at which the others reach it, such as the one from "
                 + "which it connects, and restart it. Behind NAT, forward its gossip port for TCP and UDP instead.",
-            ErrorKind.NoDnsToken => "Create a token with \"consul acl token create -templated-policy=builtin/dns\", put it in "
-                + "acl.tokens.dns in that agent's configuration, and send the agent SIGHUP.",
+            ErrorKind.NoDnsToken => SetDnsToken,
             ErrorKind.BlockedRequest => "Check block_endpoints and allow_write_http_from in that agent's http_config.",
             ErrorKind.UnknownObject => "The program at that address must register its check, or create its session, again.",
             ErrorKind.TooLarge => "Let the program at that address send less, or raise the limit, such as limits.kv_max_value_size.",
@@ -207,6 +210,11 @@ public static class ErrorAdvice
         if (ErrorKinds.SharesAgentToken(text))
         {
             return ReplaceSharedToken;
+        }
+
+        if (ErrorKinds.IsOfDnsToken(text) && ErrorKinds.TokenFaultOf(text) == TokenFault.Unknown)
+        {
+            return SetDnsToken;
         }
 
         string? use = null;

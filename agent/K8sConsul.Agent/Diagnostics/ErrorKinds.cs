@@ -80,6 +80,8 @@ public static class ErrorKinds
     public static TokenFault TokenFaultOf(string error) =>
         Array.Find(_tokenMarks, mark => error.Contains(mark.Text, StringComparison.Ordinal)).Fault;
 
+    public static bool IsOfDnsToken(string error) => error.StartsWith("the dns token ", StringComparison.Ordinal);
+
     /// <summary>Whether a token that fails in one role is the agent token too.</summary>
     public static bool SharesAgentToken(string error) => error.Contains("is also the agent token", StringComparison.Ordinal);
 

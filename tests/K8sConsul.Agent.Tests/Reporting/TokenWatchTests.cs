@@ -88,6 +88,7 @@ public sealed class TokenWatchTests
 
         string? advice = ErrorAdvice.For(JobKinds.Token.Name, Assert.Single(_board.Read().Jobs).Error);
         Assert.Equal(isShared, advice?.Contains("builtin/node", StringComparison.Ordinal) == true);
+        Assert.Contains("builtin/dns", advice, StringComparison.Ordinal);
     }
 
     private TokenWatch Watch(string byDefault, string dns, string agent = "")
