@@ -14,6 +14,7 @@ using K8sConsul.Logging;
 using K8sConsul.Loops;
 using K8sConsul.Outcomes;
 using K8sConsul.Posix;
+using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Agent.Lifecycle;
@@ -85,6 +86,9 @@ internal sealed partial class AgentContext
 
     /// <summary>Where all parts count the outcomes of their work.</summary>
     public JobBoard Jobs { get; }
+
+    /// <summary>Set when a reload has applied its TLS files and its tokens.</summary>
+    public ChangeSignal Reloads { get; } = new();
 
     public LoopOwner Loops { get; }
 

@@ -88,7 +88,9 @@ public sealed partial class ConsulAgent : IAgentProcess, IAsyncDisposable
         }
 
         _agent.Logs.Level = settings.LogLevel;
-        return Parts.Reload(settings) is { } refusal ? new AgentFailedException("Failed reloading services: " + refusal) : null;
+        AgentFailedException? failure = Parts.Reload(settings) is { } refusal ? new("Failed reloading services: " + refusal) : null;
+        _agent.Reloads.Set();
+        return failure;
     }
 
     [LoggerMessage(3055, LogLevel.Warning, "{Warning}")]

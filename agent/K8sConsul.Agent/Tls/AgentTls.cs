@@ -100,7 +100,9 @@ public sealed class AgentTls : IRpcTls
     public IReadOnlyList<string> Reload(AgentTls read, DateTimeOffset now)
     {
         Loaded next = read._now;
-        IReadOnlyList<string> warnings = Verifies(next.Config) ? TrustChange.Warnings(_now.Rpc, next.Rpc, now) : [];
+
+        // An agent that has got no certificate has not worked with its former CAs, which may well have been the mistake.
+        IReadOnlyList<string> warnings = Verifies(next.Config) && !AwaitsCertificate ? TrustChange.Warnings(_now.Rpc, next.Rpc, now) : [];
         lock (_changeLock)
         {
             _now = next;

@@ -163,6 +163,28 @@ public sealed class AutoEncryptTests : IDisposable
     }
 
     [Fact]
+    public async Task A_reload_with_the_right_CA_gives_no_warning_and_repeats_the_request_at_once()
+    {
+        await using OurAgent server = await StartServerAsync("auto_encrypt { allow_tls = true }");
+        await UntilItSignsAsync(server);
+        using var other = new TestAuthority("Another CA");
+        var time = new ManualTime(DateTimeOffset.UtcNow);
+        AgentContext client = _fixture.Client(Trusting(other), time);
+        var isFirst = new TaskCompletionSource();
+        LoopPart part = await _fixture.StartRenewalAsync(client, isFirst.SetResult);
+        await Eventually.TrueAsync(() => client.Tls.SignerError.Length > 0, "the request has failed");
+
+        Assert.Empty(client.Tls.Reload(Trusting(_authority).Tls, time.GetUtcNow()));
+        client.Reloads.Set();
+
+        await isFirst.Task.WaitAsync(Eventually.Timeout);
+        await part.StopAsync();
+
+        PreparedSettings Trusting(TestAuthority authority) =>
+            Prepare($"auto_encrypt {{ tls = true }} verify_outgoing = true ca_file = \"{authority.PathOf("ca.pem")}\"");
+    }
+
+    [Fact]
     public async Task The_token_must_grant_writing_the_node()
     {
         await using OurAgent server = await StartServerAsync(

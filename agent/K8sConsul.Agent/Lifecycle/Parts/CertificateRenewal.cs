@@ -45,6 +45,7 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
         while (true)
         {
             Task[] changes = NextChanges();
+            Task reloaded = agent.Reloads.Next;
             IReadOnlyList<string> known = servers();
 
             // The agent uses a new cluster only after it has asked for its leader, and it needs a certificate to ask. That one is replaced
@@ -69,6 +70,9 @@ internal sealed partial class CertificateRenewal(AgentContext agent, Func<IReadO
             {
                 pause = _pauses.Pause(failures++);
                 pause += AgentContext.Stagger(pause);
+
+                // A reload may bring the missing token, or the right CA.
+                changes = [.. changes, reloaded];
             }
 
             if (await DueTime.After(pause, agent.Time).WaitAsync(changes, cancellationToken).ConfigureAwait(false) is not null)
