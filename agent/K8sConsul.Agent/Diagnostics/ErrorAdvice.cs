@@ -111,7 +111,8 @@ public static class ErrorAdvice
     /// <inheritdoc cref="For(string, string)"/>
     public static string? For(string job, FindingCase found) => ErrorKinds.Of(found.Error) switch
     {
-        ErrorKind.IntentionDenies => $"If these calls should pass, run \"consul intention create -replace {found.Subject} {found.Service}\", "
+        ErrorKind.IntentionDenies =>
+            $"If these calls should pass, run \"consul intention create -replace {found.Subject} {found.Service}\", "
             + $"or allow {found.Subject} where you keep the service-intentions of {found.Service}.",
         ErrorKind.IntentionAllows => "This notice ends a minute after the last denial. If it stays, check the token of that proxy.",
         ErrorKind.NoSuchService when job == JobKinds.Upstream.Name => ForMissingTarget(found.Subject, found.Error) ?? For(job, found.Error),

@@ -5,7 +5,7 @@ using K8sConsul.Outcomes;
 
 namespace K8sConsul.Agent.Reporting;
 
-/// <summary>Reports that this agent's gossip packets are blocked or lost. Reports travel over TCP, so they still reach the leader.</summary>
+/// <summary>Reports that this agent's gossip packets are blocked or lost. Reports travel over TCP, so they reach the leader.</summary>
 internal static class BlockedUdp
 {
     private const string Loss = "at least a tenth of its gossip probes, of several members, were answered only through other members";

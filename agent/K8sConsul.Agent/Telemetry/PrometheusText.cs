@@ -57,7 +57,7 @@ internal static class PrometheusText
     }
 
     /// <summary>Letters keep their case, and colons stay.</summary>
-    /// <remarks>Consul replaces only five characters. Any other that a host's name brings would make Prometheus refuse the answer.</remarks>
+    /// <remarks>Consul replaces only five characters. Any other, as in a host's name, would make Prometheus refuse the answer.</remarks>
     internal static string NameOf(string dotted)
     {
         string name = dotted.Replace('.', '_');
