@@ -90,10 +90,10 @@ public sealed class KvEndpoints(StateReader reader, ICommandLog log, KvStamps st
         foreach (KvRecord entry in entries)
         {
             int at = separator.Length == 0 ? -1 : entry.Key.IndexOf(separator, prefix.Length, StringComparison.Ordinal);
-            string name = at < 0 ? entry.Key : entry.Key[..(at + separator.Length)];
-            if (keys.Count == 0 || !string.Equals(keys[^1], name, StringComparison.Ordinal))
+            int length = at < 0 ? entry.Key.Length : at + separator.Length;
+            if (keys.Count == 0 || !entry.Key.AsSpan(0, length).SequenceEqual(keys[^1]))
             {
-                keys.Add(name);
+                keys.Add(entry.Key[..length]);
             }
         }
 
