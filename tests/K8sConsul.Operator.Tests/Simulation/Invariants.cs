@@ -16,6 +16,7 @@ internal sealed class Invariants(World world)
     private readonly Dictionary<bool, DateTime> _lastContained = new() { [true] = world.Now, [false] = world.Now };
 
     private bool _wasReady;
+    private bool _agentsStartAnew;
     private bool _hasProvenTemplate;
 
     /// <summary>Whether every acknowledged write is on a volume that stays, or that a pod keeps from being deleted.</summary>
@@ -33,10 +34,14 @@ internal sealed class Invariants(World world)
             return;
         }
 
+        // Without the former CA's key, agents that have all stopped can only start with the new CA, before every server trusts it.
+        bool lacksCertificate = world.HasLostAuthority && world.Api.Find(KubeResources.Secrets, "consul-client-cert") is null;
+        _agentsStartAnew &= world.Cluster.Status?.Phase != "Ready";
+        _agentsStartAnew |= lacksCertificate && !world.AgentPods.Any(static agent => agent.Process is not null);
         ConsulProcess[] members =
         [
             .. world.Consul.Processes.Where(static process => process is { HasJoined: true, Pod.IsStopping: false })
-                .Where(static process => process.Pod.IsServer || !process.HasLostKubelet)
+                .Where(process => process.Pod.IsServer || !(process.HasLostKubelet || _agentsStartAnew))
 
                 // To wait for a deleted server that no kubelet stops would keep all others from starting with a new CA.
                 .Where(process => !(world.HasLostAuthority && process is { HasLostKubelet: true, Pod.DeletedAt: not null })),

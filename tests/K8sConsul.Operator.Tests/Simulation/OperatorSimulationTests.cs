@@ -44,6 +44,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(890247)]
     [CiTierData(890548)]
     [CiTierData(920081)]
+    [CiTierData(930283)]
     [CiTierData(7310158)]
     [CiTierData(7310208)]
     [CiTierData(9530020)]
