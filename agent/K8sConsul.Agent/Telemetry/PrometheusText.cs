@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using K8sConsul.Contracts.GoJson;
 using K8sConsul.Metrics;
 
 namespace K8sConsul.Agent.Telemetry;
@@ -41,19 +42,24 @@ internal static class PrometheusText
             family.Metrics.Add((figure.Labels, (text, name, labels) => Line(text, name, labels, figure.Value)));
         }
 
-        var all = new StringBuilder();
+        // One string for all families would be a large object, which only a full collection frees.
+        using var all = new PooledBuffer();
+        var lines = new StringBuilder();
         foreach ((string name, Family family) in families)
         {
-            all.Append("# HELP ").Append(name).Append(' ').Append(Escape(family.Help)).Append('\n');
-            all.Append("# TYPE ").Append(name).Append(' ').Append(family.Type).Append('\n');
+            lines.Clear();
+            lines.Append("# HELP ").Append(name).Append(' ').Append(Escape(family.Help)).Append('\n');
+            lines.Append("# TYPE ").Append(name).Append(' ').Append(family.Type).Append('\n');
             family.Metrics.Sort(static (a, b) => Compare(a.Labels, b.Labels));
             foreach ((MetricLabel[] labels, Action<StringBuilder, string, MetricLabel[]> write) in family.Metrics)
             {
-                write(all, name, labels);
+                write(lines, name, labels);
             }
+
+            Encoding.UTF8.GetBytes(lines.ToString(), all);
         }
 
-        return Encoding.UTF8.GetBytes(all.ToString());
+        return all.Span.ToArray();
     }
 
     /// <summary>Letters keep their case, and colons stay.</summary>
