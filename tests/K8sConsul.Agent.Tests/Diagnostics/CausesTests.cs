@@ -407,6 +407,27 @@ public sealed partial class CausesTests
         Assert.StartsWith(symptom, problem.Symptom, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("40s", "20ms", "s2 gets no response from s3, while s1 hears a leader.")]
+    [InlineData("40s", "40s", "Enough voters respond")]
+    [InlineData("900ms", "900ms", "Enough voters respond")]
+    public void A_server_that_only_the_leader_does_not_reach_learns_that_from_another(string ownAge, string otherAge, string cause)
+    {
+        var cluster = new ClusterOverview
+        {
+            Servers =
+            [
+                new() { Name = "s1", Role = "follower", IsVoter = true, LastContact = otherAge },
+                new() { Name = "s2", Role = "candidate", IsVoter = true, LastContact = ownAge },
+                new() { Name = "s3", IsVoter = true },
+            ],
+        };
+
+        Problem problem = Assert.Single(Diagnosis.Of(Seen("") with { Cluster = new(cluster) }, skipped: []).Problems());
+
+        Assert.StartsWith(cause, problem.Cause, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_server_that_is_alone_is_not_told_to_remove_the_others()
     {

@@ -187,7 +187,7 @@ internal static class QuorumCheck
     {
         if (responding >= cluster.QuorumSize)
         {
-            return new Problem(
+            return OfHiddenLeader(cluster) ?? new Problem(
                 "no-leader",
                 Severity.Down,
                 NoLeader,
@@ -258,6 +258,31 @@ internal static class QuorumCheck
         };
     }
 
+    /// <summary>A follower whose data is current has a leader, which must be among the servers that do not respond here.</summary>
+    private static Problem? OfHiddenLeader(ClusterOverview cluster)
+    {
+        string[] silent = [.. cluster.Servers.Where(static one => one.IsVoter && !one.Responds).Select(static one => one.Name)];
+        OverviewServer? follower = cluster.Servers.Find(static server => server.Role == "follower" && server.Age <= _busyAgeMax);
+
+        // Just after the leader has stopped, the data of all followers is still current.
+        string[] cutOff = [.. cluster.Servers.Where(static server => server.Age > Observations.AgeMax).Select(static one => one.Name)];
+        if (silent.Length == 0 || follower is null || cutOff.Length == 0)
+        {
+            return null;
+        }
+
+        return new Problem(
+            "no-leader",
+            Severity.Down,
+            CutOff,
+            $"{Phrases.List(cutOff)} gets no response from {Phrases.List(silent)}, while {follower.Name} hears a leader.",
+            $"Repair the network between {Phrases.List(cutOff)} and {Phrases.List(silent)}: ports 8300 and 8301 must be open in both "
+            + "directions.")
+        {
+            Nodes = cutOff,
+        };
+    }
+
     /// <summary>Client agents rarely fail together with the other servers.</summary>
     private static bool IsAlone(List<OverviewMember> members) =>
         members.Count(static member => member.IsAlive) == 1
@@ -265,24 +290,24 @@ internal static class QuorumCheck
 
     private static IEnumerable<Problem> ServerProblems(ClusterOverview cluster, Observations seen, string tolerance)
     {
-        bool hasLeaderReport = cluster.Servers.Exists(static server => server.IsLeader);
+        OverviewServer? leader = cluster.Servers.Find(static server => server.IsLeader);
         foreach (OverviewServer server in cluster.Servers)
         {
             if (!server.Responds)
             {
                 yield return Silent(server, cluster, seen, tolerance) with { Nodes = [server.Name] };
             }
-            else if (hasLeaderReport && IsBehind(server))
+            else if (leader is not null && IsBehind(server))
             {
-                yield return Behind(server) with { Nodes = [server.Name] };
+                yield return Behind(server, leader.Name) with { Nodes = [server.Name] };
             }
         }
     }
 
-    private static Problem Behind(OverviewServer server)
+    private static Problem Behind(OverviewServer server, string leader)
     {
         string lag = server.Lag > 0 ? $"It lacks {Phrases.Count(server.Lag, "log entry", "log entries")}. " : string.Empty;
-        string age = server.LastContact.Length == 0 ? "It has not caught up since it started." : $"Its data is {server.LastContact} old.";
+        string age = server.Age is { } old ? $"Its data is {Phrases.Duration(old)} old." : "It has not caught up since it started.";
         if (server is { IsJoining: true, IsVoter: false })
         {
             return new Problem(
@@ -299,8 +324,9 @@ internal static class QuorumCheck
                 "server-behind",
                 Severity.Degraded,
                 $"Server {server.Name} is behind the leader.",
-                $"It receives no messages from the leader. {lag}{age}",
-                $"{OpenInbound(server.Name)} If it is open, check whether the network loses packets.");
+                $"It receives no messages from the leader {leader}. {lag}{age}",
+                $"{OpenInbound(server.Name)} {server.Name} must reach that port of {leader} too. If both are open, check whether the "
+                + "network between the two loses packets.");
         }
 
         // Heartbeats are small, and have a connection of their own, so they may pass although entries do not.
@@ -312,7 +338,7 @@ internal static class QuorumCheck
                 $"Server {server.Name} is behind the leader.",
                 $"It responds, but takes the leader's log entries late or not at all. {lag}{age}",
                 $"{ErrorAdvice.CheckLargePackets(server.Address)} Run that on the leader. If large packets pass and the lag does not "
-                + $"shrink, check that the leader reaches port 8300 of {server.Name}, and the CPU and the disk there.");
+                + $"shrink, check that {leader} and {server.Name} reach each other's port 8300, and the follower's CPU and disk.");
         }
 
         return new Problem(
