@@ -338,7 +338,7 @@ public sealed partial class CausesTests
     [Theory]
     [InlineData("_node_maintenance", "", 1, "instance-maintenance", "The reason for the node a is: patching.")]
     [InlineData("_service_maintenance:web-1", "web", 1, "instance-maintenance", "The reason for web-1 on a is: patching.")]
-    [InlineData("_node_maintenance", "", 2, "service-maintenance", "These nodes are: a.")]
+    [InlineData("_node_maintenance", "", 2, "service-maintenance", "These nodes are: a. The reason for a is: patching.")]
     [InlineData("_service_maintenance:web-1", "web", 2, "service-maintenance", "All instances")]
     public void Any_maintenance_is_one_notice(string check, string service, int critical, string kind, string cause)
     {

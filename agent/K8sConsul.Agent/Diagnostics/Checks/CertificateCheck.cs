@@ -75,7 +75,8 @@ internal static class CertificateCheck
             CertificateValidity.MeshRoot => ("root certificate", "Rotate the root with \"consul connect ca set-config\"."),
             CertificateValidity.MeshIntermediate => ("intermediate certificate", "Its renewal fails. Read the leader's log."),
             _ =>
-                ("TLS certificate", "Issue a new one with \"consul tls cert create\", replace the files, and run \"consul reload\" there."),
+                ("TLS certificate", "Issue a new one with \"consul tls cert create -server\" (or -client), with the same additional "
+                    + "names and addresses. Replace the files, and run \"consul reload\" there."),
         };
         string subject = $"The {what} of {Phrases.List([.. owners.Distinct(StringComparer.Ordinal)])}";
         string cause = $"{first.Name} is valid from {Phrases.Time(first.NotBefore)} to {Phrases.Time(first.NotAfter)}.";

@@ -183,13 +183,11 @@ internal static class ServiceCheck
 
     private static string NodesInMaintenance(Observations seen)
     {
-        string[] nodes =
-        [
-            .. (seen.CriticalChecks.Value ?? [])
-                .Where(static check => check.CheckID == HealthCheck.NodeMaintenanceId)
-                .Select(static check => check.Node),
-        ];
-        return nodes.Length > 0 ? $" These nodes are: {Phrases.List(nodes)}." : string.Empty;
+        List<HealthCheck> paused = seen.CriticalChecks.Value?.FindAll(static one => one.CheckID == HealthCheck.NodeMaintenanceId) ?? [];
+        string reason = paused.Find(static check => check.Notes.Length > 0) is { } first
+            ? " " + Phrases.Sentence($"The reason for {first.Node} is: {first.Notes}")
+            : string.Empty;
+        return paused.Count > 0 ? $" These nodes are: {Phrases.List(paused.ConvertAll(static one => one.Node))}.{reason}" : string.Empty;
     }
 
     /// <summary>It explains the failed calls to these services, as it would if they were not new.</summary>
