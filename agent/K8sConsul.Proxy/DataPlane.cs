@@ -194,9 +194,15 @@ internal sealed class DataPlane : IAsyncDisposable
         _runtime.StatsTags = config.StatsTags;
         _certificates.Update(config.Listeners);
         service.Jwt = service.Jwt.Update(config.JwtProviders, VerifierOf);
+        service.Calls.Forget(UpstreamsOf(previous).Except(UpstreamsOf(config), StringComparer.Ordinal));
         var router = new Router(service, clusters);
         _listeners.Update([.. config.Listeners.Select(listener => (listener, HandlerOf(listener, router, clusters, service)))]);
     }
+
+    /// <summary>The destinations that have a listener of their own, as they are spelt in reports.</summary>
+    private static IEnumerable<string> UpstreamsOf(ProxyConfig? config) => (config?.Listeners ?? [])
+        .OfType<UpstreamListenerConfig>()
+        .Select(static listener => CallCounters.NameOf(listener.Upstream.Name, listener.Upstream.Place));
 
     private JwtVerifier VerifierOf(JwtProvider provider, JwtVerifier? earlier) =>
         new(provider, (field, path) => PemFiles.ReadBytes(field, path, _runtime.TlsDirectories), _runtime.Time, _runtime.Logger, earlier);

@@ -34,6 +34,16 @@ internal sealed class CallCounters(JobBoard board, string service)
         }
     }
 
+    /// <summary>No call would show that a removed upstream has recovered, so its failures would be reported for another minute.</summary>
+    public void Forget(IEnumerable<string> destinations)
+    {
+        foreach (string destination in destinations)
+        {
+            board.Remove(JobKinds.Upstream, destination);
+            board.Remove(JobKinds.Delivery, destination);
+        }
+    }
+
     /// <summary>For the requests that a route of an API gateway refuses before it has a backend.</summary>
     public CallCounter WithoutBackend(string route) =>
         new(board, () => new(board.Traffic(new TrafficKey(Source: service, Route: route)), _inbound), callsApplication: false);

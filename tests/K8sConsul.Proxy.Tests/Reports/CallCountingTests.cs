@@ -75,6 +75,22 @@ public sealed class CallCountingTests : MeshTest
         Assert.Empty(Web.Plane.Failures().Concat(db.Plane.Failures()));
     }
 
+    [Fact]
+    public async Task The_failures_of_an_upstream_end_with_its_listener()
+    {
+        Apply(Speaking("http"));
+        await using NetworkStream caller = await ConnectAsync(Web.UpstreamPort);
+        await caller.WriteAsync("PING\r\n"u8.ToArray());
+        using var response = new StreamReader(caller);
+        await response.ReadLineAsync().InTimeAsync();
+        Assert.NotEmpty(Web.Plane.Failures());
+
+        Web.ImplicitUpstreams = 1;
+        Apply(Speaking("http"));
+
+        Assert.DoesNotContain(Web.Plane.Failures(), static failure => failure.StartsWith("upstream", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("PING\r\n", true)]
     [InlineData("GET / HTTP/1.1\r\nno colon\r\n\r\n", false)]
