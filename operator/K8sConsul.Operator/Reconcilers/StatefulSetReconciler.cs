@@ -39,7 +39,7 @@ internal sealed class StatefulSetReconciler(KubeApi api, WorkloadWriter writer) 
             return;
         }
 
-        bool isEstablished = context.Plan.IsTemplateEstablished && await writer.CanFallBackAsync(context, workload, wanted, cancellation);
+        bool isEstablished = context.Plan.IsTemplateEstablished && await writer.CanFallBackAsync(workload, wanted, cancellation);
         StoredRollout? rollout = workload.RolloutOf(wanted, context.Plan.Rollout, FirstOf(context), isEstablished);
         if (context.Step is RecoverQuorum)
         {

@@ -51,7 +51,8 @@ internal sealed class SuccessorCheck(KubeApi api, TimeProvider time)
     public async Task<string?> RefusalAsync(
         ReconcileContext context, Successor successor, bool mayBeCached, CancellationToken cancellationToken)
     {
-        if (IsTurnedOff(context))
+        // A policy can also depend on who creates a pod, so there has to be a way around this.
+        if (context.Cluster.Spec.Rollout is { Trial: false })
         {
             return null;
         }
@@ -83,14 +84,10 @@ internal sealed class SuccessorCheck(KubeApi api, TimeProvider time)
         await DryRunAsync(pod, mayBeCached: true, cancellationToken) is { LacksPermission: false } refused ? TextOf(refused) : null;
 
     /// <summary>Whether a policy is known to refuse the pod. A full quota and an outage of a webhook may end at any time.</summary>
-    public async Task<bool> IsForbiddenAsync(ReconcileContext context, V1Pod pod, CancellationToken cancellationToken) =>
-        !IsTurnedOff(context)
-        && await DryRunAsync(pod, mayBeCached: true, cancellationToken) is { LacksPermission: false } refused
+    public async Task<bool> IsForbiddenAsync(V1Pod pod, CancellationToken cancellationToken) =>
+        await DryRunAsync(pod, mayBeCached: true, cancellationToken) is { LacksPermission: false } refused
         && !IsOfQuota(refused)
         && !IsOfWebhookOutage(refused);
-
-    /// <summary>A policy can also depend on who creates a pod, so there has to be a way around the dry run.</summary>
-    private static bool IsTurnedOff(ReconcileContext context) => context.Cluster.Spec.Rollout is { Trial: false };
 
     private static bool IsRefusal(KubeApiException refused) =>
         refused.Code is HttpStatusCode.BadRequest or HttpStatusCode.Forbidden or HttpStatusCode.UnprocessableEntity

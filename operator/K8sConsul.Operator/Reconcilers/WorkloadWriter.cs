@@ -38,13 +38,14 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
     }
 
     /// <summary>Whether pods could return to the present template. If none runs, only the API server can tell.</summary>
-    public async Task<bool> CanFallBackAsync<T>(ReconcileContext context, Workload<T> workload, T wanted, CancellationToken cancellation)
+    /// <remarks>It is asked also without <c>rollout.trial</c>: servers that return to a forbidden template would stay away.</remarks>
+    public async Task<bool> CanFallBackAsync<T>(Workload<T> workload, T wanted, CancellationToken cancellationToken)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         bool isInDoubt = workload.HashOf(wanted) != workload.Hash && workload.Pods.Count == 0;
         return !isInDoubt
             || Successor.Of(workload) is not { } present
-            || !await successors.IsForbiddenAsync(context, present.Pod, cancellation);
+            || !await successors.IsForbiddenAsync(present.Pod, cancellationToken);
     }
 
     /// <returns>The workload as it is afterwards.</returns>

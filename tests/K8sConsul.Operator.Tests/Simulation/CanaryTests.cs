@@ -292,14 +292,14 @@ public sealed class CanaryTests
     }
 
     [Fact]
-    public async Task Servers_keep_their_proven_template_if_only_a_dry_run_that_is_turned_off_would_be_refused()
+    public async Task Servers_keep_their_proven_template_if_they_wake_during_an_outage_of_a_webhook()
     {
-        await using World world = await StartAsync("rollout: {trial: false}");
+        await using World world = await StartAsync();
         world.Change("hibernated: true");
         await world.RunUntilAsync(() => !world.ServerPods.Any());
 
-        world.Policy = "pods are frozen";
-        world.Change($"hibernated: null, {LateServers}");
+        world.Policy = "failed calling webhook";
+        world.Change($"hibernated: null, rollout: {{trial: false}}, {LateServers}");
         await world.RunUntilAsync(() => world.Api.Find(KubeResources.StatefulSets, World.Servers)!.Spec.Replicas == 3);
         world.Policy = null;
         await RunAsync(world, minutes: 4);
