@@ -53,6 +53,8 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
         string hash = HashOf(wanted);
         if (hash == Hash)
         {
+            // A change that was set back is wanted again.
+            progress = progress is { Failure: Planning.Rollout.SetBack } ? first : progress;
             return progress is null ? null : Rollout! with { Progress = progress, Next = TemplateOf(wanted) };
         }
 

@@ -21,6 +21,9 @@ public sealed record Turn(int Server, string? PodUid, DateTime Since);
 /// <remarks>Pods do not show who has deleted their predecessors, so this cannot be observed anew.</remarks>
 public sealed record Rollout
 {
+    /// <summary>The <see cref="Failure"/> of a change that the spec no longer has, while its pods cannot be replaced.</summary>
+    public const string SetBack = "it was set back";
+
     public Reach Reach { get; set; }
 
     /// <summary>Why the change was given up, or null. Only <see cref="Wanted.RetriesRollout"/> or another change ends that.</summary>

@@ -119,7 +119,7 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
         return failed is null ? progress : progress with { Failure = $"{progress.Failure}: {CauseOf(failed, state, keepsLog: false)}" };
     }
 
-    private static Problem? GivenUp(ClusterState state) => ProgressOf(state)?.Failure is { } failure
+    private static Problem? GivenUp(ClusterState state) => ProgressOf(state)?.Failure is { } failure and not Rollout.SetBack
         ? new Problem(nameof(RolloutStopped), Rollout.Abandonment("agents", failure))
         : null;
 

@@ -65,7 +65,7 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         {
             // The change must reach no further pod, although those that have it cannot return yet.
             Rollout stored = workload.Rollout!.Progress;
-            Rollout givenUp = stored.Failure is null ? new Rollout { Failure = "it was set back earlier" } : stored;
+            Rollout givenUp = stored.Failure is null ? new Rollout { Failure = Rollout.SetBack } : stored;
             return await ContinueAsync(context, workload, givenUp, cancellationToken);
         }
 

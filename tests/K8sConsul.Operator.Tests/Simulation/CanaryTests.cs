@@ -271,8 +271,10 @@ public sealed class CanaryTests
         Assert.All(world.AgentPods, static agent => Assert.True(agent is { Works: true, LateFailure: null }));
     }
 
-    [Fact]
-    public async Task No_agent_stops_for_a_change_that_is_set_back_to_a_refused_template()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_agent_stops_for_a_change_that_is_set_back_to_a_refused_template(bool isWantedAgain)
     {
         await using World world = await StartAsync();
         SimulatedPod[] before = [.. world.AgentPods];
@@ -286,9 +288,14 @@ public sealed class CanaryTests
         AssertDegraded(world, "PodRefused", "pods need the label a");
         Assert.Equal(3, world.AgentPods.Count(static agent => agent.Works));
 
+        if (isWantedAgain)
+        {
+            world.Change("agents: {labels: {a: b}}, rollout: {canarySeconds: 60}");
+        }
+
         world.Policy = null;
         await SettleAsync(world);
-        Assert.All(world.AgentPods, static agent => Assert.DoesNotContain("a", agent.Content.Metadata.Labels.Keys));
+        Assert.All(world.AgentPods, agent => Assert.Equal(isWantedAgain, agent.Content.Metadata.Labels.ContainsKey("a")));
     }
 
     [Fact]
