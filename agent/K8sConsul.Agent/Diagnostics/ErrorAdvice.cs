@@ -114,7 +114,8 @@ public static class ErrorAdvice
         ErrorKind.IntentionDenies =>
             $"If these calls should pass, run \"consul intention create -replace {found.Subject} {found.Service}\", "
             + $"or allow {found.Subject} where you keep the service-intentions of {found.Service}.",
-        ErrorKind.IntentionAllows => "This notice ends a minute after the last denial. If it stays, check the token of that proxy.",
+        ErrorKind.IntentionAllows =>
+            $"This notice ends a minute after the last denial. If it stays, read the log of that proxy.{Troubleshoot}",
         ErrorKind.NoSuchService when job == JobKinds.Upstream.Name => ForMissingTarget(found.Subject, found.Error) ?? For(job, found.Error),
         _ => For(job, found.Error),
     };

@@ -11,7 +11,7 @@ public static class ErrorKinds
         ("has changed, and is not valid", ErrorKind.Other),
         ("an intention denies these calls", ErrorKind.IntentionDenies),
         ("no intention allows these calls", ErrorKind.IntentionDenies),
-        ("and allow these calls now", ErrorKind.IntentionAllows),
+        ("an intention allows these calls now", ErrorKind.IntentionAllows),
         ("part of wrong datacenter", ErrorKind.WrongDatacenter),
         ("No installed keys could decrypt", ErrorKind.WrongGossipKey),
         ("with this agent's ID", ErrorKind.NodeIdTaken),

@@ -18,7 +18,7 @@ internal sealed class DenialReasons(StateSnapshot state, bool allowsByDefault, A
     {
         bool isPlain = found is { Part: "connect-proxy", Hidden: false, Service.Length: > 0, Subject: not ("" or ReportLimits.Other) }
             && !found.Subject.Contains('@', StringComparison.Ordinal);
-        if (!isPlain || !reader.MayReadIntentions(found.Service))
+        if (!isPlain || !reader.MayReadIntentions(found.Service) || state.DeniesAllCallers(found.Service))
         {
             return string.Empty;
         }
@@ -26,7 +26,10 @@ internal sealed class DenialReasons(StateSnapshot state, bool allowsByDefault, A
         return IntentionSet.Find(found.Service, state.IntentionEntriesTo(found.Service), allowsByDefault, found.Subject) switch
         {
             { HasPermissions: true } => string.Empty,
-            { Connection.Allowed: true } => "the intentions have changed, and allow these calls now",
+
+            // The proxy's agent may have another default.
+            { Connection: { Allowed: true, Intention: null } } => string.Empty,
+            { Connection.Allowed: true } => "an intention allows these calls now",
             { Connection.Intention: { } intention } => ReportLimits.CutError($"an intention denies these calls: {intention}"),
             _ => "no intention allows these calls, and the default is deny",
         };

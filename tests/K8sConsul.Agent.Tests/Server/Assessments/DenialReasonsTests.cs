@@ -31,7 +31,7 @@ public sealed class DenialReasonsTests
     [Theory]
     [InlineData("web", "no intention allows these calls", "consul intention create -replace web db")]
     [InlineData("denied", "an intention denies these calls: ", "consul intention create -replace denied db")]
-    [InlineData("allowed", "the intentions have changed", "This notice ends")]
+    [InlineData("allowed", "an intention allows these calls now", "This notice ends")]
     [InlineData("limited", "The intentions do not allow these calls, or their JWTs", "general advice")]
     [InlineData("web@peer", "The intentions do not allow these calls, or their JWTs", "general advice")]
     public void Denied_calls_name_their_reason_also_at_the_agent_that_reports_them(string caller, string cause, string advice)
@@ -52,6 +52,14 @@ public sealed class DenialReasonsTests
         var reasons = new DenialReasons(_store.Current, allowsByDefault: false, Authorizer.Compile([], allowsByDefault: false, "r"));
 
         Assert.Empty(reasons.AddTo(Denied("denied")).Cases[0].Error);
+    }
+
+    [Fact]
+    public void The_servers_do_not_speak_for_an_agent_with_another_default()
+    {
+        var reasons = new DenialReasons(_store.Current, allowsByDefault: true, Authorizer.Unlimited);
+
+        Assert.Empty(reasons.AddTo(Denied("web")).Cases[0].Error);
     }
 
     private static PartFinding Denied(string caller) => new(FindingNames.DeniedCalls, "mesh", Advice: "general advice", Count: 1)
