@@ -116,7 +116,7 @@ public static class ErrorAdvice
             + $"or allow {found.Subject} where you keep the service-intentions of {found.Service}.",
         ErrorKind.IntentionAllows =>
             $"This notice ends a minute after the last denial. If it stays, read the log of that proxy.{Troubleshoot}",
-        ErrorKind.NoSuchService when job == JobKinds.Upstream.Name => ForMissingTarget(found.Subject, found.Error) ?? For(job, found.Error),
+        _ when job == JobKinds.Upstream.Name => ForMissingTarget(found.Subject, found.Error) ?? For(job, found.Error),
         _ => For(job, found.Error),
     };
 
@@ -181,7 +181,8 @@ public static class ErrorAdvice
             "Check that the called proxy runs, and that the firewalls let the caller's machine connect to its port.",
         ErrorKind.NoSuchService => RegisterUpstream,
         ErrorKind.NoSidecar => "Register the called service with connect.sidecar_service, and start its proxy.",
-        ErrorKind.HiddenService => "Give the token of the caller's proxy service:read for that service and its sidecar, and node:read.",
+        ErrorKind.HiddenService => "Give the token of the caller's proxy service:read for that service and its sidecar, and node:read. "
+            + "That token cannot tell whether the service exists, so check the upstream's name too.",
         ErrorKind.OtherService => CorrectInstanceAddress,
         ErrorKind.OtherProtocol => "If the called service does not speak HTTP, set Protocol = \"tcp\" in its service-defaults. If it does, "
             + "let the application call its proxy with plain HTTP, without TLS.",
@@ -192,7 +193,7 @@ public static class ErrorAdvice
     };
 
     /// <param name="upstream">The name that was called, with its place after an <c>@</c>.</param>
-    /// <returns>Null unless the calls are sent on to another service, which does not exist.</returns>
+    /// <returns>Null unless the calls are sent on to another service, which the proxy does not find.</returns>
     private static string? ForMissingTarget(string upstream, string text)
     {
         string called = upstream.Split('@')[0];
@@ -202,8 +203,11 @@ public static class ErrorAdvice
             return null;
         }
 
-        return $"A service-router, service-splitter or service-resolver sends the calls for {called} to {target}. Register {target} with "
-            + $"its sidecar, or correct that entry; see \"consul config read -kind KIND -name {called}\".";
+        string remedy = ErrorKinds.Of(text) == ErrorKind.HiddenService
+            ? $"Check that {target} is registered, and let the token of the caller's proxy read it, its sidecar and their nodes"
+            : $"Register {target} with its sidecar";
+        return $"A service-router, service-splitter or service-resolver sends the calls for {called} to {target}. {remedy}, or correct "
+            + $"that entry; see \"consul config read -kind KIND -name {called}\".";
     }
 
     /// <summary>The job says whose token it is, and the error what is wrong with it.</summary>
@@ -214,9 +218,11 @@ public static class ErrorAdvice
             return ReplaceSharedToken;
         }
 
-        if (ErrorKinds.IsOfDnsToken(text) && ErrorKinds.TokenFaultOf(text) == TokenFault.Unknown)
+        if (ErrorKinds.IsOfDnsToken(text))
         {
-            return SetDnsToken;
+            return ErrorKinds.TokenFaultOf(text) == TokenFault.TooNarrow
+                ? $"Let the token for DNS read all nodes and services, with node_prefix and service_prefix. Or replace it: {SetDnsToken}"
+                : SetDnsToken;
         }
 
         string? use = null;

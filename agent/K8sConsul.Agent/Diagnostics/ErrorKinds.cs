@@ -80,7 +80,8 @@ public static class ErrorKinds
     public static TokenFault TokenFaultOf(string error) =>
         Array.Find(_tokenMarks, mark => error.Contains(mark.Text, StringComparison.Ordinal)).Fault;
 
-    public static bool IsOfDnsToken(string error) => error.StartsWith("the dns token ", StringComparison.Ordinal);
+    public static bool IsOfDnsToken(string error) =>
+        error.StartsWith("the dns token ", StringComparison.Ordinal) || error.StartsWith("DNS queries ", StringComparison.Ordinal);
 
     /// <summary>Whether a token that fails in one role is the agent token too.</summary>
     public static bool SharesAgentToken(string error) => error.Contains("is also the agent token", StringComparison.Ordinal);
@@ -107,9 +108,17 @@ public static class ErrorKinds
         return ofPeers.Contains("crypt", StringComparison.Ordinal) ? ErrorKind.WrongGossipKey : ErrorKind.JoinFailed;
     }
 
-    /// <returns>The service that a proxy has not found, or null if the error says something else.</returns>
-    public static string? MissingServiceOf(string error) =>
-        Array.Find(error.Split("; failover to "), static target => Of(target) == ErrorKind.NoSuchService)?.Split([':', ' '], 2)[0];
+    /// <returns>The service that a proxy has not found or may not see, or null if the error says something else.</returns>
+    public static string? MissingServiceOf(string error)
+    {
+        ErrorKind kind = Of(error);
+        if (kind is not (ErrorKind.NoSuchService or ErrorKind.HiddenService))
+        {
+            return null;
+        }
+
+        return Array.Find(error.Split("; failover to "), target => Of(target) == kind)?.Split([':', ' '], 2)[0];
+    }
 
     /// <summary>Whether the peer's machine responds, but its process does not. A missing route says nothing about the process.</summary>
     public static bool ShowsStop(string error) =>

@@ -120,6 +120,8 @@ public sealed partial class CausesTests
 
     [Theory]
     [InlineData("db-v2: no such service", "A service-router, service-splitter or service-resolver sends the calls for db to db-v2.")]
+    [InlineData("db-v2: not visible to the token", "calls for db to db-v2. Check that db-v2 is registered")]
+    [InlineData("db: not visible to the token", "check the upstream's name too")]
     [InlineData("DB: no such service", "Compare the upstream's name")]
     [InlineData("db: 0 of 1 instances healthy; failover to db-v3: no such service", "calls for db to db-v3. Register db-v3")]
     public void Calls_that_are_routed_to_a_missing_service_name_the_config_entry(string error, string advice)
@@ -128,6 +130,12 @@ public sealed partial class CausesTests
 
         Assert.Contains(advice, problem.NextStep, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("DNS queries get NXDOMAIN, because their token may read no node", "Let the token for DNS read all nodes")]
+    [InlineData("the dns token does not exist, or has expired", "Create a token with")]
+    public void The_advice_for_a_DNS_token_names_what_it_needs(string error, string advice) =>
+        Assert.StartsWith(advice, ErrorAdvice.For(JobKinds.Token.Name, error), StringComparison.Ordinal);
 
     [Fact]
     public void An_error_that_was_shortened_does_not_end_like_a_sentence()

@@ -431,7 +431,8 @@ public static class JobKinds
         "delivery",
         "mesh",
         "No call reaches an application, although none of its health checks fails.",
-        "Read the log of its sidecar or terminating gateway. A sidecar connects to local_service_address and local_service_port.")
+        "Read the log of its sidecar or terminating gateway, which has the address that fails. A sidecar connects to local_service_address "
+        + "and local_service_port, by default to the registered port of its service, so check that the application listens there.")
     {
         OutageSeconds = 15,
         IsForgottenWhenIdle = true,
