@@ -60,11 +60,14 @@ public sealed class ConfigLoader(ConfigHost host)
             return ConfigOutcome.Refused(BadFormat, warnings);
         }
 
-        if (!ConfigFiles.TryFind(inputs.Paths, inputs.Format, warnings, out List<ConfigSource> files, out string error)
-            || !TryMerge(inputs, files, warnings, out Settings settings, out error))
+        if (!ConfigFiles.TryFind(inputs.Paths, inputs.Format, warnings, out List<ConfigSource> files, out string error))
         {
-            ConfigSource? faulty = files.Find(static file => !file.TryRead(new ConfigWarnings(), out _, out _));
-            return ConfigOutcome.Refused(error, warnings, faulty?.Name);
+            return ConfigOutcome.Refused(error, warnings);
+        }
+
+        if (Merge(inputs, files, warnings, out Settings settings) is { } fault)
+        {
+            return ConfigOutcome.Refused(fault.Error, warnings, files.Contains(fault.Source) ? fault.Source.Name : null);
         }
 
         try
@@ -93,7 +96,7 @@ public sealed class ConfigLoader(ConfigHost host)
         var warnings = new ConfigWarnings();
         Settings settings = Settings.Empty;
         return ConfigFiles.TryFind(inputs.Paths, inputs.Format, warnings, out List<ConfigSource> files, out _)
-            && TryAdd(files, warnings, ref settings, out _)
+            && Add(files, warnings, ref settings) is null
             && settings.Keys.Count > 0
             && settings.Keys.All(static key => key is "services" or "checks");
     }
@@ -103,39 +106,39 @@ public sealed class ConfigLoader(ConfigHost host)
 
     private const string BadFormat = "config: -config-format must be either 'hcl' or 'json'";
 
-    private static bool TryMerge(
-        ConfigInputs inputs, List<ConfigSource> files, ConfigWarnings warnings, out Settings settings, out string error)
+    /// <returns>Null if all sources could be read.</returns>
+    private static SourceFault? Merge(ConfigInputs inputs, List<ConfigSource> files, ConfigWarnings warnings, out Settings settings)
     {
         settings = ConfigDefaults.Common;
-        if (inputs.DevMode && !TryAdd([ConfigDefaults.Development], warnings, ref settings, out error))
+        if (inputs.DevMode && Add([ConfigDefaults.Development], warnings, ref settings) is { } ofDefaults)
         {
-            throw new InvalidOperationException($"the built-in defaults are wrong: {error}");
+            throw new InvalidOperationException($"the built-in defaults are wrong: {ofDefaults.Error}");
         }
 
         settings = Settings.Merge(settings, inputs.Flags.Lists);
-        if (!TryAdd(files, warnings, ref settings, out error))
+        if (Add(files, warnings, ref settings) is { } ofFile)
         {
-            return false;
+            return ofFile;
         }
 
         settings = Settings.Merge(settings, inputs.Flags.Values);
-        return TryAdd([.. inputs.HclFragments.Select((text, index) => ConfigSource.Fragment(index, text))], warnings, ref settings, out error);
+        return Add([.. inputs.HclFragments.Select((text, index) => ConfigSource.Fragment(index, text))], warnings, ref settings);
     }
 
-    private static bool TryAdd(
-        IReadOnlyList<ConfigSource> sources, ConfigWarnings warnings, ref Settings settings, out string error)
+    private static SourceFault? Add(IReadOnlyList<ConfigSource> sources, ConfigWarnings warnings, ref Settings settings)
     {
-        error = string.Empty;
         foreach (ConfigSource source in sources)
         {
-            if (!source.TryRead(warnings, out Settings later, out error))
+            if (!source.TryRead(warnings, out Settings later, out string error))
             {
-                return false;
+                return new SourceFault(source, error);
             }
 
             settings = Settings.Merge(settings, later);
         }
 
-        return true;
+        return null;
     }
+
+    private sealed record SourceFault(ConfigSource Source, string Error);
 }
