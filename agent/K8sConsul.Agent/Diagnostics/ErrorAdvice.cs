@@ -11,9 +11,6 @@ public static class ErrorAdvice
         + "Put it in acl.tokens.agent in that agent's configuration, and send the agent SIGHUP. If the agent has "
         + "acl.enable_token_persistence, run \"consul acl set-agent-token agent SECRET\" there instead.";
 
-    /// <summary>Ends the advice for failed calls, except in that command.</summary>
-    public const string Troubleshoot = " \"consul troubleshoot upstream\" checks the whole way.";
-
     public const string OpenRpcPort = "Open port 8300 of the servers for TCP in the firewalls on the way. If it is open, "
         + "check their load, and whether the network drops large packets (MTU).";
 
@@ -114,8 +111,7 @@ public static class ErrorAdvice
         ErrorKind.IntentionDenies =>
             $"If these calls should pass, run \"consul intention create -replace {found.Subject} {found.Service}\", "
             + $"or allow {found.Subject} where you keep the service-intentions of {found.Service}.",
-        ErrorKind.IntentionAllows =>
-            $"This notice ends a minute after the last denial. If it stays, read the log of that proxy.{Troubleshoot}",
+        ErrorKind.IntentionAllows => "This notice ends a minute after the last denial. If it stays, read the log of that proxy.",
         _ when job == JobKinds.Upstream.Name => ForMissingTarget(found.Subject, found.Error) ?? For(job, found.Error),
         _ => For(job, found.Error),
     };
@@ -135,11 +131,9 @@ public static class ErrorAdvice
             return advice;
         }
 
-        bool isOfUpstream = error is ErrorKind.NoSuchService or ErrorKind.OtherService or ErrorKind.EmptySubset or ErrorKind.NoSidecar
-            or ErrorKind.HiddenService or ErrorKind.OtherProtocol or ErrorKind.Refused or ErrorKind.Timeout;
-        if (job == JobKinds.Upstream.Name && isOfUpstream)
+        if (job == JobKinds.Upstream.Name && ForUpstream(error) is { } ofUpstream)
         {
-            return ForUpstream(error) + Troubleshoot;
+            return ofUpstream;
         }
 
         return error switch
@@ -174,8 +168,8 @@ public static class ErrorAdvice
         };
     }
 
-    /// <summary>The next step for the failed calls of a proxy, when the catalog and the configuration are in order.</summary>
-    public static string ForUpstream(ErrorKind error) => error switch
+    /// <returns>Null unless the error says why the calls of a proxy fail.</returns>
+    private static string? ForUpstream(ErrorKind error) => error switch
     {
         ErrorKind.Refused or ErrorKind.Timeout =>
             "Check that the called proxy runs, and that the firewalls let the caller's machine connect to its port.",
@@ -188,8 +182,8 @@ public static class ErrorAdvice
             + "let the application call its proxy with plain HTTP, without TLS.",
         ErrorKind.EmptySubset => "Correct the subset's filter in the service-resolver, or register an instance that matches it.",
         ErrorKind.Certificate or ErrorKind.ExpiredCertificate =>
-            "Run \"consul status\" to check the CA and the clocks, and read the logs of both proxies.",
-        _ => "Read the logs of both proxies, and run \"consul connect proxy status\" beside each.",
+            "Check the clocks of both machines, and the certificates that \"consul connect proxy status\" shows beside each proxy.",
+        _ => null,
     };
 
     /// <param name="upstream">The name that was called, with its place after an <c>@</c>.</param>

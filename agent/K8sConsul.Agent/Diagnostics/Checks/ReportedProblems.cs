@@ -35,6 +35,7 @@ internal static class ReportedProblems
             .. problems
                 .Select(found => WithNamedNodes(found, members.In(found.Cause)))
                 .Select(found => WithStoppedProxy(found, seen))
+                .Select(WithTroubleshooting)
                 .Select(found => RestoreProblems.WithHint(sinceRestore, found))
                 .Select(found => found with { FormerNodes = [.. found.NeededServices.Select(seen.Departures.FailedAgentOf)] })
                 .Where(found => !IsAboutStranger(found, problems, seen)),
@@ -50,6 +51,12 @@ internal static class ReportedProblems
         string note = unnamed.Length > 0 ? $" The error has the address of {Phrases.List(unnamed)}." : string.Empty;
         return found with { Symptom = found.Symptom + note, NamedNodes = named };
     }
+
+    /// <summary>That command shows the same problems, so it is no part of their own advice.</summary>
+    private static Problem WithTroubleshooting(Problem found) =>
+        found.Kind == JobKinds.Upstream.Name || found.Error == ErrorKind.IntentionAllows
+            ? found with { NextStep = $"{found.NextStep} \"consul troubleshoot upstream\" checks the whole way." }
+            : found;
 
     /// <summary>The health check of a silent proxy shows whether its process still runs.</summary>
     private static Problem WithStoppedProxy(Problem found, Observations seen)

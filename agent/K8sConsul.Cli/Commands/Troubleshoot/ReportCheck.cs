@@ -75,22 +75,18 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
         long calls = traffic.Sum(static stats => stats.Calls);
         string text = $"the proxies of {source} could not deliver {failed} of their {calls} calls in the last minute";
         Severity severity = failed == calls && calls >= UnlistedCallsMin ? Severity.Failure : Severity.Warning;
-        return failed * 2 > calls ? [new(severity, "calls", text, ErrorAdvice.ForUpstream(ErrorKind.Other))] : [];
+        return failed * 2 > calls ? [new(severity, "calls", text, JobKinds.Upstream.Advice)] : [];
     }
 
     private static Finding Describe(Problem problem, bool mostFail)
     {
         bool isOfCalls = problem.Kind == JobKinds.Upstream.Name;
         bool failsCalls = isOfCalls || problem.Effects.Any(static effect => effect.Kind == JobKinds.Upstream.Name);
-
-        // The general advice for failed calls is to run this command.
-        bool isGeneral = isOfCalls && problem.NextStep.EndsWith(JobKinds.Upstream.Advice, StringComparison.Ordinal);
-        string advice = isGeneral ? ErrorAdvice.ForUpstream(problem.Error) : problem.NextStep;
         return new Finding(
             mostFail && failsCalls ? Severity.Failure : Severity.Warning,
             isOfCalls ? "calls" : "proxy",
             $"{problem.Symptom} {problem.Cause}".TrimEnd(),
-            advice.Replace(ErrorAdvice.Troubleshoot, string.Empty, StringComparison.Ordinal));
+            problem.NextStep);
     }
 
     private static PartFinding WithCasesOf(string[] services, PartFinding finding)
