@@ -3,9 +3,10 @@ namespace K8sConsul.Agent.Diagnostics.Checks;
 /// <summary>The next step for a critical health check, from what the agent has written into its output.</summary>
 internal static class CheckAdvice
 {
-    private const string Refused = "connection refused";
+    public const string StartProxy = "Start the proxy. If it runs already or has stopped by itself, its log says why, or the kernel's log "
+        + "if it was killed for lack of memory. If it is gone for good, deregister it.";
 
-    private const string StartSidecar = "The sidecar does not listen. Start it. If it runs or stops again, its log says why.";
+    private const string Refused = "connection refused";
 
     private const string OpenPort = "The check gets no response. Check whether the application hangs, and the firewall of its port.";
 
@@ -38,6 +39,6 @@ internal static class CheckAdvice
 
     /// <returns>Null if the output names no cause.</returns>
     public static string? For(string output, bool isOfSidecar) => isOfSidecar && ShowsStop(output)
-        ? StartSidecar
+        ? $"The sidecar does not listen. {StartProxy}"
         : Array.Find(_marks, mark => output.Contains(mark.Text, StringComparison.Ordinal)).Advice;
 }

@@ -70,12 +70,7 @@ internal static class ReportedProblems
         bool haveStopped = found.Nodes.Zip(proxies).All(proxy => critical.Exists(check =>
             (check.Node, check.ServiceName) == proxy && check.Type != ServiceCheck.AliasType && CheckAdvice.ShowsStop(check.Output)));
         return haveStopped
-            ? found with
-            {
-                Cause = "Its process has stopped: nothing listens at its port.",
-                NextStep = "Start the proxy again. If it has stopped by itself, the end of its log says why, or the kernel's log if it was "
-                    + "killed for lack of memory. If it is gone for good, deregister it.",
-            }
+            ? found with { Cause = "Its process has stopped: nothing listens at its port.", NextStep = CheckAdvice.StartProxy }
             : found;
     }
 
