@@ -134,6 +134,11 @@ internal static class Causes
     /// <summary>Lost packets delay all calls of their node, and at a server those of everybody who waits for it.</summary>
     private static bool PacketLoss(Problem cause, Problem effect)
     {
+        if (!Is(cause, JobKinds.PacketLoss.Name))
+        {
+            return false;
+        }
+
         bool isThere = IsAtSameNodes(cause, effect) || Covers(cause.Nodes, effect.NamedNodes);
         bool isOfLateCalls = NamesNoCause(effect) && effect.Error != ErrorKind.Refused && !IsOfUnheardProxy(effect);
         bool isOfLateMember = Is(effect, "server-behind", "agent-suspect", "instance-flapping")
@@ -141,7 +146,7 @@ internal static class Causes
         bool isOfQuorum = Is(effect, Names(JobKinds.Commit, JobKinds.Read))
             && effect.Error is ErrorKind.Other or ErrorKind.NoLeader or ErrorKind.Timeout
             && (isThere || BeganTogether(cause, effect, SpreadSeconds));
-        return Is(cause, JobKinds.PacketLoss.Name) && ((isThere && (isOfLateCalls || isOfLateMember)) || (cause.IsOfServers && isOfQuorum));
+        return (isThere && (isOfLateCalls || isOfLateMember)) || (cause.IsOfServers && isOfQuorum);
     }
 
     private static bool Restore(Problem cause, Problem effect) =>

@@ -185,9 +185,10 @@ internal static class QuorumCheck
 
     private static Problem Leaderless(ClusterOverview cluster, int responding)
     {
+        OverviewServer[] silent = [.. cluster.Servers.Where(static server => server is { IsVoter: true, Responds: false })];
         if (responding >= cluster.QuorumSize)
         {
-            return OfHiddenLeader(cluster) ?? new Problem(
+            return OfHiddenLeader(cluster, [.. silent.Select(static server => server.Name)]) ?? new Problem(
                 "no-leader",
                 Severity.Down,
                 NoLeader,
@@ -195,7 +196,6 @@ internal static class QuorumCheck
                 "An election takes seconds, so run this again. If nothing changes, check the servers' logs, disks and port 8300.");
         }
 
-        OverviewServer[] silent = [.. cluster.Servers.Where(static server => server is { IsVoter: true, Responds: false })];
         OverviewServer[] estranged = Array.FindAll(silent, server => cluster.OtherClusterOf(server) is not null);
         if (estranged.Length > 0)
         {
@@ -259,9 +259,8 @@ internal static class QuorumCheck
     }
 
     /// <summary>A follower whose data is current has a leader, which must be among the servers that do not respond here.</summary>
-    private static Problem? OfHiddenLeader(ClusterOverview cluster)
+    private static Problem? OfHiddenLeader(ClusterOverview cluster, string[] silent)
     {
-        string[] silent = [.. cluster.Servers.Where(static one => one.IsVoter && !one.Responds).Select(static one => one.Name)];
         OverviewServer? follower = cluster.Servers.Find(static server => server.Role == "follower" && server.Age <= _busyAgeMax);
 
         // Just after the leader has stopped, the data of all followers is still current.
