@@ -72,8 +72,8 @@ internal static class AgentObservation
         }
 
         // While a rollout is stopped, no server may restart. Any ready one then shows how long there has been a leader.
-        bool isStopped = state.StoredAgentRollout?.Progress.Failure is not null
-            || (state.Observed.Rollout is { } rollout && (rollout.Failure is not null || Canary.Crashed(new(state.Observed)).Length > 0));
+        bool isStopped = state.StoredAgentRollout?.Progress.IsGivenUp == true
+            || (state.Observed.Rollout is { } rollout && (rollout.IsGivenUp || Canary.Crashed(new(state.Observed)).Length > 0));
         return isStopped
             ? servers.Max(static pod => pod.ReadyFor)
             : servers.Min(pod => pod.IsOutdated && pod.Number >= wanted.UpdatePartition ? TimeSpan.Zero : pod.ReadyFor);

@@ -54,7 +54,7 @@ internal abstract record Workload<T>(KubeResource<T> Resource, string Name, T? L
         if (hash == Hash)
         {
             // A change that was set back is wanted again.
-            progress = progress is { Failure: Planning.Rollout.SetBack } ? first : progress;
+            progress = progress is { IsSetBack: true } ? first : progress;
             return progress is null ? null : Rollout! with { Progress = progress, Next = TemplateOf(wanted) };
         }
 

@@ -86,7 +86,7 @@ public static class AgentCanary
 
     private static Rollout Begin(ObservedAgents observed, AgentRollout agents, Rollout held)
     {
-        if (held.Failure is not null && !observed.IsRetried && !IsAtFault(held.FailedNode, observed, agents))
+        if (held.IsGivenUp && !observed.IsRetried && !IsAtFault(held.FailedNode, observed, agents))
         {
             return held;
         }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace K8sConsul.Operator.Planning;
 
 /// <summary>Which new pods of a workload get a changed template.</summary>
@@ -21,13 +23,17 @@ public sealed record Turn(int Server, string? PodUid, DateTime Since);
 /// <remarks>Pods do not show who has deleted their predecessors, so this cannot be observed anew.</remarks>
 public sealed record Rollout
 {
-    /// <summary>The <see cref="Failure"/> of a change that the spec no longer has, while its pods cannot be replaced.</summary>
-    public const string SetBack = "it was set back";
-
     public Reach Reach { get; set; }
 
     /// <summary>Why the change was given up, or null. Only <see cref="Wanted.RetriesRollout"/> or another change ends that.</summary>
     public string? Failure { get; set; }
+
+    /// <summary>Of agents: the spec no longer has the change, but the pods that have it cannot be replaced yet.</summary>
+    public bool IsSetBack { get; set; }
+
+    /// <summary>Whether the change must reach no further pod.</summary>
+    [JsonIgnore]
+    public bool IsGivenUp => Failure is not null || IsSetBack;
 
     /// <summary>Of servers: one has worked with the change for the canary's period, and none has crashed since.</summary>
     public bool IsProven { get; set; }

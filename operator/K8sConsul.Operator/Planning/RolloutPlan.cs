@@ -78,7 +78,7 @@ public static class RolloutPlan
         return found with
         {
             Progress = progress,
-            Obstacle = progress is { Reach: Reach.None, Failure: null } ? AgentCanary.Obstacle(observed) : null,
+            Obstacle = progress is { Reach: Reach.None, IsGivenUp: false } ? AgentCanary.Obstacle(observed) : null,
             IsEstablished = works && !isHeld && progress is not ({ Reach: Reach.One } or { IsPaused: true }),
             HoldsOnlyServer = isRolling && maxUnavailable > 0 && !mayNeedServer,
         };

@@ -94,7 +94,7 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
     /// <returns>Why working agents do not get the template, or null.</returns>
     public static Problem? Stopped(ClusterState state)
     {
-        if (state.AgentRollout is not { IsStopped: true, Blamed: [var first, ..], Progress: not { Failure: not null } } rollout)
+        if (state.AgentRollout is not { IsStopped: true, Blamed: [var first, ..], Progress: not { IsGivenUp: true } } rollout)
         {
             return GivenUp(state);
         }
@@ -110,7 +110,7 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
     public static Rollout? ProgressOf(ClusterState state)
     {
         Rollout? progress = state.AgentRollout.Progress;
-        if (progress is not { FailedNode: { } node } || state.StoredAgentRollout?.Progress.Failure is not null)
+        if (progress is not { FailedNode: { } node } || state.StoredAgentRollout?.Progress.IsGivenUp == true)
         {
             return progress;
         }
@@ -119,7 +119,7 @@ internal sealed record AgentHealth(bool IsReady, string Reason, string Message)
         return failed is null ? progress : progress with { Failure = $"{progress.Failure}: {CauseOf(failed, state, keepsLog: false)}" };
     }
 
-    private static Problem? GivenUp(ClusterState state) => ProgressOf(state)?.Failure is { } failure and not Rollout.SetBack
+    private static Problem? GivenUp(ClusterState state) => ProgressOf(state)?.Failure is { } failure
         ? new Problem(nameof(RolloutStopped), Rollout.Abandonment("agents", failure))
         : null;
 

@@ -63,7 +63,7 @@ internal sealed class AgentReconciler(ObjectApplier objects, WorkloadWriter writ
 
     private static void Report(ReconcileContext context)
     {
-        context.IsPolling |= AgentHealth.Of(context.State).IsUpdating || context.State.AgentRollout.Progress is { Failure: null };
+        context.IsPolling |= AgentHealth.Of(context.State).IsUpdating || context.State.AgentRollout.Progress is { IsGivenUp: false };
         if (AgentHealth.Stopped(context.State) is { } stopped)
         {
             context.Refusals.Add(stopped);

@@ -19,7 +19,7 @@ internal sealed class RequestReconciler(KubeApi api) : ISubReconciler
         await RefuseAsync(ReplacementPlan.RequestAnnotation, "ReplaceServerRefused", context.Plan.ReplacementRefusal ?? blocked);
 
         ClusterState state = context.State;
-        bool hasGivenUp = (state.StoredServerRollout?.Progress.Failure ?? state.StoredAgentRollout?.Progress.Failure) is not null;
+        bool hasGivenUp = state.StoredServerRollout?.Progress.IsGivenUp == true || state.StoredAgentRollout?.Progress.IsGivenUp == true;
         if (context.Wanted.RetriesRollout && !hasGivenUp)
         {
             await api.RemoveAnnotationAsync(context.Cluster, ServerRollout.RetryAnnotation, cancellation);

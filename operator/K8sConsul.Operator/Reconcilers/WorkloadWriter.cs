@@ -65,7 +65,7 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         {
             // The change must reach no further pod, although those that have it cannot return yet.
             Rollout stored = workload.Rollout!.Progress;
-            Rollout givenUp = stored.Failure is null ? new Rollout { Failure = Rollout.SetBack } : stored;
+            Rollout givenUp = stored.IsGivenUp ? stored : new Rollout { IsSetBack = true };
             return await ContinueAsync(context, workload, givenUp, cancellationToken);
         }
 
@@ -150,7 +150,7 @@ internal sealed class WorkloadWriter(KubeApi api, ObjectApplier objects, PodFitt
         {
             context.Failures.Add(new Problem(SuccessorCheck.Reason, SuccessorCheck.Describe(refusal)));
         }
-        else if (rollout.Progress.Failure is not null)
+        else if (rollout.Progress.IsGivenUp)
         {
             context.Failures.Add(new Problem(
                 SuccessorCheck.Reason,
