@@ -11,6 +11,8 @@ public static class ErrorAdvice
         + "Put it in acl.tokens.agent in that agent's configuration, and send the agent SIGHUP. If the agent has "
         + "acl.enable_token_persistence, run \"consul acl set-agent-token agent SECRET\" there instead.";
 
+    public const string ReadProxyLogs = "Read the logs of both proxies, and run \"consul connect proxy status\" beside each.";
+
     public const string OpenRpcPort = "Open port 8300 of the servers for TCP in the firewalls on the way. If it is open, "
         + "check their load, and whether the network drops large packets (MTU).";
 
@@ -112,7 +114,7 @@ public static class ErrorAdvice
             $"If these calls should pass, run \"consul intention create -replace {found.Subject} {found.Service}\", "
             + $"or allow {found.Subject} where you keep the service-intentions of {found.Service}.",
         ErrorKind.IntentionAllows => "This notice ends a minute after the last denial. If it stays, read the log of that proxy.",
-        _ when job == JobKinds.Upstream.Name => ForMissingTarget(found.Subject, found.Error) ?? For(job, found.Error),
+        _ when job == JobKinds.Upstream.Name => ForMissingTarget(found.Subject, found.Error) ?? For(job, found.Error) ?? ReadProxyLogs,
         _ => For(job, found.Error),
     };
 
@@ -182,7 +184,7 @@ public static class ErrorAdvice
             + "let the application call its proxy with plain HTTP, without TLS.",
         ErrorKind.EmptySubset => "Correct the subset's filter in the service-resolver, or register an instance that matches it.",
         ErrorKind.Certificate or ErrorKind.ExpiredCertificate =>
-            "Check the clocks of both machines, and the certificates that \"consul connect proxy status\" shows beside each proxy.",
+            "Check what \"consul status\" says about the CA and the clocks, and read the logs of both proxies.",
         _ => null,
     };
 

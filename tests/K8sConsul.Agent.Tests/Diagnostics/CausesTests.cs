@@ -253,6 +253,21 @@ public sealed partial class CausesTests
     }
 
     [Theory]
+    [InlineData("connection reset by peer", "Read the logs of both proxies")]
+    [InlineData("connect to 10.0.0.5:21000: connection refused", "Check that the called proxy runs")]
+    [InlineData("x509: certificate signed by unknown authority", "Check what")]
+    public void Only_the_status_sends_the_reader_of_failed_calls_to_troubleshoot(string error, string advice)
+    {
+        Observations seen = Seen($"upstream@a/web/db={error}");
+
+        string ofTroubleshoot = Assert.Single(Diagnosis.OfReports(seen.LeaderFindings.Value!.Findings)).NextStep;
+        string ofStatus = Assert.Single(Diagnosis.Of(seen, skipped: []).Problems()).NextStep;
+
+        Assert.StartsWith(advice, ofTroubleshoot, StringComparison.Ordinal);
+        Assert.Equal($"{ofTroubleshoot} \"consul troubleshoot upstream\" checks the whole way.", ofStatus);
+    }
+
+    [Theory]
     [InlineData(MemberStatus.Failed, "Open the gossip port of this agent's machine")]
     [InlineData(MemberStatus.Alive, "Start the agent again")]
     public void An_agent_that_misses_most_servers_although_they_have_a_leader_blames_itself(MemberStatus second, string advice)

@@ -54,7 +54,7 @@ internal static class ReportedProblems
 
     /// <summary>That command shows the same problems, so it is no part of their own advice.</summary>
     private static Problem WithTroubleshooting(Problem found) =>
-        found.Kind == JobKinds.Upstream.Name || found.Error == ErrorKind.IntentionAllows
+        (found.Kind == JobKinds.Upstream.Name && found.Nodes.Count > 0) || found.Error == ErrorKind.IntentionAllows
             ? found with { NextStep = $"{found.NextStep} \"consul troubleshoot upstream\" checks the whole way." }
             : found;
 

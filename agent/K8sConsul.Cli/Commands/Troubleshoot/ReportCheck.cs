@@ -75,7 +75,7 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
         long calls = traffic.Sum(static stats => stats.Calls);
         string text = $"the proxies of {source} could not deliver {failed} of their {calls} calls in the last minute";
         Severity severity = failed == calls && calls >= UnlistedCallsMin ? Severity.Failure : Severity.Warning;
-        return failed * 2 > calls ? [new(severity, "calls", text, JobKinds.Upstream.Advice)] : [];
+        return failed * 2 > calls ? [new(severity, "calls", text, ErrorAdvice.ReadProxyLogs)] : [];
     }
 
     private static Finding Describe(Problem problem, bool mostFail)

@@ -443,7 +443,7 @@ public static class JobKinds
         "upstream",
         "mesh",
         "A proxy cannot deliver calls to an upstream.",
-        "Read the logs of both proxies, and run \"consul connect proxy status\" beside each.")
+        "Run \"consul troubleshoot upstream\" for that caller and destination.")
     { IsForgottenWhenIdle = true, PastSummary = "A proxy could not deliver calls to an upstream." };
 
     public static readonly JobKind Ejection = new(
