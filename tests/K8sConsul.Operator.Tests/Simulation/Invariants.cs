@@ -15,6 +15,9 @@ internal sealed class Invariants(World world)
     /// <summary>For servers and for agents: when at most one of them last had a template that fails late.</summary>
     private readonly Dictionary<bool, DateTime> _lastContained = new() { [true] = world.Now, [false] = world.Now };
 
+    /// <summary>The members that have once reached all running servers.</summary>
+    private readonly HashSet<ConsulProcess> _connected = [];
+
     private bool _wasReady;
     private bool _agentsStartAnew;
     private bool _hasProvenTemplate;
@@ -41,19 +44,22 @@ internal sealed class Invariants(World world)
         ConsulProcess[] members =
         [
             .. world.Consul.Processes.Where(static process => process is { HasJoined: true, Pod.IsStopping: false })
-                .Where(process => process.Pod.IsServer || !(process.HasLostKubelet || _agentsStartAnew))
+                .Where(process => process.Pod.IsServer || !process.HasLostKubelet)
 
                 // To wait for a deleted server that no kubelet stops would keep all others from starting with a new CA.
                 .Where(process => !(world.HasLostAuthority && process is { HasLostKubelet: true, Pod.DeletedAt: not null })),
         ];
-        foreach (ConsulProcess server in members.Where(static member => member.Pod.IsServer))
+        ConsulProcess[] servers = Array.FindAll(members, static member => member.Pod.IsServer);
+        foreach (ConsulProcess member in members)
         {
-            foreach (ConsulProcess member in members)
+            if (Array.Find(servers, server => world.Consul.Obstacle(member, server) is not null) is { } server)
             {
-                if (world.Consul.Obstacle(member, server) is { } obstacle)
-                {
-                    world.Require(holds: false, $"{member.Pod.Name} is cut off from {server.Pod.Name}: {obstacle}");
-                }
+                bool isStarting = _agentsStartAnew && !member.Pod.IsServer && !_connected.Contains(member);
+                world.Require(isStarting, $"{member.Pod.Name} is cut off from {server.Pod.Name}: {world.Consul.Obstacle(member, server)}");
+            }
+            else if (servers.Length > 0)
+            {
+                _connected.Add(member);
             }
         }
     }
