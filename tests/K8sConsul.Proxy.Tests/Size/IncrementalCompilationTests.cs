@@ -19,7 +19,7 @@ public sealed class IncrementalCompilationTests : MeshTest
     private const int Names = 70;
     private const int Addresses = 60;
 
-    public static TheoryData<int> Seeds => [2, 3, 4, 5, 6];
+    public static TheoryData<int> Seeds => [2, 3, 4, 5, 6, 617416500];
 
     [Theory]
     [SearchedData(1)]
@@ -28,7 +28,7 @@ public sealed class IncrementalCompilationTests : MeshTest
     {
         var random = new Random(seed);
         var mesh = new ScriptedMesh();
-        List<FeedUpstream> upstreams = [.. Enumerable.Range(0, seed * 20).Select(_ => RandomUpstream(random))];
+        List<FeedUpstream> upstreams = [.. Enumerable.Range(0, InitialCount(seed)).Select(_ => RandomUpstream(random))];
         Dictionary<string, string> meta = [];
         ProxyConfig? previous = null;
         HashSet<string> previousWarnings = [];
@@ -64,7 +64,7 @@ public sealed class IncrementalCompilationTests : MeshTest
     {
         var random = new Random(seed);
         var mesh = new ScriptedMesh();
-        List<FeedUpstream> upstreams = [.. Enumerable.Range(0, seed * 20).Select(_ => RandomUpstream(random))];
+        List<FeedUpstream> upstreams = [.. Enumerable.Range(0, InitialCount(seed)).Select(_ => RandomUpstream(random))];
         var snapshot = new ProxySnapshot(Compile(), Web.Credentials, []);
         var set = new ClusterSet(new ServiceContext(Runtime, snapshot, JobBoard.Unread()));
         for (int step = 0; step < Steps; step++)
@@ -188,6 +188,9 @@ public sealed class IncrementalCompilationTests : MeshTest
 
         Assert.NotNull(TableOf(config).Find(IPEndPoint.Parse("10.96.0.1:80")));
     }
+
+    /// <summary>The seeds 1 to 6 give 20 to 120 upstreams, and larger ones repeat those sizes.</summary>
+    private static int InitialCount(int seed) => (((seed + 5) % 6) + 1) * 20;
 
     private static DestinationTable TableOf(ProxyConfig config) =>
         config.Listeners.OfType<TransparentListenerConfig>().First().Destinations;
