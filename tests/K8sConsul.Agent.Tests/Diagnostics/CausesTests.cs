@@ -268,6 +268,27 @@ public sealed partial class CausesTests
     }
 
     [Theory]
+    [InlineData("alive", "Upgrade the servers")]
+    [InlineData("failed", "Upgrade the servers")]
+    [InlineData("left", "Upgrade the client agents")]
+    public void An_old_server_is_to_be_upgraded_first_also_while_it_is_down(string status, string advice)
+    {
+        var cluster = new ClusterOverview
+        {
+            Members =
+            [
+                new("s1", Status: "alive", Release: "2.5.0", IsServer: true),
+                new("s2", Status: status, Release: "2.4.0", IsServer: true),
+                new("c1", Status: "alive", Release: "2.4.0"),
+            ],
+        };
+
+        IReadOnlyList<Problem> problems = Diagnosis.Of(Seen("") with { Cluster = new(cluster) }, skipped: []).Problems();
+
+        Assert.StartsWith(advice, problems.Single(problem => problem.Kind == "mixed-releases").NextStep, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(MemberStatus.Failed, "Open the gossip port of this agent's machine")]
     [InlineData(MemberStatus.Alive, "Start the agent again")]
     public void An_agent_that_misses_most_servers_although_they_have_a_leader_blames_itself(MemberStatus second, string advice)

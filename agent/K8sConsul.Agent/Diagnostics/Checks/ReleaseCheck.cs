@@ -15,25 +15,24 @@ internal static class ReleaseCheck
         Observed<List<OverviewMember>> members = seen.Members();
 
         // During a migration, the agents that name no release are HashiCorp's.
-        OverviewMember[] alive = [.. (members.Value ?? []).Where(one => one.IsAlive && (seen.Migration is null || one.Release is not ""))];
+        OverviewMember[] ours = [.. (members.Value ?? []).Where(one => seen.Migration is null || one.Release is not "")];
+        OverviewMember[] alive = Array.FindAll(ours, static member => member.IsAlive);
         Gap? gap = members.Gap ?? (Array.Exists(alive, static member => member.Release is null) ? Gap.OlderRelease("the servers") : null);
-        IGrouping<string, string>[] releases =
-        [
-            .. alive.Where(static member => member.Release is not null)
-                .GroupBy(static member => member.Release!, static member => member.Name, StringComparer.Ordinal)
-                .OrderBy(static release => Version.TryParse(release.Key, out Version? version) ? version : new Version()),
-        ];
         string summary =
-            string.Join(", ", releases.Select(static one => $"{ReleaseText.Of(one.Key)} on {Phrases.Count(one.Count(), "agent")}"));
+            string.Join(", ", ByRelease(alive).Select(static one => $"{ReleaseText.Of(one.Key)} on {Phrases.Count(one.Count(), "agent")}"));
         OverviewFormat? format = seen.Cluster.Value?.Format;
         summary += format is null ? string.Empty : Describe(format);
         Problem[] waiting = format is { HasWaitingFixes: true } ? [WaitingFixes(format)] : [];
+
+        // A server that is down still belongs to the cluster, and its release still holds back new features.
+        OverviewMember[] counted = [.. alive, .. ours.Where(static one => one is { IsServer: true, HasFailed: true, Release: not null })];
+        IGrouping<string, string>[] releases = ByRelease(counted);
         if (releases.Length < 2)
         {
             return new PartStatus(summary, waiting, gap);
         }
 
-        bool hasOlderServer = Array.Exists(alive, member => member.IsServer && member.Release != releases[^1].Key);
+        bool hasOlderServer = Array.Exists(counted, member => member.IsServer && member.Release != releases[^1].Key);
         var problem = new Problem(
             "mixed-releases",
             Severity.Notice,
@@ -42,6 +41,14 @@ internal static class ReleaseCheck
             hasOlderServer ? "Upgrade the servers one at a time, and then the client agents." : "Upgrade the client agents.");
         return new PartStatus(summary, [problem, .. waiting], gap);
     }
+
+    /// <returns>The names of the members, with the oldest release first.</returns>
+    private static IGrouping<string, string>[] ByRelease(OverviewMember[] members) =>
+    [
+        .. members.Where(static member => member.Release is not null)
+            .GroupBy(static member => member.Release!, static member => member.Name, StringComparer.Ordinal)
+            .OrderBy(static release => Version.TryParse(release.Key, out Version? version) ? version : new Version()),
+    ];
 
     private static string Describe(OverviewFormat format) =>
         $"; format version {format.Version}" + (format.VersionMax > 0 ? $" (at most {format.VersionMax})" : string.Empty);
