@@ -89,7 +89,9 @@ internal static class ErrorHints
         RefusalCode.UnknownDatacenter =>
             "The servers cannot reach that datacenter. \"consul catalog datacenters\" lists the known ones, and "
             + "\"consul members -wan\" shows their servers.",
-        RefusalCode.UpgradeRequired => $"Upgrade all servers first. {RunStatus} to see their releases.",
+        RefusalCode.UpgradeRequired =>
+            "Upgrade all servers first, unless the error names max_format_version or a server that is down. "
+            + $"{RunStatus} to see their releases.",
         RefusalCode.UnreadableRules => "The token has rules that the servers cannot parse. Correct them with \"consul acl policy update\".",
         _ => null,
     };
