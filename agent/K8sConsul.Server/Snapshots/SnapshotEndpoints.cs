@@ -242,6 +242,10 @@ internal sealed class SnapshotEndpoints(
             string feature = version == FormatVersion.Release23 ? "history or expiry" : "a higher format version";
             warnings.Add($"Warning: the snapshot is from a cluster that has used {feature}. {FormatTexts.NoWayBack(version)}");
         }
+        else if (version < formerVersion && formerVersion >= FormatVersion.Release24)
+        {
+            warnings.Add("Warning: " + FormatTexts.Lowered(formerVersion, version));
+        }
 
         if (outcome.Skipped is { } skipped)
         {

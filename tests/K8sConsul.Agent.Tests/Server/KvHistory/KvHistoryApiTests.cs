@@ -96,7 +96,7 @@ public sealed class KvHistoryApiTests : IAsyncLifetime
         byte[] used = await _agent.Http.GetByteArrayAsync("/v1/snapshot");
 
         Assert.Empty(await RestoreAsync(used));
-        Assert.Empty(await RestoreAsync(unused));
+        Assert.Contains("lowered the format version from 11", await RestoreAsync(unused), StringComparison.Ordinal);
         Assert.Contains("can no longer go back to release 2.3", await RestoreAsync(used), StringComparison.Ordinal);
     }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Mesh;
 using K8sConsul.Server.Tests.Support;
@@ -46,6 +47,21 @@ public sealed class RaiseFormatTests(IdleClock clock) : IAsyncDisposable
 
         Assert.Equal(version, server.Server.Store.Current.UsedVersion);
         Assert.Equal((200, "12"), await server.CallAsync("PUT", Raise));
+    }
+
+    [Fact]
+    public async Task A_restore_warns_only_if_it_lowers_it()
+    {
+        ServerAgent server = await _servers.FormAsync(1);
+        (_, byte[] older) = await server.SendAsync("GET", "/v1/snapshot");
+        await server.CallAsync("PUT", Raise);
+
+        (int status, byte[] warning) = await server.SendAsync("PUT", "/v1/snapshot", older);
+        (_, byte[] repeated) = await server.SendAsync("PUT", "/v1/snapshot", older);
+
+        Assert.Equal(200, status);
+        Assert.Matches("lowered .* from 12 .* do not go back to release 2.4.* raise-format", Encoding.UTF8.GetString(warning));
+        Assert.Empty(repeated);
     }
 
     [Fact]
