@@ -268,13 +268,15 @@ public sealed partial class CausesTests
     }
 
     [Theory]
-    [InlineData("alive", "Upgrade the servers")]
-    [InlineData("failed", "Upgrade the servers")]
-    [InlineData("left", "Upgrade the client agents")]
-    public void An_old_server_is_to_be_upgraded_first_also_while_it_is_down(string status, string advice)
+    [InlineData("alive", "s2", "Upgrade the servers")]
+    [InlineData("failed", "s2", "Upgrade the servers")]
+    [InlineData("failed", "renamed", "Upgrade the client agents")]
+    [InlineData("left", "s2", "Upgrade the client agents")]
+    public void An_old_server_is_to_be_upgraded_first_also_while_it_is_down(string status, string peer, string advice)
     {
         var cluster = new ClusterOverview
         {
+            Servers = [new() { Name = "s1", Role = "leader", IsVoter = true }, new() { Name = peer }],
             Members =
             [
                 new("s1", Status: "alive", Release: "2.5.0", IsServer: true),

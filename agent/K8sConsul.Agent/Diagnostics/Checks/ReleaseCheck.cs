@@ -25,7 +25,9 @@ internal static class ReleaseCheck
         Problem[] waiting = format is { HasWaitingFixes: true } ? [WaitingFixes(format)] : [];
 
         // A server that is down still belongs to the cluster, and its release still holds back new features.
-        OverviewMember[] counted = [.. alive, .. ours.Where(static one => one is { IsServer: true, HasFailed: true, Release: not null })];
+        string[] servers = [.. (seen.Cluster.Value?.Servers ?? []).Select(static server => server.Name)];
+        OverviewMember[] counted =
+            [.. alive, .. ours.Where(one => one is { HasFailed: true, Release: not null } && servers.Contains(one.Name))];
         IGrouping<string, string>[] releases = ByRelease(counted);
         if (releases.Length < 2)
         {
