@@ -11,8 +11,8 @@ public static class FormatTexts
     /// <summary>A server replays its log at a start, so an older release would stop at the entries from before the restore.</summary>
     public static string Lowered(FormatVersion former, FormatVersion version) =>
         $"the snapshot has lowered the format version from {former.ToNumber()} to {version.ToNumber()}. The servers' logs still have "
-        + $"newer entries, so do not go back to {ReleaseBefore(former)}. To turn the fixes of the newer version on again, run "
-        + "\"consul operator raft raise-format\".";
+        + $"newer entries, so do not go back to {ReleaseBefore(former)}. The fixes of version {former.ToNumber()} are off until you "
+        + "raise the version again.";
 
     private static string ReleaseBefore(FormatVersion version) => version switch
     {

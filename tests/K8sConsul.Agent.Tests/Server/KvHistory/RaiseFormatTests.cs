@@ -60,7 +60,7 @@ public sealed class RaiseFormatTests(IdleClock clock) : IAsyncDisposable
         (_, byte[] repeated) = await server.SendAsync("PUT", "/v1/snapshot", older);
 
         Assert.Equal(200, status);
-        Assert.Matches("lowered .* from 12 .* do not go back to release 2.4.* raise-format", Encoding.UTF8.GetString(warning));
+        Assert.Matches("lowered .* from 12 .* do not go back to release 2.4", Encoding.UTF8.GetString(warning));
         Assert.Empty(repeated);
     }
 
