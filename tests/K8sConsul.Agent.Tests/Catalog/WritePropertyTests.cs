@@ -60,7 +60,7 @@ public sealed class WritePropertyTests(CatalogAgent agent) : IClassFixture<Catal
             before = after;
         }
 
-        Assert.True(Math.Min(changes, denials) >= Steps / 20, $"too few cases: {changes} changes, {denials} denials");
+        SeedCoverage.Require(Math.Min(changes, denials) >= Steps / 20, $"too few cases: {changes} changes, {denials} denials");
     }
 
     private async Task<Row[]> RowsAsync(bool isLocal)

@@ -89,7 +89,9 @@ public sealed class DnsCatalogPropertyTests
             }
         }
 
-        Assert.True(byPreference >= 20 && byTags >= 10, $"a preference changed only {byPreference} answers, and several tags {byTags}");
+        SeedCoverage.Require(
+            byPreference >= 20 && byTags >= 10,
+            $"a preference changed only {byPreference} answers, and several tags {byTags}");
     }
 
     private static async Task ChangeAsync(World world, Random random, int step)

@@ -45,8 +45,8 @@ public sealed class ViewPropertyTests
             world.Check();
         }
 
-        Assert.True(world.Compared > 50, $"only {world.Compared} snapshots were compared");
-        Assert.True(world.Forks > 0 && world.Resumes > 0, $"{world.Forks} copies were forked, and {world.Resumes} resumed");
+        SeedCoverage.Require(world.Compared > 50, $"only {world.Compared} snapshots were compared");
+        SeedCoverage.Require(world.Forks > 0 && world.Resumes > 0, $"{world.Forks} copies were forked, and {world.Resumes} resumed");
         Assert.Equal((0, 0, 0L), world.Clear());
     }
 

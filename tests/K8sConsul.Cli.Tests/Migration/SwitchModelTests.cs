@@ -20,7 +20,7 @@ public sealed class SwitchModelTests
             switches += model.Switches;
         }
 
-        Assert.InRange(switches, Seeds.Count(), int.MaxValue);
+        SeedCoverage.AtLeast(switches, Seeds.Count());
     }
 
     [Fact]
@@ -43,8 +43,8 @@ public sealed class SwitchModelTests
             commitsWithExpiry += programs.CommitsWithExpiry;
         }
 
-        Assert.InRange(switches, SeedsWithLocks / 2, int.MaxValue);
-        Assert.InRange(commitsWithExpiry, 1, int.MaxValue);
+        SeedCoverage.AtLeast(switches, SeedsWithLocks / 2);
+        SeedCoverage.AtLeast(commitsWithExpiry, 1);
     }
 
     [Fact]

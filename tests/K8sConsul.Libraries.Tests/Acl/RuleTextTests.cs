@@ -93,7 +93,7 @@ public sealed class RuleTextTests
             }
         }
 
-        Assert.True(denials > 50, $"only {denials} texts with a deny were accepted");
+        SeedCoverage.Require(denials > 50, $"only {denials} texts with a deny were accepted");
 
         string Members(string sign, int depth) => string.Join(
             ',', Enumerable.Range(0, random.Next(1, 3)).Select(_ => $"\"{keys[random.Next(keys.Length)]}\"{sign}{Value(sign, depth - 1)}"));

@@ -94,6 +94,6 @@ public sealed class DomainNameTests
             }
         }
 
-        Assert.True(accepted > 1000);
+        SeedCoverage.AtLeast(accepted, 1001);
     }
 }

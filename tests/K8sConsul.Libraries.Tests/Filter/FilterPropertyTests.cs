@@ -88,7 +88,7 @@ public sealed class FilterPropertyTests
             }
         }
 
-        Assert.True(kept > 1000 && dropped > 1000, $"one-sided data: {kept} kept, {dropped} dropped");
+        SeedCoverage.Require(kept > 1000 && dropped > 1000, $"one-sided data: {kept} kept, {dropped} dropped");
     }
 
     private static readonly string[] s_tokens =

@@ -34,7 +34,7 @@ public sealed class ArbitraryMessageTests
         // The messages must reach the rules, and get past them too.
         Assert.Empty(Enum.GetValues<RejectionKind>().Except(rejections).Except([RejectionKind.NeverSent]));
         Assert.True(rejections.Contains(RejectionKind.NeverSent) || !role.EndsWith("leader", StringComparison.Ordinal));
-        Assert.NotEqual(0, installed);
+        SeedCoverage.AtLeast(installed, 1);
     }
 
     private static void Run(SimulatedPeer peer, RaftRandom random, HashSet<RejectionKind> rejections)

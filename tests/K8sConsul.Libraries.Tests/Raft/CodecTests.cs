@@ -109,7 +109,7 @@ public sealed class CodecTests
             Check(bytes);
         }
 
-        Assert.True(accepted > 1000 && refused > 1000, $"{accepted} accepted, {refused} refused");
+        SeedCoverage.Require(accepted > 1000 && refused > 1000, $"{accepted} accepted, {refused} refused");
 
         void Check(byte[] bytes)
         {

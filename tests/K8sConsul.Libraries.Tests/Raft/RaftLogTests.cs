@@ -61,7 +61,7 @@ public sealed class RaftLogTests
             bound = Math.Max(bound, model.Count - log.CachedCount);
         }
 
-        Assert.True(bound > 10 && disk.ReadCount > 100, "storage was hardly used");
+        SeedCoverage.Require(bound > 10 && disk.ReadCount > 100, "storage was hardly used");
     }
 
     [Theory]

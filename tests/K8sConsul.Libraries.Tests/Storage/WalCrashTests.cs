@@ -35,7 +35,7 @@ public sealed class WalCrashTests
             }
         }
 
-        Assert.True(points > 2500, $"only {points} points: the sequence is too short to show anything");
+        SeedCoverage.Require(points > 2500, $"only {points} points: the sequence is too short to show anything");
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class TemplatePropertyTests
             Assert.True(first.Error.Length == 0 || first.Error.StartsWith("template: :", StringComparison.Ordinal), first.Error);
         }
 
-        Assert.True(printed > 300 && failed > 300, $"one-sided templates: {printed} printed, {failed} failed");
+        SeedCoverage.Require(printed > 300 && failed > 300, $"one-sided templates: {printed} printed, {failed} failed");
     }
 
     /// <summary>What a parsed pipeline prints as in an error text means the same as the source.</summary>

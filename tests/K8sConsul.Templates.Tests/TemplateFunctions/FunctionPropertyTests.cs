@@ -34,7 +34,7 @@ public sealed class FunctionPropertyTests
             printed++;
         }
 
-        Assert.True(printed > Rounds / 50, $"only {printed} of {Rounds} printed");
+        SeedCoverage.Require(printed > Rounds / 50, $"only {printed} of {Rounds} printed");
     }
 
     /// <summary>More than anyone has: refused by the limits, at once.</summary>

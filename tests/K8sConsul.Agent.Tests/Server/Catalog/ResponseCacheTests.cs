@@ -100,7 +100,7 @@ public sealed class ResponseCacheTests
             }
         }
 
-        Assert.True(repeated > 100, $"only {repeated} answers were given again");
+        SeedCoverage.Require(repeated > 100, $"only {repeated} answers were given again");
     }
 
     private void Change(Random random)

@@ -67,7 +67,7 @@ public sealed class FreshnessTests
             disks.RepairAll();
         }
 
-        Assert.True(outdatedResponses > 0, "no server was ever behind");
+        SeedCoverage.Require(outdatedResponses > 0, "no server was ever behind");
         await cluster.Network.RunUntilAsync(
             () => writes.TrueForAll(write => write.IsCompleted)
                 && cluster.Peers.TrueForAll(peer => peer.Host.Freshness.LastContact <= 2 * TestNetwork.Tick),

@@ -161,7 +161,7 @@ public sealed class KvSweeperTests
             await term.EndAsync(running);
         }
 
-        Assert.InRange(expired, 100, int.MaxValue);
+        SeedCoverage.AtLeast(expired, 100);
     }
 
     /// <param name="began">The last election or restore. A restore during a grace is followed by another one.</param>

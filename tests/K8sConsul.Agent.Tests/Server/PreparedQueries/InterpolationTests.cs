@@ -96,6 +96,6 @@ public sealed class InterpolationTests
             }
         }
 
-        Assert.True(rendered > 500, $"only {rendered} texts with expressions were sound");
+        SeedCoverage.Require(rendered > 500, $"only {rendered} texts with expressions were sound");
     }
 }

@@ -133,6 +133,6 @@ public sealed class GeneratedWriteTests
 
         TestContext.Current.TestOutputHelper?.WriteLine($"{stored} of {sent} cases were stored");
         Assert.True(failures.Count == 0, $"{failures.Count} of {sent} cases have failed. {replay}\n{string.Join('\n', failures)}");
-        Assert.True(sent > 0 && stored >= sent / 10, $"only {stored} of {sent} cases were stored");
+        SeedCoverage.Require(sent > 0 && stored >= sent / 10, $"only {stored} of {sent} cases were stored");
     }
 }

@@ -77,7 +77,9 @@ public sealed class StateModelTests
             }
         }
 
-        Assert.True(changes > Commands / 3 && withSessions > Commands / 3 && withLocks > Commands / 20, $"{changes} changes, {withSessions} with sessions, {withLocks} with locks");
+        SeedCoverage.Require(
+            changes > Commands / 3 && withSessions > Commands / 3 && withLocks > Commands / 20,
+            $"{changes} changes, {withSessions} with sessions, {withLocks} with locks");
     }
 
     /// <summary>As when the log is committed in runs of entries, among them some that are refused when they had changed something.</summary>
@@ -121,7 +123,7 @@ public sealed class StateModelTests
             }
         }
 
-        Assert.True(refused > Commands / 10, $"{refused} were refused");
+        SeedCoverage.Require(refused > Commands / 10, $"{refused} were refused");
     }
 
     private static string Dump(StateStore store) =>

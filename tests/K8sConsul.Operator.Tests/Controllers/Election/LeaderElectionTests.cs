@@ -197,7 +197,7 @@ public sealed class LeaderElectionTests : IAsyncLifetime
         await _copies.PassAsync(30);
         Assert.NotEmpty(_copies.Working);
         Assert.Equal(1, _copies.Most);
-        Assert.True(leaders > 2, $"seed {seed}: the history has only {leaders} leaders");
+        SeedCoverage.Require(leaders > 2, $"seed {seed}: the history has only {leaders} leaders");
     }
 
     private async Task<Copy> StartAsync(string name)
