@@ -58,6 +58,18 @@ public sealed class RuleWarningTests
     public void The_first_rule_takes_effect_or_gets_a_warning(string first, string second, string expected) =>
         AssertWarning(expected, "Rules[0]", Warnings(Route("a", [first, second])));
 
+    [Theory]
+    [InlineData("prefix /data 'URLRewrite':{'Path':'/other'}", "Rules[2] forwards GET /DATA to the guarded path /data")]
+    [InlineData("prefix /data 'URLRewrite':{'Path':'/other'}," + Exempt, "Rules[2] forwards GET /DATA to the guarded path /data")]
+    [InlineData("prefix /data " + Jwt, "")]
+    [InlineData("prefix /data " + Exempt, "")]
+    public void A_rule_that_takes_only_the_usual_spelling_of_a_guarded_path_does_not_close_it(string second, string expected)
+    {
+        ConfigEntry route = Route("a", ["prefix /secure 'URLRewrite':{'Path':'/data'}," + Jwt, second, "prefix /"]);
+
+        AssertWarning(expected, "Rules[0]", Warnings(route));
+    }
+
     [Fact]
     public void The_writer_of_either_route_is_told_that_the_older_one_takes_a_guard()
     {

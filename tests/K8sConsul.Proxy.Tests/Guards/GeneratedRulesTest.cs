@@ -62,7 +62,7 @@ public abstract class GeneratedRulesTest : GatewayTest
         }
 
         // The server does take these requests for guarded ones, so it is the guards that have stopped them.
-        Assert.True(closedByCover > 0, $"No request would have got past exact guards. {replay}");
+        SeedCoverage.Require(closedByCover > 0, $"No request would have got past exact guards. {replay}");
     }
 
     /// <summary>

@@ -74,7 +74,8 @@ internal sealed class RewriteReview(IReadOnlyDictionary<string, ServiceRouterEnt
                 continue;
             }
 
-            foreach ((DescribedRequest request, string line) in other.Requests(sent, guarded.Rule.Match))
+            HttpMatch match = guarded.Rule.Match;
+            foreach ((DescribedRequest request, string line) in other.Requests(sent, match).Concat(other.RequestsInOtherCase(sent, match)))
             {
                 if (other.IsCovered(request, guarded) == isCovered)
                 {

@@ -50,6 +50,20 @@ internal sealed class ServiceWay(
         .Of(sent, variant: 0, guard, rule.Match, route?.Rule.Match ?? new HttpMatch())
         .Where(sample => order.Route(sample.Request) == rule && Routes(new RequestReading(sample.Request, path: AtRouter(sent))));
 
+    /// <summary>
+    /// The same in upper case, if an open rule leads the usual spelling elsewhere. That rule takes no other spelling, and has no guard that
+    /// would cover it.
+    /// </summary>
+    public IEnumerable<(DescribedRequest Request, string Line)> RequestsInOtherCase(string sent, HttpMatch guard)
+    {
+        bool isDiverted = !Rewrites && SampleRequests.Of(sent, variant: 0, guard, rule.Match).Any(sample =>
+            order.Route(sample.Request) is { } taker
+            && !order.GuardsOf(taker).RestrictsAccess
+            && taker.Targets.All(target => target.Change is not null || target.Backend != backend));
+        int matched = Math.Min(rule.Beginning.Length, sent.Length);
+        return isDiverted ? Requests(sent[..matched] + sent[matched..].ToUpperInvariant(), guard) : [];
+    }
+
     /// <summary>Whether the rule, which is a guard, protects a path. It does not if another rule forwards that path unchanged.</summary>
     public bool Protects(string sent) => SampleRequests.Of(sent, variant: 0, rule.Match, route?.Rule.Match ?? new HttpMatch()).Any(sample =>
         order.Route(sample.Request) is { } taker
