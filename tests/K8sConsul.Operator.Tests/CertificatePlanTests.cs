@@ -136,7 +136,7 @@ public sealed class CertificatePlanTests
                 $"seed {seed}, day {day}: a pod's certificate has expired; the stored one is valid for {stored?.Validity}");
         }
 
-        SeedCoverage.Require(authorities > 10, $"seed {seed}: there were {authorities} authorities");
+        Assert.True(authorities > 10, $"seed {seed}: there were {authorities} authorities");
     }
 
     private static Validity Valid(double fromDay, double toDay) => new(s_start.AddDays(fromDay), s_start.AddDays(toDay));

@@ -36,7 +36,7 @@ public sealed class DesynchronizationTests : MeshTest
         await stop.CancelAsync();
         await serving;
         Assert.Empty(_faults);
-        SeedCoverage.Require(_reuses > 20 && _answered > 200, $"only {_reuses} reuses and {_answered} responses");
+        Assert.True(_reuses > 20 && _answered > 200, $"only {_reuses} reuses and {_answered} responses");
     }
 
     /// <summary>The rest of a head, and a body that contains the text.</summary>

@@ -100,7 +100,7 @@ public sealed class ResponseCacheTests
             }
         }
 
-        SeedCoverage.Require(repeated > 100, $"only {repeated} answers were given again");
+        Assert.True(repeated > 100, $"only {repeated} answers were given again");
     }
 
     private void Change(Random random)

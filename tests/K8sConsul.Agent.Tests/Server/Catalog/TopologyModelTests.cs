@@ -35,7 +35,7 @@ public sealed class TopologyModelTests
             var topology = new ServiceTopology(state, "dc1", allowsByDefault: true);
             TopologyEdge[] edges = [.. _services.SelectMany(service => topology.UpstreamsOf(service).Concat(topology.CallersOf(service)))];
 
-            SeedCoverage.AtLeast(edges.Length, 2 * _services.Length * _services.Length);
+            Assert.InRange(edges.Length, 2 * _services.Length * _services.Length, int.MaxValue);
             Assert.All(edges, edge => Assert.Equal(
                 state.IntentionsTo(edge.Destination).Intentions.FirstOrDefault(it => it.MatchesSource(edge.Caller))?.Describe(),
                 edge.Intention?.Describe()));

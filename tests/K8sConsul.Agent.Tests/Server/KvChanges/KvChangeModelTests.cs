@@ -56,7 +56,7 @@ public sealed class KvChangeModelTests
         }
 
         // A server that always responded with Full would pass the comparison.
-        SeedCoverage.AtLeast(updated, 10 * Seeds);
+        Assert.InRange(updated, 10 * Seeds, int.MaxValue);
     }
 
     [Theory]
