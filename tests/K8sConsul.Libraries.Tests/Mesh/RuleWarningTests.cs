@@ -71,6 +71,17 @@ public sealed class RuleWarningTests
     }
 
     [Fact]
+    public void With_exact_guards_another_case_is_another_page()
+    {
+        string[] rules =
+        [
+            "prefix /secure 'URLRewrite':{'Path':'/data'}," + Jwt, "prefix /data 'URLRewrite':{'Path':'/b'}", "prefix / 'ExactGuards':true",
+        ];
+
+        Assert.Empty(Warnings(Route("a", rules)));
+    }
+
+    [Fact]
     public void The_writer_of_either_route_is_told_that_the_older_one_takes_a_guard()
     {
         const string Expected = "In http-route/b, Rules[0] " + Unguarded + "Rules[0] of http-route/a has precedence, and takes GET /.";

@@ -79,7 +79,7 @@ internal sealed class RewriteReview(IReadOnlyDictionary<string, ServiceRouterEnt
             {
                 if (other.IsCovered(request, guarded) == isCovered)
                 {
-                    return (line, sent, path);
+                    return (line, request.Path.ToString(), path);
                 }
             }
         }

@@ -56,12 +56,16 @@ internal sealed class ServiceWay(
     /// </summary>
     public IEnumerable<(DescribedRequest Request, string Line)> RequestsInOtherCase(string sent, HttpMatch guard)
     {
-        bool isDiverted = !Rewrites && SampleRequests.Of(sent, variant: 0, guard, rule.Match).Any(sample =>
-            order.Route(sample.Request) is { } taker
+        if (Rewrites || rule.Guards.AreExact)
+        {
+            return [];
+        }
+
+        int matched = Math.Min(rule.Beginning.Length, sent.Length);
+        return Requests(sent[..matched] + sent[matched..].ToUpperInvariant(), guard).Where(sample =>
+            order.Route(new RequestReading(sample.Request, path: sent)) is { } taker
             && !order.GuardsOf(taker).RestrictsAccess
             && taker.Targets.All(target => target.Change is not null || target.Backend != backend));
-        int matched = Math.Min(rule.Beginning.Length, sent.Length);
-        return isDiverted ? Requests(sent[..matched] + sent[matched..].ToUpperInvariant(), guard) : [];
     }
 
     /// <summary>Whether the rule, which is a guard, protects a path. It does not if another rule forwards that path unchanged.</summary>
