@@ -25,9 +25,7 @@ internal static class ReleaseCheck
         Problem[] waiting = format is { HasWaitingFixes: true } ? [WaitingFixes(format)] : [];
 
         // A server that is down still belongs to the cluster, and its release still holds back new features.
-        string[] servers = [.. (seen.Cluster.Value?.Servers ?? []).Select(static server => server.Name)];
-        OverviewMember[] counted =
-            [.. alive, .. ours.Where(one => one is { HasFailed: true, Release: not null } && servers.Contains(one.Name))];
+        OverviewMember[] counted = [.. alive, .. ours.Where(one => one is { HasFailed: true, Release: not null } && IsPeer(one, seen))];
         IGrouping<string, string>[] releases = ByRelease(counted);
         if (releases.Length < 2)
         {
@@ -43,6 +41,10 @@ internal static class ReleaseCheck
             hasOlderServer ? "Upgrade the servers one at a time, and then the client agents." : "Upgrade the client agents.");
         return new PartStatus(summary, [problem, .. waiting], gap);
     }
+
+    /// <summary>Gossip also lists the former name of a renamed server, so it decides only without the servers' overview.</summary>
+    private static bool IsPeer(OverviewMember member, Observations seen) =>
+        seen.Cluster.Value?.Servers.Exists(server => server.Name == member.Name) ?? member.IsServer;
 
     /// <returns>The names of the members, with the oldest release first.</returns>
     private static IGrouping<string, string>[] ByRelease(OverviewMember[] members) =>
