@@ -108,6 +108,12 @@ public sealed partial class GossipNode
 
     private void BroadcastJoin(ulong lTime)
     {
+        if (_phase != NodePhase.Alive)
+        {
+            // A join can end after the leave has begun. Its intent would be the newer one, and the others would then see us fail.
+            return;
+        }
+
         var intent = new JoinIntent(lTime, _self.Name);
         ApplyJoinIntent(intent);
         _intents.Queue(name: null, intent.Encode());

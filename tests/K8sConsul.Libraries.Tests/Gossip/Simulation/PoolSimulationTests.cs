@@ -366,6 +366,7 @@ public sealed class PoolSimulationTests
     [SearchedData(2, 41)]
     [SearchedData(5, 42)]
     [InlineData(20, 43)]
+    [InlineData(2, 109236464)]
     public void Member_that_leaves_is_seen_left_by_all(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed, new NetworkFaults { Loss = 0.05 });
