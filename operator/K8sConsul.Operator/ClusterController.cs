@@ -93,7 +93,7 @@ public sealed partial class ClusterController : IController<ConsulCluster>, IFin
             requests,
             budget,
             new ServerReconciler(api, consul, pods),
-            new VolumeReconciler(api),
+            new VolumeReconciler(api, objects),
             new MissingPodReconciler(successors),
 
             // Nothing above depends on these.

@@ -38,8 +38,9 @@ internal sealed class ConfigMaps
 
     public IEnumerable<string> ListedIn(V1ObjectMeta? workload) => (workload?.Annotation(Annotation)?.Split(' ') ?? []).Where(IsOwn);
 
-    public IEnumerable<string> Unused(V1ObjectMeta? workload, string next) =>
-        ListedIn(workload).Except(InUse(next), StringComparer.Ordinal);
+    /// <param name="next">The one that the template is about to mount, if it changes.</param>
+    public IEnumerable<string> Unused(V1ObjectMeta? workload, string? next = null) =>
+        ListedIn(workload).Where(name => name != next && !Array.Exists(_mounts, mount => mount.Name == name));
 
     private IEnumerable<(string, string?)> MountsOf(V1ObjectMeta metadata, V1PodSpec pod) => (pod.Volumes ?? [])
         .Select(static volume => volume.ConfigMap?.Name).OfType<string>().Where(IsOwn)

@@ -10,7 +10,7 @@ using K8sConsul.Operator.Planning;
 namespace K8sConsul.Operator.Reconcilers;
 
 /// <summary>Carries out <see cref="VolumePlan"/>, and reports volumes that cannot follow the spec.</summary>
-internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
+internal sealed class VolumeReconciler(KubeApi api, ObjectApplier objects) : ISubReconciler
 {
     public string Name => "Volumes";
 
@@ -68,6 +68,10 @@ internal sealed class VolumeReconciler(KubeApi api) : ISubReconciler
         }
 
         await api.DeleteAsync(KubeResources.StatefulSets, layout.Namespace, layout.ServersName, cancellationToken, servers.Uid(), "Orphan");
+
+        // The list of ConfigMaps and the last proven template have gone with it, and the next one knows only what the pods mount.
+        var kept = new ConfigMaps(layout.ServersName, [state.ServerTemplate!], state.ServerPods);
+        await objects.DeleteConfigMapsAsync(layout, kept.Unused(servers.Metadata), "server", cancellationToken);
     }
 
     private async Task GrowAsync(ReconcileContext context, GrowVolume grow, CancellationToken cancellation)
