@@ -67,7 +67,10 @@ async function startServers() {
     grpcServer(report).listen(services["node-grpc"].port, "127.0.0.1");
     start(python, fileURLToPath(new URL("grpc_server.py", import.meta.url)), services["python-grpc"].port);
     fs.writeFileSync(`${folder}/file.txt`, "some text\n".repeat(30_000));
-    fs.writeFileSync(`${folder}/nginx.conf`, nginxConfig(folder, services["nginx"].port, services["nginx-http2"].port));
+    // Only the callee's proxy sees nginx close a connection. That of 2.0 then fails a few requests, whichever proxy calls it.
+    const requestsPerConnection = callee === agent ? 20 : 1_000_000;
+    const config = nginxConfig(folder, services["nginx"].port, services["nginx-http2"].port, requestsPerConnection);
+    fs.writeFileSync(`${folder}/nginx.conf`, config);
     start(nginx, "-e", "/dev/null", "-c", `${folder}/nginx.conf`);
     await Promise.all(Object.values(services).map((service) => listening(service.port)));
 }

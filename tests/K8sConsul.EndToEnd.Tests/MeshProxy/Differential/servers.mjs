@@ -83,7 +83,7 @@ export function grpcServer(report) {
     });
 }
 
-export const nginxConfig = (folder, port, http2Port) => `
+export const nginxConfig = (folder, port, http2Port, requestsPerConnection) => `
     daemon off;
     master_process off;
     pid ${folder}/nginx.pid;
@@ -91,7 +91,7 @@ export const nginxConfig = (folder, port, http2Port) => `
     http {
         access_log off;
         ${["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((kind) => `${kind}_temp_path ${folder}/${kind};`).join(" ")}
-        keepalive_requests 20;
+        keepalive_requests ${requestsPerConnection};
         server {
             listen 127.0.0.1:${port};
             listen 127.0.0.1:${http2Port} http2;
