@@ -33,14 +33,14 @@ internal sealed class ConfigMaps
         : Array.Find(_mounts, mount => mount.Fingerprint == fingerprint).Name ?? $"{_plainName}-{fingerprint}";
 
     /// <summary>The ConfigMaps that must exist once the template mounts this one.</summary>
-    public IEnumerable<string> InUse(string next) =>
-        _mounts.Select(static mount => mount.Name).Append(next).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+    public IEnumerable<string> InUse(string? next) => _mounts.Select(static mount => mount.Name).Append(next).OfType<string>()
+        .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
     public IEnumerable<string> ListedIn(V1ObjectMeta? workload) => (workload?.Annotation(Annotation)?.Split(' ') ?? []).Where(IsOwn);
 
     /// <param name="next">The one that the template is about to mount, if it changes.</param>
     public IEnumerable<string> Unused(V1ObjectMeta? workload, string? next = null) =>
-        ListedIn(workload).Where(name => name != next && !Array.Exists(_mounts, mount => mount.Name == name));
+        ListedIn(workload).Except(InUse(next), StringComparer.Ordinal);
 
     private IEnumerable<(string, string?)> MountsOf(V1ObjectMeta metadata, V1PodSpec pod) => (pod.Volumes ?? [])
         .Select(static volume => volume.ConfigMap?.Name).OfType<string>().Where(IsOwn)
