@@ -141,13 +141,31 @@ internal sealed partial class ClientAgent : ICatalogSync, ISyncTokens, ISyncLog
     private Task<StateSnapshot?> ReadStateAsync() =>
         CallAsync(Need.DefaultRead, static server => Task.FromResult<StateSnapshot?>(server.Host.State));
 
-    private async ValueTask<CatalogAnswer> WriteAsync(StateCommand command) =>
-        await CallAsync(Need.Leader, leader => leader.ApplyAsync(command)) switch
+    private async ValueTask<CatalogAnswer> WriteAsync(StateCommand command)
+    {
+        TimeSpan? gaveUpAt = null;
+        CommandResult? result = await CallAsync(Need.Leader, ProposeAsync);
+        gaveUpAt = Process.Now;
+        return result switch
         {
             null => _failed,
             { Refused: { } refusal } => new CatalogAnswer(CatalogOutcome.Failed, refusal),
             _ => CatalogAnswer.Done,
         };
+
+        Task<CommandResult?> ProposeAsync(ServerAgent leader)
+        {
+            if (gaveUpAt is { } since && HasOutdatedStatus(command))
+            {
+                Network.OutdatedStatusProposed(Machine, Process.Now - since);
+            }
+
+            return leader.ApplyAsync(command);
+        }
+    }
+
+    private bool HasOutdatedStatus(StateCommand command) =>
+        command is RegisterCommand register && register.Checks.Any(check => (check.Status == CheckStatus.Critical) != HasFailedCheck);
 
     private RemoteNode OwnNodeIn(StateSnapshot state)
     {

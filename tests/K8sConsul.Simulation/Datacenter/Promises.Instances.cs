@@ -56,6 +56,18 @@ internal sealed partial class Promises
         Require(_serversChangedAt >= since || _state.Node(client.Name) is null, $"{client.Name} is in the catalog after a force-leave");
     }
 
+    /// <summary>
+    /// A server that was paused can pass on a check's status after a newer one. The agent compares once more, 15 to 30 seconds after it
+    /// has given up on a write. A write that comes even later waits for the periodic sync.
+    /// </summary>
+    private void NoteOutdatedStatus(Machine client, TimeSpan delay)
+    {
+        network.Coverage.Hit("outdated status proposed");
+        NoteHarm(client);
+        TimeSpan repair = delay < TimeSpan.FromSeconds(15) ? TimeSpan.FromSeconds(30) - delay : TimeSpan.FromMinutes(2);
+        InstanceOf(client).OutdatedUntil = Now + repair;
+    }
+
     private Instance InstanceOf(Machine client)
     {
         if (!_instances.TryGetValue(client, out Instance? instance))
@@ -90,7 +102,7 @@ internal sealed partial class Promises
             instance.ChangedAt = Now;
         }
 
-        if (AwaitsName(client) || network.Servers.All(server => KeepsName(client, server)))
+        if (Now < instance.OutdatedUntil || AwaitsName(client) || network.Servers.All(server => KeepsName(client, server)))
         {
             instance.ChangedAt = Now;
         }
@@ -181,6 +193,9 @@ internal sealed partial class Promises
         public TimeSpan ChangedAt { get; set; }
 
         public TimeSpan? KnownSince { get; set; }
+
+        /// <summary>Until then, the catalog may have a former status of its check.</summary>
+        public TimeSpan OutdatedUntil { get; set; }
 
         /// <summary>The holder of its lock, for as long as the instance must keep that and its place in discovery.</summary>
         public string? Session { get; set; }

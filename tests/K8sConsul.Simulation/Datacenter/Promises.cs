@@ -57,6 +57,7 @@ internal sealed partial class Promises(Network network)
     {
         network.Published = Follow;
         network.Applied = CheckLockDelay;
+        network.OutdatedStatusProposed = NoteOutdatedStatus;
         network.Timeline.Spawn(ContendAsync());
         while (true)
         {
