@@ -69,7 +69,7 @@ public sealed partial class GossipNode
             return operation;
         }
 
-        // The intent must be on its way before the death: whoever hears of the death first takes us for failed.
+        // The intent must be on its way before the death: Serf takes us for failed if it hears of the death first.
         _intents.Queue(name: null, intent.Encode(), WhenSent(_options.BroadcastTimeout, sent =>
         {
             if (!sent)

@@ -110,7 +110,7 @@ public sealed partial class GossipNode
     {
         if (_phase != NodePhase.Alive)
         {
-            // A join can end after the leave has begun. Its intent would be the newer one, and the others would then see us fail.
+            // A join can end after the leave has begun. Its intent would be the newer one, and Serf would then see us fail.
             return;
         }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using K8sConsul.Gossip.Wire;
 
 namespace K8sConsul.Gossip;
 
@@ -117,7 +118,7 @@ public sealed partial class GossipNode
         }
     }
 
-    /// <summary>Whether a member left or failed is decided by whether its leave intent came first.</summary>
+    /// <summary>A member has left if its leave intent came first, or if it has reported its own death. Otherwise it has failed.</summary>
     private void MemberGone(NodeRecord record)
     {
         if (!_members.TryGetValue(record.Name, out SerfMember? member))
@@ -129,6 +130,7 @@ public sealed partial class GossipNode
         switch (member.Status)
         {
             case MemberStatus.Leaving:
+            case MemberStatus.Alive when record.State == NodeState.Left:
                 ChangeStatus(member, MemberStatus.Left);
                 _leftMembers.Add(member);
                 kind = MemberEventKind.Leave;

@@ -384,6 +384,35 @@ public sealed class PoolSimulationTests
         Assert.All(pool.Running, node => Assert.DoesNotContain(node.MemberEvents, e => e.Kind == MemberEventKind.Failed));
     }
 
+    /// <summary>Gossip reaches random members, so now and then one of them hears memberlist's leave before Serf's intent.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(0.05)]
+    [Searched]
+    public void A_member_that_leaves_and_returns_again_and_again_is_never_seen_failed(double loss)
+    {
+        foreach (ulong seed in FreshSeed.RangeOr(1, count: 10))
+        {
+            var pool = new SimulatedPool(seed, new NetworkFaults { Loss = loss });
+            pool.AddSettled(6, SimulatedPool.Identified);
+            SimulatedNode member = pool["n6"];
+            for (int restart = 0; restart < 20; restart++)
+            {
+                OperationId leave = pool.Do(member, static (core, now) => core.BeginLeave(now));
+                Assert.True(pool.RunUntil(pool.Now + TimeSpan.FromSeconds(30), () => member.Completed.ContainsKey(leave)));
+                SimulatedPool.Kill(member);
+
+                DateTimeOffset start = DateTimeOffset.UnixEpoch.AddYears(60) + pool.Now;
+                member = pool.Add("n6", options => SimulatedPool.Identified(options) with { StartedAt = start }, address: member.Address);
+                pool.Join(member, pool["n1"]);
+                pool.RunFor(TimeSpan.FromSeconds(5));
+            }
+
+            bool wasFailed = pool.Nodes.SelectMany(static node => node.MemberEvents).Any(static e => e.Kind == MemberEventKind.Failed);
+            Assert.False(wasFailed, Describe(pool, seed));
+        }
+    }
+
     [Fact]
     public void Restarted_member_refutes_what_its_pool_remembers()
     {
