@@ -54,6 +54,8 @@ public sealed partial class GossipNode
 
         public bool IsPreferredWitness(byte[]? meta) => node._self.IsPreferredWitness(GossipTags.Decode(meta, out _));
 
+        public bool IsLeaving(string name) => node.StatusOf(name) == MemberStatus.Leaving;
+
         public void NotifyJoin(NodeRecord record) => node.MemberJoined(record);
 
         public void NotifyUpdate(NodeRecord record) => node.MemberUpdated(record);

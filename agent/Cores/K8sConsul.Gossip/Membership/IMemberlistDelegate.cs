@@ -22,6 +22,9 @@ internal interface IMemberlistDelegate
     /// <inheritdoc cref="GossipNodeOptions.IsPreferredWitness"/>
     bool IsPreferredWitness(byte[]? meta);
 
+    /// <summary>Whether the member's intent to leave has arrived.</summary>
+    bool IsLeaving(string name);
+
     void NotifyJoin(NodeRecord node);
 
     void NotifyUpdate(NodeRecord node);

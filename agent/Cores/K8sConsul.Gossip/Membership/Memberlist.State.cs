@@ -123,10 +123,14 @@ internal sealed partial class Memberlist
         StartSuspicion(node, suspect.From);
     }
 
-    /// <summary>Tells a member that we have not suspected for long of its reported death, and gives it time to refute that.</summary>
+    /// <summary>
+    /// Tells a member that we have not suspected for long of its reported death, and gives it time to refute that. A leave without its
+    /// intent waits too, because it may come from an earlier run of the member, or from another agent with its name.
+    /// </summary>
     private void HearDead(Dead dead)
     {
-        if (dead.IsLeave || Find(dead.Node) is not { IsDeadOrLeft: false } node || node == _local || dead.Incarnation < node.Incarnation)
+        bool isExpected = dead.IsLeave && _delegate.IsLeaving(dead.Node);
+        if (isExpected || Find(dead.Node) is not { IsDeadOrLeft: false } node || node == _local || dead.Incarnation < node.Incarnation)
         {
             ApplyDead(dead);
             return;

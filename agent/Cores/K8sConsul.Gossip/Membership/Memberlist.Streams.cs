@@ -220,7 +220,7 @@ internal sealed partial class Memberlist
                     // A restarted member may count its incarnations from one again, and this old news would then declare it dead.
                     break;
                 case NodeState.Left:
-                    ApplyDead(new Dead(node.Incarnation, node.Name, node.Name));
+                    HearDead(new Dead(node.Incarnation, node.Name, node.Name));
                     break;
                 default:
                     // A death that we only hear of is not believed but looked into, in our own name.
