@@ -155,9 +155,9 @@ internal sealed partial class ClientAgent : ICatalogSync, ISyncTokens, ISyncLog
 
         Task<CommandResult?> ProposeAsync(ServerAgent leader)
         {
-            if (gaveUpAt is { } since && HasOutdatedStatus(command))
+            if ((gaveUpAt is not null || Process.HasEnded) && HasOutdatedStatus(command))
             {
-                Network.OutdatedStatusProposed(Machine, Process.Now - since);
+                Network.OutdatedStatusProposed(Machine, Process.HasEnded ? null : Process.Now - gaveUpAt);
             }
 
             return leader.ApplyAsync(command);
@@ -165,7 +165,9 @@ internal sealed partial class ClientAgent : ICatalogSync, ISyncTokens, ISyncLog
     }
 
     private bool HasOutdatedStatus(StateCommand command) =>
-        command is RegisterCommand register && register.Checks.Any(check => (check.Status == CheckStatus.Critical) != HasFailedCheck);
+        command is RegisterCommand register
+        && Machine.Agent is ClientAgent current
+        && register.Checks.Any(check => (check.Status == CheckStatus.Critical) != current.HasFailedCheck);
 
     private RemoteNode OwnNodeIn(StateSnapshot state)
     {

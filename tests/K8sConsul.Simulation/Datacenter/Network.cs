@@ -34,8 +34,11 @@ internal sealed class Network(Timeline timeline, SeededRandom random, Coverage c
     /// <summary>Called when a server has applied a command.</summary>
     public Action<Machine, LogIndex, StateCommand, CommandResult> Applied { get; set; } = static (_, _, _, _) => { };
 
-    /// <summary>Called with the delay when a leader proposes a check's former status, after its agent has given up on that write.</summary>
-    public Action<Machine, TimeSpan> OutdatedStatusProposed { get; set; } = static (_, _) => { };
+    /// <summary>
+    /// Called when a leader proposes a check's former status, with the time since its agent gave up on that write. That time is null if
+    /// the agent has restarted since.
+    /// </summary>
+    public Action<Machine, TimeSpan?> OutdatedStatusProposed { get; set; } = static (_, _) => { };
 
     /// <summary>When a server last started, or received a snapshot.</summary>
     public TimeSpan StateLoadedAt { get; set; }

@@ -17,6 +17,8 @@ internal sealed partial class Promises
     /// <summary>From then until discovery shows it: one run of the check, and one sync. Periodic rounds take a minute or more.</summary>
     private static readonly TimeSpan _catalogBound = ClientAgent.CheckInterval + TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan _secondComparison = TimeSpan.FromSeconds(15);
+
     /// <summary>Until then, no instance is promised to keep its place and its lock.</summary>
     private TimeSpan _unprotectedUntil;
 
@@ -57,14 +59,14 @@ internal sealed partial class Promises
     }
 
     /// <summary>
-    /// A server that was paused can pass on a check's status after a newer one. The agent compares once more, 15 to 30 seconds after it
-    /// has given up on a write. A write that comes even later waits for the periodic sync.
+    /// A server that was paused can pass on a check's status after a newer one. The agent compares once more, 15 seconds after it
+    /// has given up on a write. Otherwise the repair waits for the periodic sync.
     /// </summary>
-    private void NoteOutdatedStatus(Machine client, TimeSpan delay)
+    private void NoteOutdatedStatus(Machine client, TimeSpan? delay)
     {
         network.Coverage.Hit("outdated status proposed");
         NoteHarm(client);
-        TimeSpan repair = delay < TimeSpan.FromSeconds(15) ? TimeSpan.FromSeconds(30) - delay : TimeSpan.FromMinutes(2);
+        TimeSpan repair = delay < _secondComparison ? _secondComparison - delay.Value : TimeSpan.FromMinutes(2);
         InstanceOf(client).OutdatedUntil = Now + repair;
     }
 
