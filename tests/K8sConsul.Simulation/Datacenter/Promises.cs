@@ -38,6 +38,9 @@ internal sealed partial class Promises(Network network)
     /// <summary>The last moment at which writes were not promised.</summary>
     private TimeSpan _lastExcuse;
 
+    /// <summary>The last moment at which a server led that had given way before. Its successor needs a moment too.</summary>
+    private TimeSpan _ledAgainAt;
+
     /// <summary>The first prompt write since the servers last changed; null without one.</summary>
     private TimeSpan? _workingSince;
 
@@ -146,6 +149,11 @@ internal sealed partial class Promises(Network network)
         TimeSpan since = new[] { _lastPromptWrite, _serversChangedAt, _lastExcuse }.Max();
         TimeSpan bound = _writesBound + (_givingWay * Math.Max(0, network.Servers.Count(static server => server.IsImpaired) - 1));
         if (network.Leader is { HasGivenWay: true })
+        {
+            _ledAgainAt = Now;
+        }
+
+        if (_ledAgainAt > since)
         {
             bound += _doubledPatience;
         }
