@@ -102,8 +102,8 @@ public sealed partial class GossipNode
 
         foreach (string name in remote.LeftMembers)
         {
-            // memberlist's part of the exchange has come first. A member that is alive after it has returned since its leave, and nothing
-            // would tell it that we take it for leaving. One that we do not know can only appear by returning.
+            // memberlist's part of the exchange has come first. A member that is still alive has returned since its leave, or has
+            // time to refute that leave. One that we do not know can only appear by returning.
             if (name == _self.Name || StatusOf(name) is MemberStatus.Failed or MemberStatus.Left)
             {
                 ApplyLeaveIntent(new LeaveIntent(left[name] + 1, name, Prune: false));

@@ -11,6 +11,9 @@ internal sealed partial class Memberlist
     private const byte SerfProtocolMin = 2;
     private const byte SerfProtocolMax = 5;
 
+    /// <summary>A member's address may now lead to us, or to another agent that sends the report on, so that it comes back.</summary>
+    private const int MaxSendsOfReport = 4;
+
     /// <summary>The members that are suspected now, and since when.</summary>
     public ImmutableDictionary<string, TimeSpan> Suspects { get; private set; } = ImmutableDictionary.Create<string, TimeSpan>(StringComparer.Ordinal);
 
@@ -143,12 +146,35 @@ internal sealed partial class Memberlist
             return;
         }
 
-        SendPacket(node.Address, dead.Encode(), node.ProtocolMax >= CrcProtocol);
-        node.ReportedDeath ??= _context.After(_options.RefutationTime - suspected, () =>
+        ReportedDeath pending = AwaitRefutation(node, dead, _options.RefutationTime - suspected);
+        if (pending.TimesSent < MaxSendsOfReport)
         {
+            pending.TimesSent++;
+            SendPacket(node.Address, pending.Report.Encode(), node.ProtocolMax >= CrcProtocol);
+        }
+    }
+
+    /// <summary>Keeps the report with the highest incarnation, and of those the member's own leave.</summary>
+    private ReportedDeath AwaitRefutation(NodeRecord node, Dead dead, TimeSpan wait)
+    {
+        if (node.ReportedDeath is { } earlier && dead.Incarnation <= earlier.Report.Incarnation)
+        {
+            if (dead.IsLeave && dead.Incarnation == earlier.Report.Incarnation)
+            {
+                earlier.Report = dead;
+            }
+
+            return earlier;
+        }
+
+        node.ReportedDeath?.Deadline.Cancel();
+        node.ReportedDeath = new ReportedDeath(dead, _context.After(wait, () =>
+        {
+            Dead report = node.ReportedDeath!.Report;
             node.ReportedDeath = null;
-            ApplyDead(dead);
-        });
+            ApplyDead(report);
+        }));
+        return node.ReportedDeath;
     }
 
     private void ApplyDead(Dead dead, Action? finished = null)
@@ -156,6 +182,12 @@ internal sealed partial class Memberlist
         if (!_byName.TryGetValue(dead.Node, out NodeRecord? node) || dead.Incarnation < node.Incarnation)
         {
             return;
+        }
+
+        // A member that has said that it leaves has not failed, even if a suspicion ends before the wait for its refutation.
+        if (!dead.IsLeave && node.ReportedDeath?.Report is { IsLeave: true } leave && leave.Incarnation >= dead.Incarnation)
+        {
+            dead = leave;
         }
 
         CancelSuspicion(node);
@@ -284,6 +316,13 @@ internal sealed partial class Memberlist
             return false;
         }
 
+        if (node.ReportedDeath is { Report.IsLeave: true })
+        {
+            _context.Info($"memberlist: {node.Name} ({Show(alive)}) is admitted when the member at {node.Address} has left");
+            Defer(alive, node);
+            return false;
+        }
+
         _context.Error(
             $"memberlist: Conflicting address for {node.Name}. Mine: {node.Address} Theirs: {Show(alive)} Old state: {node.State.ToString().ToLowerInvariant()}");
         _delegate.NotifyConflict(node, alive);
@@ -325,7 +364,7 @@ internal sealed partial class Memberlist
         Suspects = Suspects.Remove(node.Name);
         node.Suspicion?.Cancel();
         node.Suspicion = null;
-        node.ReportedDeath?.Cancel();
+        node.ReportedDeath?.Deadline.Cancel();
         node.ReportedDeath = null;
     }
 

@@ -35,8 +35,8 @@ internal sealed class NodeRecord
     /// <summary>Running while the member is suspect.</summary>
     public SuspicionTimer? Suspicion { get; set; }
 
-    /// <summary>Running while the member has time to refute a report of its death.</summary>
-    public TimerEntry? ReportedDeath { get; set; }
+    /// <summary>Set while the member has time to refute a report of its death.</summary>
+    public ReportedDeath? ReportedDeath { get; set; }
 
     /// <summary>A claim to this member's identity from another address or under another name, which waits for this member's end.</summary>
     public StrongBox<Alive>? Claim { get; set; }
