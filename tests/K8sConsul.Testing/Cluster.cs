@@ -5,6 +5,9 @@ namespace K8sConsul.Testing;
 /// <summary>Three servers and two clients on one machine, found by retry-join and formed by bootstrap-expect.</summary>
 public sealed class Cluster : IAsyncDisposable
 {
+    /// <summary>An election takes up to 20 seconds with the highest <c>raft_multiplier</c>, and each split vote repeats it.</summary>
+    private static readonly TimeSpan LeaderTimeout = 3 * Eventually.Timeout;
+
     private readonly string _directory = Directory.CreateTempSubdirectory("k8sconsul-e2e-").FullName;
 
     private Cluster(int servers, int clients, string program, string[] arguments)
@@ -71,7 +74,8 @@ public sealed class Cluster : IAsyncDisposable
             await Eventually.TrueAsync(
                 $"{agent.Name} knows a leader",
                 async () => (await agent.Http.GetStringAsync("/v1/status/leader")).Trim('"').Length > 0,
-                () => agent.Log);
+                () => agent.Log,
+                LeaderTimeout);
             await Eventually.TrueAsync(
                 $"{agent.Name} sees {expected} members alive",
                 async () => (await MembersAsync(agent)).Count(m => m.Status == 1) == expected,
