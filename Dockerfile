@@ -1,12 +1,12 @@
 # One image with the programs of the project: consul, and on Kubernetes consul-operator and consul-registrator.
 
 # The project files alone, so that a change of the sources does not download the packages again.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS projects
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS projects
 WORKDIR /src
 COPY . .
 RUN find . -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.targets' ! -name global.json -delete && find . -type d -empty -delete
 
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS programs
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS programs
 # The native compiler needs a linker, and the SBOM needs jq.
 RUN apt-get update && apt-get install -y --no-install-recommends gcc jq libc6-dev zlib1g-dev && rm -rf /var/lib/apt/lists/*
 # Compilers allocate much and exit soon. They are faster with a young generation of 256 MiB, and without instrumented code.
@@ -26,7 +26,7 @@ RUN agent/Packaging/notices /out/doc artifacts/bin/*/release*/consul*.deps.json
 
 # A system of busybox, curl, jq, iptables, and the libraries that they and .NET load: a tenth of the one that they are taken from. tini is process 1: it reaps the
 # orphans of script checks and of "docker exec", and passes signals on. With it no program has to do that itself.
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0 AS system
+FROM mcr.microsoft.com/dotnet/runtime-deps:11.0 AS system
 RUN apt-get update && apt-get install -y --no-install-recommends busybox-static ca-certificates curl iptables jq tini && rm -rf /var/lib/apt/lists/*
 WORKDIR /system
 RUN mkdir -p bin etc/ssl/certs tmp usr/bin usr/lib/ssl usr/local/bin usr/share consul/data consul/config \

@@ -17,6 +17,8 @@ exec {lock}>&-
 # shellcheck source=.ci/report.sh
 . .ci/report.sh
 export CI=${CI:-true} K8SCONSUL_TESTBED=$TESTBED K8SCONSUL_IMAGE=k8s-consul
+# A container lacks the default, /run/user/UID, and `dotnet test` would warn about that for each project.
+export VSTEST_ARTIFACTS_BASE_DIRECTORY=${VSTEST_ARTIFACTS_BASE_DIRECTORY:-/tmp}
 
 # Where `dotnet publish` puts the programs, below artifacts/publish. Tests start the programs from there.
 # shellcheck disable=SC2034 # The checks use it.

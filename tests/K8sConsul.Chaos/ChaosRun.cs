@@ -20,7 +20,7 @@ internal static class ChaosRun
         }
 
         string report = options.ReportPath is { } path ? Directory.CreateDirectory(path).FullName : Directory.CreateTempSubdirectory("k8sconsul-chaos-").FullName;
-        await output.WriteLineAsync($"{options.Command}\nreport: {report}");
+        await output.WriteLineAsync($"{options.Command}\nreport: {report}", CancellationToken.None);
         bool shiftsClocks = WallClock.Library is not null && Schedule.Wanted(options).Any(f => f.Needs.HasFlag(Facilities.Faketime));
         await using AgentCluster cluster = await AgentCluster.CreateAsync(options, shiftsClocks, report);
         var recorder = new Recorder();
@@ -60,7 +60,7 @@ internal static class ChaosRun
         string text = TextReport.Format(results);
         await File.WriteAllTextAsync(Path.Combine(report, "report.md"), text, CancellationToken.None);
         await File.WriteAllTextAsync(Path.Combine(report, "timeline.svg"), Timeline.Draw(results), CancellationToken.None);
-        await output.WriteLineAsync(text);
+        await output.WriteLineAsync(text, CancellationToken.None);
         if (verification.Violations.Count == 0)
         {
             Directory.Delete(Path.Combine(report, "data"), recursive: true);
@@ -69,8 +69,9 @@ internal static class ChaosRun
 
         await HistoryFile.WriteAsync(Path.Combine(report, "history.txt"), recorder);
         await HistoryFile.WriteWatchesAsync(Path.Combine(report, "watches.txt"), load);
-        await output.WriteLineAsync($"{report} has all operations in history.txt and watches.txt, and the agents' data in data.");
-        await output.WriteLineAsync($"The same schedule again:\n  {options.Command}");
+        await output.WriteLineAsync(
+            $"{report} has all operations in history.txt and watches.txt, and the agents' data in data.", CancellationToken.None);
+        await output.WriteLineAsync($"The same schedule again:\n  {options.Command}", CancellationToken.None);
         return false;
     }
 
@@ -100,8 +101,10 @@ internal static class ChaosRun
             {
                 next += BetweenLines;
                 int operations = recorder.Counts.Values.Sum();
-                await output.WriteLineAsync(string.Create(
-                    CultureInfo.InvariantCulture, $"{recorder.Now.TotalSeconds,6:0} s: {operations} operations, {leaders.Changes.Count} leaders"));
+                string progress = string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{recorder.Now.TotalSeconds,6:0} s: {operations} operations, {leaders.Changes.Count} leaders");
+                await output.WriteLineAsync(progress, CancellationToken.None);
             }
 
             await Task.Delay(TimeSpan.FromMilliseconds(200), stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

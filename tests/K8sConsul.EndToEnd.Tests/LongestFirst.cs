@@ -6,7 +6,7 @@ using Xunit.v3;
 [assembly: TestCollectionOrderer(typeof(LongestFirst))]
 
 // These tests mostly wait, so more of them run at once than a small machine has cores.
-[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+[assembly: Parallelization(MaxThreads = 4)]
 
 namespace K8sConsul.EndToEnd.Tests;
 

@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-
 namespace K8sConsul.Testing;
 
 /// <summary>Three servers and two clients on one machine, found by retry-join and formed by bootstrap-expect.</summary>

@@ -9,16 +9,14 @@ namespace K8sConsul.Testing;
 /// <c>dotnet test</c> runs all assemblies at once. With one test for each processor, tests would starve each other until they time out.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Assembly)]
-public sealed class LimitedParallelismAttribute : Attribute, ICollectionBehaviorAttribute
+public sealed class LimitedParallelismAttribute : Attribute, IParallelizationAttribute
 {
     /// <summary>Also for a test that spreads its own work over threads.</summary>
     public static int Threads { get; } = Math.Min(Environment.ProcessorCount, 4);
 
-    public Type? CollectionFactoryType => null;
+    public ParallelMode? GetMode() => ParallelMode.Collections;
 
-    public bool DisableTestParallelization => false;
+    public int? GetMaxThreads() => Threads;
 
-    public int MaxParallelThreads => Threads;
-
-    public ParallelAlgorithm ParallelAlgorithm => ParallelAlgorithm.Conservative;
+    public ParallelAlgorithm? GetAlgorithm() => ParallelAlgorithm.Conservative;
 }

@@ -145,7 +145,8 @@ internal sealed partial class ConfigCompiler
             $"this proxy denies all callers even while it is ready, because it cannot enforce {key}; "
             + "remove that key from the Config of its registration and of proxy-defaults"));
         _warnings.AddRange(_defects);
-        var others = _proxy.Config.Where(pair => !causes.Contains(pair.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary();
+        var others = _proxy.Config.Where(pair => !causes.Contains(pair.Key, StringComparer.OrdinalIgnoreCase))
+                .ToDictionary(StringComparer.Ordinal);
         return ProxySettings.Read(others, _feed.Service.Kind, _warnings);
     }
 

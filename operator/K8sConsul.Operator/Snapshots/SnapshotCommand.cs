@@ -73,7 +73,7 @@ public static class SnapshotCommand
             ISnapshotStore store = bucket is null ? new FolderStore(arguments.GetValue(Folder)!) : bucket;
             var transfer = new SnapshotTransfer(consul, store, time);
             string report = SnapshotReport.Write(await work(transfer).ConfigureAwait(false));
-            await Console.Out.WriteLineAsync(report).ConfigureAwait(false);
+            await Console.Out.WriteLineAsync(report, CancellationToken.None).ConfigureAwait(false);
             if (File.Exists(TerminationLog))
             {
                 await File.WriteAllTextAsync(TerminationLog, report, CancellationToken.None).ConfigureAwait(false);
@@ -85,14 +85,15 @@ public static class SnapshotCommand
             or ArgumentOutOfRangeException)
         {
             // The last lines of the log become the message in the status.
-            await Console.Error.WriteLineAsync(failure.Message).ConfigureAwait(false);
+            await Console.Error.WriteLineAsync(failure.Message, CancellationToken.None).ConfigureAwait(false);
             return 1;
         }
         catch (Exception failure) when (failure is AmazonServiceException or AmazonClientException or HttpRequestException
             or TimeoutException)
         {
             string cause = failure is HttpRequestException ? failure.GetBaseException().Message : failure.Message;
-            await Console.Error.WriteLineAsync($"S3 bucket {arguments.GetValue(Bucket)}: {cause}").ConfigureAwait(false);
+            string message = $"S3 bucket {arguments.GetValue(Bucket)}: {cause}";
+            await Console.Error.WriteLineAsync(message, CancellationToken.None).ConfigureAwait(false);
             return 1;
         }
     }

@@ -31,7 +31,8 @@ internal sealed partial class ContainerCommand(Surroundings surroundings)
         FlagTable flags = Flags();
         if (!flags.TryParse(arguments, out List<string> rest, out string error))
         {
-            await surroundings.Error.WriteAsync((error.Length > 0 ? error + "\n" : string.Empty) + Usage(flags)).ConfigureAwait(false);
+            string usage = (error.Length > 0 ? error + "\n" : string.Empty) + Usage(flags);
+            await surroundings.Error.WriteAsync(usage, CancellationToken.None).ConfigureAwait(false);
             return error.Length > 0 ? 2 : 0;
         }
 
@@ -40,7 +41,7 @@ internal sealed partial class ContainerCommand(Surroundings surroundings)
             string reason = rest.Count == 0
                 ? "Missing required argument for registry URI.\n\n"
                 : $"Extra unparsed arguments:\n  {string.Join(' ', rest.Skip(1))}\nOptions should come before the registry URI argument.\n\n";
-            await surroundings.Error.WriteAsync(reason + Usage(flags)).ConfigureAwait(false);
+            await surroundings.Error.WriteAsync(reason + Usage(flags), CancellationToken.None).ConfigureAwait(false);
             return 2;
         }
 

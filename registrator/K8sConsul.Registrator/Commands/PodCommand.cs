@@ -53,7 +53,8 @@ internal sealed partial class PodCommand(Surroundings surroundings)
         if (!flags.TryParse(arguments, out List<string> rest, out string error) || rest.Count > 0)
         {
             error = rest.Count > 0 ? "unexpected argument: " + rest[0] : error;
-            await surroundings.Error.WriteAsync($"{error}{(error.Length > 0 ? "\n" : string.Empty)}Usage of consul-registrator pods:\n{flags}").ConfigureAwait(false);
+            string usage = $"{error}{(error.Length > 0 ? "\n" : string.Empty)}Usage of consul-registrator pods:\n{flags}";
+            await surroundings.Error.WriteAsync(usage, CancellationToken.None).ConfigureAwait(false);
             return error.Length > 0 ? 2 : 0;
         }
 

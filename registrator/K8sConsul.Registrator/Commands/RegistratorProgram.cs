@@ -16,7 +16,7 @@ internal static class RegistratorProgram
                 case ["sync", .. string[] rest]:
                     return await new SyncCommand(surroundings).RunAsync(rest, stop).ConfigureAwait(false);
                 case ["-version" or "--version"]:
-                    await surroundings.Output.WriteLineAsync(ConsulVersion.Product).ConfigureAwait(false);
+                    await surroundings.Output.WriteLineAsync(ConsulVersion.Product, CancellationToken.None).ConfigureAwait(false);
                     return 0;
                 default:
                     return await new ContainerCommand(surroundings).RunAsync(arguments, stop).ConfigureAwait(false);

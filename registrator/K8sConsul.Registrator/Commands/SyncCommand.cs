@@ -21,7 +21,7 @@ internal sealed class SyncCommand(Surroundings surroundings)
         {
             error = rest.Count > 0 ? "unexpected argument: " + rest[0] : error;
             string usage = $"{error}\nUsage of consul-registrator sync:\n{_flags.Table}";
-            await surroundings.Error.WriteAsync(usage.TrimStart()).ConfigureAwait(false);
+            await surroundings.Error.WriteAsync(usage.TrimStart(), CancellationToken.None).ConfigureAwait(false);
             return error.Length > 0 ? 2 : 0;
         }
 

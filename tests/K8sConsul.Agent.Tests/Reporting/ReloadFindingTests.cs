@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using K8sConsul.Agent.Configuration;
 using K8sConsul.Agent.Tests.Support;
 using K8sConsul.Outcomes;

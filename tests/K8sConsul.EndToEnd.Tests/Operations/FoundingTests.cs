@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using K8sConsul.EndToEnd.Tests.WalkThrough;
 
 namespace K8sConsul.EndToEnd.Tests.Operations;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Http.Json;
 
 namespace K8sConsul.EndToEnd.Tests.Templates;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Json;
 using Microsoft.Playwright;
 
 namespace K8sConsul.Ui.Tests;

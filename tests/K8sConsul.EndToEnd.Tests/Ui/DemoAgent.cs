@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text;
 
 [assembly: AssemblyFixture(typeof(K8sConsul.Ui.Tests.DemoAgent))]

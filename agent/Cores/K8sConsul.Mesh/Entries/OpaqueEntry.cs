@@ -78,7 +78,8 @@ public sealed record OpaqueEntry : ConfigEntry, IMeshRecord
     {
         try
         {
-            return rules(MeshTree.Decode<T>(Members.Where(static pair => pair.Key != StatusKey).ToDictionary(), strict: true));
+            var members = Members.Where(static pair => pair.Key != StatusKey).ToDictionary(StringComparer.Ordinal);
+            return rules(MeshTree.Decode<T>(members, strict: true));
         }
         catch (MeshFormatException failure)
         {

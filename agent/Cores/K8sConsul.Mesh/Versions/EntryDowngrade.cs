@@ -35,7 +35,7 @@ public sealed record EntryDowngrade(ConfigEntry? Entry, IReadOnlyList<string> Om
         // This is the only enumerated value inside a free-form map, which the filter copies as it is.
         if (older is ProxyDefaultsEntry defaults && ServiceProtocols.All.RequiredBy(defaults.Protocol) > reader)
         {
-            older = defaults with { Config = defaults.Config.Where(static pair => pair.Key != "protocol").ToDictionary() };
+            older = defaults with { Config = defaults.Config.Where(static pair => pair.Key != "protocol").ToDictionary(StringComparer.Ordinal) };
             filter.Omitted.Add("Config.protocol");
         }
 

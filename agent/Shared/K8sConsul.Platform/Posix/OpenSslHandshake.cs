@@ -7,9 +7,9 @@ namespace K8sConsul.Posix;
 
 /// <summary>Sets the options of an OpenSSL connection that .NET does not offer.</summary>
 /// <remarks>
-/// On Linux, .NET 10 checks the certificate after the handshake, and then closes the connection without an alert (dotnet/runtime #18837).
+/// If there is a validation callback, .NET notices a missing client certificate only after the handshake, and then sends no alert.
 /// It has no option for this, so the flag is set on its private handle. Where that is not possible, only the alert is missing: the
-/// validation callback still refuses the client. Remove that method with the runtime that sends alerts itself.
+/// validation callback still refuses the client.
 /// </remarks>
 public static partial class OpenSslHandshake
 {
@@ -26,7 +26,7 @@ public static partial class OpenSslHandshake
     private const int NoCertificateError = 0x0A0000C7;
 
     /// <summary>The runtime whose private handle is known to be OpenSSL's <c>SSL*</c>. Check that again before you raise this.</summary>
-    private const int KnownRuntime = 10;
+    private const int KnownRuntime = 11;
 
     private static readonly FieldInfo? _context = IsKnownPlatform()
         ? typeof(SslStream).GetField("_securityContext", BindingFlags.Instance | BindingFlags.NonPublic)
