@@ -93,6 +93,7 @@ public sealed class SprigTests
     [InlineData("{{add 1 \"2\" 3.9}} {{add1 \"4\"}} {{sub 5 3}} {{mul 2 \"3\" 4}} {{div 7 2}} {{mod 7 4}} {{add \"x\" 1}} {{printf \"%T\" (add 1)}}", "6 5 2 24 3 3 1 int64")]
     [InlineData("{{div 1 0}}", "! error calling div: runtime error: integer divide by zero")]
     [InlineData("{{addf 0.1 0.2}} {{subf 1 0.9}} {{mulf 1.1 3}} {{divf 1 3}} {{max 1 3 2}} {{min 3 1}} {{maxf 1 1.5}} {{minf 2 0.5}}", "0.3 0.1 3.3 0.3333333333333333 3 1 1.5 0.5")]
+    [InlineData("{{divf 0.3 0.1}} {{addf 0.1234567890123456 0}} {{mulf 1e-7 3}} {{addf 1e-300 1}}", "3 0.1234567890123456 3e-07 1")]
     [InlineData("{{mulf 0 -5}}{{divf 0 -5}}{{subf 1 1}}", "000")]
     [InlineData("{{ceil 1.2}} {{floor 1.8}} {{round 3.14159 2}} {{round 2.5 0}} {{round 3.45 1 0.9}} {{int \"7\"}} {{int64 7.9}} {{float64 \"1.5\"}} {{atoi \"12\"}}{{atoi \"x\"}} {{toDecimal \"777\"}}", "2 1 3.14 3 3.4 7 7 1.5 120 511")]
     [InlineData("{{int \"0x10\"}} {{int \"3.0\"}} {{int true}} {{int nil}} {{printf \"%.0f\" 1e6}} {{int 1e6}}", "16 3 1 0 1000000 1000000")]

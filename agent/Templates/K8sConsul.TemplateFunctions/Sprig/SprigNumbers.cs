@@ -108,15 +108,23 @@ internal static class SprigNumbers
     private static double Exact(double a, double b, Func<decimal, decimal, decimal> exact, Func<double, double, double> rounded)
     {
         // Adding zero takes the sign from a zero that has one, which Go's decimals do not know.
-        return Math.Abs(a) < DecimalMax && Math.Abs(b) < DecimalMax ? (double)exact((decimal)a, (decimal)b) + 0 : rounded(a, b);
+        return Math.Abs(a) < DecimalMax && Math.Abs(b) < DecimalMax ? (double)exact(DecimalOf(a), DecimalOf(b)) + 0 : rounded(a, b);
     }
 
     private static double Divide(double a, double b)
     {
-        return b == 0
-            ? throw new TemplateFunctionException("decimal division by 0")
-            : Math.Abs(a) < DecimalMax && Math.Abs(b) is < DecimalMax and > 1 / DecimalMax ? (double)Math.Round((decimal)a / (decimal)b, 16) + 0 : a / b;
+        if (b == 0)
+        {
+            throw new TemplateFunctionException("decimal division by 0");
+        }
+
+        bool fits = Math.Abs(a) < DecimalMax && Math.Abs(b) is < DecimalMax and > 1 / DecimalMax;
+        return fits ? (double)Math.Round(DecimalOf(a) / DecimalOf(b), 16) + 0 : a / b;
     }
+
+    /// <summary>The shortest digits that give the number back, as in Sprig. A cast would turn 0.1 into 0.10000000000000000555.</summary>
+    private static decimal DecimalOf(double number) =>
+        decimal.Parse(number.ToString("R", CultureInfo.InvariantCulture), NumberStyles.Float, CultureInfo.InvariantCulture);
 
     private static double Round(double value, nint digits, double on)
     {
