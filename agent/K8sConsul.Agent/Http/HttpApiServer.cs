@@ -99,6 +99,8 @@ public sealed partial class HttpApiServer : IHttpApplication<HttpExchange>, IAsy
     /// <exception cref="IOException">An address is in use. The message is the same as Go's.</exception>
     public async Task StartAsync(IReadOnlyList<HttpEndpoint> listeners, CancellationToken cancellationToken)
     {
+        // For Go's server, a # in a target is an ordinary character. Kestrel has no option for this, only a switch.
+        AppContext.SetSwitch("Microsoft.AspNetCore.Server.Kestrel.AllowFragmentInRequestTarget", isEnabled: true);
         var options = new KestrelServerOptions { AddServerHeader = false, AllowSynchronousIO = false };
         options.Limits.MaxRequestBodySize = null;
         options.Limits.MinRequestBodyDataRate = null;

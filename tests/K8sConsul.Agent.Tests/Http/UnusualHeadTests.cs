@@ -41,6 +41,20 @@ public sealed class UnusualHeadTests
         Assert.EndsWith("\r\n\r\n" + Body, response, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_raw_number_sign_in_a_target_means_the_same_as_its_encoding()
+    {
+        await using ReadAgent agent = await ReadAgent.StartServerAsync();
+
+        string response = await ExchangeAsync(
+            agent,
+            $"PUT /v1/kv/c#/9 HTTP/1.1\r\nHost: consul\r\n{Token}Content-Length: 1\r\n\r\nx"
+            + $"GET /v1/kv/?separator=#&keys HTTP/1.0\r\n{Token}\r\n");
+
+        Assert.Contains("\"c#\"", response, StringComparison.Ordinal);
+        Assert.Equal(1, await agent.GetLengthAsync("/v1/kv/c%23/9?raw"));
+    }
+
     [Theory]
     [InlineData("GET /?token=secret\r\n\r\n", "400 Bad Request: Invalid request line")]
     [InlineData("GET /%00?token=secret HTTP/1.1\r\n\r\n", "400 Bad Request: Invalid request target")]
