@@ -1,3 +1,4 @@
+using System.Security.Authentication;
 using K8sConsul.Grpc.Net;
 
 namespace K8sConsul.Agent.Checks.Probes;
@@ -15,6 +16,8 @@ internal static class HttpFailureText
             {
                 case DialException or TlsHandshakeException or BrokenConnectionException:
                     return e.Message;
+                case AuthenticationException:
+                    return e.GetBaseException().Message;
             }
         }
 

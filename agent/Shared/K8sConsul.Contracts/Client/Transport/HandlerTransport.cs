@@ -228,7 +228,7 @@ internal sealed class HandlerTransport : IDisposable
             SocketException when _address.SocketPath is { } path && !File.Exists(path) => $"dial {target}: connect: no such file or directory",
             SocketException socket => $"dial {target}: connect: {GoNetError.Reason(socket)}",
             TimeoutException => $"dial {target}: i/o timeout",
-            CertificateRefusedException refused => refused.Message,
+            AuthenticationException tls when tls.GetBaseException() is CertificateRefusedException refused => refused.Message,
             AuthenticationException tls => ClientTls.Explain(tls),
             HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } => "EOF",
             IOException { InnerException: SocketException socket } => $"read {target}: read: {GoNetError.Reason(socket)}",
