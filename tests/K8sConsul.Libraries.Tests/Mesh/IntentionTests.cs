@@ -78,6 +78,10 @@ public sealed class IntentionTests
         Assert.Contains(member, Text(MeshJson.Parse<Intention>(Json("{" + member + "}"))), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_hour_24_is_refused_as_earlier_releases_refuse_it() =>
+        Assert.Throws<MeshFormatException>(() => MeshJson.Parse<Intention>(Json("{'CreatedAt':'2020-10-10T24:00:00Z'}")));
+
     [Theory]
     [InlineData("'PathPrefix':'/api'", "GET /apix", true)]
     [InlineData("'PathPrefix':'/api'", "GET /API", false)]

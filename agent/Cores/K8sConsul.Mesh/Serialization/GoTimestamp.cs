@@ -7,6 +7,7 @@ namespace K8sConsul.Mesh.Serialization;
 internal static class GoTimestamp
 {
     private const int Length = 15;
+    private const int HourStart = 11;
 
     /// <summary>The fraction has no trailing zeros. A custom pattern would do that too, but is several times slower.</summary>
     public static string Format(DateTimeOffset time) =>
@@ -14,9 +15,10 @@ internal static class GoTimestamp
 
     public static bool TryParse(string text, out DateTimeOffset time)
     {
-        // Without a date, the parser would read the clock.
+        // Without a date, the parser would read the clock. The hour 24 is refused by Go, and by the replicas of earlier releases.
         time = default;
         return text is [_, _, _, _, '-', _, _, '-', _, _, 'T', ..]
+            && !text.AsSpan(HourStart).StartsWith("24", StringComparison.Ordinal)
             && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time);
     }
 
