@@ -54,12 +54,29 @@ public static class PatternCompatibility
     }
 
     /// <summary>Asks the engine. Without stand-ins, it gets what it gets in release 2.3.</summary>
+    /// <remarks>
+    /// Unlike that release's .NET 10, this engine counts the body of a <c>*</c> twice if it contains another unbounded repeat. It counts
+    /// the body of a <c>?</c> once, so a refusal is confirmed in that form.
+    /// </remarks>
     internal static bool Compiles(PatternNode.Group root, bool captures, ClassStandIns? standIns)
+    {
+        string guard = captures ? SearchGuard : "";
+        string text = Translate(root, standIns);
+        if (Compiles(text + guard))
+        {
+            return true;
+        }
+
+        string countedOnce = Translate(root, standIns, starsAreOptional: true);
+        return !string.Equals(countedOnce, text, StringComparison.Ordinal) && Compiles(countedOnce + guard);
+    }
+
+    private static bool Compiles(string translated)
     {
         const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
         try
         {
-            _ = new Regex(Translate(root, standIns) + (captures ? SearchGuard : ""), Options, Regex.InfiniteMatchTimeout);
+            _ = new Regex(translated, Options, Regex.InfiniteMatchTimeout);
             return true;
         }
         catch (NotSupportedException)
@@ -116,7 +133,8 @@ public static class PatternCompatibility
     }
 
     /// <summary>Writes the pattern for .NET, in exactly the form that release 2.3 gives it unless there are stand-ins.</summary>
-    internal static string Translate(PatternNode.Group root, ClassStandIns? standIns = null)
+    /// <param name="starsAreOptional">Writes <c>?</c> for each <c>*</c> that repeats more than one character.</param>
+    internal static string Translate(PatternNode.Group root, ClassStandIns? standIns = null, bool starsAreOptional = false)
     {
         var text = new StringBuilder();
         var pending = new Stack<object>();
@@ -148,7 +166,8 @@ public static class PatternCompatibility
                     break;
                 case PatternNode.Repeat repeat:
                     text.Append("(?:");
-                    pending.Push(")" + CountOf(repeat) + (repeat.IsLazy ? "?" : ""));
+                    bool isOptional = starsAreOptional && repeat is { Min: 0, Max: -1, Body: not PatternNode.Leaf };
+                    pending.Push(")" + (isOptional ? "?" : CountOf(repeat)) + (repeat.IsLazy ? "?" : ""));
                     pending.Push(repeat.Body);
                     break;
                 default:
