@@ -392,6 +392,7 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
     [InlineData("troubleshoot upstream a", 2, "exactly two service names")]
     [InlineData("troubleshoot upstream a *", 2, "exactly two service names")]
     [InlineData("connect proxy status -admin-addr nowhere", 1, "missing port")]
+    [InlineData("connect proxy status -admin-addr http://127.0.0.1:20600", 1, "is not a host name or an IP address")]
     [InlineData("connect proxy status -admin-addr nowhere -interval -1s", 1, "between 0s and 1h")]
     [InlineData("connect proxy explain -admin-addr nowhere http://a", 1, "missing port")]
     [InlineData("connect proxy explain", 1, "Expected one URL")]

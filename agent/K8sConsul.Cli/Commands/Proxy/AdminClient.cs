@@ -26,9 +26,7 @@ internal sealed class AdminClient(FlagSet flags)
     /// <param name="body">Makes it a POST.</param>
     public async Task<byte[]> CallAsync(string path, string since, byte[]? body = null)
     {
-        // The flag takes the proxy's own value, in which these hosts stand for all addresses.
-        (string host, int port) = EndPoints.Split(Address);
-        Uri url = new UriBuilder(Uri.UriSchemeHttp, host is "" or "0.0.0.0" or "::" ? "127.0.0.1" : host, port, path).Uri;
+        Uri url = UrlOf(path);
         var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectCallback = Dialer.ConnectHttpAsync };
         using var client = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = ResponseBytesMax };
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, url)
@@ -44,5 +42,15 @@ internal sealed class AdminClient(FlagSet flags)
             404 => throw new CommandFailedException($"this is no admin port, or the proxy is older than {since}"),
             var status => throw new CommandFailedException($"unexpected response code {status}"),
         };
+    }
+
+    private Uri UrlOf(string path)
+    {
+        // The flag takes the proxy's own value, in which these hosts stand for all addresses.
+        (string given, int port) = EndPoints.Split(Address);
+        string host = given is "" or "0.0.0.0" or "::" ? "127.0.0.1" : given;
+        return Uri.CheckHostName(host) is UriHostNameType.Unknown
+            ? throw new FormatException($"\"{host}\" is not a host name or an IP address")
+            : new UriBuilder(Uri.UriSchemeHttp, host, port, path).Uri;
     }
 }
