@@ -42,9 +42,8 @@ internal static partial class ProxyProcess
         var missing = Array.FindAll(settings, static setting => Environment.GetEnvironmentVariable(setting.Name) is null);
         if (missing.Length > 0 && Array.TrueForAll(missing, static setting => SetVariable(setting.Name, setting.Value, overwrite: 1) == 0))
         {
-            // The name decides what the program is. Native code finds it in the arguments, and the shared runtime in the path.
-            string called = ProgramName.Called();
-            _ = Execute(ProgramName.IsOnSharedRuntime ? called : path, [called, .. arguments, null]);
+            // The name decides what the program is.
+            _ = Execute(path, [ProgramName.Called(), .. arguments, null]);
         }
     }
 
