@@ -49,23 +49,19 @@ public sealed class AspireTests(PackedClients packages)
         await app.StopAsync();
         """;
 
-    [Fact]
-    public async Task An_AppHost_runs_the_agent_and_a_project_registers_in_it()
+    [Theory]
+    [InlineData(10, "Update")]
+    [InlineData(11, "Include")]
+    public async Task An_AppHost_runs_the_agent_and_a_project_registers_in_it(int dotnet, string versionAttribute)
     {
-        using var shell = new Shell(AgentProcess.Program, new()
-        {
-            ["PACKAGES"] = packages.Folder,
-            ["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1",
-            ["ASPIRE_CLI_TELEMETRY_OPTOUT"] = "1",
-        });
+        using Shell shell = packages.ShellWith(dotnet);
         File.CreateSymbolicLink(Path.Combine(shell.Directory, "consul-real"), Testbed.Program("consul-real"));
         string page = await File.ReadAllTextAsync(Checkout.File("docs/start/dotnet.md"));
         string lines = Regex.Match(page, "## Aspire\n.*?```csharp\n(?<code>.*?)```", RegexOptions.Singleline).Groups["code"].Value;
-        WriteProject(shell, "shop", "Microsoft.NET.Sdk.Web", "K8sConsul.AspNetCore", Application);
-        WriteProject(shell, "host", "Aspire.AppHost.Sdk/" + AspireVersion(), "K8sConsul.Aspire.Hosting", AppHost(lines));
+        string aspire = "Aspire.AppHost.Sdk/" + AspireVersion(versionAttribute);
+        WriteProject(shell, dotnet, "shop", "Microsoft.NET.Sdk.Web", "K8sConsul.AspNetCore", Application);
+        WriteProject(shell, dotnet, "host", aspire, "K8sConsul.Aspire.Hosting", AppHost(lines));
 
-        // A cache of its own, because the version of the packages stays the same from one build to the next.
-        (string, string) cache = ("NUGET_PACKAGES", Path.Combine(shell.Directory, "cache"));
         ShellResult build = await shell.RunAsync(
             """
             set -e
@@ -73,21 +69,21 @@ public sealed class AspireTests(PackedClients packages)
             dotnet nuget add source "$PACKAGES" --name k8sconsul --configfile nuget.config
             dotnet add host reference shop
             dotnet build host --disable-build-servers
-            """,
-            cache);
+            """);
         Assert.True(build.ExitCode == 0, build.ToString());
 
-        ShellResult run = await shell.RunAsync("dotnet host/bin/Debug/net10.0/host.dll", cache);
+        ShellResult run = await shell.RunAsync($"dotnet host/bin/Debug/net{dotnet}.0/host.dll");
         Assert.True(run.ExitCode == 0, run.ToString());
         Assert.Contains("consul: /ui/ OK text/html", run.Output);
         Assert.Contains("other: /ui/ OK text/html", run.Output);
         Assert.Contains("shop is registered", run.Output);
     }
 
-    private static string AspireVersion() => XDocument.Load(Checkout.File("Directory.Packages.props")).Descendants("PackageVersion")
-        .Single(package => package.Attribute("Include")!.Value == "Aspire.Hosting").Attribute("Version")!.Value;
+    private static string AspireVersion(string attribute) => XDocument.Load(Checkout.File("Directory.Packages.props"))
+        .Descendants("PackageVersion")
+        .Single(package => package.Attribute(attribute)?.Value == "Aspire.Hosting").Attribute("Version")!.Value;
 
-    private static void WriteProject(Shell shell, string name, string sdk, string package, string program)
+    private static void WriteProject(Shell shell, int dotnet, string name, string sdk, string package, string program)
     {
         string folder = Directory.CreateDirectory(Path.Combine(shell.Directory, name)).FullName;
         File.WriteAllText(Path.Combine(folder, "Program.cs"), program);
@@ -95,7 +91,7 @@ public sealed class AspireTests(PackedClients packages)
             <Project Sdk="{sdk}">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net{dotnet}.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
               </PropertyGroup>
               <ItemGroup>

@@ -8,6 +8,29 @@ public sealed class PackedClients : IAsyncLifetime, ICollectionFixture<PackedCli
 
     public string Folder { get; private set; } = Environment.GetEnvironmentVariable("K8SCONSUL_PACKAGES") ?? "";
 
+    /// <summary>A shell whose <c>dotnet</c> has the given major version, and that has the packages in <c>$PACKAGES</c>.</summary>
+    public Shell ShellWith(int dotnet)
+    {
+        string program = dotnet == Environment.Version.Major ? "" : Testbed.Program($"dotnet-{dotnet}");
+        Dictionary<string, string> variables = new()
+        {
+            ["PACKAGES"] = Folder,
+            ["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1",
+            ["ASPIRE_CLI_TELEMETRY_OPTOUT"] = "1",
+        };
+        var shell = new Shell(AgentProcess.Program, variables);
+
+        // A cache of its own, because the version of the packages stays the same from one build to the next.
+        variables["NUGET_PACKAGES"] = Path.Combine(shell.Directory, "cache");
+        if (program.Length > 0)
+        {
+            shell.Provide("dotnet", program);
+            variables["DOTNET_ROOT"] = Path.GetDirectoryName(File.ResolveLinkTarget(program, returnFinalTarget: true)!.FullName)!;
+        }
+
+        return shell;
+    }
+
     public async ValueTask InitializeAsync()
     {
         if (Folder.Length == 0)

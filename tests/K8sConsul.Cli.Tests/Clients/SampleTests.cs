@@ -14,23 +14,22 @@ public sealed class SampleTests(PackedClients packages)
 {
     private static readonly string _page = File.ReadAllText(Checkout.File("docs/start/dotnet.md"));
 
-    [Fact]
-    public async Task The_application_finds_a_service_reloads_a_key_and_survives_a_restart_of_the_agent()
+    [Theory]
+    [InlineData(10)]
+    [InlineData(11)]
+    public async Task The_application_finds_a_service_reloads_a_key_and_survives_a_restart_of_the_agent(int dotnet)
     {
-        using var shell = new Shell(AgentProcess.Program);
-
-        // A cache of its own, because the version of the packages stays the same from one build to the next.
-        (string, string)[] variables = [("PACKAGES", packages.Folder), ("NUGET_PACKAGES", Path.Combine(shell.Directory, "cache"))];
-        await SucceedAsync(shell, "set -e\n" + Block("sh"), variables);
+        using Shell shell = packages.ShellWith(dotnet);
+        await SucceedAsync(shell, "set -e\n" + Block("sh"));
         await File.WriteAllTextAsync(Path.Combine(shell.Directory, "shop", "Program.cs"), Block("csharp"));
         const string ForNativeCode = "-warnaserror -p:IsAotCompatible=true -p:EnableRequestDelegateGenerator=true";
-        await SucceedAsync(shell, $"dotnet build shop --disable-build-servers {ForNativeCode} -o app", variables);
+        await SucceedAsync(shell, $"dotnet build shop --disable-build-servers {ForNativeCode} -o app");
 
         foreach (string program in new[] { AgentProcess.Program, Testbed.Program("consul-real") })
         {
             await using var agent =
                 new AgentProcess(Path.GetFileName(program), shell.Directory, "-server", "-bootstrap") { Executable = program };
-            await UseAsync(agent, Path.Combine(shell.Directory, "app", "shop"));
+            await UseAsync(agent, shell);
         }
     }
 
@@ -45,15 +44,16 @@ public sealed class SampleTests(PackedClients packages)
             .Select(element => $"{element.Attribute("id")!.Value} {element.Attribute("version")!.Value}");
         Assert.Equal(
             [$"K8sConsul.Contracts [{version}]", $"K8sConsul.Extensions [{version}]", $"K8sConsul.Timing [{version}]"],
-            dependencies.Order());
+            dependencies.Distinct().Order());
     }
 
-    private static async Task UseAsync(AgentProcess agent, string program)
+    private static async Task UseAsync(AgentProcess agent, Shell shell)
     {
         await agent.StartWithLeaderAsync();
         await agent.PutKeyAsync("shop/greeting", "hello");
         string url = $"http://127.0.0.1:{Ports.Take()}";
-        var start = new ProcessStartInfo(program, ["--urls", url]) { WorkingDirectory = Path.GetDirectoryName(program) };
+        string dotnet = (await shell.RunAsync("command -v dotnet")).Output.Trim();
+        var start = new ProcessStartInfo(dotnet, ["shop.dll", "--urls", url]) { WorkingDirectory = Path.Combine(shell.Directory, "app") };
         start.Environment["CONSUL_HTTP_ADDR"] = $"127.0.0.1:{agent.HttpPort}";
         await using var application = new BackgroundProcess(start);
         using var http = new HttpClient();
@@ -79,9 +79,9 @@ public sealed class SampleTests(PackedClients packages)
     private static string Block(string language) =>
         Regex.Match(_page, $"^```{language}\n(.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline).Groups[1].Value;
 
-    private static async Task SucceedAsync(Shell shell, string command, params (string Name, string Value)[] variables)
+    private static async Task SucceedAsync(Shell shell, string command)
     {
-        ShellResult result = await shell.RunAsync(command, variables);
+        ShellResult result = await shell.RunAsync(command);
         Assert.True(result.ExitCode == 0, result.ToString());
     }
 }
