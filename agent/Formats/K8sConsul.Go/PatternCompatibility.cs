@@ -133,7 +133,7 @@ public static class PatternCompatibility
     }
 
     /// <summary>Writes the pattern for .NET, in exactly the form that release 2.3 gives it unless there are stand-ins.</summary>
-    /// <param name="starsAreOptional">Writes <c>?</c> for each <c>*</c> that repeats more than one character.</param>
+    /// <param name="starsAreOptional">Writes <c>?</c> for each <c>*</c> that repeats a group.</param>
     internal static string Translate(PatternNode.Group root, ClassStandIns? standIns = null, bool starsAreOptional = false)
     {
         var text = new StringBuilder();
@@ -164,10 +164,14 @@ public static class PatternCompatibility
                     pending.Push(")");
                     PushAlternatives(pending, group);
                     break;
+                case PatternNode.Repeat repeat when starsAreOptional && BodyOfStar(repeat) is PatternNode.Group body:
+                    text.Append("(?:");
+                    pending.Push(repeat.IsLazy ? ")??" : ")?");
+                    pending.Push(body);
+                    break;
                 case PatternNode.Repeat repeat:
                     text.Append("(?:");
-                    bool isOptional = starsAreOptional && repeat is { Min: 0, Max: -1, Body: not PatternNode.Leaf };
-                    pending.Push(")" + (isOptional ? "?" : CountOf(repeat)) + (repeat.IsLazy ? "?" : ""));
+                    pending.Push(")" + CountOf(repeat) + (repeat.IsLazy ? "?" : ""));
                     pending.Push(repeat.Body);
                     break;
                 default:
@@ -176,6 +180,39 @@ public static class PatternCompatibility
         }
 
         return text.ToString();
+    }
+
+    /// <summary>The engine merges a repeat with one that is all of its body, so that <c>(?:x?)+</c> becomes <c>x*</c>.</summary>
+    /// <returns>What the merged repeat repeats, or null if it is no <c>*</c>.</returns>
+    private static PatternNode? BodyOfStar(PatternNode.Repeat repeat)
+    {
+        bool isOptional = repeat.Min == 0;
+        bool isUnbounded = repeat.Max < 0;
+        while (repeat.Max != 0 && Unwrapped(repeat.Body) is PatternNode.Repeat inner && inner.IsLazy == repeat.IsLazy)
+        {
+            bool leavesGaps = (isOptional && inner.Min > 1) || (inner.Max >= 0 && inner.Max < 2 * inner.Min);
+            if (leavesGaps)
+            {
+                break;
+            }
+
+            isOptional |= inner.Min == 0;
+            isUnbounded |= inner.Max < 0;
+            repeat = inner;
+        }
+
+        return isOptional && isUnbounded && repeat.Max != 0 ? repeat.Body : null;
+    }
+
+    /// <summary>Without the parentheses that do not capture and have only one item.</summary>
+    private static PatternNode Unwrapped(PatternNode node)
+    {
+        while (node is PatternNode.Group { Number: 0, Alternatives: [{ Items: [var only] }] })
+        {
+            node = only;
+        }
+
+        return node;
     }
 
     private static void PushAlternatives(Stack<object> pending, PatternNode.Group group)

@@ -242,7 +242,7 @@ public sealed class PatternTests
         Assert.Equal([expected, expected, ""], found);
     }
 
-    /// <summary>The last three rows exceed the limit as they are written, but not after .NET has simplified them.</summary>
+    /// <summary>The last four rows exceed the limit as they are written, but not after .NET has simplified them.</summary>
     [Theory]
     [InlineData(@"^\pL{1,20}$", false, true)]
     [InlineData(@"\pL{300}", false, false)]
@@ -253,6 +253,7 @@ public sealed class PatternTests
     [InlineData("^(a{1000}b{999}c*)*", false, false)]
     [InlineData("^(a|b|c){1000}", false, true)]
     [InlineData("^((a|b|c){1000}d*)*", false, true)]
+    [InlineData("^(((a|b|c){1000}d*)?)+", false, true)]
     [InlineData("((((((((((((((a+)+)+)+)+)+)+)+)+)+)+)+)+)+)+", false, true)]
     public void A_pattern_can_be_stored_only_if_earlier_releases_compile_it(string pattern, bool captures, bool isAccepted)
     {
