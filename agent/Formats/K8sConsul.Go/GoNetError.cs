@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 
 namespace K8sConsul.Go;
 
@@ -9,9 +10,26 @@ namespace K8sConsul.Go;
 /// </summary>
 public static class GoNetError
 {
+    /// <summary>ERR_LIB_SSL with SSL_AD_REASON_OFFSET. OpenSSL adds the number of a received alert to it.</summary>
+    private const int FirstAlertError = 0x0A000000 + 1000;
+
+    private const int InternalErrorAlert = 80;
+
     /// <summary>Why a connection failed, in a few words. It names no peer, so the caller adds the name and the address.</summary>
     /// <returns>The message of the innermost exception, if the failure is not one of the network.</returns>
-    public static string Reason(Exception failure) => FindReason(failure) ?? failure.GetBaseException().Message;
+    public static string Reason(Exception failure)
+    {
+        // .NET sends this alert if a validation callback throws, which ours do in order to say why they refuse.
+        return FindTlsAlert(failure) == InternalErrorAlert
+            ? "remote error: tls: internal error, which K8sConsul sends if it refuses the certificate; see the peer's log"
+            : FindReason(failure) ?? failure.GetBaseException().Message;
+    }
+
+    /// <returns>The number of the TLS alert with which the peer has ended the connection. Null without one, or without OpenSSL.</returns>
+    public static int? FindTlsAlert(Exception failure) =>
+        failure.GetBaseException() is CryptographicException { HResult: >= FirstAlertError and <= FirstAlertError + byte.MaxValue } alert
+            ? alert.HResult - FirstAlertError
+            : null;
 
     /// <returns>Null if the failure is not one of the network. The text never quotes data.</returns>
     public static string? FindReason(Exception? failure) => failure switch

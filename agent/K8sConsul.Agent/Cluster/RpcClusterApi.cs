@@ -311,7 +311,7 @@ internal sealed class RpcClusterApi : IClusterApi, IAgentPart
         return JoinStates.Describe(JoinError(), [.. others.Select(static member => (ServerParts.TryParse(member, out _), member.Status))]);
     }
 
-    /// <summary>A server that refuses the agent's certificate closes the connection without saying why.</summary>
+    /// <summary>A server that refuses the agent's certificate does not say why.</summary>
     private string? FindOwnFault(ApiRequest request)
     {
         if (!IsProbe(request) || _tls.AwaitsCertificate)

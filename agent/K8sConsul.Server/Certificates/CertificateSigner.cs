@@ -104,7 +104,7 @@ internal sealed partial class CertificateSigner(
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
-            // A client that does not accept this server's certificate closes the connection before it asks.
+            // A client of an earlier release that does not accept this server's certificate closes the connection before it asks.
             string reason = failure is EndOfStreamException or OperationCanceledException
                 ? "the client has closed the connection"
                 : GoNetError.Reason(failure);

@@ -78,7 +78,6 @@ internal sealed partial class JoinListener(CertificateSigner signer, JoinExchang
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
-            // A machine that does not trust this server's certificate closes the connection.
             string reason = failure is EndOfStreamException or OperationCanceledException
                 ? "the machine has closed the connection"
                 : GoNetError.Reason(failure);

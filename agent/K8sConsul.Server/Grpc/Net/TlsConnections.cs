@@ -99,13 +99,16 @@ public sealed partial class TlsConnections(Func<SslServerAuthenticationOptions> 
 
     private void LogFailure(System.Net.EndPoint? peer, string? refusal, Exception failure)
     {
-        if (refusal is not null && IsForAgents)
+        string reason = refusal ?? (OpenSslHandshake.IsMissingCertificate(failure) ? NoCertificate : ReasonOf(failure));
+
+        // An agent that does not accept this server's certificate sends an alert.
+        if (IsForAgents && (refusal is not null || GoNetError.FindTlsAlert(failure) is not null))
         {
-            LogCertificateRefused(logger, peer, refusal);
+            LogCertificateRefused(logger, peer, reason);
             return;
         }
 
-        LogHandshakeFailed(logger, peer, refusal ?? (OpenSslHandshake.IsMissingCertificate(failure) ? NoCertificate : ReasonOf(failure)));
+        LogHandshakeFailed(logger, peer, reason);
     }
 
     /// <summary>A handshake reports the end of the stream as an <see cref="IOException"/> without a cause.</summary>
