@@ -146,7 +146,7 @@ internal sealed partial class ConfigCompiler
             + "remove that key from the Config of its registration and of proxy-defaults"));
         _warnings.AddRange(_defects);
         var others = _proxy.Config.Where(pair => !causes.Contains(pair.Key, StringComparer.OrdinalIgnoreCase))
-                .ToDictionary(StringComparer.Ordinal);
+            .ToDictionary(StringComparer.Ordinal);
         return ProxySettings.Read(others, _feed.Service.Kind, _warnings);
     }
 

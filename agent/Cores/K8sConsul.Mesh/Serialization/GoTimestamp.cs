@@ -18,7 +18,7 @@ internal static class GoTimestamp
         // Without a date, the parser would read the clock. The hour 24 is refused by Go, and by the replicas of earlier releases.
         time = default;
         return text is [_, _, _, _, '-', _, _, '-', _, _, 'T', ..]
-            && !text.AsSpan(HourStart).StartsWith("24", StringComparison.Ordinal)
+            && !text.AsSpan(HourStart).TrimStart().StartsWith("24", StringComparison.Ordinal)
             && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time);
     }
 
