@@ -39,12 +39,12 @@ public sealed class SampleTests(PackedClients packages)
         string version = typeof(SampleTests).Assembly.GetName().Version!.ToString(3);
         using ZipArchive package = ZipFile.OpenRead(Path.Combine(packages.Folder, $"K8sConsul.AspNetCore.{version}.nupkg"));
         using Stream manifest = package.GetEntry("K8sConsul.AspNetCore.nuspec")!.Open();
-        IEnumerable<string> dependencies = XDocument.Load(manifest).Descendants()
-            .Where(element => element.Name.LocalName == "dependency")
-            .Select(element => $"{element.Attribute("id")!.Value} {element.Attribute("version")!.Value}");
-        Assert.Equal(
+        XElement dependencies = XDocument.Load(manifest).Descendants().Single(element => element.Name.LocalName == "dependencies");
+        XElement[] groups = [.. dependencies.Elements()];
+        Assert.Equal(["net10.0", "net11.0"], groups.Select(group => group.Attribute("targetFramework")!.Value));
+        Assert.All(groups, group => Assert.Equal(
             [$"K8sConsul.Contracts [{version}]", $"K8sConsul.Extensions [{version}]", $"K8sConsul.Timing [{version}]"],
-            dependencies.Distinct().Order());
+            group.Elements().Select(element => $"{element.Attribute("id")!.Value} {element.Attribute("version")!.Value}").Order()));
     }
 
     private static async Task UseAsync(AgentProcess agent, Shell shell)
