@@ -36,7 +36,6 @@ internal static partial class ProxyProcess
             ("DOTNET_HillClimbing_Disable", "1"),
 
             // Requests stay on the socket threads, so a spinning worker would wait for nothing.
-            // A request at a sidecar takes about 60 µs of CPU, instead of 75 µs with the agent's 12 spins.
             ("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0"),
         ];
         var missing = Array.FindAll(settings, static setting => Environment.GetEnvironmentVariable(setting.Name) is null);
