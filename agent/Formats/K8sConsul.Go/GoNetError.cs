@@ -13,16 +13,21 @@ public static class GoNetError
     /// <summary>ERR_LIB_SSL with SSL_AD_REASON_OFFSET. OpenSSL adds the number of a received alert to it.</summary>
     private const int FirstAlertError = 0x0A000000 + 1000;
 
+    private const int HandshakeFailureAlert = 40;
     private const int InternalErrorAlert = 80;
 
     /// <summary>Why a connection failed, in a few words. It names no peer, so the caller adds the name and the address.</summary>
     /// <returns>The message of the innermost exception, if the failure is not one of the network.</returns>
     public static string Reason(Exception failure)
     {
-        // .NET sends this alert if a validation callback throws, which ours do in order to say why they refuse.
-        return FindTlsAlert(failure) == InternalErrorAlert
-            ? "remote error: tls: internal error, which K8sConsul sends if it refuses the certificate; see the peer's log"
-            : FindReason(failure) ?? failure.GetBaseException().Message;
+        // .NET sends the first alert if a validation callback returns false, and the second if it throws.
+        const string Meaning = "which K8sConsul sends if it refuses the certificate; see the peer's log";
+        return FindTlsAlert(failure) switch
+        {
+            HandshakeFailureAlert => $"remote error: tls: handshake failure, {Meaning}",
+            InternalErrorAlert => $"remote error: tls: internal error, {Meaning}",
+            _ => FindReason(failure) ?? failure.GetBaseException().Message,
+        };
     }
 
     /// <returns>The number of the TLS alert with which the peer has ended the connection. Null without one, or without OpenSSL.</returns>

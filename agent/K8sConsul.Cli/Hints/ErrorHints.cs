@@ -169,11 +169,15 @@ internal static class ErrorHints
                 : $"The agent cannot be reached. Check the address in {flags.Address}, and any firewall on the way.";
         }
 
-        return isTls
-            ? $"The agent ended the connection. It may require a valid client certificate. Give one with {flags.Certificate}. "
-                + ConnectionLimit
-            : $"The connection ended without a valid response. Check the agent's log, and that {flags.Address} names its HTTP port. "
+        if (!isTls)
+        {
+            return $"The connection ended without a valid response. Check the agent's log, and that {flags.Address} names its HTTP port. "
                 + ConnectionLimit;
+        }
+
+        // A connection above the limit is closed before its handshake, and so gets no alert.
+        string advice = $"The agent ended the connection. It may require a valid client certificate. Give one with {flags.Certificate}.";
+        return Has(cause, " alert ") ? advice : $"{advice} {ConnectionLimit}";
     }
 
     private static string ForCertificate(string cause, ConnectionFlags flags)

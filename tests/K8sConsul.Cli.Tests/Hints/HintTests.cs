@@ -76,6 +76,15 @@ public sealed class HintTests
         Assert.Contains(step, hint, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_TLS_alert_is_not_blamed_on_the_limit_of_connections()
+    {
+        const string Cause = "remote error: tls: error:0A000410:SSL routines::sslv3 alert handshake failure";
+        string? hint = ErrorHints.For($"Error: Get \"https://a:1/v1/kv/a\": {Cause}", canReadStale: false);
+        Assert.Contains("-client-cert", hint, StringComparison.Ordinal);
+        Assert.DoesNotContain("http_max_conns_per_client", hint, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("Error! No key exists at: No cluster leader")]
     [InlineData("Error! No key exists at: Unexpected response code: ")]

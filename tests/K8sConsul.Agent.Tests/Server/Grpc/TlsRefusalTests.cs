@@ -14,9 +14,9 @@ namespace K8sConsul.Grpc.Tests;
 public sealed class TlsRefusalTests
 {
     [Theory]
-    [InlineData(true, false, "alert handshake failure")]
-    [InlineData(true, true, "if it refuses the certificate")]
-    [InlineData(false, true, "if it refuses the certificate")]
+    [InlineData(true, false, "handshake failure, which K8sConsul sends")]
+    [InlineData(true, true, "internal error, which K8sConsul sends")]
+    [InlineData(false, true, "internal error, which K8sConsul sends")]
     public async Task The_alert_counts_as_a_refusal_on_a_port_for_agents(bool isForAgents, bool clientThrows, string text)
     {
         using var authority = new TestAuthority();
