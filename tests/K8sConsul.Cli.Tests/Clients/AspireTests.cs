@@ -93,6 +93,7 @@ public sealed class AspireTests(PackedClients packages)
                 <OutputType>Exe</OutputType>
                 <TargetFramework>net{dotnet}.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
+                <AspireUseCliBundle>false</AspireUseCliBundle>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="{package}" Version="{typeof(AspireTests).Assembly.GetName().Version!.ToString(3)}" />

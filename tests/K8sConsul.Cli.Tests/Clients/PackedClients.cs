@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace K8sConsul.Clients.Tests;
 
 /// <summary>The NuGet packages. <c>.ci/full</c> names the folder of its release, so that the released ones are the tested ones.</summary>
@@ -25,7 +27,11 @@ public sealed class PackedClients : IAsyncLifetime, ICollectionFixture<PackedCli
         if (program.Length > 0)
         {
             shell.Provide("dotnet", program);
-            variables["DOTNET_ROOT"] = Path.GetDirectoryName(File.ResolveLinkTarget(program, returnFinalTarget: true)!.FullName)!;
+            string host = File.ResolveLinkTarget(program, returnFinalTarget: true)!.FullName;
+
+            // The test runner sets these to its own .NET.
+            variables["DOTNET_HOST_PATH"] = host;
+            variables[$"DOTNET_ROOT_{RuntimeInformation.ProcessArchitecture.ToString().ToUpperInvariant()}"] = Path.GetDirectoryName(host)!;
         }
 
         return shell;
