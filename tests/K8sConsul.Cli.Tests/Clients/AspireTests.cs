@@ -58,13 +58,16 @@ public sealed class AspireTests(PackedClients packages)
         File.CreateSymbolicLink(Path.Combine(shell.Directory, "consul-real"), Testbed.Program("consul-real"));
         string page = await File.ReadAllTextAsync(Checkout.File("docs/start/dotnet.md"));
         string lines = Regex.Match(page, "## Aspire\n.*?```csharp\n(?<code>.*?)```", RegexOptions.Singleline).Groups["code"].Value;
-        string aspire = "Aspire.AppHost.Sdk/" + AspireVersion(versionAttribute);
+        string aspire = AspireVersion(versionAttribute);
         WriteProject(shell, dotnet, "shop", "Microsoft.NET.Sdk.Web", "K8sConsul.AspNetCore", Application);
-        WriteProject(shell, dotnet, "host", aspire, "K8sConsul.Aspire.Hosting", AppHost(lines));
+        WriteProject(shell, dotnet, "host", "Aspire.AppHost.Sdk/" + aspire, "K8sConsul.Aspire.Hosting", AppHost(lines));
 
+        // Aspire 17 takes its orchestrator from its command line.
+        shell.Provide("aspire", Path.Combine(shell.Directory, "tools", "aspire"));
         ShellResult build = await shell.RunAsync(
-            """
+            $"""
             set -e
+            dotnet tool install Aspire.Cli --version {aspire} --tool-path tools
             dotnet new nugetconfig
             dotnet nuget add source "$PACKAGES" --name k8sconsul --configfile nuget.config
             dotnet add host reference shop
@@ -93,7 +96,6 @@ public sealed class AspireTests(PackedClients packages)
                 <OutputType>Exe</OutputType>
                 <TargetFramework>net{dotnet}.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
-                <AspireUseCliBundle>false</AspireUseCliBundle>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="{package}" Version="{typeof(AspireTests).Assembly.GetName().Version!.ToString(3)}" />
