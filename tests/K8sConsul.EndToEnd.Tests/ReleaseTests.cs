@@ -76,7 +76,7 @@ public sealed class ReleaseTests
         Assert.DoesNotContain("Analyzer", components);
         Assert.All(
             Directory.GetFiles(shell.Directory, "*.md", SearchOption.AllDirectories),
-            page => Assert.DoesNotMatch(@"\]\((?!https://)", File.ReadAllText(page)));
+            page => Assert.DoesNotContain("](", File.ReadAllText(page)));
     }
 
     [Fact]
