@@ -65,6 +65,8 @@ public sealed class GoBase64Tests
             Assert.Equal(decoded is null, error.Length > 0);
             if (decoded is not null)
             {
+                Assert.Matches(@"\A[^=]*(=[\r\n]*){0,2}\z", new string(text));
+
                 // Go ignores the unused bits before the padding, and .NET refuses them. Without padding, they begin a further byte.
                 Assert.Equal(Convert.FromBase64String(new string(text).Replace('=', 'A'))[..^text.Count('=')], decoded);
             }
