@@ -229,14 +229,27 @@ public sealed class LargeForwardingTests
         await using RpcHost host = await FakePeers.StartAsync(peer);
         await using TestServer sender = await TestServer.AloneAsync("dc1");
 
-        foreach (string body in (string[])["x", _item, "y", _item])
+        List<string> small = [];
+        List<string> large = [];
+        for (int i = 0; i < 10; i++)
+        {
+            small.Add(await ConnectionOfAsync("x"));
+            large.Add(await ConnectionOfAsync(_item));
+        }
+
+        Assert.Empty(small.Intersect(large));
+
+        // A lane can have more than one connection. .NET gives a new connection to its first call before it adds it to the pool,
+        // and a call in between opens another.
+        Assert.InRange(small.Distinct().Count(), 1, small.Count / 2);
+        Assert.InRange(large.Distinct().Count(), 1, large.Count / 2);
+
+        async Task<string> ConnectionOfAsync(string body)
         {
             ApiRequest request = TestServer.Request("PUT", "/v1/kv/key", body: body);
             (await sender.Forwarder.SendAsync(host.EndPoint.ToString(), request, toLeader: false, streamed: false, Stop)).Dispose();
+            return peer.Connections[^1];
         }
-
-        Assert.NotEqual(peer.Connections[0], peer.Connections[1]);
-        Assert.Equal(peer.Connections[..2], peer.Connections[2..]);
     }
 
     private static ApiRequest Get(string query = "") => TestServer.Request("GET", "/v1/leader", query);
