@@ -95,6 +95,7 @@ public sealed record GossipOptions
     /// <summary>
     /// 2 s. The least time from our first doubt of a member until we believe a report of its death. A member that was cut off declares
     /// healthy ones dead after its return, and they need this time to refute that. memberlist believes such a report at once.
+    /// A suspect is also told of our suspicion for up to this long, just before its shortest timeout ends.
     /// </summary>
     public TimeSpan RefutationTime { get; init; } = TimeSpan.FromSeconds(2);
 

@@ -1,3 +1,4 @@
+using System.Net;
 using K8sConsul.Gossip.Wire;
 using K8sConsul.MessagePack;
 
@@ -150,10 +151,19 @@ internal sealed partial class Memberlist
         }
 
         budget.HasAnsweredAccusation = true;
-        if (_nodes.Find(node => node != _local && node.Address.IsSameEndPoint(origin.From)) is { } accuser)
+        if (FindOtherAt(origin.From) is { } accuser)
         {
             SendPacket(accuser.Address, AliveOf(_local).Encode(), accuser.ProtocolMax >= CrcProtocol);
         }
+    }
+
+    /// <summary>Allocates nothing for each member, because after a pause the accusations of the whole pool can be waiting.</summary>
+    private NodeRecord? FindOtherAt(MemberAddress address)
+    {
+        IPAddress mapped = address.Ip.MapToIPv6();
+        byte[] longForm = mapped.GetAddressBytes();
+        byte[] shortForm = mapped.IsIPv4MappedToIPv6 ? mapped.MapToIPv4().GetAddressBytes() : longForm;
+        return _nodes.Find(node => node != _local && (node.HasAddress(shortForm, address.Port) || node.HasAddress(longForm, address.Port)));
     }
 
     private void HandlePing(in Ping ping, in PacketOrigin origin)

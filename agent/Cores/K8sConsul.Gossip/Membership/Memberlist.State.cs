@@ -14,6 +14,12 @@ internal sealed partial class Memberlist
     /// <summary>A member's address may now lead to us, or to another agent that sends the report on, so that it comes back.</summary>
     private const int MaxSendsOfReport = 4;
 
+    /// <summary>If a tenth of all packets is lost, all four exchanges with a running suspect fail about once in a thousand times.</summary>
+    private const int SendsOfSuspicion = 4;
+
+    /// <summary>When a rack or a zone fails, packets for all its members could fill the socket's buffer, and delay our responses.</summary>
+    private const int MaxSuspectsToTell = 8;
+
     /// <summary>The members that are suspected now, and since when.</summary>
     public ImmutableDictionary<string, TimeSpan> Suspects { get; private set; } = ImmutableDictionary.Create<string, TimeSpan>(StringComparer.Ordinal);
 
@@ -357,6 +363,20 @@ internal sealed partial class Memberlist
                 $"memberlist: Marking {node.Name} as failed, suspect timeout reached ({confirmations} peer confirmations)");
             ApplyDead(new Dead(node.Incarnation, node.Name, _self.Name));
         });
+        if (_options.RefutationTime > TimeSpan.Zero)
+        {
+            node.Suspicion.RemindBeforeEnd(_options.RefutationTime, SendsOfSuspicion, () => TellSuspect(node, from));
+        }
+    }
+
+    /// <summary>The member may have refuted in gossip that has missed us. So we send it the accusation, which it answers directly.</summary>
+    /// <param name="accuser">The first one, and not us, so that another agent at this address does not count us as a confirmation.</param>
+    private void TellSuspect(NodeRecord node, string accuser)
+    {
+        if (Suspects.Count <= MaxSuspectsToTell)
+        {
+            SendPacket(node.Address, new Suspect(node.Incarnation, node.Name, accuser).Encode(), node.ProtocolMax >= CrcProtocol);
+        }
     }
 
     private void CancelSuspicion(NodeRecord node)

@@ -11,6 +11,7 @@ internal sealed class SuspicionTimer
     private readonly TimeSpan _start;
     private readonly Action<int> _expired;
     private TimerEntry _timer;
+    private TimerEntry? _reminder;
     private TimeSpan _due;
 
     /// <summary>Starts to wait.</summary>
@@ -48,7 +49,28 @@ internal sealed class SuspicionTimer
     /// <summary>Takes evidence that is worth all confirmations.</summary>
     public void Prove() => Shorten(_start + _min - _context.Now);
 
-    public void Cancel() => _timer.Cancel();
+    /// <summary>Calls <paramref name="remind"/> at equal intervals, just before the earliest time at which the suspicion can end.</summary>
+    /// <param name="period">The time from the first call to that end, which is cut to half of the shortest timeout.</param>
+    public void RemindBeforeEnd(TimeSpan period, int times, Action remind)
+    {
+        TimeSpan lead = period < _min / 2 ? period : _min / 2;
+        Schedule(times);
+
+        void Schedule(int timesLeft) => _reminder = _context.Timers.Schedule(_start + _min - (lead * timesLeft / times), () =>
+        {
+            remind();
+            if (timesLeft > 1)
+            {
+                Schedule(timesLeft - 1);
+            }
+        });
+    }
+
+    public void Cancel()
+    {
+        _timer.Cancel();
+        _reminder?.Cancel();
+    }
 
     private void Shorten(TimeSpan remaining)
     {

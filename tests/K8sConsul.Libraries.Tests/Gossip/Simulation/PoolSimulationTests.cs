@@ -294,6 +294,7 @@ public sealed class PoolSimulationTests
     [Theory]
     [SearchedData(10, 15)]
     [SearchedData(25, 16)]
+    [InlineData(25, 659303266)]
     public void Nobody_fails_who_only_suffers_loss(int count, ulong seed)
     {
         var pool = new SimulatedPool(seed, new NetworkFaults { Loss = 0.1, DelayMax = TimeSpan.FromMilliseconds(50) });
