@@ -136,7 +136,8 @@ public sealed class CloneSimulationTests
             pool.Join(clone, server);
         }
 
-        pool.RunFor(TimeSpan.FromMinutes(3));
+        // A clone that one server has admitted meets its rivals only in a routine exchange with another, which it picks at random.
+        pool.RunFor(TimeSpan.FromMinutes(10));
         int changes = pool.Nodes.Sum(node => node.MemberEvents.Count);
         pool.RunFor(TimeSpan.FromMinutes(3));
 
