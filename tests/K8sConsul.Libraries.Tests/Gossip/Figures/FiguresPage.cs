@@ -44,7 +44,7 @@ internal static class FiguresPage
         The papers are Das, Gupta and Motivala, *SWIM* (2002), and Dadgar, Phillips and Currey, *Lifeguard* (2017).
 
         `K8SCONSUL_RECORD=1 K8SCONSUL_MEMBERS=100 dotnet test tests/K8sConsul.Libraries.Tests --filter FiguresTests` measures pools of 100 members again and writes their rows. `K8SCONSUL_MEMBERS` can be
-        any size, or several such as `10,100,1000`. Each row of 5,000 members takes minutes, and up to 12 GB of memory. The two with loss were simulated with release f23f0a2, which draws other random numbers.
+        any size, or several such as `10,100,1000`. Each row of 5,000 members takes minutes, and up to 12 GB of memory. The rows of 1,000 and 5,000 members were simulated with earlier versions, which draw other random numbers.
 
         """).ToString();
 
