@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
+using System.Text.Json.Nodes;
 using K8sConsul.Agent.Lifecycle;
 using K8sConsul.Proxy;
 using K8sConsul.Server;
@@ -48,6 +49,18 @@ public sealed class AgeingCoverageTests(ITestOutputHelper output)
         string Waiting() => string.Join(", ", loops.Intersect(clock.Waiters).Order());
 
         IEnumerable<string> Missing() => loops.Except([.. clock.Waiters, .. _withoutTimer, .. _notRunning]);
+    }
+
+    /// <summary>With .NET's meters, each HTTP handler leaks. The program must not have a leak that this process lacks.</summary>
+    [Fact]
+    public void Neither_the_program_nor_the_process_that_ages_has_meters()
+    {
+        const string Switch = "System.Diagnostics.Metrics.Meter.IsSupported";
+        JsonNode program = JsonNode.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "consul.runtimeconfig.json")))!;
+
+        Assert.False((bool?)program["runtimeOptions"]!["configProperties"]![Switch]);
+        Assert.True(AppContext.TryGetSwitch(Switch, out bool hasMeters));
+        Assert.False(hasMeters);
     }
 
     /// <summary>By convention, a loop is a method <c>RunAsync</c> that takes only a token.</summary>
