@@ -397,6 +397,7 @@ public sealed partial class ConsulGateway(ILogger<ConsulGateway> logger, TimePro
             CaPem = access.TrustedCas ?? string.Empty,
             TlsServerName = access.Name,
             ConnectTimeout = RequestTimeout,
+            SkipHttpMetrics = true,
         };
         return ConsulClient.TryCreate(options, out string error) ?? throw new ConsulException(error);
     }

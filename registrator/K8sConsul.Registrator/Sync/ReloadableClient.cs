@@ -65,7 +65,8 @@ internal sealed class ReloadableClient(ConsulClientOptions options, TimeProvider
     {
         lock (_lock)
         {
-            return _client ??= ConsulClient.TryCreate(options, out string error) ?? throw new ConsulException(error);
+            return _client ??= ConsulClient.TryCreate(options with { SkipHttpMetrics = true }, out string error)
+                ?? throw new ConsulException(error);
         }
     }
 }

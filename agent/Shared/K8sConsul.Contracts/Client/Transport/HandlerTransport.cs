@@ -26,6 +26,7 @@ internal sealed class HandlerTransport : IDisposable
             UseCookies = false,
             UseProxy = options.UseEnvironmentProxy && address.SocketPath is null,
             PooledConnectionLifetime = TimeSpan.FromMinutes(10),
+            MeterFactory = options.SkipHttpMetrics ? new DisposedMeters() : null,
         };
         if (handler.UseProxy)
         {
