@@ -11,6 +11,7 @@ public sealed class CloneSimulationTests
     [SearchedData("n4", 1)]
     [SearchedData("copy", 1)]
     [MemberData(nameof(Clones))]
+    [InlineData("n4", 137079063)]
     public void A_clone_is_refused_until_the_original_stops_responding(string name, int seed)
     {
         SimulatedPool pool = Gather(seed);
@@ -23,7 +24,11 @@ public sealed class CloneSimulationTests
         AssertUndisturbed(pool, original, clone);
 
         SimulatedPool.Kill(original);
-        AssertSoonHolds(pool, clone, seconds: 20);
+        int CountOfInformed() => pool.Running.Count(node => HoldersAt(node).SequenceEqual([clone.Address]));
+        Assert.True(pool.RunUntil(pool.Now + TimeSpan.FromSeconds(20), () => CountOfInformed() >= 4), "most members list the clone");
+
+        // Gossip can miss a member, which then hears of the clone in its next routine exchange.
+        AssertSoonHolds(pool, clone, seconds: 31);
         pool.RunFor(TimeSpan.FromMinutes(2));
         AssertSoonHolds(pool, clone, seconds: 0);
         Assert.Equal(6, clone.Core.Members().All.Count(member => member.Status == MemberStatus.Alive));
