@@ -369,7 +369,7 @@ internal sealed partial class Memberlist
         }
     }
 
-    /// <summary>The member may have refuted in gossip that has missed us. So we send it the accusation, which it answers directly.</summary>
+    /// <summary>The member may have refuted in gossip that has missed us. So it gets the accusation, and answers us directly.</summary>
     /// <param name="accuser">The first one, and not us, so that another agent at this address does not count us as a confirmation.</param>
     private void TellSuspect(NodeRecord node, string accuser)
     {

@@ -64,6 +64,6 @@ public sealed record ConsulClientOptions
     /// <summary>A connection per request. Pooled sends only.</summary>
     public bool CloseAfterRequest { get; init; }
 
-    /// <summary>For a client that is replaced often. .NET 11 keeps 1.3 kB for the metrics of each one, even after it was disposed.</summary>
+    /// <summary>For a client that is replaced often. .NET 11 keeps 1.3 kB for the metrics of each, even after it was disposed.</summary>
     internal bool SkipHttpMetrics { get; init; }
 }
