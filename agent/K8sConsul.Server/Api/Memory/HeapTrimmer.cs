@@ -22,6 +22,12 @@ public static class HeapTrimmer
     /// <summary>The runtime releases a free region after it has been unused for 20 collections.</summary>
     private const int AgeingCollections = 24;
 
+    /// <summary>
+    /// This much is compacted even if marking it was slow, as it is on a busy machine. Otherwise a few survivors in each region would keep
+    /// nearly all the memory of the load.
+    /// </summary>
+    private const long SmallHeapBytes = 48 * 1024 * 1024;
+
     private static readonly TimeSpan _period = TimeSpan.FromSeconds(10);
 
     /// <summary>Compacting stops all threads for a few times as long as marking takes, and Raft's heartbeats must not be late.</summary>
@@ -83,7 +89,7 @@ public static class HeapTrimmer
     {
         long started = time.GetTimestamp();
         await heap.CollectAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (time.GetElapsedTime(started) <= _markingMax)
+        if (heap.SurvivedBytes <= SmallHeapBytes || time.GetElapsedTime(started) <= _markingMax)
         {
             heap.Compact();
             return;

@@ -61,6 +61,27 @@ public sealed class HeapTrimmerTests : IDisposable
         await _stop.EndAsync(trimming);
     }
 
+    [Theory]
+    [InlineData(25, 1000, 1)]
+    [InlineData(200, 1000, 0)]
+    [InlineData(200, 50, 1)]
+    public async Task Only_a_large_heap_that_was_slow_to_mark_is_not_compacted(int liveMebibytes, int markingMilliseconds, int compactions)
+    {
+        _heap.Set(liveMebibytes * Mebibyte);
+        _heap.HeldBytes = () =>
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(markingMilliseconds));
+            return 0;
+        };
+        Task trimming = HeapTrimmer.RunAsync(_heap, () => _supersededBytes, _time, _stop.Token);
+
+        await PassPeriodAsync(allocatedBytes: 100 * Mebibyte);
+        await PassPeriodAsync(allocatedBytes: 0);
+
+        Assert.Equal((0, 1, compactions), Collections);
+        await _stop.EndAsync(trimming);
+    }
+
     [Fact]
     public async Task The_heap_is_compacted_after_a_large_deletion()
     {
