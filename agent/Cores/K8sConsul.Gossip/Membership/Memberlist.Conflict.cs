@@ -44,8 +44,7 @@ internal sealed partial class Memberlist
         {
             if (responds)
             {
-                List<MemberAddress> witnesses = ChooseWitnesses(listed);
-                CollectVotes(witnesses, votes => EndVote(rival, witnesses, votes.IsLost(isNewcomer, _local.Address, rival.Address)));
+                Vote(rival, ChooseWitnesses(listed), isNewcomer, wasMerged);
                 return;
             }
 
@@ -93,6 +92,25 @@ internal sealed partial class Memberlist
         ];
     }
 
+    /// <param name="wasMerged">False after a refused join. An exchange with the rival would then merge the two pools after all.</param>
+    private void Vote(IdentityConflict rival, List<MemberAddress> witnesses, bool isNewcomer, bool wasMerged) =>
+        CollectVotes(witnesses, votes =>
+        {
+            if (votes.IsLost(isNewcomer, _local.Address, rival.Address))
+            {
+                Withdraw(rival, witnesses);
+                return;
+            }
+
+            Conflict = null;
+            _nextVoteAt = _context.Now + (VotePauseIntervals * _options.ProbeInterval);
+            if (wasMerged)
+            {
+                // The loser withdraws only after its own vote, and would otherwise wait until it happens to pick a peer that lists us.
+                ExchangeWith(rival.Address, rival.Name);
+            }
+        });
+
     /// <summary>A witness that does not respond has no vote.</summary>
     private void CollectVotes(List<MemberAddress> witnesses, Action<IdentityVotes> done)
     {
@@ -118,23 +136,16 @@ internal sealed partial class Memberlist
         }
     }
 
-    private void EndVote(IdentityConflict rival, List<MemberAddress> witnesses, bool isLost)
+    private void Withdraw(IdentityConflict rival, List<MemberAddress> witnesses)
     {
-        if (isLost)
+        if (rival.Name == _self.Name)
         {
-            if (rival.Name == _self.Name)
-            {
-                // Members that had admitted us will soon suspect the name. The winner refutes that in advance.
-                SendPacket(rival.Address, new Suspect(_local.Incarnation, _self.Name, _self.Name).Encode(), addCrc: false);
-            }
-
-            Conflict = rival with { IsRefused = true };
-            WatchRival(rival, witnesses, missed: 0);
-            return;
+            // Members that had admitted us will soon suspect the name. The winner refutes that in advance.
+            SendPacket(rival.Address, new Suspect(_local.Incarnation, _self.Name, _self.Name).Encode(), addCrc: false);
         }
 
-        Conflict = null;
-        _nextVoteAt = _context.Now + (VotePauseIntervals * _options.ProbeInterval);
+        Conflict = rival with { IsRefused = true };
+        WatchRival(rival, witnesses, missed: 0);
     }
 
     private void WatchRival(IdentityConflict rival, List<MemberAddress> witnesses, int missed)

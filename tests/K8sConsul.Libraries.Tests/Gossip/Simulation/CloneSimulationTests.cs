@@ -109,16 +109,13 @@ public sealed class CloneSimulationTests
     [SearchedData("n4", 1)]
     [SearchedData("copy", 1)]
     [MemberData(nameof(Clones))]
+    [InlineData("n4", 313713285)]
     public void When_two_halves_meet_the_node_that_most_servers_know_stays(string name, int seed)
     {
         SimulatedPool pool = Gather(seed);
         SimulatedNode original = pool["n4"];
         SimulatedNode[] half = [pool["n1"], pool["n2"], original];
-        pool.Partition = (one, other) => half.Contains(one) != half.Contains(other);
-        SimulatedNode clone = pool.Add(name, Agent(Id));
-        pool.Join(clone, pool["n3"]);
-        pool.RunFor(TimeSpan.FromMinutes(2));
-        Assert.Equal([clone.Address], HoldersAt(pool["n3"]));
+        SimulatedNode clone = AddCloneApartFrom(half, pool, name);
 
         pool.Partition = null;
         Assert.False(pool.RunUntil(pool.Now + TimeSpan.FromMinutes(5), () => original.Core.Conflict is { IsRefused: true }));
@@ -126,6 +123,37 @@ public sealed class CloneSimulationTests
         Assert.True(clone.Core.Conflict is { IsRefused: true });
         Assert.All(pool.Nodes.Where(node => node != clone), node => Assert.Equal([original.Address], HoldersAt(node)));
         Assert.All(half, node => Assert.All(EventsOfId(node), change => Assert.Equal(MemberEventKind.Join, change.Kind)));
+    }
+
+    /// <summary>The halves reconnect after 30 seconds. Left to itself, the loser often needs several routine exchanges more.</summary>
+    [Fact]
+    public void The_winner_of_a_vote_tells_the_loser() => Assert.All(Enumerable.Range(1, 20), static seed =>
+    {
+        SimulatedPool pool = Gather(seed);
+        SimulatedNode clone = AddCloneApartFrom([pool["n1"], pool["n2"], pool["n4"]], pool, "n4");
+
+        pool.Partition = null;
+        pool.RunFor(TimeSpan.FromSeconds(40));
+
+        Assert.True(clone.Core.Conflict is { IsRefused: true });
+    });
+
+    [Fact]
+    public void A_vote_does_not_merge_two_pools_whose_join_was_refused()
+    {
+        SimulatedPool pool = Gather(seed: 1, count: 4);
+        SimulatedNode stranger = pool.Add("stranger", Agent("id-stranger"));
+        SimulatedNode clone = pool.Add("copy", Agent(Id));
+        pool.Join(clone, stranger);
+        pool.RunFor(TimeSpan.FromSeconds(10));
+
+        OperationId join = pool.Join(clone, pool["n4"]);
+        pool.RunFor(TimeSpan.FromMinutes(3));
+
+        Assert.NotNull(clone.Completed[join]);
+        Assert.True(clone.Core.Conflict is { IsRefused: true });
+        Assert.Equal("n1:alive n2:alive n3:alive n4:alive", pool["n1"].View());
+        Assert.Null(clone.Core.Members().Find("n1"));
     }
 
     [Theory]
@@ -199,6 +227,17 @@ public sealed class CloneSimulationTests
         pool.AddMany(count, options => Agent("id-" + options.Name)(options));
         pool.RunFor(TimeSpan.FromSeconds(30));
         return pool;
+    }
+
+    /// <summary>Cuts the original's half off from the rest of the pool, which then admits a clone.</summary>
+    private static SimulatedNode AddCloneApartFrom(SimulatedNode[] half, SimulatedPool pool, string name)
+    {
+        pool.Partition = (one, other) => half.Contains(one) != half.Contains(other);
+        SimulatedNode clone = pool.Add(name, Agent(Id));
+        pool.Join(clone, pool["n3"]);
+        pool.RunFor(TimeSpan.FromMinutes(2));
+        Assert.Equal([clone.Address], HoldersAt(pool["n3"]));
+        return clone;
     }
 
     private static Func<GossipNodeOptions, GossipNodeOptions> Agent(string id, string datacenter = "dc1") => options =>
