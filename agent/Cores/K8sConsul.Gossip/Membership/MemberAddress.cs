@@ -17,7 +17,7 @@ public readonly record struct MemberAddress(IPAddress Ip, ushort Port)
     }
 
     /// <summary>Unlike equality, this takes both forms of an IPv4 address for the same. Go programs announce the 16-byte form.</summary>
-    public bool IsSameEndPoint(MemberAddress other) => Port == other.Port && Ip.MapToIPv6().Equals(other.Ip.MapToIPv6());
+    public bool IsSameEndPoint(MemberAddress other) => IsSameEndPoint(other.Ip.GetAddressBytes(), other.Port);
 
     /// <summary>Go's text: a v4-mapped address shows as IPv4, IPv6 stands in brackets.</summary>
     public override string ToString()
@@ -29,4 +29,14 @@ public readonly record struct MemberAddress(IPAddress Ip, ushort Port)
     }
 
     public IPEndPoint ToEndPoint() => new(Ip, Port);
+
+    /// <summary>Allocates nothing, because a packet's sender may be compared with every member.</summary>
+    internal bool IsSameEndPoint(ReadOnlySpan<byte> ip, ushort port)
+    {
+        Span<byte> own = stackalloc byte[16];
+        return Port == port && Ip.TryWriteBytes(own, out int length) && ShortForm(own[..length]).SequenceEqual(ShortForm(ip));
+    }
+
+    private static ReadOnlySpan<byte> ShortForm(ReadOnlySpan<byte> ip) =>
+        ip is [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, _, _, _, _] ? ip[^4..] : ip;
 }

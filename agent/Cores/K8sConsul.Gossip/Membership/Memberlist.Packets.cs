@@ -157,14 +157,8 @@ internal sealed partial class Memberlist
         }
     }
 
-    /// <summary>Allocates nothing for each member, because after a pause the accusations of the whole pool can be waiting.</summary>
-    private NodeRecord? FindOtherAt(MemberAddress address)
-    {
-        IPAddress mapped = address.Ip.MapToIPv6();
-        byte[] longForm = mapped.GetAddressBytes();
-        byte[] shortForm = mapped.IsIPv4MappedToIPv6 ? mapped.MapToIPv4().GetAddressBytes() : longForm;
-        return _nodes.Find(node => node != _local && (node.HasAddress(shortForm, address.Port) || node.HasAddress(longForm, address.Port)));
-    }
+    private NodeRecord? FindOtherAt(MemberAddress address) =>
+        _nodes.Find(node => node != _local && address.IsSameEndPoint(node.Addr, node.Port));
 
     private void HandlePing(in Ping ping, in PacketOrigin origin)
     {
@@ -203,7 +197,7 @@ internal sealed partial class Memberlist
                 nack?.Cancel();
                 SendDirected(asker, new Ack(request.SeqNo, Payload: null).Encode());
             });
-        var target = new MemberAddress(new System.Net.IPAddress(request.Target), port);
+        var target = new MemberAddress(new IPAddress(request.Target), port);
         SendDirected(target, new Ping(sequence, request.Node, Source).Encode());
         if (request.Nack)
         {
@@ -212,7 +206,7 @@ internal sealed partial class Memberlist
     }
 
     private static MemberAddress AnswerAddress(in ProbeSource source, in PacketOrigin origin) =>
-        source.IsAddress ? new MemberAddress(new System.Net.IPAddress(source.Addr), source.Port) : origin.From;
+        source.IsAddress ? new MemberAddress(new IPAddress(source.Addr), source.Port) : origin.From;
 
     /// <summary>A message to one member, with as many broadcasts as fit into the same packet.</summary>
     private void SendDirected(MemberAddress to, byte[] message)
