@@ -67,8 +67,7 @@ public sealed class ConsulGatewayTests : IAsyncDisposable
 
     private Task StartAsync(string name, params string[] arguments)
     {
-        int unique = Ports.Take();
-        _agents.Add(AgentProcess.At($"127.77.{unique / 256}.{unique % 256}", AgentProcess.Program, name, _folder, arguments));
+        _agents.Add(AgentProcess.At(Loopback.TakeAddress(), AgentProcess.Program, name, _folder, arguments));
         _agents[^1].Start();
         return _agents[^1].WaitUntilRegisteredAsync();
     }

@@ -28,8 +28,7 @@ public sealed class ReplacedClientTests
     public async Task A_new_token_of_the_operator_leaves_no_instruments_behind()
     {
         using var gateway = new ConsulGateway(NullLogger<ConsulGateway>.Instance, new ManualTime());
-        int unique = Ports.Take();
-        string address = $"127.77.{unique / 256}.{unique % 256}";
+        string address = Loopback.TakeAddress();
         int tokens = 0;
 
         Assert.Empty(await InstrumentsOfSecondRunAsync(() =>

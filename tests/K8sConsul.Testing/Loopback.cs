@@ -11,6 +11,13 @@ public static class Loopback
     public static bool HasIPv6 { get; } = Socket.OSSupportsIPv6
         && IPGlobalProperties.GetIPGlobalProperties().GetUnicastAddresses().Any(own => own.Address.Equals(IPAddress.IPv6Loopback));
 
+    /// <summary>An address that no other test has, for a program that must listen on a fixed port.</summary>
+    public static string TakeAddress()
+    {
+        int unique = Ports.Take();
+        return $"127.77.{unique / 256}.{unique % 256}";
+    }
+
     /// <summary>For a test that is about IPv6; see <see cref="Testbed.Absent"/>.</summary>
     public static void RequireIPv6()
     {

@@ -22,8 +22,7 @@ public abstract class ControllerInstallation : IAsyncLifetime
     protected ControllerInstallation()
     {
         // The operator expects port 8500 at a pod's address.
-        int unique = Ports.Take();
-        _agent = AgentProcess.At($"127.77.{unique / 256}.{unique % 256}", AgentProcess.Program, "server", _folder,
+        _agent = AgentProcess.At(Loopback.TakeAddress(), AgentProcess.Program, "server", _folder,
         [
             "-server", "-bootstrap", "-hcl=connect { enabled = true }",
             $$"""-hcl=acl { enabled = true default_policy = "deny" tokens { initial_management = "{{_token}}" } }""",

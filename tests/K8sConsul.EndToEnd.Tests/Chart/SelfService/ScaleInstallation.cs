@@ -112,8 +112,7 @@ internal sealed partial class ScaleInstallation : IAsyncDisposable
     private Task StartConsulAsync()
     {
         // The operator expects port 8500 at a pod's address.
-        int unique = Ports.Take();
-        Consul = Started(AgentProcess.At($"127.77.{unique / 256}.{unique % 256}", TestedProgram.Find(), ServerName, _folder,
+        Consul = Started(AgentProcess.At(Loopback.TakeAddress(), TestedProgram.Find(), ServerName, _folder,
         [
             "-server", "-bootstrap",
             $$"""-hcl=acl { enabled = true default_policy = "deny" tokens { initial_management = "{{_token}}" agent = "{{_token}}" } }""",
