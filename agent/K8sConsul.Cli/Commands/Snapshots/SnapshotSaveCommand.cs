@@ -149,20 +149,22 @@ internal sealed class SnapshotSaveCommand : ClientCommand
             return false;
         }
 
-        using (target)
+        try
         {
-            try
+            // On a full disk, closing the file fails too.
+            using (target)
             {
                 using var progress = new ProgressLine(Terminal, "Receiving the snapshot");
                 progress.Track(snapshot.Body).CopyTo(target);
                 target.Flush(flushToDisk: true);
-                return true;
             }
-            catch (Exception failure) when (failure is IOException or InvalidDataException)
-            {
-                Terminal.Error($"{Failed}: {GoErrors.OfFile(failure)}");
-                return false;
-            }
+
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or InvalidDataException)
+        {
+            Terminal.Error($"{Failed}: {GoErrors.OfFile(failure)}");
+            return false;
         }
     }
 
