@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using K8sConsul.Dns;
+using K8sConsul.Go;
 
 namespace K8sConsul.Agent.Dns;
 
@@ -88,10 +89,12 @@ internal sealed class AnswerBuilder(DnsConfiguration configuration, DomainName d
     /// <summary>Parses an IP address as Go does: IPv4 only as four decimal numbers.</summary>
     public static IPAddress? ParseAddress(string text)
     {
-        // IPAddress takes "1" and "0x7f.1" for addresses too; host names they are to Consul.
-        bool mayBeIpv4 = text.Count('.') == 3 && text.All(c => char.IsAsciiDigit(c) || c == '.');
-        bool mayBeIpv6 = text.Contains(':', StringComparison.Ordinal) && !text.Contains('%', StringComparison.Ordinal);
-        if ((!mayBeIpv4 && !mayBeIpv6) || !IPAddress.TryParse(text, out IPAddress? address))
+        if (!text.Contains(':', StringComparison.Ordinal))
+        {
+            return GoIp.ParseIPv4(text);
+        }
+
+        if (text.Contains('%', StringComparison.Ordinal) || !IPAddress.TryParse(text, out IPAddress? address))
         {
             return null;
         }

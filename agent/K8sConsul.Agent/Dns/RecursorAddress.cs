@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
+using K8sConsul.Go;
 
 namespace K8sConsul.Agent.Dns;
 
@@ -37,7 +38,7 @@ internal static class RecursorAddress
             host = host[1..^1];
         }
 
-        if (IPAddress.TryParse(host, out IPAddress? address))
+        if (GoIp.TryParseHost(host, out IPAddress? address))
         {
             recursor = new IPEndPoint(address, port);
             return true;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Posix;
 using K8sConsul.Proxy.Configuration;
@@ -66,7 +67,7 @@ internal sealed partial class ConfigCompiler
 
     public static bool HasListener(FeedUpstream upstream) => upstream.Upstream is not { LocalBindPort: 0, LocalBindSocketPath: "" };
 
-    private static bool IsBindable(string host) => host == "localhost" || IPAddress.TryParse(host, out _);
+    private static bool IsBindable(string host) => host == "localhost" || GoIp.TryParseHost(host, out _);
 
     private static void RequireLinux(string setting)
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using K8sConsul.Go;
 
 namespace K8sConsul.Proxy.Configuration;
 
@@ -33,14 +34,14 @@ internal sealed class EgressTable
 
     /// <summary>The IP address as text, or the host name in upper case; and the port.</summary>
     public static (string Host, int Port) KeyOf(string address, int port) =>
-        ((IPAddress.TryParse(address, out IPAddress? ip) ? ip.ToString() : address.TrimEnd('.')).ToUpperInvariant(), port);
+        ((GoIp.TryParseHost(address, out IPAddress? ip) ? ip.ToString() : address.TrimEnd('.')).ToUpperInvariant(), port);
 
     public static Split SplitOf(RouteTable upstream) => upstream.Routes[0].Splits[0];
 
     public IReadOnlyList<RouteTable> Find(IPEndPoint dialed) => _upstreams.Count == 0 ? [] : Claims(dialed.Address.ToString(), dialed.Port);
 
     /// <param name="host">As the application sent it, without a port. An IP address in its place is not believed.</param>
-    public IReadOnlyList<RouteTable> Find(string host, int port) => IPAddress.IsValid(host) ? [] : Claims(host, port);
+    public IReadOnlyList<RouteTable> Find(string host, int port) => GoIp.TryParseHost(host, out _) ? [] : Claims(host, port);
 
     /// <summary>The destinations on a port that have a host name.</summary>
     public IEnumerable<RouteTable> NamedAt(int port) => _namedByPort[port];

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Transport;
 
@@ -27,7 +28,7 @@ internal static class GatewayAddresses
 
         if (!gateway.NoDefaultBind || addresses.Count == 0)
         {
-            bool isBindable = service.Address == "localhost" || IPAddress.TryParse(service.Address, out _);
+            bool isBindable = service.Address == "localhost" || GoIp.TryParseHost(service.Address, out _);
             Add(settings.BindAddress ?? (isBindable ? service.Address : string.Empty), service.Port);
         }
 
@@ -59,7 +60,7 @@ internal static class GatewayAddresses
 
         bool Is(IPEndPoint bound, FeedAddress address) =>
             bound.Port == (address.Port > 0 ? address.Port : service.Port)
-            && (IPAddress.TryParse(address.Address, out IPAddress? ip) ? ip.Equals(bound.Address) : address.Address.Length == 0);
+            && (GoIp.TryParseHost(address.Address, out IPAddress? ip) ? ip.Equals(bound.Address) : address.Address.Length == 0);
     }
 
     /// <summary>The kernel refuses a second listener on a port that is bound for all addresses. IPv6's wildcard includes IPv4.</summary>

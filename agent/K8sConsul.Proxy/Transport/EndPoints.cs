@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 
 namespace K8sConsul.Proxy.Transport;
 
@@ -28,13 +29,13 @@ public static class EndPoints
         {
             "" => Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any,
             "localhost" => IPAddress.Loopback,
-            _ => IPAddress.TryParse(host, out IPAddress? ip) ? ip : throw new FormatException($"\"{host}\" is not an IP address"),
+            _ => GoIp.TryParseHost(host, out IPAddress? ip) ? ip : throw new FormatException($"\"{host}\" is not an IP address"),
         },
         Checked(port));
 
     internal static EndPoint Dial(string host, int port) =>
         host.Length == 0 ? new IPEndPoint(IPAddress.Loopback, Checked(port))
-        : IPAddress.TryParse(host, out IPAddress? ip) ? new IPEndPoint(ip, Checked(port))
+        : GoIp.TryParseHost(host, out IPAddress? ip) ? new IPEndPoint(ip, Checked(port))
         : new DnsEndPoint(host, Checked(port));
 
     internal static IPEndPoint Unmap(IPEndPoint address) =>

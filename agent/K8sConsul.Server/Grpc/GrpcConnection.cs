@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using Grpc.Net.Client;
+using K8sConsul.Go;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Posix;
 using K8sConsul.Timing;
@@ -88,7 +89,8 @@ public sealed record GrpcConnection
             handler = new TimeoutHeader(timeout, handler);
         }
 
-        return GrpcChannel.ForAddress(new UriBuilder(Tls is null ? "http" : "https", host, port).Uri, new GrpcChannelOptions
+        var address = new UriBuilder(Tls is null ? "http" : "https", GoIp.WithoutLeadingZeros(host), port);
+        return GrpcChannel.ForAddress(address.Uri, new GrpcChannelOptions
         {
             HttpHandler = new NonGrpcAnswers(handler),
             DisposeHttpClient = true,

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using System.Net;
 using K8sConsul.Entities;
+using K8sConsul.Go;
 using K8sConsul.Operator.Execution;
 using K8sConsul.Operator.Objects;
 using K8sConsul.Operator.Planning;
@@ -85,7 +85,7 @@ internal static class TlsCredentials
 
     private static void ValidateNames(TlsSpec tls)
     {
-        if (tls.ExtraIpAddresses?.FirstOrDefault(text => !IPAddress.TryParse(text, out _) || text.Contains('%')) is { } address)
+        if (tls.ExtraIpAddresses?.FirstOrDefault(text => !GoIp.TryParseHost(text, out _) || text.Contains('%')) is { } address)
         {
             throw ReconcileException.InvalidSpec($"tls.extraIpAddresses: \"{address}\" is not an IP address");
         }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using K8sConsul.Go;
 using k8s.Models;
 using K8sConsul.Contracts.Certificates;
 using K8sConsul.Controllers.Api;
@@ -129,7 +130,7 @@ public static class ClusterCertificates
         return new CertificateWish(
             role,
             [role, "localhost", .. names],
-            [IPAddress.Loopback, .. (spec.Tls.ExtraIpAddresses ?? []).Select(IPAddress.Parse)],
+            [IPAddress.Loopback, .. (spec.Tls.ExtraIpAddresses ?? []).Select(GoIp.ParseHost)],
             [s_serverAuthentication, s_clientAuthentication],
             days);
     }

@@ -140,4 +140,8 @@ public sealed class DnsRulesTests
     [InlineData("", false)]
     public void Addresses_are_what_Go_takes_for_them(string text, bool isAddress)
         => Assert.Equal(isAddress, AnswerBuilder.ParseAddress(text) is not null);
+
+    [Fact]
+    public void An_address_with_leading_zeros_is_decimal() =>
+        Assert.Equal("192.168.1.10", AnswerBuilder.ParseAddress("192.168.001.010")?.ToString());
 }

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
 using K8sConsul.Posix;
 using K8sConsul.State.Records;
 
@@ -55,7 +56,7 @@ public sealed class ProbeTls(Func<SslClientAuthenticationOptions?> agent)
     internal SslClientAuthenticationOptions For(string serverName, bool skipVerify, string host)
     {
         SslClientAuthenticationOptions options = agent() ?? TrustedAuthorities.SystemRoots.ClientOptions();
-        options.TargetHost = serverName.Length > 0 ? serverName : options.TargetHost ?? host;
+        options.TargetHost = serverName.Length > 0 ? serverName : options.TargetHost ?? GoIp.WithoutLeadingZeros(host);
 
         // With enable_agent_tls_for_checks, tls_cipher_suites takes precedence.
         options.CipherSuitesPolicy ??= _suites;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 using K8sConsul.State.Records;
 using K8sConsul.Grpc.Net;
 using K8sConsul.Timing;
@@ -43,5 +44,5 @@ public sealed class TcpProbe(ProbeTls tls, TimeProvider time, HostResolver? guar
 
     /// <summary>Go names the address it was dialling; for a name that has none yet, the name.</summary>
     internal static string Shown(string host, int port) =>
-        IPAddress.TryParse(host, out IPAddress? address) ? new IPEndPoint(address, port).ToString() : $"{host}:{port}";
+        GoIp.TryParseHost(host, out IPAddress? address) ? new IPEndPoint(address, port).ToString() : $"{host}:{port}";
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Addresses;
+using K8sConsul.Go;
 
 namespace K8sConsul.Agent.Configuration;
 
@@ -24,22 +25,12 @@ internal static class IpText
             return true;
         }
 
-        string[] octets = text.Split('.');
-        byte[] bytes = new byte[4];
-        if (octets.Length != bytes.Length)
+        if (GoIp.ParseIPv4(text) is not { } four)
         {
             return false;
         }
 
-        for (int i = 0; i < bytes.Length; i++)
-        {
-            if (!byte.TryParse(octets[i], NumberStyles.None, CultureInfo.InvariantCulture, out bytes[i]))
-            {
-                return false;
-            }
-        }
-
-        address = new IPAddress(bytes);
+        address = four;
         return true;
     }
 

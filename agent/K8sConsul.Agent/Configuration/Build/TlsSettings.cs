@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Security;
 using K8sConsul.Agent.Configuration.Schema;
 using K8sConsul.Go;
@@ -68,7 +67,7 @@ internal sealed class TlsSettings(Settings settings, ErrorList mistakes)
         Tls = section.Flag("tls") ?? false,
         FollowsCa = section.Flag("follow_ca") ?? false,
         DnsNames = section.Texts("dns_san"),
-        IpAddresses = [.. section.Texts("ip_san").Where(static text => IpText.TryParse(text, out _)).Select(IPAddress.Parse)],
+        IpAddresses = [.. section.Texts("ip_san").Where(static text => IpText.TryParse(text, out _)).Select(GoIp.ParseHost)],
     };
 
     /// <summary>As in Consul, the flat <c>verify_incoming</c> does not apply. The endpoint makes no outgoing connections.</summary>

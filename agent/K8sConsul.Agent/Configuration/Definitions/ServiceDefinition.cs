@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 using K8sConsul.State.Records;
 
 namespace K8sConsul.Agent.Configuration.Definitions;
@@ -48,7 +49,7 @@ public sealed record ServiceDefinition(ServiceRecord Record)
     public ServiceRecord ToRecord(string node)
     {
         ServiceRecord record = Record.WithDefaultPort() with { Node = node, Id = Id, Meta = Record.Meta is { Count: > 0 } ? Record.Meta : null };
-        if (!IPAddress.TryParse(record.Address, out IPAddress? address))
+        if (!GoIp.TryParseHost(record.Address, out IPAddress? address))
         {
             return record;
         }

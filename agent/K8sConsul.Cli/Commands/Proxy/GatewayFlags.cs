@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using K8sConsul.Addresses;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Proxy.Transport;
 
@@ -85,7 +86,7 @@ internal sealed class GatewayFlags(FlagSet flags, INetworkInterfaces interfaces)
     }
 
     private static bool IsWildcard(string host) =>
-        IPAddress.TryParse(host, out IPAddress? ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any));
+        GoIp.TryParseHost(host, out IPAddress? ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any));
 
     private static Dictionary<string, JsonElement> JsonMembers(JsonObject config)
     {
@@ -128,7 +129,7 @@ internal sealed class GatewayFlags(FlagSet flags, INetworkInterfaces interfaces)
             return new JsonObject { [ConfigKeys.NoDefaultBind] = true, [ConfigKeys.BindAddresses] = BindAddresses() };
         }
 
-        if (IPAddress.TryParse(lan.Address, out _) && !IsLocal(lan.Address))
+        if (GoIp.TryParseHost(lan.Address, out _) && !IsLocal(lan.Address))
         {
             throw new FormatException($"{lan.Address} is not an address of this host: change -address, or add -bind-address");
         }
@@ -156,7 +157,7 @@ internal sealed class GatewayFlags(FlagSet flags, INetworkInterfaces interfaces)
             }
 
             ServiceAddress address = Parse(_bindAddresses.Name, text);
-            if (address.Address.Length > 0 && !IPAddress.TryParse(address.Address, out _))
+            if (address.Address.Length > 0 && !GoIp.TryParseHost(address.Address, out _))
             {
                 throw new FormatException($"-bind-address: \"{address.Address}\" is not an IP address");
             }
@@ -168,7 +169,7 @@ internal sealed class GatewayFlags(FlagSet flags, INetworkInterfaces interfaces)
     }
 
     private bool IsLocal(string host) =>
-        IPAddress.TryParse(host, out IPAddress? ip)
+        GoIp.TryParseHost(host, out IPAddress? ip)
         && (IPAddress.IsLoopback(ip) || interfaces.Addresses().Any(own => own.Address.Equals(ip)));
 
     /// <summary>The host, the port or both may be missing. The text may be a go-sockaddr template.</summary>
@@ -180,7 +181,7 @@ internal sealed class GatewayFlags(FlagSet flags, INetworkInterfaces interfaces)
         }
 
         // IPAddress.TryParse also takes an IPv6 address in brackets with a port.
-        bool isBareIp = IPAddress.TryParse(text, out _) && !text.Contains("]:", StringComparison.Ordinal);
+        bool isBareIp = GoIp.TryParseHost(text, out _) && !text.Contains("]:", StringComparison.Ordinal);
         bool hasPort = !isBareIp && text.Contains(':', StringComparison.Ordinal);
         (string host, int port) = hasPort ? EndPoints.Split(text) : (text.Trim('[', ']'), defaultPort);
         return host.Length == 0 || Uri.CheckHostName(host) != UriHostNameType.Unknown

@@ -5,6 +5,7 @@ using System.Text;
 using K8sConsul.Cli.GoFlags;
 using K8sConsul.Contracts.Certificates;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Go;
 
 namespace K8sConsul.Cli.Commands.Tls;
 
@@ -127,14 +128,15 @@ internal sealed class TlsCertCreateCommand : TlsCommand
             return "-node requires -server";
         }
 
-        return Given(_addresses).FirstOrDefault(static text => !IPAddress.TryParse(text, out _)) is { } address ? $"-additional-ipaddress: \"{address}\" is no IP address"
+        return Given(_addresses).FirstOrDefault(static text => !GoIp.TryParseHost(text, out _)) is { } address
+            ? $"-additional-ipaddress: \"{address}\" is no IP address"
             : Names().FirstOrDefault(static name => !Ascii.IsValid(name)) is { } name ? $"x509: \"{name}\" cannot be encoded as an IA5String"
             : null;
     }
 
     private CertificateWish Wish()
     {
-        IEnumerable<IPAddress> addresses = Given(_addresses).Select(IPAddress.Parse);
+        IEnumerable<IPAddress> addresses = Given(_addresses).Select(GoIp.ParseHost);
         return new CertificateWish(
             OwnName,
             [.. Names()],

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 using k8s.Models;
 using K8sConsul.Contracts.Model;
 using K8sConsul.Registrator.Pods;
@@ -53,7 +54,7 @@ internal sealed record ServiceObjects(V1Service Service, IReadOnlyList<V1Endpoin
         foreach (ServiceEntry instance in instances)
         {
             string text = instance.Service.Address.Length > 0 ? instance.Service.Address : instance.Node.Address;
-            if (IPAddress.TryParse(text, out IPAddress? address) && IsRoutable(address) && instance.Service.Port is >= 0 and <= 65535)
+            if (GoIp.TryParseHost(text, out IPAddress? address) && IsRoutable(address) && instance.Service.Port is >= 0 and <= 65535)
             {
                 // As in Consul's DNS, an instance with a warning still gets requests.
                 bool isReady = !instance.Checks.Exists(check => check.Status == HealthCheck.Critical);

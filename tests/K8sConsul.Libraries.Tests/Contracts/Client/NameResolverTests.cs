@@ -16,6 +16,15 @@ public sealed class NameResolverTests : IDisposable
     public void Dispose() => _responding.Set();
 
     [Fact]
+    public async Task An_address_with_leading_zeros_is_decimal_and_not_looked_up()
+    {
+        var resolver = new NameResolver(LookUp, threadsMax: 1);
+
+        Assert.Equal([IPAddress.Parse("192.0.2.10")], await resolver.ResolveAsync("192.000.002.010", default));
+        Assert.Empty(_lookups);
+    }
+
+    [Fact]
     public async Task Hundreds_of_silent_names_block_neither_the_pool_nor_another_name()
     {
         var resolver = new NameResolver(LookUp, threadsMax: 1024);

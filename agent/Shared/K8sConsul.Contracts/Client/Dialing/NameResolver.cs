@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Go;
 
 namespace K8sConsul.Contracts.Client;
 
@@ -41,7 +42,7 @@ public sealed class NameResolver
     /// <exception cref="SocketException">The name has no address, or the lookup has failed.</exception>
     public async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken)
     {
-        if (IPAddress.TryParse(host, out IPAddress? literal))
+        if (GoIp.TryParseHost(host, out IPAddress? literal))
         {
             return [literal];
         }
