@@ -79,10 +79,10 @@ internal sealed class SizeSite : IAsyncDisposable
     }
 
     /// <summary>What the server has sent on the open connections to its RPC port.</summary>
-    /// <remarks>Agents find that port by gossip, so it can have no relay.</remarks>
+    /// <remarks>Agents find that port by gossip, so it can have no relay. The count of acknowledged bytes lags by up to 40 ms.</remarks>
     public long CountServerBytes()
     {
-        const string Field = "bytes_acked:";
+        const string Field = "bytes_sent:";
         string[] arguments = ["-tinH", "src", Server.RpcAddress];
         var start = new ProcessStartInfo("ss", arguments) { RedirectStandardOutput = true, UseShellExecute = false };
         using Process ss = Process.Start(start)!;
