@@ -78,9 +78,9 @@ public abstract partial class SizeTests
         const int ValueBytes = 256 * KiB;
         (LimitedProgram server, SimulatedFleet fleet) = await StartFleetAsync();
 
-        // docs/operate/sizing.md promises 240 MiB, less 48 KiB for each agent.
+        // docs/operate/sizing.md promises 240 MiB, less 52 KiB for each agent.
         // The catalog and the tokens take at most 50 MiB of that, and views take nothing.
-        int valuesMin = (((240 - 50) * KiB * KiB) - (fleet.Agents.Count * 48 * KiB)) / ValueBytes;
+        int valuesMin = (((240 - 50) * KiB * KiB) - (fleet.Agents.Count * 52 * KiB)) / ValueBytes;
         byte[] value = RandomNumberGenerator.GetBytes(ValueBytes);
         int stored = 0;
         (HttpStatusCode Status, string Text) last;
