@@ -116,6 +116,25 @@ public sealed class FeedMemoryTests
     }
 
     [Fact]
+    public void A_heap_full_of_garbage_admits_a_few_subscriptions_in_each_collection()
+    {
+        SubscriptionMemory memory = _budget.Subscriptions;
+        long quarter = _budget.Shares.UnconfirmedSubscriptionBytesMax / 4;
+        _heap.Collection = new TaskCompletionSource().Task;
+        memory.Count(_budget.Shares.SubscriptionBytesMax(_budget.Shares.DataBytesMax));
+
+        for (int round = 0; round < 2; round++)
+        {
+            _heap.Set(liveBytes: memory.UsedBytes, garbageBytes: _budget.Shares.RestoreBytesMax);
+            Assert.False(memory.HasRoomFor(5 * quarter));
+            Assert.Equal([true, true, true, true, false], Enumerable.Range(0, 5).Select(_ => memory.HasRoomFor(quarter)).ToArray());
+
+            _heap.Set(liveBytes: memory.UsedBytes);
+            Assert.Equal(0, memory.FindExcessBytes());
+        }
+    }
+
+    [Fact]
     public void Feeds_give_way_before_a_restore_begins()
     {
         View<HealthRecord>[] views = OpenAll(count: 4);

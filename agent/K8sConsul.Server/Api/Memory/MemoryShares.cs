@@ -77,6 +77,9 @@ public readonly record struct MemoryShares(long HeapBytes)
     /// <summary>The part of the reserve for the responses that subscription streams are writing. Beyond it, they are small.</summary>
     public long SubscriptionSendBytesMax => HeapBytes / 64;
 
+    /// <summary>What new subscriptions may add to a heap that seems full, until a collection has shown how much is garbage.</summary>
+    public long UnconfirmedSubscriptionBytesMax => HeapBytes / 64;
+
     /// <summary>The part of a client agent's data for the records of its views. Their rendered responses get a quarter as much.</summary>
     public long ViewBytesMax => DataBytesMax / 3;
 

@@ -10,6 +10,9 @@ public sealed class SubscriptionMemory
     private readonly DataGauge _data;
     private long _heldBytes;
     private long _sendingBytes;
+
+    /// <summary>What <see cref="TryAdmitUnconfirmed"/> has admitted since the heap was last seen to have room.</summary>
+    private long _unconfirmedBytes;
     private int _restores;
 
     internal SubscriptionMemory(IHeap heap, DataGauge data)
@@ -48,7 +51,7 @@ public sealed class SubscriptionMemory
     {
         long held = HeldBytes + bytes;
         long needed = bytes <= MemoryBudget.SmallBytesMax ? held : held / 3 * 4;
-        long measured = _data.Refresh();
+        long measured = Measure();
         if (needed <= HeldBytesMax(measured))
         {
             return true;
@@ -62,13 +65,13 @@ public sealed class SubscriptionMemory
 
         // Garbage looks like data. So the last full collection decides, for as long as the heap has room even if there is no garbage.
         _data.Confirm();
-        return needed <= HeldBytesMax(_data.ConfirmedBytes) && measured + held <= Shares.RestoreBytesMax;
+        return needed <= HeldBytesMax(_data.ConfirmedBytes) && (measured + held <= Shares.RestoreBytesMax || TryAdmitUnconfirmed(bytes));
     }
 
     /// <summary>How much must be given back. Garbage looks like data, so growth counts once a full collection has confirmed it.</summary>
     public long FindExcessBytes()
     {
-        long? dataBytes = _data.Refresh();
+        long? dataBytes = Measure();
         if (!IsRestoring && HeldBytes > HeldBytesMax(dataBytes.Value))
         {
             dataBytes = _data.Confirm();
@@ -90,6 +93,30 @@ public sealed class SubscriptionMemory
     }
 
     public void EndRestore() => Interlocked.Decrement(ref _restores);
+
+    /// <returns>The size of the data, with its garbage.</returns>
+    private long Measure()
+    {
+        long measured = _data.Refresh();
+        if (measured + HeldBytes <= Shares.DataBytesMax)
+        {
+            Volatile.Write(ref _unconfirmedBytes, 0);
+        }
+
+        return measured;
+    }
+
+    /// <summary>On a busy machine, garbage can fill the heap before a collection has ended. A little is admitted meanwhile.</summary>
+    private bool TryAdmitUnconfirmed(long bytes)
+    {
+        if (Interlocked.Add(ref _unconfirmedBytes, bytes) <= Shares.UnconfirmedSubscriptionBytesMax)
+        {
+            return true;
+        }
+
+        Interlocked.Add(ref _unconfirmedBytes, -bytes);
+        return false;
+    }
 
     private long HeldBytesMax(long dataBytes) => Shares.SubscriptionBytesMax(IsRestoring ? Shares.DataBytesMax : dataBytes);
 }

@@ -48,11 +48,12 @@ public sealed class MemorySharesTests
             "Data", "EssentialData", "EnlargedData", "Replacement", "Allocated", "Restore", "RestoredChecks", "KeyHistory", "Entry",
             "Decoding",
         ];
+        string[] ofSubscriptions = ["UnconfirmedSubscription"];
         IEnumerable<string> shares = typeof(MemoryShares).GetMembers(BindingFlags.Public | BindingFlags.Instance)
             .Select(member => member.Name)
             .Where(name => name.EndsWith("BytesMax", StringComparison.Ordinal) && !name.StartsWith("get_", StringComparison.Ordinal));
 
-        Assert.Equal(summed.Concat(ofData).Select(name => name + "BytesMax").Order(), shares.Order());
+        Assert.Equal(summed.Concat(ofData).Concat(ofSubscriptions).Select(name => name + "BytesMax").Order(), shares.Order());
     }
 
     /// <summary>The requests in the queue of a share hold up to half as much as the share.</summary>
