@@ -2,11 +2,11 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
-using K8sConsul.Go;
 using k8s.Models;
 using K8sConsul.Contracts.Certificates;
 using K8sConsul.Controllers.Api;
 using K8sConsul.Entities;
+using K8sConsul.Go;
 using K8sConsul.Operator.Planning;
 
 namespace K8sConsul.Operator.Objects;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using K8sConsul.Go;
 using k8s.Models;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Go;
 using K8sConsul.Registrator.Pods;
 
 namespace K8sConsul.Registrator.Sync.ToKubernetes;
