@@ -25,6 +25,12 @@ internal sealed class SimulatedNode(string name, bool isVirtual = false)
     /// <remarks>A failure there says nothing about a template.</remarks>
     public bool IsSuspect { get; set; }
 
+    /// <summary>The operator has reconciled since the node became unreachable.</summary>
+    public bool IsSeenUnreachable { get; set; }
+
+    /// <summary>The operator was killed during the node's last outage, and never saw it as unreachable.</summary>
+    public bool HadUnseenOutage { get; set; }
+
     /// <summary>For agents with a host path.</summary>
     public DataDirectory HostPath { get; } = new();
 

@@ -53,6 +53,7 @@ internal sealed class SimulatedOperator(World world) : ILogger<ClusterController
         try
         {
             await _controller.ReconcileAsync(world.Cluster, life.Token);
+            world.Nodes.ForEach(static node => node.IsSeenUnreachable |= node.IsUnreachable && node.SilentSince is not null);
         }
         catch (Exception failure) when (failure is ReportedFailureException || life.IsCancellationRequested)
         {
@@ -63,6 +64,7 @@ internal sealed class SimulatedOperator(World world) : ILogger<ClusterController
         if (life.IsCancellationRequested)
         {
             world.Log("the operator is killed");
+            world.OperatorKilledAt = world.Now;
             await StopAsync();
             _writesLeft = null;
             _startsAt = world.Now + TimeSpan.FromSeconds(world.Random.Next(30));

@@ -137,10 +137,11 @@ internal sealed class SimulatedUser(World world)
         {
             world.Annotate("recover-quorum", world.Cluster.Uid());
         }
-        else if (Says(ServerRollout.RetryAnnotation) && world.HadMistake)
+        else if (Says(ServerRollout.RetryAnnotation) && (world.HadMistake || BlamesUnseenOutage()))
         {
-            // Without a mistake, a good change is never given up.
+            // Otherwise, a good change is never given up.
             world.Annotate("retry-rollout", "now");
+            world.Nodes.ForEach(static node => node.HadUnseenOutage = false);
         }
         else if (Says("apply it again"))
         {
@@ -153,6 +154,9 @@ internal sealed class SimulatedUser(World world)
 
     private static bool KeepsCrashing(SimulatedPod pod) =>
         pod.LastEnd is not null && (pod.LateFailure == "always" || pod.Container.Image == BadTemplates.LeakingImage);
+
+    /// <summary>Once its node is back, nothing tells a canary that has stopped with it from one that the change has cut off.</summary>
+    private bool BlamesUnseenOutage() => world.Nodes.Exists(node => node.HadUnseenOutage && Says($"on {node.Name} has failed in gossip"));
 
     private bool Says(string advice) => _message.Contains(advice, StringComparison.Ordinal);
 

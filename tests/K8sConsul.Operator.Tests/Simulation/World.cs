@@ -93,6 +93,8 @@ internal sealed class World : IAsyncDisposable
     /// <summary>The user has destroyed something on which the canaries rely, such as a workload or a Secret.</summary>
     public bool HadMistake { get; set; }
 
+    public DateTime? OperatorKilledAt { get; set; }
+
     /// <summary>The user has deleted the CA's key.</summary>
     public bool HasLostAuthority { get; set; }
 
@@ -214,6 +216,8 @@ internal sealed class World : IAsyncDisposable
     public void Heal(SimulatedNode node)
     {
         Log($"NODE: {node.Name} is well again");
+        node.HadUnseenOutage = node.SilentSince <= OperatorKilledAt && !node.IsSeenUnreachable;
+        node.IsSeenUnreachable = false;
         node.SilentSince = null;
         node.IsFull = false;
         node.IsSuspect = AgentOf(node) is not { Works: true };
