@@ -9,6 +9,7 @@ public sealed class ModelServerTests : GeneratedRulesTest
     [SearchedData("express", false, 4, Count = 1)]
     [SearchedData("gunicorn", false, 5, Count = 1)]
     [InlineData("express", true, 83927703)]
+    [InlineData("express", true, 726765841)]
     public async Task A_guarded_handler_of_a_model_is_reached_only_as_its_authors_know(string server, bool atGateway, int seed) =>
         await RunAsync(await StartServerAsync(Site.ModelOf(server)), atGateway, seed, sets: 16, replay: $"The seed is {seed}.");
 

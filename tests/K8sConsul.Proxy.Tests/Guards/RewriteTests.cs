@@ -50,6 +50,44 @@ public sealed class RewriteTests : GatewayTest
         Assert.StartsWith("403", await GetAsync("/api/admin/help"));
     }
 
+    [Theory]
+    [InlineData("/Admin/login", "", "200")]
+    [InlineData("/Admin/reports", "", "403")]
+    [InlineData("/Admin/help", "", "403")]
+    [InlineData("//admin/help", "", "403")]
+    [InlineData("/admin;x/help", "", "403")]
+    [InlineData("/admin%2Fhelp", "", "403")]
+    [InlineData("//admin/login", "", "200")]
+    [InlineData("/Admin/uploads", "", "403")]
+    [InlineData("/x/admin/help", "SCRIPT_NAME: /x\r\n", "403")]
+    [InlineData("/admin/reports", "", "200")]
+    [InlineData("/admin/help", "", "200")]
+    public async Task Only_a_rule_that_forwards_the_same_path_is_an_exception_for_a_spelling(string path, string headers, string status)
+    {
+        await AddBackendAsync("a");
+        await AddBackendAsync("b");
+        GatewayRule limited = Open("/admin/uploads", backend: "b") with { Limits = new() { MaxRequestBytes = 9 } };
+        GatewayRule[] narrower = [Open("/admin/login"), Open("/admin/reports", backend: "b"), Rewriting("/admin/help", "/static"), limited];
+        Serve([.. narrower, Guard("/admin"), Open("/")]);
+
+        Assert.StartsWith(status, await GetAsync(path, headers: headers));
+    }
+
+    [Theory]
+    [InlineData("a", "200")]
+    [InlineData("b", "403")]
+    public async Task A_rule_of_another_service_is_no_exception_for_a_method_that_a_header_names(string serviceOfException, string status)
+    {
+        await AddBackendAsync("a");
+        await AddBackendAsync("b");
+        GatewayRule Deleting(string prefix, string backend) => Rule(backend, $"'Match':{{'PathPrefix':'{prefix}','Methods':['DELETE']}}");
+        GatewayRule guard = Deleting("/items", "a") with { AllowedAddresses = ["192.0.2.1"] };
+        Serve(Deleting("/items/cache", serviceOfException), guard, Open("/items"));
+
+        Assert.StartsWith(status, await CallAsync(Port, "POST /items/cache", "X-HTTP-Method-Override: DELETE\r\nContent-Length: 0\r\n"));
+        Assert.StartsWith("200", await GetAsync("/items/cache"));
+    }
+
     [Fact]
     public async Task A_mount_cannot_lead_out_of_an_open_rule()
     {
@@ -83,8 +121,10 @@ public sealed class RewriteTests : GatewayTest
         Assert.StartsWith("403", await GetAsync("/api/admin/report"));
     }
 
-    [Fact]
-    public async Task A_mirror_gets_no_copy_that_a_guard_of_its_service_covers()
+    [Theory]
+    [InlineData("/api/admin", "/admin")]
+    [InlineData("/Admin/help", "/Admin/help")]
+    public async Task A_mirror_gets_no_copy_that_a_guard_of_its_service_covers(string path, string forwarded)
     {
         var copied = new TaskCompletionSource<string>();
         await AddBackendAsync("a");
@@ -93,11 +133,28 @@ public sealed class RewriteTests : GatewayTest
             copied.TrySetResult(context.Request.Path);
             return Task.CompletedTask;
         });
-        Serve(Guard("/admin", "b"), Rewriting("/api", "/") with { Mirrors = [new() { Backend = "b", Numerator = 1, Denominator = 1 }] });
+        GatewayRule Mirrored(GatewayRule rule) => rule with { Mirrors = [new() { Backend = "b", Numerator = 1, Denominator = 1 }] };
+        Serve(Open("/admin/help"), Guard("/admin", "b"), Mirrored(Rewriting("/api", "/")), Mirrored(Open("/")));
 
-        Assert.Equal("200 a GET /admin", await GetAsync("/api/admin"));
+        Assert.Equal($"200 a GET {forwarded}", await GetAsync(path));
         Assert.Equal("200 a GET /hello", await GetAsync("/api/hello"));
         Assert.Equal("/hello", await copied.Task.InTimeAsync());
+    }
+
+    [Fact]
+    public async Task A_mirror_gets_the_copies_of_its_rule_in_every_spelling()
+    {
+        var copied = new TaskCompletionSource<string>();
+        await AddBackendAsync("a");
+        await AddBackendAsync("b", context =>
+        {
+            copied.TrySetResult(context.Request.Path);
+            return Task.CompletedTask;
+        });
+        Serve(Open("/public") with { Mirrors = [new() { Backend = "b", Numerator = 1, Denominator = 1 }] }, Guard("/", "b"));
+
+        Assert.StartsWith("200", await GetAsync("/public/logo;v=1"));
+        Assert.Equal("/public/logo;v=1", await copied.Task.InTimeAsync());
     }
 
     [Fact]

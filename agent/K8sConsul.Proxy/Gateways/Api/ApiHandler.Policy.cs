@@ -214,7 +214,7 @@ internal sealed partial class ApiHandler
         return drawn.Length == 0 ? null : new RequestCopies(exchange, drawn, Service, (copy, target) => SendCopyAsync(copy, rule, target));
     }
 
-    /// <summary>Whether the rule's rewrite would lead a copy past a guard of the mirror's service. The copy is then left out.</summary>
+    /// <summary>Whether a rewrite or a spelling would lead a copy past a guard of the mirror's service. It is then left out.</summary>
     private bool NeedsOtherGuard(Exchange exchange, ApiRule rule, ApiTarget mirror, ApiRule[] passed)
     {
         if (_rewriteGuards is null || rule.HasExactGuards)
@@ -223,8 +223,11 @@ internal sealed partial class ApiHandler
         }
 
         ReadOnlySpan<char> host = HostNames.Of(exchange.Request.Headers.Text("host"));
-        var found = new CoveringGuards(config.Listeners.Find(host)!, host, rule) { Rules = passed };
-        return !_rewriteGuards.TryAdd(ref found, exchange, mirror) || found.Rules.Length > passed.Length;
+        VirtualListener listener = config.Listeners.Find(host)!;
+        var found = new CoveringGuards(listener, host, rule) { Rules = passed };
+        bool isListed = found.TryAddSent(exchange.View, listener.ReadingsOf(exchange.View.Path), [mirror])
+            && _rewriteGuards.TryAdd(ref found, exchange, mirror);
+        return !isListed || found.Rules.Length > passed.Length;
     }
 
     private async Task SendCopyAsync(Exchange copy, ApiRule rule, ApiTarget target)

@@ -98,7 +98,7 @@ internal sealed partial class ApiHandler
         }
 
         var found = new CoveringGuards(listener, host, rule);
-        bool isListed = found.TryAddSent(exchange.View, readings);
+        bool isListed = found.TryAddSent(exchange.View, readings, rule.Targets);
 
         // All targets count, so that the result does not depend on which one is drawn.
         for (int i = 0; isListed && i < rule.Targets.Length; i++)

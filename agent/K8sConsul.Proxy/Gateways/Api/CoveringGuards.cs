@@ -18,8 +18,9 @@ internal ref struct CoveringGuards(VirtualListener listener, ReadOnlySpan<char> 
 
     /// <summary>Adds the guards for the request as its client has sent it, such as that of <c>/admin</c> for <c>/Admin</c>.</summary>
     /// <param name="paths">Its <see cref="PathReadings"/>.</param>
+    /// <param name="targets">Those that may get the request.</param>
     /// <returns>False if its readings cannot be listed.</returns>
-    public bool TryAddSent(RequestView request, string[] paths)
+    public bool TryAddSent(RequestView request, string[] paths, scoped ReadOnlySpan<ApiTarget> targets)
     {
         if (!listener.CoversSpellings)
         {
@@ -31,7 +32,23 @@ internal ref struct CoveringGuards(VirtualListener listener, ReadOnlySpan<char> 
             return false;
         }
 
-        AddCandidates(request, paths, readings, matched, scope: null);
+        bool hasCandidates = AddCandidates(request, paths, readings, matched, scope: null);
+        if (!hasCandidates && paths.Length == 0)
+        {
+            return true;
+        }
+
+        // A narrower rule hides a guard from the service only if it forwards the same path to that service.
+        foreach (ApiTarget target in targets)
+        {
+            if (target is { Path: null, Error: null, Redirect: null })
+            {
+                var scope = RewriteScope.WithoutRewrite(target.Chains.Services, matched);
+                AddPaths(request, paths, scope);
+                AddCandidates(request, paths, readings, matched, scope);
+            }
+        }
+
         return true;
     }
 
@@ -42,29 +59,39 @@ internal ref struct CoveringGuards(VirtualListener listener, ReadOnlySpan<char> 
     {
         ApiRule? own = listener.Match(_host, request, assumed: null, scope);
         Add(own);
-        foreach (string path in paths)
-        {
-            Add(listener.Match(_host, new RequestReading(request, path: path), assumed: null, scope));
-        }
-
+        AddPaths(request, paths, scope);
         AddCandidates(request, paths, readings: [], own, scope);
     }
 
     private static bool Has(ApiRule[] rules, RulePolicy policy) => Array.Exists(rules, rule => rule.Policy == policy);
 
-    private void AddCandidates<TRequest>(TRequest request, string[] paths, RequestReading[] readings, ApiRule? own, RewriteScope? scope)
+    private void AddPaths<TRequest>(TRequest request, string[] paths, RewriteScope scope)
         where TRequest : IHttpRequestView
     {
+        foreach (string path in paths)
+        {
+            Add(listener.Match(_host, new RequestReading(request, path: path), assumed: null, scope));
+        }
+    }
+
+    /// <returns>Whether there were any.</returns>
+    private bool AddCandidates<TRequest>(TRequest request, string[] paths, RequestReading[] readings, ApiRule? own, RewriteScope? scope)
+        where TRequest : IHttpRequestView
+    {
+        bool hasCandidates = false;
         int position = 0;
         while (listener.Hosts.FindNext(_host, ref position) is { } rules)
         {
             List<GuardCandidate>? candidates = rules.Guards.Find(request, paths, readings, own?.Matcher);
+            hasCandidates |= candidates is not null;
             for (int i = 0; i < candidates?.Count; i++)
             {
                 ApiRule? assumed = candidates[i].Guard is { } guard ? rules.Rules[guard] : null;
                 Add(listener.Match(_host, candidates[i].ToRequest(), assumed, scope));
             }
         }
+
+        return hasCandidates;
     }
 
     private void Add(ApiRule? rule)

@@ -2,7 +2,7 @@ using K8sConsul.Mesh;
 
 namespace K8sConsul.Proxy.Gateways.Api;
 
-/// <summary>Decides which rules have a say about a request that another rule has rewritten.</summary>
+/// <summary>Decides which rules have a say about a request in the form in which a service gets it.</summary>
 /// <param name="Services">Those that may get the request.</param>
 /// <param name="Target">What the prefix of the request's own rule has become.</param>
 /// <param name="Mounted">The same without the mount that a filter has set; null if none has.</param>
@@ -10,6 +10,13 @@ internal sealed record RewriteScope(HashSet<string> Services, RewriteTarget Targ
 {
     /// <summary>If it is set, no other rule counts, and this one always does.</summary>
     public ApiRule? OnlyRule { get; init; }
+
+    /// <summary>Set if the request is not rewritten. It always counts, also for the copy that its mirror gets.</summary>
+    private ApiRule? OwnRule { get; init; }
+
+    /// <summary>For the readings of a request that is forwarded as it is. Its rule has no target that it means to open.</summary>
+    public static RewriteScope WithoutRewrite(HashSet<string> services, ApiRule ownRule) =>
+        new(services, new RewriteTarget("/"), Mounted: null) { OwnRule = ownRule };
 
     /// <summary>Whether a rule that matches a reading of the request counts. It must forward that path to the service unchanged.</summary>
     /// <remarks>An invalid rule may have lost its backends along with its guards, so it counts for every service.</remarks>
@@ -21,13 +28,18 @@ internal sealed record RewriteScope(HashSet<string> Services, RewriteTarget Targ
             return ReferenceEquals(rule, OnlyRule);
         }
 
+        if (ReferenceEquals(rule, OwnRule))
+        {
+            return true;
+        }
+
         if (rule.Policy is not { Restricts: true } policy)
         {
             return rule.KeepsPathTo(Services);
         }
 
         return (policy.IsInvalid || rule.KeepsPathTo(Services))
-            && !Target.Spares(rule.Matcher, reading)
+            && (OwnRule is not null || !Target.Spares(rule.Matcher, reading))
             && Mounted?.Spares(rule.Matcher, reading) != true;
     }
 
