@@ -54,8 +54,7 @@ internal sealed class Copies(FakeApiServer server) : IAsyncDisposable
         {
             foreach (Copy copy in _all)
             {
-                copy.Time.Advance(TimeSpan.FromSeconds(1));
-                await copy.RestAsync();
+                await copy.PassSecondAsync();
             }
         }
     }
@@ -99,6 +98,9 @@ internal sealed class Copy : ITokenProvider
 
     private readonly CancellationTokenSource _stop = new();
 
+    /// <summary>A pause arms its timer before it can be cancelled. The clock must not pass the request's timeout in between.</summary>
+    private readonly Lock _beginningPause = new();
+
     public Copy(FakeApiServer server, string name, Func<CancellationToken, Task> work)
     {
         Name = name;
@@ -120,6 +122,16 @@ internal sealed class Copy : ITokenProvider
     /// <summary>Ends when nothing more happens in this process before its clock moves.</summary>
     public async Task RestAsync() => await await Task.WhenAny(Running, Time.UntilArmedAsync(LeaseRule.Retry, Never));
 
+    public Task PassSecondAsync()
+    {
+        lock (_beginningPause)
+        {
+            Time.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        return RestAsync();
+    }
+
     public async Task<bool> StopAsync()
     {
         IsHung = false;
@@ -131,9 +143,17 @@ internal sealed class Copy : ITokenProvider
     {
         if (IsHung)
         {
-            await Task.Delay(Never, Time, cancellationToken);
+            await PauseAsync(cancellationToken);
         }
 
         return new AuthenticationHeaderValue("Bearer", Name);
+    }
+
+    private Task PauseAsync(CancellationToken cancellationToken)
+    {
+        lock (_beginningPause)
+        {
+            return Task.Delay(Never, Time, cancellationToken);
+        }
     }
 }
