@@ -38,11 +38,11 @@ public sealed class HeadRepairTests
         var repair = new HeadRepair();
         Assert.Null(repair.FindReplacement(head, out _));
 
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        repair.BeginHead();
-        repair.FindReplacement(head, out _);
-
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(0, Allocations.Of(() =>
+        {
+            repair.BeginHead();
+            repair.FindReplacement(head, out _);
+        }));
     }
 
     [Fact]

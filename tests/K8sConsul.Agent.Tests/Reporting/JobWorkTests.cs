@@ -164,11 +164,7 @@ public sealed class JobWorkTests
     [Fact]
     public void Work_allocates_nothing()
     {
-        Run();
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        Run();
-
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(0, Allocations.Of(Run));
 
         void Run()
         {

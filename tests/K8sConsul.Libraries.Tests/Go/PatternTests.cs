@@ -199,9 +199,7 @@ public sealed class PatternTests
         GoRegex regex = Compile(@"\A(?:/api/v[0-9]{1,2}/(\pL|_)+/.*)\z");
         string path = $"/api/v2/{new string('é', length)}/orders";
         Assert.True(regex.IsMatch(path));
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        bool isMatch = regex.IsMatch(path);
-        Assert.Equal((true, 0L), (isMatch, GC.GetAllocatedBytesForCurrentThread() - before));
+        Assert.Equal(0, Allocations.Of(() => regex.IsMatch(path)));
     }
 
     /// <summary>The sizes are those of the objects on a 64-bit runtime.</summary>

@@ -91,10 +91,7 @@ public sealed class CoveredSpellingTests
         DescribedRequest request = Request("HEAD /shop/Cart");
         Assert.True(rules.Decide(request).Allowed);
 
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        _ = rules.Decide(request);
-
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(0, Allocations.Of(() => rules.Decide(request)));
     }
 
     /// <param name="request">A path, after a method and a colon unless that is GET.</param>

@@ -234,10 +234,8 @@ public sealed class IntentionTests
         DescribedRequest request = Request("GET /ab a=12");
         Assert.Equal(1, set.For("web").Decide(request).PermissionIndex);
         Assert.Equal("/ab?c=%20", RequestTarget.Normalize("/ab?c=%20", options: null).Value);
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        _ = RequestTarget.Normalize("/ab?c=%20", options: null);
-        _ = set.For("web").Decide(request);
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(0, Allocations.Of(() => RequestTarget.Normalize("/ab?c=%20", options: null)));
+        Assert.Equal(0, Allocations.Of(() => set.For("web").Decide(request)));
     }
 
     private static Intention Pair(string source, string destination) =>

@@ -133,9 +133,8 @@ public sealed class CodecTests
         foreach (byte[] tail in new byte[][] { [0x80, 0x20], [1, 5, 0, 0x80, 0x80, 0x80, 0x08] })
         {
             byte[] bytes = [.. head, .. tail];
-            long before = GC.GetAllocatedBytesForCurrentThread();
             Assert.False(RaftMessageCodec.TryDecode(bytes, out _, out string? problem));
-            Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4000);
+            Assert.InRange(Allocations.Of(() => RaftMessageCodec.TryDecode(bytes, out _, out _)), 0, 4000);
             Assert.Contains("ends too early", problem, StringComparison.Ordinal);
         }
     }

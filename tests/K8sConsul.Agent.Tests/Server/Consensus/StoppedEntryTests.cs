@@ -49,10 +49,7 @@ public sealed class StoppedEntryTests
         byte[] text = new byte[StoppedEntry.TextBytesMax];
         Assert.Matches(@"kind=KvRetention bytes=\d+\. The cause may be any entry from index \d+ on", stopped.ToString());
 
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        stopped.Write(text);
-
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(0, Allocations.Of(() => stopped.Write(text)));
     }
 
     /// <returns>The index of a first write.</returns>

@@ -130,10 +130,8 @@ public sealed class MemoryBudgetTests
     [Fact]
     public void A_small_write_allocates_nothing()
     {
-        _budget.Data.TryGrow(100);
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        bool fits = _budget.Data.TryGrow(100);
-        Assert.Equal((true, 0), (fits, GC.GetAllocatedBytesForCurrentThread() - before));
+        Assert.Equal(0, Allocations.Of(() => _budget.Data.TryGrow(100)));
+        Assert.True(_budget.Data.TryGrow(100));
     }
 
     [Fact]
