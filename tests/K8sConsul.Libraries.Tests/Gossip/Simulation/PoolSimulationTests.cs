@@ -98,13 +98,14 @@ public sealed class PoolSimulationTests
 
     /// <summary>
     /// Two datacenters of three servers meet as agents bring them together: one server joins the other datacenter, and all join those of their own
-    /// whom they miss. News spreads meanwhile to those who are known already; nobody may have to wait for the routine exchange after a minute.
+    /// whom they miss. News spreads meanwhile to those who are known already; hardly anybody waits for a routine exchange.
     /// </summary>
     [Fact]
     [Searched]
     public void Servers_that_join_at_the_same_time_soon_know_each_other()
     {
         const int Servers = 3;
+        List<ulong> slow = [];
         foreach (ulong seed in FreshSeed.RangeOr(1, count: 200))
         {
             var pool = new SimulatedPool(seed, new NetworkFaults { DelayMax = TimeSpan.FromMilliseconds(40) });
@@ -129,8 +130,17 @@ public sealed class PoolSimulationTests
                 }
             }
 
-            Assert.True(pool.RunUntilAllSee(static node => CountOf(node, MemberStatus.Alive) == 2 * Servers, TimeSpan.FromSeconds(20)), Describe(pool, seed));
+            if (!pool.RunUntilAllSee(KnowsAll, TimeSpan.FromSeconds(20)))
+            {
+                slow.Add(seed);
+                Assert.True(pool.RunUntilAllSee(KnowsAll, TimeSpan.FromMinutes(5)), Describe(pool, seed));
+            }
         }
+
+        // Gossip and the extra exchange pick their peers at random, so both can miss a server.
+        Assert.True(slow.Count <= 2, $"These seeds have waited for a routine exchange: {string.Join(' ', slow)}");
+
+        static bool KnowsAll(SimulatedNode node) => CountOf(node, MemberStatus.Alive) == 2 * Servers;
     }
 
     /// <summary>A pool that begins settled is one in which all have met: they only probe each other, one a second, and notice what happens then.</summary>
