@@ -417,18 +417,14 @@ public sealed class DnsResponderTests
         await AskAsync(responder, query);
         Rounds();
 
-        // Now and then the runtime itself allocates, when it exchanges a method for its optimised form. The code would do so every time.
-        Assert.Equal(0, Math.Min(Rounds(), Math.Min(Rounds(), Rounds())));
+        Assert.Equal(0, Allocations.Of(Rounds, runsMax: 3));
 
-        long Rounds()
+        void Rounds()
         {
-            long before = GC.GetAllocatedBytesForCurrentThread();
             for (int i = 0; i < 200; i++)
             {
                 Assert.True(responder.TryRespond(query, DnsTransport.Udp, _scratch, _reply, out _) == RespondResult.Replied);
             }
-
-            return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
 

@@ -26,18 +26,14 @@ public sealed class LogHubTests
         ILogger log = hub.CreateLogger("agent");
         log.ShutdownComplete();
 
-        // Now and then the runtime itself allocates, when it exchanges a method for its optimised form. The code would do so every time.
-        Assert.Equal(0, Math.Min(Rounds(), Math.Min(Rounds(), Rounds())));
+        Assert.Equal(0, Allocations.Of(Rounds, runsMax: 3));
 
-        long Rounds()
+        void Rounds()
         {
-            long before = GC.GetAllocatedBytesForCurrentThread();
             for (int i = 0; i < 1_000; i++)
             {
                 log.ShutdownComplete();
             }
-
-            return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
 

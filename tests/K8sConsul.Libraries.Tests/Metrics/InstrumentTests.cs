@@ -58,12 +58,10 @@ public sealed class InstrumentTests
         CounterFamily<string> family = registry.Counters<string>("f", static key => [new MetricLabel("k", key)]);
         Observe(10);
 
-        // Now and then the runtime itself allocates, when it exchanges a method for its optimised form. The code would do so every time.
-        Assert.Equal(0, Math.Min(Observe(1000), Math.Min(Observe(1000), Observe(1000))));
+        Assert.Equal(0, Allocations.Of(() => Observe(1000), runsMax: 3));
 
-        long Observe(int times)
+        void Observe(int times)
         {
-            long before = GC.GetAllocatedBytesForCurrentThread();
             for (int i = 0; i < times; i++)
             {
                 counter.Increment();
@@ -71,8 +69,6 @@ public sealed class InstrumentTests
                 gauge.Set(i);
                 family.Increment("known");
             }
-
-            return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
 
