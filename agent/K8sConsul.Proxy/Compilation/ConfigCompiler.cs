@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using K8sConsul.Go;
 using K8sConsul.Mesh;
 using K8sConsul.Posix;
 using K8sConsul.Proxy.Configuration;
@@ -43,7 +42,7 @@ internal sealed partial class ConfigCompiler
         _mesh = feed.Entries.OfType<MeshEntry>().FirstOrDefault() ?? new();
         _settings = ReadSettings();
         _routes = new RouteCompiler(_feed, _warnings);
-        _bindHost = _settings.BindAddress ?? (IsBindable(feed.Service.Address) ? feed.Service.Address : string.Empty);
+        _bindHost = _settings.BindAddress ?? (EndPoints.IsBindable(feed.Service.Address) ? feed.Service.Address : string.Empty);
         _protocol = ConfigValues.ProtocolOf(_settings.Protocol);
     }
 
@@ -66,8 +65,6 @@ internal sealed partial class ConfigCompiler
     }
 
     public static bool HasListener(FeedUpstream upstream) => upstream.Upstream is not { LocalBindPort: 0, LocalBindSocketPath: "" };
-
-    private static bool IsBindable(string host) => host == "localhost" || GoIp.TryParseHost(host, out _);
 
     private static void RequireLinux(string setting)
     {

@@ -28,8 +28,7 @@ internal static class GatewayAddresses
 
         if (!gateway.NoDefaultBind || addresses.Count == 0)
         {
-            bool isBindable = service.Address == "localhost" || GoIp.TryParseHost(service.Address, out _);
-            Add(settings.BindAddress ?? (isBindable ? service.Address : string.Empty), service.Port);
+            Add(settings.BindAddress ?? (EndPoints.IsBindable(service.Address) ? service.Address : string.Empty), service.Port);
         }
 
         return [.. addresses.Distinct().Where(address => !addresses.Exists(other => Covers(other, address)))];

@@ -33,6 +33,9 @@ public static class EndPoints
         },
         Checked(port));
 
+    /// <summary>Whether the host names one address for <see cref="Bind(string, int)"/>.</summary>
+    internal static bool IsBindable(string host) => host == "localhost" || GoIp.TryParseHost(host, out _);
+
     internal static EndPoint Dial(string host, int port) =>
         host.Length == 0 ? new IPEndPoint(IPAddress.Loopback, Checked(port))
         : GoIp.TryParseHost(host, out IPAddress? ip) ? new IPEndPoint(ip, Checked(port))
