@@ -180,7 +180,7 @@ internal sealed class GatewayFlags(FlagSet flags, INetworkInterfaces interfaces)
             throw new FormatException($"-{flag}: {error}");
         }
 
-        // IPAddress.TryParse also takes an IPv6 address in brackets with a port.
+        // TryParseHost also takes an IPv6 address in brackets with a port.
         bool isBareIp = GoIp.TryParseHost(text, out _) && !text.Contains("]:", StringComparison.Ordinal);
         bool hasPort = !isBareIp && text.Contains(':', StringComparison.Ordinal);
         (string host, int port) = hasPort ? EndPoints.Split(text) : (text.Trim('[', ']'), defaultPort);

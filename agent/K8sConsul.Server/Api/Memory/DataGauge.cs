@@ -16,7 +16,7 @@ public sealed class DataGauge
     /// <summary>How often a write waits for holders to give way. Each round ends half of them.</summary>
     public const int FreeingRoundsMax = 10;
 
-    /// <summary>The heap that an agent keeps, as measured: 29 KiB for its connection, 5 for TLS, and 18 for its stream.</summary>
+    /// <summary>The heap that an agent keeps: about 29 KiB for its connection, 5 for TLS, and 18 for its stream.</summary>
     private const int ConnectionBytes = 52 * 1024;
 
     /// <summary>The least time between two full collections that writes ask for.</summary>
