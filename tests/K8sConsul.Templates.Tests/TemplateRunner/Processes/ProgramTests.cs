@@ -138,7 +138,7 @@ public sealed class ProgramTests : IDisposable
     public async Task Without_a_reload_signal_the_child_is_started_anew()
     {
         string pipe = Pipe("said");
-        ChildProcess child = Child(new ExecConfig { Command = [$"echo $$ > {pipe}; exec sleep 1000"], KillSignal = SignalNames.Terminate });
+        ChildProcess child = Child(new ExecConfig { Command = [Sleeper(pipe)], KillSignal = SignalNames.Terminate });
         child.Start();
         string first = await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
         await child.ReloadAsync(CancellationToken.None).WaitAsync(_timeout);
@@ -154,7 +154,7 @@ public sealed class ProgramTests : IDisposable
         string pipe = Pipe("said");
         ChildProcess child = Child(new ExecConfig
         {
-            Command = [$"echo up > {pipe}; exec sleep 1000"], ReloadSignal = SignalNames.None, KillSignal = SignalNames.Terminate, Splay = TimeSpan.FromHours(1),
+            Command = [Sleeper(pipe)], ReloadSignal = SignalNames.None, KillSignal = SignalNames.Terminate, Splay = TimeSpan.FromHours(1),
         });
         child.Start();
         await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
@@ -187,7 +187,7 @@ public sealed class ProgramTests : IDisposable
     public async Task A_restart_waits_a_random_part_of_the_splay_and_a_stop_does_not()
     {
         string pipe = Pipe("said");
-        ChildProcess child = Child(new ExecConfig { Command = [$"echo $$ > {pipe}; exec sleep 1000"], KillSignal = SignalNames.Terminate, Splay = TimeSpan.FromHours(1) });
+        ChildProcess child = Child(new ExecConfig { Command = [Sleeper(pipe)], KillSignal = SignalNames.Terminate, Splay = TimeSpan.FromHours(1) });
         child.Start();
         await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
         Task reload = child.ReloadAsync(CancellationToken.None);
@@ -203,7 +203,7 @@ public sealed class ProgramTests : IDisposable
     public async Task A_reload_signal_waits_for_the_splay_too()
     {
         string pipe = Pipe("said");
-        ChildProcess child = Child(new ExecConfig { Command = [$"echo up > {pipe}; exec sleep 1000"], ReloadSignal = SignalNames.Terminate, Splay = TimeSpan.FromHours(1) });
+        ChildProcess child = Child(new ExecConfig { Command = [Sleeper(pipe)], ReloadSignal = SignalNames.Terminate, Splay = TimeSpan.FromHours(1) });
         child.Start();
         await File.ReadAllTextAsync(pipe).WaitAsync(_timeout);
         Task reload = child.ReloadAsync(CancellationToken.None);
@@ -220,6 +220,9 @@ public sealed class ProgramTests : IDisposable
     {
         Assert.Equal("child: exec: \"no-such-program\": executable file not found in $PATH", Assert.Throws<ProgramFailedException>(() => Child(new ExecConfig { Command = ["no-such-program"] }).Start()).Message);
     }
+
+    /// <summary>Writes its ID after an exec. Until then the shell traps the kill signal, and an exec drops a pending trap.</summary>
+    private static string Sleeper(string pipe) => $"exec sh -c 'echo $$ > {pipe}; exec sleep 1000'";
 
     private CommandRunner Runner()
     {
