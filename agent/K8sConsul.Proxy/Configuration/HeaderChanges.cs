@@ -24,7 +24,7 @@ internal sealed class HeaderChanges
         _removed = [.. modifiers.Remove];
         _lines = [.. LinesOf(modifiers.Add, replaces: false), .. LinesOf(modifiers.Set, replaces: true)];
         UsesVariables = Array.Exists(_lines, static line => line.Template is not null);
-        ChangesReading = Names.Any(RequestReadings.DependOn);
+        ReadingHeaders = [.. from line in _lines where RequestReadings.DependOn(line.Name) select (line.Name, line.Text)];
         _removedSpellings = [.. _removed.Concat(modifiers.Set.Keys).Where(HeaderSpellings.HasOthers)];
 
         IEnumerable<Line> LinesOf(IReadOnlyDictionary<string, string> values, bool replaces) =>
@@ -33,8 +33,10 @@ internal sealed class HeaderChanges
 
     public bool UsesVariables { get; }
 
-    /// <inheritdoc cref="RequestReadings.DependOn"/>
-    public bool ChangesReading { get; }
+    /// <summary>The headers that it adds or sets, and that change which host, path or method a server reads.</summary>
+    public (string Name, string Text)[] ReadingHeaders { get; }
+
+    public bool ChangesReading => ReadingHeaders.Length > 0;
 
     /// <summary>Of the headers that it adds or sets.</summary>
     public IEnumerable<string> Names => _lines.Select(static line => line.Name);

@@ -88,6 +88,52 @@ public sealed class RewriteTests : GatewayTest
         Assert.StartsWith("200", await GetAsync("/items/cache"));
     }
 
+    [Theory]
+    [InlineData("'Hostname':'docs.test'", "/Admin/help", "")]
+    [InlineData("'Hostname':'docs.test'", "/api/admin/help", "")]
+    [InlineData("'RequestHeaders':{'Set':{'Host':'docs.test'}}", "/Admin/help", "")]
+    [InlineData("'RequestHeaders':{'Set':{'SCRIPT_NAME':'/admin'}}", "/x/admin/help", "SCRIPT_NAME: /x\r\n")]
+    [InlineData("'RequestHeaders':{'Set':{'SCRIPT_NAME':'/admin'}}", "/api/admin/help", "")]
+    [InlineData("'RequestHeaders':{'Add':{'X-HTTP-Method-Override':'GET'}}", "/Admin/help", "")]
+    public async Task A_rule_whose_filter_leads_to_another_page_hides_no_guard(string filter, string path, string headers)
+    {
+        await AddBackendAsync("a");
+        GatewayRule open = Filtering("/admin/help", filter);
+
+        foreach (GatewayRule narrower in new[] { open, open with { AllowedAddresses = ["127.0.0.0/8"] } })
+        {
+            Serve(narrower, Guard("/admin"), Rewriting("/api", "/"), Open("/"));
+            Assert.StartsWith("403", await GetAsync(path, headers: headers));
+            Assert.StartsWith("200", await GetAsync("/admin/help"));
+        }
+    }
+
+    [Theory]
+    [InlineData("'Hostname':'inner.test'")]
+    [InlineData("'RequestHeaders':{'Set':{'SCRIPT_NAME':'/app'}}")]
+    public async Task A_filter_that_all_rules_share_leaves_an_exception_open(string filter)
+    {
+        await AddBackendAsync("a");
+        GatewayRule guard = Filtering("/app/admin", filter) with { AllowedAddresses = ["192.0.2.1"] };
+        Serve(Filtering("/app/admin/help", filter), guard, Filtering("/app", filter));
+
+        Assert.StartsWith("200", await GetAsync("/app/Admin/help"));
+        Assert.StartsWith("403", await GetAsync("/app/Admin/users"));
+    }
+
+    [Theory]
+    [InlineData("/admin")]
+    [InlineData("/admin/v2")]
+    public async Task A_rule_of_another_service_hides_no_guard_that_rewrites(string target)
+    {
+        await AddBackendAsync("a");
+        await AddBackendAsync("b");
+        Serve(Open("/admin/help", backend: "b"), Rewriting("/admin", target) with { AllowedAddresses = ["192.0.2.1"] }, Open("/"));
+
+        Assert.StartsWith("403", await GetAsync("/Admin/help"));
+        Assert.Equal("200 b GET /admin/help", await GetAsync("/admin/help"));
+    }
+
     [Fact]
     public async Task A_mount_cannot_lead_out_of_an_open_rule()
     {
@@ -220,6 +266,9 @@ public sealed class RewriteTests : GatewayTest
 
     private static GatewayRule Guard(string prefix, string backend = "a") =>
         Open(prefix, backend) with { AllowedAddresses = ["192.0.2.1"] };
+
+    private static GatewayRule Filtering(string prefix, string filter) =>
+        Rule("a", $"'Match':{{'PathPrefix':'{prefix}'}},'Filters':{{{filter}}}");
 
     private static GatewayRule Rewriting(string prefix, string target) =>
         Open(prefix) with { Filters = new() { Path = new() { ReplacesPrefix = true, Value = target } } };

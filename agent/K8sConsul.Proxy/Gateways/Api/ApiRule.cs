@@ -47,20 +47,6 @@ internal sealed record ApiRule(string Route, HttpMatcher Matcher, ApiTarget[] Ta
     /// <summary>The path and query of a request that the rule has taken, as one of its targets changes them.</summary>
     public string TargetOf(MessageHead request, ApiTarget target) => target.Path?.Apply(request.Target, MatchedLength) ?? request.Target;
 
-    /// <summary>Whether it forwards requests to one of the services without a change of their paths.</summary>
-    public bool KeepsPathTo(HashSet<string> services)
-    {
-        foreach (ApiTarget target in Targets)
-        {
-            if (target.Path is null && target.Chains.LeadsTo(services))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
     public ApiTarget Choose(Random random)
     {
         long point = Targets.Length == 1 ? 0 : random.NextInt64(TotalWeight);

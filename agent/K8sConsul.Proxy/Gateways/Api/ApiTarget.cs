@@ -35,4 +35,39 @@ internal sealed record ApiTarget(int Weight)
 
     /// <summary>Whether its filters change the host, the path or the method that a service reads.</summary>
     public bool Rewrites => Path is not null || Hostname.Length > 0 || Array.Exists(RequestHeaders, static it => it.ChangesReading);
+
+    /// <summary>Whether it keeps the path, and rewrites nothing else that the other target does not rewrite in the same way.</summary>
+    public bool ForwardsLike(ApiTarget other)
+    {
+        if (Path is not null || (Hostname.Length > 0 && !Hostname.Equals(other.Hostname, StringComparison.OrdinalIgnoreCase)))
+        {
+            return false;
+        }
+
+        foreach (HeaderChanges changes in RequestHeaders)
+        {
+            foreach ((string Name, string Text) header in changes.ReadingHeaders)
+            {
+                if (!other.Sends(header))
+                {
+                    return false;
+                }
+            }
+        }
+
+        return true;
+    }
+
+    private bool Sends((string Name, string Text) header)
+    {
+        foreach (HeaderChanges changes in RequestHeaders)
+        {
+            if (changes.ReadingHeaders.Contains(header))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 }

@@ -38,12 +38,12 @@ internal ref struct CoveringGuards(VirtualListener listener, ReadOnlySpan<char> 
             return true;
         }
 
-        // A narrower rule hides a guard from the service only if it forwards the same path to that service.
+        // A narrower rule may have hidden a guard of a service that gets the request.
         foreach (ApiTarget target in targets)
         {
             if (target is { Path: null, Error: null, Redirect: null })
             {
-                var scope = RewriteScope.WithoutRewrite(target.Chains.Services, matched);
+                var scope = RewriteScope.WithoutRewrite(target, matched);
                 AddPaths(request, paths, scope);
                 AddCandidates(request, paths, readings, matched, scope);
             }
@@ -57,8 +57,7 @@ internal ref struct CoveringGuards(VirtualListener listener, ReadOnlySpan<char> 
     public void AddRewritten<TRequest>(TRequest request, string[] paths, RewriteScope scope)
         where TRequest : IHttpRequestView
     {
-        ApiRule? own = listener.Match(_host, request, assumed: null, scope);
-        Add(own);
+        ApiRule? own = AddMatches(request, assumed: null, scope);
         AddPaths(request, paths, scope);
         AddCandidates(request, paths, readings: [], own, scope);
     }
@@ -70,7 +69,7 @@ internal ref struct CoveringGuards(VirtualListener listener, ReadOnlySpan<char> 
     {
         foreach (string path in paths)
         {
-            Add(listener.Match(_host, new RequestReading(request, path: path), assumed: null, scope));
+            AddMatches(new RequestReading(request, path: path), assumed: null, scope);
         }
     }
 
@@ -87,16 +86,34 @@ internal ref struct CoveringGuards(VirtualListener listener, ReadOnlySpan<char> 
             for (int i = 0; i < candidates?.Count; i++)
             {
                 ApiRule? assumed = candidates[i].Guard is { } guard ? rules.Rules[guard] : null;
-                Add(listener.Match(_host, candidates[i].ToRequest(), assumed, scope));
+                AddMatches(candidates[i].ToRequest(), assumed, scope);
             }
         }
 
         return hasCandidates;
     }
 
-    private void Add(ApiRule? rule)
+    /// <summary>Adds the guards that match a reading, up to the first rule that hides those behind it.</summary>
+    /// <returns>That rule, if there is one.</returns>
+    private ApiRule? AddMatches<TRequest>(TRequest reading, ApiRule? assumed, RewriteScope? scope)
+        where TRequest : IHttpRequestView
     {
-        if (rule?.Policy is { Restricts: true } policy && policy != matched.Policy && !Has(Rules, policy))
+        while (listener.Match(_host, reading, assumed, scope) is { } rule)
+        {
+            Add(rule);
+            scope = scope?.Behind(rule);
+            if (scope is null)
+            {
+                return rule;
+            }
+        }
+
+        return null;
+    }
+
+    private void Add(ApiRule rule)
+    {
+        if (rule.Policy is { Restricts: true } policy && policy != matched.Policy && !Has(Rules, policy))
         {
             Rules = [.. Rules, rule];
         }

@@ -15,7 +15,7 @@ internal readonly record struct RewrittenRequest(MessageHead Head, MessageHead B
         MessageHead sent = exchange.Request;
         MessageHead head = Change(exchange, sent, rule.TargetOf(sent, by), by.RequestHeaders, by.Hostname);
         RewriteTarget target = by.Path?.Target ?? new RewriteTarget(rule.Beginning);
-        return new RewrittenRequest(head, sent, new RewriteScope(by.Chains.Services, target, Mounted(sent, head, target)));
+        return new RewrittenRequest(head, sent, new RewriteScope(by, by.Chains.Services, target, Mounted(sent, head, target)));
     }
 
     /// <summary>The request as a split of a route that matches it passes it on.</summary>
@@ -23,7 +23,8 @@ internal readonly record struct RewrittenRequest(MessageHead Head, MessageHead B
     {
         MessageHead head = Change(exchange, Head, route.Rewrite(Head.Target), split.RequestHeaders, hostname: string.Empty);
         RewriteTarget target = route.PrefixRewrite.Length > 0 ? Scope.Target.After(route.PrefixRewrite, route.MatchedLength) : Scope.Target;
-        return new RewrittenRequest(head, Head, new RewriteScope(split.Services, target, Mounted(exchange.Request, head, target)));
+        var scope = new RewriteScope(Scope.By, split.Services, target, Mounted(exchange.Request, head, target));
+        return new RewrittenRequest(head, Head, scope);
     }
 
     public void Dispose()
