@@ -89,7 +89,8 @@ internal static partial class HealthEventRules
     /// <summary>Of the checks whose status has changed, the one that explains most; null if there is none.</summary>
     private static CheckChange? MainChangeOf(IReadOnlyList<CheckRecord> before, IReadOnlyList<CheckRecord> after)
     {
-        OrderedDictionary<string, CheckRecord>? former = null;
+        // Not an OrderedDictionary, whose removals take linear time. A node can have thousands of failing checks.
+        Dictionary<string, CheckRecord>? former = null;
         foreach (CheckRecord check in before)
         {
             if (IsFailing(check))
@@ -110,10 +111,12 @@ internal static partial class HealthEventRules
             }
         }
 
-        for (int i = 0; i < former?.Count; i++)
+        for (int i = 0; i < before.Count && former is { Count: > 0 }; i++)
         {
-            CheckRecord removed = former.GetAt(i).Value;
-            main = MainOf(main, new CheckChange(removed, removed.Status, To: null));
+            if (former.Remove(before[i].CheckId, out CheckRecord? removed))
+            {
+                main = MainOf(main, new CheckChange(removed, removed.Status, To: null));
+            }
         }
 
         return main;

@@ -92,6 +92,12 @@ public sealed class GeneratedWriteTests
         await RunAsync(await _large.Value, Seeded(_usingData, seed.Value, count: 150), replay: seed.Replay);
     }
 
+    /// <summary>The seed adds 127 failing checks 20 times to a node with 500 instances, each of which has a health history.</summary>
+    [Fact]
+    [CiTier]
+    public async Task Thousands_of_failing_checks_on_a_large_node_are_harmless() =>
+        await RunAsync(await _large.Value, Seeded(_usingData, first: 809178055, count: 1), mustBeStored: true);
+
     private static async Task RunExtremesAsync(IEnumerable<DeclaredExample> examples)
     {
         StartingState start = await (await _small.Value).WithEveryParameterAsync();
