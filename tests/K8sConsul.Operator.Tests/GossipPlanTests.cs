@@ -21,6 +21,38 @@ public sealed class GossipPlanTests
         Assert.Equal(expected, ClusterPlan.Of(new Wanted { Replicas = 1 }, observed, new()).Keyring == KeyringAccess.Change);
     }
 
+    /// <summary>Hibernation or an edit has scaled the StatefulSet down. The operator will bring those servers back.</summary>
+    [Theory]
+    [InlineData(0, true, false)]
+    [InlineData(0, false, false)]
+    [InlineData(2, false, false)]
+    [InlineData(3, false, true)]
+    public void No_key_changes_and_no_recovery_ends_while_servers_are_scaled_away(int replicas, bool isHibernated, bool expected)
+    {
+        ServerPod PodOf(int number) => new()
+        {
+            Number = number,
+            Name = $"s-{number}",
+            IsReady = number < replicas,
+            IsDeleting = number >= replicas,
+            HasRecovery = true,
+        };
+        ServerPod[] pods = [PodOf(0), PodOf(1), PodOf(2)];
+        var observed = new Observed
+        {
+            IsBootstrapped = true,
+            Replicas = replicas,
+            KnownReplicas = 3,
+            Pods = pods,
+            Consensus = new Consensus { Peers = [.. pods.Select(pod => new Peer { Name = pod.Name, IsVoter = true, IsHealthy = true })] },
+        };
+
+        var plan = ClusterPlan.Of(new Wanted { IsHibernated = isHibernated }, observed, new());
+
+        Assert.Equal(expected, plan.Keyring == KeyringAccess.Change);
+        Assert.Equal(expected, plan.EndsRecovery);
+    }
+
     [Fact]
     [Searched]
     public void Every_member_can_always_read_every_other()

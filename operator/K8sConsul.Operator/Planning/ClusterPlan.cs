@@ -37,6 +37,7 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
 
     /// <summary>All servers have run the quorum recovery, so it leaves the template.</summary>
     public bool EndsRecovery => Servers.HasLeader
+        && !IsScaledAway(Servers, Step)
         && Servers.Observed.Pods.Count(static pod => pod is { IsReady: true, HasRecovery: true }) == Servers.Observed.Replicas;
 
     public KeyringAccess Keyring { get; private init; }
@@ -135,8 +136,12 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
             return KeyringAccess.None;
         }
 
-        return servers.AreAllUp ? KeyringAccess.Change : KeyringAccess.Read;
+        return servers.AreAllUp && !IsScaledAway(servers, step) ? KeyringAccess.Change : KeyringAccess.Read;
     }
+
+    /// <summary>Whether the StatefulSet has no replicas or is about to get some back, so that its pods are not all servers.</summary>
+    /// <remarks>Hibernation and an edit of the replicas cause that. The servers that are stopping may still have a leader.</remarks>
+    private static bool IsScaledAway(ServerSet servers, Step step) => servers.Observed.Replicas == 0 || step is CreateServers;
 
     /// <summary>Consent is for the outage at hand, never for a later one.</summary>
     private static string? RecoveryRefusalOf(ServerSet servers, Step step)

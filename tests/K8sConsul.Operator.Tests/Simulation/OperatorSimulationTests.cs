@@ -53,6 +53,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(9540502)]
     [CiTierData(9540505)]
     [CiTierData(9541136)]
+    [CiTierData(39842485)]
     [CiTierData(189538436)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
