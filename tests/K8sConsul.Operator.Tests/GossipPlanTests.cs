@@ -44,6 +44,7 @@ public sealed class GossipPlanTests
             Replicas = replicas,
             KnownReplicas = 3,
             Pods = pods,
+            Volumes = [.. pods.Select(pod => new Volume { Number = pod.Number })],
             Consensus = new Consensus { Peers = [.. pods.Select(pod => new Peer { Name = pod.Name, IsVoter = true, IsHealthy = true })] },
         };
 
@@ -51,6 +52,22 @@ public sealed class GossipPlanTests
 
         Assert.Equal(expected, plan.Keyring == KeyringAccess.Change);
         Assert.Equal(expected, plan.EndsRecovery);
+    }
+
+    /// <summary>A new server starts with the key of the user's Secret, so the members must be able to get that key first.</summary>
+    [Fact]
+    public void The_key_may_change_while_a_new_server_waits_to_be_added()
+    {
+        var observed = new Observed
+        {
+            Replicas = 1,
+            NextServerLacks = "a certificate",
+            Pods = [new ServerPod { Name = "server", IsReady = true }],
+            Volumes = [new Volume()],
+            Consensus = new Consensus { Peers = [new Peer { Name = "server", IsVoter = true, IsHealthy = true }] },
+        };
+
+        Assert.Equal(KeyringAccess.Change, ClusterPlan.Of(new Wanted { Replicas = 3 }, observed, new()).Keyring);
     }
 
     [Fact]

@@ -36,9 +36,7 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
     public bool IsTemplateEstablished { get; private init; }
 
     /// <summary>All servers have run the quorum recovery, so it leaves the template.</summary>
-    public bool EndsRecovery => Servers.HasLeader
-        && !IsScaledAway(Servers, Step)
-        && Servers.Observed.Pods.Count(static pod => pod is { IsReady: true, HasRecovery: true }) == Servers.Observed.Replicas;
+    public bool EndsRecovery { get; private init; }
 
     public KeyringAccess Keyring { get; private init; }
 
@@ -82,7 +80,8 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
 
             // The observation is out of date after a step of the servers.
             VolumeStep = step is Rest or Wait or Stuck ? VolumePlan.Next(wanted, observed) : null,
-            Keyring = KeyringAccessOf(servers, step),
+            EndsRecovery = HaveAllRecovered(wanted, servers),
+            Keyring = KeyringAccessOf(wanted, servers, step),
             HibernationRefusal = hibernationRefusal,
             ReplacementRefusal = replacementRefusal,
             RecoveryRefusal = RecoveryRefusalOf(servers, step),
@@ -129,19 +128,26 @@ public sealed record ClusterPlan(ServerSet Servers, Step Step, SecurityPlan Secu
         return StopRule.ObjectionToAll(servers) ?? (isWorking ? Canary.ObjectionToAny(wanted, servers)?.Reason : null);
     }
 
-    private static KeyringAccess KeyringAccessOf(ServerSet servers, Step step)
+    private static KeyringAccess KeyringAccessOf(Wanted wanted, ServerSet servers, Step step)
     {
         if (!servers.HasLeader || step.IsDisruptive)
         {
             return KeyringAccess.None;
         }
 
-        return servers.AreAllUp && !IsScaledAway(servers, step) ? KeyringAccess.Change : KeyringAccess.Read;
+        return servers.AreAllUp && !AwaitsStoppedServer(wanted, servers.Observed) ? KeyringAccess.Change : KeyringAccess.Read;
     }
 
-    /// <summary>Whether the StatefulSet has no replicas or is about to get some back, so that its pods are not all servers.</summary>
-    /// <remarks>Hibernation and an edit of the replicas cause that. The servers that are stopping may still have a leader.</remarks>
-    private static bool IsScaledAway(ServerSet servers, Step step) => servers.Observed.Replicas == 0 || step is CreateServers;
+    private static bool HaveAllRecovered(Wanted wanted, ServerSet servers) => servers.HasLeader
+        && !AwaitsStoppedServer(wanted, servers.Observed)
+        && servers.Observed.Pods.Count(static pod => pod is { IsReady: true, HasRecovery: true }) == servers.Observed.Replicas;
+
+    /// <summary>Whether a wanted server has a volume, but is beyond the StatefulSet's replicas. It would miss what the others do.</summary>
+    /// <remarks>Hibernation and an edit of the StatefulSet cause that. The servers that are stopping may still have a leader.</remarks>
+    private static bool AwaitsStoppedServer(Wanted wanted, Observed observed) => observed.Volumes.Any(volume =>
+        volume is { IsUnbound: false, IsDeleting: false }
+        && volume.Number >= observed.Replicas
+        && volume.Number < wanted.Replicas);
 
     /// <summary>Consent is for the outage at hand, never for a later one.</summary>
     private static string? RecoveryRefusalOf(ServerSet servers, Step step)
