@@ -286,10 +286,12 @@ public sealed class ProxyHost : IAsyncDisposable
     private StatusResponse Readiness(bool withError = false) =>
         NotReady(withError) is { } reason ? new StatusResponse(HttpStatusCode.ServiceUnavailable, reason) : StatusResponse.Ok;
 
+    private string? NotReady(bool withError = false) => NotReady(_services, withError);
+
     /// <param name="withError">The agent's errors are not for outsiders.</param>
-    private string? NotReady(bool withError = false)
+    private string? NotReady(List<(IProxyWatcher Watcher, DataPlane Plane)> services, bool withError)
     {
-        foreach ((IProxyWatcher watcher, DataPlane plane) in _services)
+        foreach ((IProxyWatcher watcher, DataPlane plane) in services)
         {
             if ((_isDraining ? "draining" : plane.NotReady() ?? watcher.NotReady) is { } reason)
             {
@@ -364,7 +366,7 @@ public sealed class ProxyHost : IAsyncDisposable
     {
         while (!stop.IsCancellationRequested)
         {
-            if (_services.Exists(service => IsCutOff(service.Watcher, service.Plane)) && NotReady(withError: true) is { } reason)
+            if (NotReady(_services.FindAll(service => IsCutOff(service.Watcher, service.Plane)), withError: true) is { } reason)
             {
                 return reason;
             }

@@ -29,6 +29,7 @@ public sealed class ProxyHostTests : MeshTest
     private volatile Task _agentStart = Task.CompletedTask;
     private volatile int _failWith;
     private volatile string _deletedToken = "none";
+    private volatile string? _unansweredProxy;
     private volatile string _lastToken = "";
     private volatile string _leader = "";
     private volatile bool _isDeregistered;
@@ -249,10 +250,13 @@ public sealed class ProxyHostTests : MeshTest
         Assert.StartsWith("no valid token", (await Assert.ThrowsAsync<ProxyCutOffException>(() => running)).Message);
     }
 
-    [Fact]
-    public async Task A_proxy_that_exits_when_cut_off_does_not_keep_waiting_for_its_first_configuration()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("web")]
+    public async Task A_proxy_that_exits_when_cut_off_does_not_keep_waiting_for_its_first_configuration(string? unanswered)
     {
         _failWith = 400;
+        _unansweredProxy = unanswered;
         await using var host = new ProxyHost(await OptionsAsync() with { ExitsWhenCutOff = true }, Log, Time);
 
         Task running = host.RunAsync(TestContext.Current.CancellationToken);
@@ -612,6 +616,11 @@ public sealed class ProxyHostTests : MeshTest
         if (context.Request.Path.Value!.EndsWith("/leaf/db", StringComparison.Ordinal))
         {
             Interlocked.Increment(ref _dbLeafRequests);
+        }
+
+        if (context.Request.Path.Value!.Split('/') is [.., "proxy-config", var proxy] && proxy == _unansweredProxy)
+        {
+            await new TaskCompletionSource().Task.WaitAsync(context.RequestAborted);
         }
 
         string token = _lastToken = context.Request.Headers["X-Consul-Token"].ToString();
