@@ -26,8 +26,8 @@ public sealed partial class BackgroundTaskTests
 
         // The task is one step of work, and not a loop. Whoever needs its result next gets its failure, or starts it again.
         "AclCache", "CertificateStore", "ChildProcess", "DataGauge", "Departure", "Departure.Drain", "GossipPool.Commands", "InputBuffer",
-        "ListenerSet", "LocalRegistry.Disk", "MemoryPressure", "OutageReadiness", "RecentClocks", "RuleFindings", "SharedBody",
-        "TemplateRun", "TrackedToken",
+        "ListenerSet", "LocalRegistry.Disk", "MemoryPressure", "OutageReadiness", "PeerServer", "RecentClocks", "RuleFindings",
+        "SharedBody", "TemplateRun", "TrackedToken",
 
         // A command waits for the task. If the renewal of a session ends, the lock is given up.
         "AgentRun", "DebugCollector", "KeptSession",

@@ -15,6 +15,7 @@ internal sealed class PeerLinks(ulong seed, TimeProvider time)
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>The caller learns soon that a peer is cut off: no other server is tried after this time.</summary>
+    /// <remarks>A read that does not block still gets a second server, because one that hangs uses up this time.</remarks>
     private static readonly TimeSpan _longestSearch = TimeSpan.FromSeconds(3);
 
     /// <summary>By peering. One that was replaced is left to the requests that still use it.</summary>
@@ -23,7 +24,7 @@ internal sealed class PeerLinks(ulong seed, TimeProvider time)
     /// <summary>When a peer last answered this server; null for never.</summary>
     public DateTimeOffset? LastAnswerOf(string peer) => _links.TryGetValue(peer, out Link? link) ? link.LastAnswer : null;
 
-    /// <param name="peer">Its addresses and authorities are used, and none of its secrets.</param>
+    /// <param name="peer">Its secret is used only for probes. The request brings its own.</param>
     /// <param name="request">What is asked.</param>
     /// <param name="wait">How long the answer may take beyond the usual.</param>
     /// <param name="cancellationToken">The caller is gone.</param>
@@ -33,11 +34,14 @@ internal sealed class PeerLinks(ulong seed, TimeProvider time)
         Link link = LinkTo(peer);
         long started = time.GetTimestamp();
         ConsulException failure = new($"the peer {peer.Name} has given no address at which it can be asked");
+        int attemptsMin = PeerServer.IsRead(request) && wait == TimeSpan.Zero ? 2 : 1;
+        int attempts = 0;
         foreach (string address in link.Order.Arrange(peer.PeerAddresses))
         {
             try
             {
-                ConsulReply<T> reply = await link.ClientOf(address).SendAsync(request, wait, cancellationToken).ConfigureAwait(false);
+                PeerServer server = link.ServerAt(address);
+                ConsulReply<T> reply = await server.SendAsync(request, wait, peer.SecretForPeer, cancellationToken).ConfigureAwait(false);
                 link.NoteAnswer();
                 return reply;
             }
@@ -45,7 +49,8 @@ internal sealed class PeerLinks(ulong seed, TimeProvider time)
             {
                 link.Order.MoveToEnd(address);
                 failure = error;
-                if (time.GetElapsedTime(started) > _longestSearch)
+                attempts++;
+                if (attempts >= attemptsMin && time.GetElapsedTime(started) > _longestSearch)
                 {
                     break;
                 }
@@ -76,7 +81,7 @@ internal sealed class PeerLinks(ulong seed, TimeProvider time)
     /// <summary>Connections to the servers of one peer.</summary>
     private sealed class Link(PeeringRecord peer, ServerOrder order, TimeProvider time)
     {
-        private readonly RecentMap<string, PatientClient> _clients = new(IdleTime, time, StringComparer.Ordinal);
+        private readonly RecentMap<string, PeerServer> _servers = new(IdleTime, time, StringComparer.Ordinal);
         private long _lastAnswer;
 
         public ServerOrder Order => order;
@@ -90,9 +95,9 @@ internal sealed class PeerLinks(ulong seed, TimeProvider time)
             string.Equals(peer.PeerAuthorities, other.PeerAuthorities, StringComparison.Ordinal)
             && string.Equals(peer.PeerServerName, other.PeerServerName, StringComparison.Ordinal);
 
-        public PatientClient ClientOf(string address) => _clients.GetOrAdd(address, Connect);
+        public PeerServer ServerAt(string address) => _servers.GetOrAdd(address, Connect);
 
-        private PatientClient Connect(string address)
+        private PeerServer Connect(string address)
         {
             var options = new ConsulClientOptions
             {
@@ -101,7 +106,7 @@ internal sealed class PeerLinks(ulong seed, TimeProvider time)
                 TlsServerName = peer.PeerServerName,
                 ConnectTimeout = _connectTimeout,
             };
-            return new PatientClient(ConsulClient.TryCreate(options, out string error) ?? throw new ConsulException(error), time);
+            return new PeerServer(ConsulClient.TryCreate(options, out string error) ?? throw new ConsulException(error), time);
         }
     }
 }
