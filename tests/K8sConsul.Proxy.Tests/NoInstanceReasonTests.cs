@@ -19,6 +19,9 @@ public sealed class NoInstanceReasonTests
         ["warning"] = [new(_address, IsPassing: false)],
         [InstanceAbsence.NoSidecar] = [],
         ["newer"] = [],
+        ["far"] = [new(_address, Weight: 0) { IsGateway = true, InstancesBehind = 2 }],
+        ["far_down"] = [new(_address, Weight: 0) { IsGateway = true }],
+        ["far_warning"] = [new(_address, IsPassing: false) { IsGateway = true, InstancesBehind = 1 }],
     };
 
     [Theory]
@@ -26,6 +29,9 @@ public sealed class NoInstanceReasonTests
     [InlineData("down up", null, null)]
     [InlineData("down", "unhealthy", "down: 0 of 2 instances healthy")]
     [InlineData("warning", "unhealthy", "warning: 0 of 1 instances healthy (OnlyPassing excludes those with a warning)")]
+    [InlineData("far", "no_peer_gateway", "far: the peer has no healthy mesh gateway")]
+    [InlineData("far_down", "unhealthy", "far_down: 0 of 1 instances healthy")]
+    [InlineData("far_warning", "unhealthy", "far_warning: 0 of 1 instances healthy (OnlyPassing excludes those with a warning)")]
     [InlineData("newer", "not_listed", "newer: the catalog lists no instance with a sidecar")]
     [InlineData("late", "not_loaded", "late: the agent has not listed the instances yet")]
     [InlineData("no_sidecar down", "no_sidecar", "no_sidecar: registered without a sidecar; failover to down: 0 of 2 instances healthy")]

@@ -183,6 +183,7 @@ public static class ErrorAdvice
         ErrorKind.OtherProtocol => "If the called service does not speak HTTP, set Protocol = \"tcp\" in its service-defaults. If it does, "
             + "let the application call its proxy with plain HTTP, without TLS.",
         ErrorKind.EmptySubset => "Correct the subset's filter in the service-resolver, or register an instance that matches it.",
+        ErrorKind.NoPeerGateway => "Run \"consul status\" in that peer. It needs a healthy mesh gateway, and a sidecar for the service.",
         ErrorKind.Certificate or ErrorKind.ExpiredCertificate =>
             "Check what \"consul status\" says about the CA and the clocks, and read the logs of both proxies.",
         _ => null,

@@ -32,6 +32,9 @@ public enum ErrorKind
     /// <summary>The filter of a service-resolver's subset matches no instance.</summary>
     EmptySubset,
 
+    /// <summary>No mesh gateway of a peer leads to its service.</summary>
+    NoPeerGateway,
+
     /// <summary>The proxy of another service responds at the address of an instance.</summary>
     OtherService,
 

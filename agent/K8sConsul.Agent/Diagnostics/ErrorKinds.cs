@@ -33,6 +33,8 @@ public static class ErrorKinds
         ("registered without a sidecar", ErrorKind.NoSidecar),
         ("not visible to the token", ErrorKind.HiddenService),
         ("no instance matches the subset", ErrorKind.EmptySubset),
+        ("the peer has no healthy mesh gateway", ErrorKind.NoPeerGateway),
+        ("the peer has no mesh gateway", ErrorKind.NoPeerGateway),
         ("exceeds http_max_conns_per_client", ErrorKind.ConnectionLimit),
         ("only servers may call this method", ErrorKind.NoServerCertificate),
         ("ACLs deny the service", ErrorKind.RegistrationDenied),

@@ -21,6 +21,8 @@ internal sealed record NoInstanceReason(string Code, string Text)
 
     public static readonly NoInstanceReason UnsupportedTarget = new("unsupported", "ExternalSNI is not supported");
 
+    public static readonly NoInstanceReason NoPeerGateway = new(InstanceAbsence.NoPeerGateway, "the peer has no healthy mesh gateway");
+
     /// <summary>Failing health checks are the application's own errors. For any other reason, the mesh does not find the service.</summary>
     public CallOutcome Outcome => Code == NoEndpoints.Code ? CallOutcome.ApplicationError : CallOutcome.Failed;
 
@@ -57,8 +59,13 @@ internal sealed record NoInstanceReason(string Code, string Text)
             return null;
         }
 
-        string text = $"0 of {instances.Count} instances healthy";
         bool excludesWarnings = instances.Any(static instance => instance.Weight > 0);
+        if (!excludesWarnings && instances.Any(static instance => instance.InstancesBehind > 0))
+        {
+            return NoPeerGateway;
+        }
+
+        string text = $"0 of {instances.Count} instances healthy";
         return new("unhealthy", excludesWarnings ? $"{text} (OnlyPassing excludes those with a warning)" : text);
     }
 }

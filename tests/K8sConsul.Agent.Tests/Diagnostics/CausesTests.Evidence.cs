@@ -132,6 +132,12 @@ public sealed partial class CausesTests
     }
 
     [Theory]
+    [InlineData("db in the peer east: the peer has no healthy mesh gateway")]
+    [InlineData("db in the peer east: the peer has no mesh gateway, or the service has no sidecar")]
+    public void The_advice_for_a_peer_without_a_gateway_leads_to_that_peer(string error) =>
+        Assert.StartsWith("Run \"consul status\" in that peer.", ErrorAdvice.For(JobKinds.Upstream.Name, error), StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("DNS queries get NXDOMAIN, because their token may read no node", "Let the token for DNS read all nodes")]
     [InlineData("the dns token does not exist, or has expired", "Create a token with")]
     public void The_advice_for_a_DNS_token_names_what_it_needs(string error, string advice) =>
