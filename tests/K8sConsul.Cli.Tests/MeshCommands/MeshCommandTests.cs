@@ -6,6 +6,8 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using K8sConsul.Cli.Commands.Troubleshoot;
 using K8sConsul.Cli.Tests.Transcripts;
+using K8sConsul.Contracts.Model;
+using K8sConsul.Mesh;
 
 namespace K8sConsul.Cli.Tests.MeshCommands;
 
@@ -367,6 +369,24 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
     [InlineData("TERMINATED", "the peering east is TERMINATED")]
     public void Troubleshoot_names_the_state_of_a_peering(string state, string? text) =>
         Assert.Equal(text, GatewayCheck.CheckState(new() { Name = "east", State = state })?.Text);
+
+    [Theory]
+    [InlineData("2", "passing", "the mesh gateways of api: 1 of 1 instances healthy")]
+    [InlineData("2", "critical", "the mesh gateways of api: 0 of 1 instances healthy")]
+    [InlineData("0", "critical", "api: no healthy instance behind the peer's gateways")]
+    public void Troubleshoot_tells_the_gateways_of_a_peer_from_its_instances(string healthyInstances, string status, string text)
+    {
+        var gateway = new ServiceEntry
+        {
+            Service = new() { Meta = new() { [PeerMeta.HealthyInstances] = healthyInstances } },
+            Checks = [new() { Status = status }],
+        };
+
+        Finding finding = GatewayCheck.CheckExport("api", [gateway]);
+
+        Assert.Equal(text, finding.Text);
+        Assert.Equal(status == "critical", finding.Fix.StartsWith("Run `consul status` in the peer", StringComparison.Ordinal));
+    }
 
     [Theory]
     [InlineData("true", "pretty", 0, "^Ready")]

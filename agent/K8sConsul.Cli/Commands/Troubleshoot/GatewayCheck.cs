@@ -22,6 +22,25 @@ internal sealed class GatewayCheck(MeshReader reader, ChainTarget target, string
         return fix is null ? null : new(Severity.Failure, Subject, $"the peering {peering.Name} is {peering.State}", fix);
     }
 
+    /// <summary>A peer lists its mesh gateways as the instances of a service, each with the health of that service.</summary>
+    public static Finding CheckExport(string service, List<ServiceEntry> gateways)
+    {
+        if (gateways.Count == 0)
+        {
+            string fix = "The peer must export it, and run its sidecar and a mesh gateway.";
+            return new(Severity.Failure, Subject, $"{service}: no instance", fix);
+        }
+
+        const string AskPeer = "Run `consul status` in the peer. It names the failing check.";
+        if (gateways[0].Service.Meta?.GetValueOrDefault(PeerMeta.HealthyInstances) == "0")
+        {
+            return new(Severity.Failure, Subject, $"{service}: no healthy instance behind the peer's gateways", AskPeer);
+        }
+
+        Finding health = HealthFindings.Of(Subject, $"the mesh gateways of {service}", gateways, onlyPassing: false, Severity.Failure);
+        return health.Severity == Severity.Ok ? health : health with { Fix = AskPeer };
+    }
+
     /// <summary>A mode without a healthy gateway is no failure, because the caller then dials the next hop itself.</summary>
     public IEnumerable<Finding> MeshGateways()
     {
@@ -57,7 +76,6 @@ internal sealed class GatewayCheck(MeshReader reader, ChainTarget target, string
             : HealthFindings.Of(Subject, linked, instances, target.Subset.OnlyPassing, Severity.Failure);
     }
 
-    /// <summary>A peer lists its mesh gateways as the instances of a service, each with the health of that service.</summary>
     public Finding PeerInstances()
     {
         if (reader.Peering(target.Peer) is not { } peering)
@@ -77,10 +95,7 @@ internal sealed class GatewayCheck(MeshReader reader, ChainTarget target, string
             return new(Severity.Failure, Subject, $"the peer {target.Peer} has not sent its roots", fix);
         }
 
-        List<ServiceEntry> gateways = reader.PeerInstances(target.Service, target.Peer);
-        return gateways.Count == 0
-            ? new(Severity.Failure, Subject, $"{name}: no instance", "The peer must export it, and run its sidecar and a mesh gateway.")
-            : HealthFindings.Of(Subject, $"the mesh gateways of {name}", gateways, onlyPassing: false, Severity.Failure);
+        return CheckExport(name, reader.PeerInstances(target.Service, target.Peer));
     }
 
     private Finding MeshGatewaysOf(string datacenter, string place)
